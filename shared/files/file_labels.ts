@@ -11,7 +11,7 @@ export const moveHeader = "skyring-move";
 export const movedHeader = "skyring-moved-to";
 /** In the same tombstone: the earlier versions that went along (renames.ts). */
 export const movedVersionsHeader = "skyring-moved-versions";
-/** On a deleted version that stays as a trace: when its folder was renamed (moved_trash.ts). */
+/** On a version that the timeline cannot date: when its file left the name (moved_trash.ts). */
 export const traceHeader = "skyring-trace";
 /** On a version that a renamed file brought to a reused name: when it came (version_places.ts). */
 export const arrivalHeader = "skyring-arrived";

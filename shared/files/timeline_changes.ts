@@ -14,7 +14,7 @@ import {
   statesMax,
   unknownFile,
 } from "./timeline.ts";
-import { statesOfEarlierFiles } from "./version_places.ts";
+import { withEndsKept } from "./version_places.ts";
 
 /** A change of an entry. Times in ms since the epoch. */
 export interface TimedChange {
@@ -44,7 +44,7 @@ export function timelineOf(entry: FileEntry): readonly NameState[] {
 export function withTimeline(before: FileEntry, after: FileEntry, change: TimedChange): FileEntry {
   const { cause, now, keepsTime } = change;
   const states = [...timelineOf({ ...before, timeline: after.timeline ?? before.timeline })];
-  const [last] = states;
+  const [[last], old] = [states, { entry: before, timeline: [...states] }];
   // A state ends no later than its version, since a hold compares the two.
   const ended = after.expiring.find(({ cid }) => cid === before.current?.cid)?.replacedAt;
   const from = Math.max(Math.min(ended ?? now, now), last?.from ?? 0);
@@ -57,13 +57,14 @@ export function withTimeline(before: FileEntry, after: FileEntry, change: TimedC
     if (last && isPlaceholder(before.current)) states[0] = emptied([last], noFile);
     states.unshift({ ...cause, ...present, from });
   }
-  const [first, ...earlier] = shortened(withHoles(states, after), after, change);
+  const [first, ...earlier] = shortened(withHoles(states, after), change);
   // Most files never change, and their record says all by itself.
   const writtenAt = after.current?.writtenAt ?? changedAt;
   const isPlain = earlier.length + after.expiring.length === 0 && first?.other === undefined &&
     (first?.keyId ?? first?.keptAt) === undefined && first?.from === writtenAt;
   if (first === undefined || isPlain) return { ...after, timeline: undefined };
-  return { ...after, timeline: [{ ...first, mtime: undefined, mode: undefined }, ...earlier] };
+  const timeline = [{ ...first, mtime: undefined, mode: undefined }, ...earlier];
+  return { ...after, timeline, expiring: withEndsKept(old, { entry: after, timeline }) };
 }
 
 function presentOf({ current }: FileEntry, changedAt: number): Omit<NameState, "from"> {
@@ -133,13 +134,8 @@ function emptied(states: readonly NameState[], content: string): NameState {
 }
 
 /** Turns pairs of states into holes: first those with few files, then the shortest by age. */
-function shortened(
-  states: NameState[],
-  entry: FileEntry,
-  { now, heldSince }: TimedChange,
-): readonly NameState[] {
+function shortened(states: NameState[], { now, heldSince }: TimedChange): readonly NameState[] {
   while (states.length > statesMax) {
-    const needed = statesOfEarlierFiles(states, entry);
     const held = heldSince === undefined ? -1 : placeAt(states, heldSince - 1);
     const costs = states.map((state, at) => {
       const [newer, older] = [states[at - 1], states[at + 1]];
@@ -147,9 +143,6 @@ function shortened(
       // The state after the held one tells where a renamed file went.
       if (held !== -1 && at >= held - 2 && at <= held) return Infinity;
       const share = (newer.from - older.from) / Math.max(1, now - older.from);
-      // Without these states, readers of the present file would see an earlier folder's versions.
-      // If one must go, it is the newest, which is the least likely to be of another folder.
-      if (needed.has(state) || needed.has(older)) return statesMax + at;
       return [state, older].filter(hasFile).length + share;
     });
     const at = costs.indexOf(Math.min(...costs));

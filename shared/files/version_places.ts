@@ -3,7 +3,7 @@
 
 import type { Cid } from "../base/ids.ts";
 import type { FileEntry } from "./file_entry.ts";
-import { arrivalHeader, labelsOfContent } from "./file_labels.ts";
+import { arrivalHeader, labelsOfContent, traceHeader } from "./file_labels.ts";
 import type { ExpiringVersion } from "./file_record.ts";
 import { shortCid } from "./renames.ts";
 import { hasFile, type NameState, noFile } from "./timeline.ts";
@@ -11,7 +11,10 @@ import { hasFile, type NameState, noFile } from "./timeline.ts";
 /** The time of a version comes from a stamp, which may be ahead of the clock of a state. */
 const stampLeadMsMax = 60_000;
 
-/** The state that had a version, or the rename that brought it; -1 if it came with a trash. */
+/**
+ * The state that had a version, or the rename that brought it. -1 if there is none, as for a
+ * version that was moved here with a renamed folder's trash.
+ */
 export function placeIn(
   timeline: readonly NameState[],
   { entry, version: { cid, replacedAt, headers } }: {
@@ -31,19 +34,39 @@ export function placeIn(
   );
 }
 
+/** An entry with its full timeline. */
+interface Timed {
+  readonly entry: FileEntry;
+  readonly timeline: readonly NameState[];
+}
+
 /**
- * The states which show that a version belongs to an earlier file of this name: its own place, and
- * the deletion or rename that ended that file.
+ * The versions after a change. If the new timeline does not show when a version's file ended, the
+ * version records that time itself. A later folder of the same name would otherwise show it.
  */
-export function statesOfEarlierFiles(
-  timeline: readonly NameState[],
-  entry: FileEntry,
-): ReadonlySet<NameState | undefined> {
-  return new Set(entry.expiring.flatMap((version) => {
-    const place = placeIn(timeline, { entry, version });
-    const end = timeline.slice(0, Math.max(0, place)).findLast(({ content }) => content === noFile);
-    return end === undefined ? [] : [timeline[place], end];
-  }));
+export function withEndsKept(before: Timed, after: Timed): readonly ExpiringVersion[] {
+  if (before.entry.expiring.length === 0) return after.entry.expiring;
+  const isEnding = before.entry.current !== undefined && after.timeline[0]?.content === noFile;
+  const endsNow = isEnding ? after.timeline[0]?.from : undefined;
+  return after.entry.expiring.map((version) => {
+    const { cid, replacedAt, headers } = version;
+    const old = before.entry.expiring.find((one) =>
+      one.cid === cid && one.replacedAt === replacedAt &&
+      one.headers?.[arrivalHeader] === headers?.[arrivalHeader]
+    );
+    if (old === undefined || headers?.[traceHeader] !== undefined) return version;
+    const endedAt = endTimeIn(before, old) ?? endsNow;
+    if (endedAt === undefined || endedAt === endTimeIn(after, version)) return version;
+    return { ...version, headers: { ...headers, [traceHeader]: String(endedAt) } };
+  });
+}
+
+/** When the first deletion or rename after a version happened, if that is known. */
+function endTimeIn({ entry, timeline }: Timed, version: ExpiringVersion): number | undefined {
+  const recorded = version.headers?.[traceHeader];
+  if (recorded !== undefined) return Number(recorded);
+  const later = timeline.slice(0, Math.max(0, placeIn(timeline, { entry, version })));
+  return later.findLast(({ content }) => content === noFile)?.from;
 }
 
 /**
@@ -75,7 +98,7 @@ export function arrivingVersions(
   });
 }
 
-/** A version from another record. Its arrival there says nothing about this record. */
+/** Removes the arrival time, which is valid only in the record that set it. */
 export function withoutArrival(version: ExpiringVersion): ExpiringVersion {
   if (version.headers?.[arrivalHeader] === undefined) return version;
   const kept = Object.entries(version.headers).filter(([name]) => name !== arrivalHeader);

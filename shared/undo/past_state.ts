@@ -9,7 +9,6 @@ import type { OpenPage } from "../files/kept_list.ts";
 import { shortCid } from "../files/renames.ts";
 import { emptyCid, hasFile, isDeletion, type NameState, noFile } from "../files/timeline.ts";
 import { timelineOf } from "../files/timeline_changes.ts";
-import { placeIn } from "../files/version_places.ts";
 import { isMadeBy } from "./authors.ts";
 
 /** A look into the past. Times in ms since the epoch. */
@@ -135,26 +134,33 @@ export function changesSince(named: Named, look: Omit<Look, "open">): readonly N
 }
 
 /**
- * The earlier versions that a renamed file had at a time. They come back with it, but not those of
- * other files that had its new name. `recordOf` gives the stored entry of a name.
+ * The earlier versions that a renamed file had at a time. They come back with it. Its new name may
+ * also list those of other files, so a version counts only if one of the file's own names had it:
+ * `names`, which it had at that time, or those from which it had been renamed.
  */
 export function versionsBefore(
   { keptBy }: PastFile,
-  { name, at, recordOf }: {
-    readonly name: string;
+  { names, at, recordOf }: {
+    readonly names: readonly string[];
     readonly at: number;
+    /** The stored entry of a name. */
     readonly recordOf: (name: string) => FileEntry;
   },
 ): readonly ExpiringVersion[] {
   const old = keptBy?.entry.expiring.filter(({ replacedAt }) => replacedAt <= at) ?? [];
-  if (keptBy === undefined || old.length === 0) return [];
-  const own = new Set(timelineOf(recordOf(name)).map(({ content }) => content));
-  const entry = recordOf(keptBy.name);
-  const timeline = timelineOf(entry);
-  return old.filter((version) =>
-    own.has(shortCid(version.cid)) ||
-    (timeline[placeIn(timeline, { entry, version })]?.from ?? Infinity) > at
-  );
+  if (old.length === 0) return old;
+  const own = new Set<string>();
+  const untilByName = new Map(names.map((name) => [name, at]));
+  for (const [name, until] of untilByName) {
+    for (const state of timelineOf(recordOf(name))) {
+      if (state.from > until || !hasFile(state)) continue;
+      own.add(state.content);
+      const { other, isCopy, from } = state;
+      const isNew = other !== undefined && !isCopy && !untilByName.has(other);
+      if (isNew && untilByName.size < names.length + renamesMax) untilByName.set(other, from);
+    }
+  }
+  return old.filter(({ cid }) => own.has(shortCid(cid)));
 }
 
 function isUndone(state: NameState, { at, author }: Pick<Look, "at" | "author">): boolean {

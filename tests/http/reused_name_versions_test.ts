@@ -53,6 +53,40 @@ Deno.test("many saves of a new file do not reveal an earlier folder's version", 
     assert.ok((await sizesOf(bob, name)).includes("secret".length));
   }));
 
+Deno.test("a restore after two renames brings back no version of the name in between", () =>
+  withOffice(async ({ bob }) => {
+    await put(bob, { "bob/private/b": "secret", "bob/first": "own", "bob/open/k": "k" });
+    await put(bob, { "bob/first": "a" });
+    await bob("DELETE /api/files/bob/private/b");
+    await move(bob, "bob/first", "bob/open/a");
+    const at = await moment();
+    await move(bob, "bob/open/a", "bob/private/b");
+    await move(bob, "bob/private/b", "bob/private/c");
+    await restore(bob, { folder: "bob", at });
+    assert.deepEqual(await sizesOf(bob, "bob/open/a"), ["own".length]);
+  }));
+
+for (const way of ["a delete", "a rename"]) {
+  Deno.test(`a folder whose file was often saved by ${way} leaves no version to a later one`, () =>
+    withOffice(async ({ bob, carl, order }) => {
+      const name = "team/draft/doc";
+      await grant(order, "anna", "team");
+      await put(bob, { [name]: "s" });
+      for (let size = 2; size < 2 * statesMax; size++) {
+        if (way === "a rename") await move(bob, name, `${name}.bak`);
+        else await bob(`DELETE /api/files/${name}`);
+        await put(bob, { [name]: "s".repeat(size) });
+        await bob(`DELETE /api/files/${name}.bak`);
+      }
+      const { length } = await sizesOf(bob, name);
+      await move(bob, "team/draft/", "bob/private/");
+      assert.equal((await sizesOf(bob, "bob/private/doc")).length, length);
+      await put(bob, { [name]: "new" });
+      await grant(order, "carl", "team/draft");
+      assert.deepEqual(await sizesOf(carl, name), []);
+    }));
+}
+
 Deno.test("a moved file's versions keep their times if its new name had one of them", () =>
   withOffice((office) =>
     withCommandLine(office, async ({ run }) => {

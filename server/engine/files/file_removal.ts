@@ -151,7 +151,7 @@ function claimedName(
   return claim?.from === name ? claim.to : undefined;
 }
 
-/** A finished rename says nothing about a copy that later gets the old name. */
+/** Forgets a finished rename, so that a later delete of the same content goes to the trash. */
 function forgetClaim({ claims }: RemovalPorts, name: string, value: Value | undefined): void {
   const cid = decodeEntry(value).current?.cid;
   if (cid !== undefined && claims.get(cid)?.from === name) claims.delete(cid);

@@ -21,6 +21,7 @@ import {
   stateAt,
   type UndoStep,
   undoStep,
+  versionsBefore,
 } from "../../../shared/undo/past_state.ts";
 import { Histories } from "../files/history_changes.ts";
 import type { Pool } from "../files/pool.ts";
@@ -165,6 +166,15 @@ export class PastFolder {
     if (step.kind !== "newer" || !name.endsWith("/") && kindOf(current) !== "folder") return step;
     // Drives and `sync` mark a folder when its files go. Such a folder is not new.
     return await this.#hadBelow(name, ["file", "unknown"]) ? { kind: "same" } : step;
+  }
+
+  /** The earlier versions that come back with the file that a name held. */
+  versionsOf(name: string, file: PastFile): FileEntry["expiring"] {
+    const { followed, at, recordOf } = this.#following;
+    const names = followed.formerNames(name).filter((one) =>
+      followed.currentName(one, at) === name
+    );
+    return versionsBefore(file, { names, at, recordOf });
   }
 
   /** The changes of a name since the time, the newest first. */

@@ -15,13 +15,12 @@ import * as v from "valibot";
 import { nothing } from "../../../shared/base/bytes.ts";
 import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import { counted, whole } from "../../../shared/base/words.ts";
-import { decodeEntry } from "../../../shared/files/file_entry.ts";
 import { isImplied } from "../../../shared/files/file_labels.ts";
-import { fileKey, type FileRecord } from "../../../shared/files/file_record.ts";
+import type { FileRecord } from "../../../shared/files/file_record.ts";
 import { isChangedAfter } from "../../../shared/files/later_changes.ts";
 import type { UndoPlan } from "../../../shared/api/undo_answers.ts";
 import { tokenAuthor } from "../../../shared/undo/authors.ts";
-import { type Named, type UndoStep, versionsBefore } from "../../../shared/undo/past_state.ts";
+import type { Named, UndoStep } from "../../../shared/undo/past_state.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import type { BulkRun } from "../bulk/bulk_run.ts";
 import { type Pass, runPasses } from "../bulk/runner.ts";
@@ -272,7 +271,7 @@ async function undoName(
 
 async function take(work: Work, { name, entry }: Named, step: UndoStep): Promise<void> {
   const { ports, order, past, signal, renamedAt } = work;
-  const [{ pool }, { at, by, keyId, begunAt }] = [ports, order];
+  const [{ pool }, { by, keyId, begunAt }] = [ports, order];
   const cidOf = (file: Pick<FileRecord, "cid" | "headers"> | undefined) =>
     isImplied(file) ? undefined : file?.cid;
   const allows = (file: KnownFile | undefined) => cidOf(file) === cidOf(entry.current);
@@ -298,8 +297,7 @@ async function take(work: Work, { name, entry }: Named, step: UndoStep): Promise
       return;
     }
     const movedFrom = step.kind === "renamed" ? step.to : undefined;
-    const recordOf = (one: string) => decodeEntry(ports.catalog.getAny(fileKey(one))?.value);
-    const brought = versionsBefore(step.past, { name, at, recordOf });
+    const brought = past.versionsOf(name, step.past);
     await pool.restore(name, { file, brought, movedFrom }, options);
   } else if (step.kind === "new name") {
     await pool.remove(name, { ...options, otherName: step.origin.name });
