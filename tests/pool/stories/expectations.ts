@@ -200,13 +200,20 @@ function couldRead(
   const { placed, departed } = before.files.get(name) ?? {};
   const wasHere = placed?.has(id) && !departed?.has(id);
   if (who.kind !== "link" && (wasHere || places.length === 0)) places.push(name);
+  // It is then under the name that the renames of its folder have given it.
+  const renamed = before.points.filter(({ files }) => files.get(name)?.content.id === id)
+    .map(({ renames }) => renames.reduce(follow, name))
+    .filter((one) => before.files.get(one)?.placed.has(id));
+  if (who.kind !== "link") places.push(...renamed);
   return places.some((place) => may(before, who, "read", place));
+}
+
+function follow(name: string, { from, to }: Pair): string {
+  return name.startsWith(from) ? to + name.slice(from.length) : name;
 }
 
 /** The files of a point that had this content and this name, then or after the renames since. */
 function namesAt({ files, renames }: Point, { name, id }: { name: string; id: string }): string[] {
-  const follow = (old: string, { from, to }: Pair) =>
-    old.startsWith(from) ? to + old.slice(from.length) : old;
   return [...files].filter(([old, { content }]) =>
     content.id === id && [old, renames.reduce(follow, old)].includes(name)
   ).map(([old]) => old);
