@@ -176,7 +176,7 @@ function restoreNamesReaders(step: Aftermath): string | undefined {
     );
     const gains = (reader: Reader) =>
       may(model, reader.who, "read", name) && !earlier.includes(reader.id) &&
-      !couldRead(before, { reader, name, id });
+      !couldRead(before, { reader, name, id, points: model.points });
     const reader = readersIn(model).find((one) =>
       gains(one) && !(isConfirmed && isNamed(step, one))
     );
@@ -187,7 +187,7 @@ function restoreNamesReaders(step: Aftermath): string | undefined {
 /** Whether a reader could get the content that a restore is about to give to `name`. */
 function couldRead(
   before: Model,
-  { reader, name, id }: { reader: Reader; name: string; id: string },
+  { reader, name, id, points }: { reader: Reader; name: string; id: string; points: Point[] },
 ): boolean {
   const who = readersIn(before).find((one) => one.id === reader.id)?.who ?? reader.who;
   // Users can read earlier versions and the trash, and links cannot.
@@ -197,13 +197,15 @@ function couldRead(
       : contentsOf(before, entry).some((one) => one.id === id)
   ).map(([place]) => place);
   // The pool may keep a version that the model no longer claims.
-  const { placed, departed } = before.files.get(name) ?? {};
-  const wasHere = placed?.has(id) && !departed?.has(id);
-  if (who.kind !== "link" && (wasHere || places.length === 0)) places.push(name);
+  const wasAt = (place: string) => {
+    const { placed, departed } = before.files.get(place) ?? {};
+    return placed?.has(id) && !departed?.has(id);
+  };
+  if (who.kind !== "link" && (wasAt(name) || places.length === 0)) places.push(name);
   // It is then under the name that the renames of its folder have given it.
-  const renamed = before.points.filter(({ files }) => files.get(name)?.content.id === id)
-    .map(({ renames }) => renames.reduce(follow, name))
-    .filter((one) => before.files.get(one)?.placed.has(id));
+  const renamed = points.filter(({ files }) => files.get(name)?.content.id === id)
+    .flatMap(({ renames }) => renames.map((_, at) => renames.slice(0, at + 1).reduce(follow, name)))
+    .filter(wasAt);
   if (who.kind !== "link") places.push(...renamed);
   return places.some((place) => may(before, who, "read", place));
 }
