@@ -17,7 +17,7 @@ import { tagsOf } from "../../../shared/buckets/tags.ts";
 import { writtenAtOf } from "../files/file_info.ts";
 import { decodeEntry } from "../../../shared/files/file_entry.ts";
 import { moveHeader } from "../../../shared/files/file_labels.ts";
-import type { Accounts } from "../people/accounts.ts";
+import type { Caller } from "../../../shared/people/rights.ts";
 import { systemClock } from "../../platform/work/clock.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import type { KnownFile, VersionInfo } from "../files/pool.ts";
@@ -29,7 +29,9 @@ import { scanCatalog, type ScanPorts } from "../names/catalog_scan.ts";
 
 export interface ExpiryPorts extends BucketPorts {
   readonly catalog: ScanPorts["catalog"];
-  readonly accounts: Pick<Accounts, "directory">;
+  readonly accounts: {
+    directory(): Promise<{ readonly users: ReadonlyMap<string, { readonly caller: Caller }> }>;
+  };
   readonly now: () => number;
 }
 
