@@ -84,13 +84,14 @@ export function arrivingVersions(
   },
 ): readonly ExpiringVersion[] {
   const isReused = timeline.some(({ content }) => content === noFile);
-  // A file that replaces its own content begins no new state.
+  // A rename onto a name with the same content adds no state to the timeline, so the versions
+  // arrive at the time of the current state.
   const lastAt = timeline[0]?.from ?? 0;
   const arrivedAt = target.current?.cid === cid ? lastAt : Math.max(now, lastAt);
   return brought.map((version) => {
     const labels = labelsOfContent(version);
     if (!isReused) return { ...version, ...labels };
-    // A record lists each content once, with its last period.
+    // A record lists each content once, so a content that both files had keeps its later dates.
     const listed = target.expiring.find((one) => one.cid === version.cid) ?? version;
     const { writtenAt, replacedAt } = listed.replacedAt > version.replacedAt ? listed : version;
     const headers = { ...labels.headers, [arrivalHeader]: String(arrivedAt) };

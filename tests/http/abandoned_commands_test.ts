@@ -97,7 +97,9 @@ for (const way of ["the API", "DeleteObject", "DeleteObjects"]) {
           : way === "DeleteObject"
           ? s3.send(new sdk.DeleteObjectCommand({ Bucket, ...object }))
           : s3.send(new sdk.DeleteObjectsCommand({ Bucket, Delete: { Objects: [object] } }));
-      const hasCrashed = await interrupt(() => remove().catch(() => undefined));
+      // The SDK throws for the 500 of the injected crash. Any other error fails the test.
+      const expectCrash = (error) => assert.equal(error.$metadata?.httpStatusCode, 500, error);
+      const hasCrashed = await interrupt(() => remove().catch(expectCrash));
       await sweep(office);
       const isDeleted = (await versions()).length === 1;
       assert.ok(isDeleted || hasCrashed);

@@ -1,4 +1,4 @@
-// Whose earlier versions a name lists when several files and folders have had that name.
+// These tests check who sees an earlier version after several files or folders have used its name.
 
 import assert from "node:assert/strict";
 import { statesMax } from "../../shared/files/timeline.ts";

@@ -78,7 +78,7 @@ interface Stored {
   readonly copies: { readonly least: number; readonly zones: number };
   /** The earlier versions that it brings from its old name. */
   readonly brought?: readonly ExpiringVersion[] | undefined;
-  /** Whether a person has renamed it. An undo also brings versions, but from its plan. */
+  /** True for a rename, whose versions record their arrival. Those that an undo brings do not. */
   readonly isMoved?: boolean | undefined;
   /** Whether content that the name had before gets its ETag and headers back. */
   readonly restoresLabels?: boolean;

@@ -60,7 +60,7 @@ type Choice = (item: Attachment, all: readonly Attachment[]) => boolean;
 
 const choices: Record<NonNullable<DeleteRequest["detaches"]>, Choice> = {
   access: (item) => opensFolder(item) && !isOfBucket(item),
-  // A bucket's settings are removed together, so they all stay if it is public.
+  // The pool can only remove all settings of a bucket at once, so a public bucket keeps them all.
   settings: (item, all) =>
     !opensFolder(item) && !all.some((one) => one.kind === item.kind && opensFolder(one)),
   all: () => true,

@@ -39,7 +39,8 @@ export async function removeUser(
       await settleRevocation(ports, { holder, folder });
     }
   }
-  // Access to the folder is revoked before the account is removed, so any that exists now is new.
+  // A removal revokes all access to the home folder before it deletes the account. If the account
+  // is already gone, an admin has granted any remaining access since, and the pool must keep it.
   const wasClosed = resumes !== undefined &&
     await undefinedIf("not_found", requireUser(ports.own, removal.name)) === undefined;
   await removeAccount(ports, {

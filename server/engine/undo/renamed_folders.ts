@@ -111,7 +111,7 @@ async function originsOf(ports: ScanPorts, { folder, at, lineage }: View): Promi
   return origins;
 }
 
-/** With `orGaps`, a file counts even if it has been purged since, which left a gap. */
+/** Whether a folder had files at a time. With `orGaps`, files that were purged since count too. */
 async function hadFiles(
   ports: ScanPorts,
   folder: string,
@@ -119,7 +119,7 @@ async function hadFiles(
 ): Promise<boolean> {
   const found = await findState(ports, folder, (_, timeline) => {
     const state = timeline[placeAt(timeline, at)];
-    // A gap from time 0 means that the record has no timeline.
+    // Records from early releases have a gap from time 0, which is no evidence of a purged file.
     const isGap = state?.content === unknownFile && state.from > 0;
     return state && (hasFile(state) || orGaps && isGap) ? state : undefined;
   });

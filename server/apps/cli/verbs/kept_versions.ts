@@ -29,7 +29,10 @@ function hasNewerNull({ all, then }: Candidate): boolean {
   return all.slice(0, then && all.indexOf(then)).some(({ id }) => id === "null");
 }
 
-/** The last replaced version `null`, if it is newer than the candidate. */
+/**
+ * Finds the last version that a bucket replaced while its versioning was suspended. Returns it only
+ * if it is newer than the kept version that a restore would otherwise choose.
+ */
 export async function replacedNullVersion(
   client: SkyringClient,
   candidate: Candidate,
@@ -37,8 +40,8 @@ export async function replacedNullVersion(
   if (!hasNewerNull(candidate)) return undefined;
   const { name, then } = candidate;
   const { items = [] } = await undefinedIf("not_found", client.files.versions(name)) ?? {};
-  // The list also has versions that were deleted by their id: before the candidate was replaced,
-  // or at any time if they are older than the replaced version `null`.
+  // Versions that somebody deleted by their id are in this list too. Skip those deleted before the
+  // kept version was replaced, and take the most recently written of the rest.
   const since = items.find(({ cid }) => cid === then?.cid)?.replacedAt ?? 0;
   const [last] = items.filter(({ replacedAt }) => replacedAt >= since).toSorted((one, other) =>
     other.writtenAt - one.writtenAt
@@ -48,7 +51,7 @@ export async function replacedNullVersion(
   return isNewer ? last : undefined;
 }
 
-/** Whether a version `null` had taken the place of the candidate at a time. */
+/** Whether a write or delete during suspended versioning had replaced a kept version by a time. */
 export async function wasReplacedAt(
   { files }: SkyringClient,
   { at, ...candidate }: Candidate & { readonly at: number },
@@ -57,7 +60,8 @@ export async function wasReplacedAt(
   const { name, then } = candidate;
   const first = await files.list(name, { at }).next();
   if (!first.done && first.value.name === name) return first.value.cid !== then?.cid;
-  // The file was deleted then, or the history no longer reaches that far back.
+  // The listing lacks the name if it was deleted at that time, but also if its history has expired.
+  // Only in the first case do the earlier versions show that the kept version had been replaced.
   const { items = [] } = await undefinedIf("not_found", files.versions(name)) ?? {};
   return items.some(({ cid, replacedAt }) => cid === then?.cid && replacedAt <= at);
 }
