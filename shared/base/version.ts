@@ -2,7 +2,7 @@
 // docs/upgrade.md has the rules, and tests/release/ holds the program to them.
 
 /** It rises once for each release, and never falls. */
-export const version = "0.6.0";
+export const version = "0.7.0";
 
 /** The newest protocol of this program. Add one when nodes of the last release need to be told. */
 export const protocolVersion = 9;

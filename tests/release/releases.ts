@@ -38,15 +38,27 @@ export const secondRelease: Release = {
   cli: "server/apps/cli/main.ts",
 };
 
-/** The release before this one, with which nodes must work in one pool. */
-export const lastRelease: Release = {
+/** For tests that need a node without the additions of 0.6.0, such as jobs or crowd links. */
+export const thirdRelease: Release = {
   commit: "59fe9565e2593ced0030261b8790abf4d3bacaf5",
   version: "0.5.0",
   cli: "server/apps/cli/main.ts",
 };
 
+/** The release before this one, with which nodes must work in one pool. */
+export const lastRelease: Release = {
+  commit: "ff8a35f4f59da5f6904987642eb31e64be497b69",
+  version: "0.6.0",
+  cli: "server/apps/cli/main.ts",
+};
+
 /** All releases, the oldest first. */
-export const releases: readonly Release[] = [firstRelease, secondRelease, lastRelease];
+export const releases: readonly Release[] = [
+  firstRelease,
+  secondRelease,
+  thirdRelease,
+  lastRelease,
+];
 
 /** The node of this checkout. */
 export const presentProgram: Program = { checkout, entry: "server/main.ts" };

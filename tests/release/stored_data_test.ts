@@ -16,6 +16,7 @@ import {
   programOf,
   type Release,
   secondRelease,
+  thirdRelease,
 } from "./releases.ts";
 import * as features from "./stored_features.ts";
 import { restrictedKey } from "./stored_later_features.ts";
@@ -46,6 +47,7 @@ const formats = [
   [firstFormat, sinceFirst],
   [firstRelease, sinceSecond],
   [secondRelease, sinceThird],
+  [thirdRelease, { ...sinceThird, restrictedKey }],
   [lastRelease, { ...sinceThird, restrictedKey }],
 ] as const;
 
