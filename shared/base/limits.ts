@@ -144,7 +144,7 @@ export const strangerBytesPerSecondMax = 4 * MiB;
 export const haveCidsMax = 1_024;
 /** Small frames are joined into one message up to this size. */
 export const joinedFramesBytesMax = 64 * KiB;
-/** A stream is reset when a frame takes longer than this. */
+/** A stream is reset when a frame makes no progress for this long. */
 export const frameDeadlineMs = 20_000;
 /** An unadmitted connection is closed after this time. */
 export const admissionDeadlineMs = 10_000;

@@ -10,8 +10,11 @@
 import type { Stream, StreamMessageEvent } from "@libp2p/interface";
 import { Uint8ArrayList } from "uint8arraylist";
 import { messageOf } from "../base/errors.ts";
-import { frameDeadlineMs, joinedFramesBytesMax } from "../base/limits.ts";
+import { frameDeadlineMs, joinedFramesBytesMax, KiB } from "../base/limits.ts";
 import { createFrameScanner, type FrameScanner, type FrameSink } from "./frame.ts";
+
+/** A frame must grow by this much in each deadline, so that a trickle cannot hold its buffer. */
+const progressBytesMin = 16 * KiB;
 
 /** What a stream tells its reader and writer. */
 export interface StreamListener {
@@ -78,6 +81,7 @@ export class Link {
   #stallTimer: ReturnType<typeof setTimeout> | undefined;
   /** How often frames were passed to the stream. */
   #handed = 0;
+  #bytesIn = 0;
 
   constructor(stream: ByteStream, options: FrameLinkOptions) {
     this.#stream = stream;
@@ -95,6 +99,16 @@ export class Link {
 
   get open(): boolean {
     return !this.#closed;
+  }
+
+  /** The number of bytes received so far. */
+  get bytesIn(): number {
+    return this.#bytesIn;
+  }
+
+  /** Whether a frame has arrived only in part. */
+  get isMidFrame(): boolean {
+    return this.#scanner.partial;
   }
 
   /** Queues a frame; false when the queue is full or the link is closed. */
@@ -149,13 +163,14 @@ export class Link {
     this.#options.onClosed(reason);
   }
 
-  /** One timer for all unfinished frames; it checks whether any frame has ended. */
+  /** Fails the link if a partly received frame stops making progress. */
   #watchPartial(): void {
     if (!this.#scanner.partial || this.#timer !== undefined) return;
-    const seen = this.#scanner.frames;
+    const [seen, bytesSeen] = [this.#scanner.frames, this.#bytesIn];
     this.#timer = setTimeout(() => {
       this.#timer = undefined;
-      const stuck = this.#scanner.partial && this.#scanner.frames === seen;
+      const stuck = this.#scanner.partial && this.#scanner.frames === seen &&
+        this.#bytesIn - bytesSeen < progressBytesMin;
       if (stuck && this.#stream.readStatus === "readable") {
         return this.fail("timed out waiting for the rest of a message");
       }
@@ -181,6 +196,7 @@ export class Link {
   readonly #onMessage = ({ data }: StreamMessageEvent): void => this.#onBytes(data);
 
   readonly #onBytes = (bytes: Uint8Array | Uint8ArrayList): void => {
+    this.#bytesIn += bytes.byteLength;
     if (bytes instanceof Uint8Array) this.#arrived.push(bytes);
     else this.#arrived.push(...bytes);
     this.#scan();

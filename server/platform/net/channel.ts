@@ -17,6 +17,7 @@ import type { Channel, ChannelHandler, ChannelLimits, RequestOptions } from "./n
 import { createPeerLinks } from "./peer_links.ts";
 import type { PeerTurns } from "./peer_turns.ts";
 import type { StreamPort } from "./stream_port.ts";
+import type { PeerTiming, ReplyDeadline } from "../../../shared/peer/peer_timing.ts";
 
 const frameKind = { request: 1, reply: 2, notify: 3, failed: 4 } as const;
 /** While a stream is replaced, the old and the new one exist. */
@@ -39,6 +40,7 @@ export function createChannel(options: {
   readonly onFailure?: (error: unknown) => void;
 }): OwnedChannel {
   const { name, limits, streams } = options;
+  const { timing } = streams;
   const protocol = channelProtocol(options.group, name);
   const onFailure = options.onFailure ?? (() => {});
   const servers = new Set<Link>();
@@ -48,7 +50,7 @@ export function createChannel(options: {
     streams,
     protocol,
     isHasty: limits.overTls === "busy",
-    attach: (peer, stream) => attachAsker(stream, { name, peer, limits }),
+    attach: (peer, stream) => attachAsker(stream, { name, peer, limits, timing }),
   });
   streams.accept(protocol, {
     roles: limits.roles,
@@ -76,7 +78,8 @@ export function createChannel(options: {
     },
     async request(to, message, requestOptions) {
       judgeSize(message, { name, limits });
-      const asker = links.peek(to) ?? await within(links.get(to), { name, to, requestOptions });
+      const asker = links.peek(to) ??
+        await within(links.get(to), { name, to, requestOptions, timing });
       return await asker.ask(message, requestOptions);
     },
     notify(to, message) {
@@ -108,17 +111,24 @@ function judgeSize(message: Uint8Array, channel: { name: string; limits: Channel
 /** Waits for a promise until the request's deadline. @throws {SkyringError} timeout */
 async function within<T>(
   promise: Promise<T>,
-  request: { name: string; to: NodeId; requestOptions: RequestOptions },
+  request: {
+    name: string;
+    to: NodeId;
+    requestOptions: RequestOptions;
+    timing: PeerTiming;
+    progress?: Omit<ReplyDeadline, "workMs">;
+  },
 ): Promise<T> {
   const { promise: late, reject } = Promise.withResolvers<never>();
   const fail = () => reject(timeout(request.name, request.to));
-  const timer = setTimeout(fail, request.requestOptions.timeoutMs);
+  const deadline = { workMs: request.requestOptions.timeoutMs, ...request.progress };
+  const cancel = request.timing.onOverdue(request.to, deadline, fail);
   request.requestOptions.signal?.addEventListener("abort", fail, { once: true });
   try {
     if (request.requestOptions.signal?.aborted) fail();
     return await Promise.race([promise, late]);
   } finally {
-    clearTimeout(timer);
+    cancel();
     request.requestOptions.signal?.removeEventListener("abort", fail);
   }
 }
@@ -135,11 +145,17 @@ interface Asker {
 /** The asking side of one stream. */
 function attachAsker(
   stream: ByteStream,
-  options: { readonly name: string; readonly peer: NodeId; readonly limits: ChannelLimits },
+  options: {
+    readonly name: string;
+    readonly peer: NodeId;
+    readonly limits: ChannelLimits;
+    readonly timing: PeerTiming;
+  },
 ): Asker {
-  const { name, peer, limits } = options;
+  const { name, peer, limits, timing } = options;
   const waiting = new Map<number, PromiseWithResolvers<Uint8Array>>();
   let nextId = 0;
+  let unansweredBytes = 0;
   let retired = false;
 
   function onFrame(frame: Frame): boolean {
@@ -171,10 +187,21 @@ function attachAsker(
       link.send(encodeFrame({ kind: frameKind.request, id, payload: message }));
     if (!sent) throw link.open ? busy(name, peer) : lost(name, peer, "closed");
     waiting.set(id, waiter);
+    const progress = {
+      sentBytes: unansweredBytes += message.length,
+      isProgressing: watchReplies(link),
+    };
     try {
-      return await within(waiter.promise, { name, to: peer, requestOptions: request });
+      return await within(waiter.promise, {
+        name,
+        to: peer,
+        requestOptions: request,
+        timing,
+        progress,
+      });
     } finally {
       waiting.delete(id);
+      unansweredBytes -= message.length;
       if (retired) retire();
     }
   }
@@ -194,6 +221,16 @@ function attachAsker(
     get open() {
       return link.open;
     },
+  };
+}
+
+/** Returns a check of whether more of a large reply has arrived since its last call. */
+function watchReplies(link: Link): () => boolean {
+  let seen = link.bytesIn;
+  return () => {
+    const hasMoved = link.bytesIn > seen;
+    seen = link.bytesIn;
+    return hasMoved && link.isMidFrame;
   };
 }
 

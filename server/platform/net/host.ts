@@ -45,6 +45,7 @@ import type { SelfSighting } from "./self_watch.ts";
 import { createQuestionDoor } from "./stranger_questions.ts";
 import type { StreamPort } from "./stream_port.ts";
 import type { UpgradePort } from "./upgrade_listener.ts";
+import type { PeerTiming } from "../../../shared/peer/peer_timing.ts";
 
 /** The network settings of a node. */
 export interface HostOptions
@@ -133,7 +134,7 @@ export class Host implements Network {
       isLoopback,
       connectionsOf: (id) => this.#admission.connectionsOf(id),
       // Without a secret only this machine is admitted, and a relayed peer may be anywhere.
-      relays: () => keys.proofs.length === 0 ? [] : this.#relay.candidates(),
+      relays: () => keys.proofs.length === 0 ? [] : this.#relay.candidates(this.timing),
       dial: (addresses, how) => this.#connect(addresses, how),
       dialBeside: (address, signal) =>
         this.#connect([address], { label: `${address}`, signal, beside: { address, signal } }),
@@ -156,6 +157,10 @@ export class Host implements Network {
 
   get streams(): StreamPort {
     return this.#streams;
+  }
+
+  get timing(): PeerTiming {
+    return this.#streams.timing;
   }
 
   channel(name: string, limits: ChannelLimits): OwnedChannel {
@@ -260,6 +265,7 @@ export class Host implements Network {
       if (standing.kind !== "admitted" && standing.kind !== "stranger") return [];
       const id = asNodeId(connection.remotePeer.toString());
       const via = relayOf(connection.remoteAddr);
+      const roundTripMs = this.timing.roundTrip(id)?.smoothedMs;
       return [{
         id,
         ...(via === undefined ? {} : { via }),
@@ -268,7 +274,7 @@ export class Host implements Network {
         direction: connection.direction,
         since: connection.timeline.open,
         ...this.#streams.traffic(connection),
-        ...(connection.rtt === undefined ? {} : { roundTripMs: connection.rtt }),
+        ...(roundTripMs === undefined ? {} : { roundTripMs }),
       }];
     });
   }

@@ -121,11 +121,8 @@ export async function createNode(options: Libp2pOptions) {
       // keep_peers.ts dials again by itself.
       reconnectRetries: 0,
     },
-    // SWIM checks who is alive. This only removes connections that died long ago.
-    connectionMonitor: {
-      pingInterval: 10_000,
-      pingTimeout: { minTimeout: 20_000, maxTimeout: 30_000 },
-    },
+    // connection_monitor.ts replaces it.
+    connectionMonitor: { enabled: false },
     peerDiscovery: discoveryOf(options.discovery),
     services: {
       identify: identify({ maxInboundStreams: 2, maxOutboundStreams: 2 }),

@@ -23,6 +23,7 @@ export interface Channel {
 }
 
 export interface RequestOptions {
+  /** The timeout on a LAN. The channel extends it for a slow or distant peer (PeerTiming). */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
 }
@@ -59,7 +60,7 @@ export interface PeerInfo {
   readonly since: number;
   readonly bytesIn: number;
   readonly bytesOut: number;
-  /** The last round trip, if one was measured. */
+  /** The smoothed round trip, if one was measured. */
   readonly roundTripMs?: number;
 }
 

@@ -13,6 +13,9 @@ import type { Caller } from "../../../shared/peer/caller.ts";
 import type { ByteStream } from "../../../shared/peer/link.ts";
 import type { AcceptOptions, StreamPort } from "./stream_port.ts";
 import { type Dials, oneWayProtocol, TlsStreams } from "./tls_streams.ts";
+import type { PeerTiming } from "../../../shared/peer/peer_timing.ts";
+import { ConnectionMonitor } from "./connection_monitor.ts";
+import { TlsStream } from "./tls_stream.ts";
 
 interface Accepted {
   readonly protocol: string;
@@ -23,6 +26,8 @@ interface Accepted {
 /** A stream port that works after attach() has given it the node. */
 export class PeerStreams implements StreamPort {
   readonly #admission: Admission;
+  readonly #monitor = new ConnectionMonitor((peer) => this.#connectionTo(peer));
+  readonly timing: PeerTiming = this.#monitor.timing;
   readonly #public: boolean;
   readonly #accepted: Accepted[] = [];
   readonly #listeners: ((event: PeerEvent) => void)[] = [];
@@ -100,6 +105,7 @@ export class PeerStreams implements StreamPort {
 
   /** Informs listeners; the host calls it for every event of admission. */
   announce(event: PeerEvent): void {
+    if (event.kind === "admitted" || event.kind === "gone") this.#monitor.update(event.id);
     for (const listener of this.#listeners) listener(event);
   }
 
@@ -109,6 +115,12 @@ export class PeerStreams implements StreamPort {
   }
 
   async attach(node: Libp2p): Promise<void> {
+    node.addEventListener("start", () => this.#monitor.start());
+    node.addEventListener("connection:open", ({ detail }) => {
+      this.#monitor.watch(detail);
+      const peer = asNodeId(detail.remotePeer.toString());
+      void this.#admission.settled(detail).then(() => this.#monitor.update(peer));
+    });
     for (const entry of this.#accepted) {
       await node.handle(
         entry.protocol,
@@ -131,6 +143,7 @@ export class PeerStreams implements StreamPort {
   }
 
   async stop(): Promise<void> {
+    this.#monitor.stop();
     await this.#tls?.stop();
   }
 
@@ -178,6 +191,10 @@ export class PeerStreams implements StreamPort {
   #counted(stream: ByteStream, connection: Connection): ByteStream {
     const count = this.#counts.get(connection) ?? { bytesIn: 0, bytesOut: 0 };
     this.#counts.set(connection, count);
+    if (stream instanceof TlsStream) {
+      const peer = asNodeId(connection.remotePeer.toString());
+      stream.onRead((bytes) => this.#monitor.timing.received(peer, bytes));
+    }
     return countStream(stream, count);
   }
 

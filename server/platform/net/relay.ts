@@ -24,6 +24,7 @@ import { relayOf } from "./address.ts";
 import type { Admission } from "./admission.ts";
 import { gatedComponents } from "./gated_registrar.ts";
 import { countStream } from "./peer_streams.ts";
+import type { PeerTiming } from "../../../shared/peer/peer_timing.ts";
 
 type ServerComponents = Parameters<ReturnType<typeof circuitRelayServer>>[0];
 type TransportComponents = Parameters<ReturnType<typeof circuitRelayTransport>>[0];
@@ -82,11 +83,13 @@ export class Relay {
   };
 
   /** The direct connections to other members, the nearest first. */
-  candidates(): readonly Connection[] {
+  candidates(timing: PeerTiming): readonly Connection[] {
+    const distanceMs = ({ remotePeer }: Connection) =>
+      timing.roundTrip(asNodeId(`${remotePeer}`))?.minMs ?? Number.MAX_VALUE;
     const { admission } = this.#options;
     const peers = new Set(admission.connections().map(({ remotePeer }) => `${remotePeer}`));
     return [...peers].flatMap((peer) => this.#direct(peer).slice(0, 1))
-      .toSorted((one, other) => (one.rtt ?? Number.MAX_VALUE) - (other.rtt ?? Number.MAX_VALUE));
+      .toSorted((one, other) => distanceMs(one) - distanceMs(other));
   }
 
   /** Call it for each connection when it has settled or closed. */

@@ -5,6 +5,7 @@ import type { NodeId } from "../../../shared/base/ids.ts";
 import type { Caller, PeerRole } from "../../../shared/peer/caller.ts";
 import type { ByteStream } from "../../../shared/peer/link.ts";
 import type { PeerEvent } from "./network.ts";
+import type { PeerTiming } from "../../../shared/peer/peer_timing.ts";
 
 export interface AcceptOptions {
   /** Roles that may open this protocol. */
@@ -19,6 +20,7 @@ export interface AcceptOptions {
 }
 
 export interface StreamPort {
+  readonly timing: PeerTiming;
   /** Whether an admitted connection to the peer is open; if asked for, a stranger's counts too. */
   reachable(peer: NodeId): boolean;
   /** Where bytes for a peer go first: to its relay, or to itself. Undefined on this machine. */

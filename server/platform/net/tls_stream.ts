@@ -20,6 +20,8 @@ import type { ByteStream, StreamListener } from "../../../shared/peer/link.ts";
 
 /** Deno returns one TLS record a call, of 16 KiB. Those of a large frame are used together. */
 const pieceBytesMax = 128 * KiB;
+/** On a slow connection, smaller pieces are delivered, so that the reader sees progress. */
+const gatherMsMax = 100;
 /** Calls that need not wait end at once. After so many bytes, other work gets its turn. */
 const turnBytes = 256 * KiB;
 
@@ -45,6 +47,7 @@ export class TlsStream extends TypedEventEmitter<MessageStreamEvents> implements
   #expected = 0;
   #untilTurn = turnBytes;
   #listener: StreamListener | undefined;
+  #onRead: ((bytes: number) => void) | undefined;
   #onWritten: ((bytes: Uint8Array) => void) | undefined;
 
   constructor(connections: TlsConnections) {
@@ -88,6 +91,11 @@ export class TlsStream extends TypedEventEmitter<MessageStreamEvents> implements
     this.#onWritten = listener;
   }
 
+  /** Reports the size of each read, before the bytes are gathered for `onBytes`. */
+  onRead(listener: (bytes: number) => void): void {
+    this.#onRead = listener;
+  }
+
   abort(error: Error): void {
     if (this.status !== "open") return;
     this.status = "aborted";
@@ -105,12 +113,16 @@ export class TlsStream extends TypedEventEmitter<MessageStreamEvents> implements
     try {
       for (;;) {
         let bytes = 0;
+        const gatherUntil = performance.now() + gatherMsMax;
         do {
           const got = await this.#connections.incoming.read(buffer.subarray(bytes));
           if (got === null) throw new Error("Closing stream: the peer closed it");
           bytes += got;
+          this.#onRead?.(got);
           if (this.#isTurnOver(got)) await turn();
-        } while (bytes < Math.min(this.#expected, buffer.length));
+        } while (
+          bytes < Math.min(this.#expected, buffer.length) && performance.now() < gatherUntil
+        );
         if (this.readStatus === "paused") await this.#resumed.promise;
         if (this.status !== "open") return;
         this.#tell(buffer.subarray(0, bytes));

@@ -9,6 +9,7 @@ import type { ByteStream, StreamListener } from "../../../shared/peer/link.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import type { Channel, ChannelHandler } from "../../../server/platform/net/network.ts";
 import type { StreamPort } from "../../../server/platform/net/stream_port.ts";
+import { createTimingDriver } from "../../../server/platform/net/timing_driver.ts";
 
 /** What one process has of the network. */
 export interface Socket {
@@ -50,10 +51,18 @@ export class Wire {
         retriable: true,
       });
     };
+    const timing = createTimingDriver((probe) =>
+      reach(probe.peer).then(
+        () => timing.answered(probe, performance.now()),
+        () => timing.reset(probe.peer, { isConnected: false }),
+      )
+    );
     const streams: StreamPort = {
+      timing,
       reachable: (peer) => this.#listening.has(peer),
       open: async (peer) => {
         const other = await reach(peer);
+        if (timing.roundTrip(peer) === undefined) timing.reset(peer, { isConnected: true });
         const [near, far] = StreamEnd.pair(() => this.delay());
         own.ends.add(near);
         other.ends.add(far);

@@ -13,6 +13,7 @@ import type { ChannelLimits } from "../../../../../server/platform/net/network.t
 import { createPeerTurns } from "../../../../../server/platform/net/peer_turns.ts";
 import type { StreamPort } from "../../../../../server/platform/net/stream_port.ts";
 import { addressOf, listenHttp, until, withHosts } from "./test_hosts.ts";
+import { createTimingDriver } from "../../../../../server/platform/net/timing_driver.ts";
 
 const limits: ChannelLimits = {
   messageBytesMax: 64 * 1024,
@@ -242,6 +243,7 @@ Deno.test("a channel keeps one stream to a peer while routes change", async () =
   const opened: ByteStream[] = [];
   let route = {};
   const streams = {
+    timing: createTimingDriver(() => undefined),
     reachable: () => true,
     route: () => route,
     open: async () => {

@@ -5,6 +5,7 @@ import { asNodeId } from "../../../../../shared/base/ids.ts";
 import type { ByteStream } from "../../../../../shared/peer/link.ts";
 import { createPeerLinks } from "../../../../../server/platform/net/peer_links.ts";
 import type { StreamPort } from "../../../../../server/platform/net/stream_port.ts";
+import { createTimingDriver } from "../../../../../server/platform/net/timing_driver.ts";
 
 const peer = asNodeId("peer");
 
@@ -13,6 +14,7 @@ Deno.test("peek() uses the old link until the one over a better connection is op
   let opens = 0;
   let opened = Promise.withResolvers<void>();
   const streams = {
+    timing: createTimingDriver(() => undefined),
     reachable: () => true,
     route: () => route,
     open: async () => {
@@ -64,6 +66,7 @@ Deno.test("a hasty link moves to the best route only when it is used often", asy
   const route = {};
   const opens: (boolean | undefined)[] = [];
   const streams = {
+    timing: createTimingDriver(() => undefined),
     reachable: () => true,
     route: () => route,
     open: (...[, , , isHasty]) => {
@@ -94,6 +97,7 @@ Deno.test("get() gives a link without TLS while TLS takes long, and moves on lat
   const tls = Promise.withResolvers<ByteStream>();
   const [plain, secure] = [{}, {}] as [ByteStream, ByteStream];
   const streams = {
+    timing: createTimingDriver(() => undefined),
     reachable: () => true,
     triesTls: () => true,
     open: (...[, , , isHasty]) => isHasty ? Promise.resolve(plain) : tls.promise,

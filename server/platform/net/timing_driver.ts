@@ -1,0 +1,27 @@
+// Runs the peer timing state machine on the real clock. Its timer runs only while a deadline or a
+// probe is pending, so it needs no stop() and costs an idle node nothing.
+
+import { PeerTimingMachine, type Probe, timingTickMs } from "../../../shared/peer/peer_timing.ts";
+
+/** Creates a machine that ticks by itself. The caller reports connections, bytes and responses. */
+export function createTimingDriver(sendProbe: (probe: Probe) => void): PeerTimingMachine {
+  let isScheduled = false;
+  const machine = new PeerTimingMachine(schedule);
+
+  function schedule(): void {
+    if (isScheduled) return;
+    isScheduled = true;
+    const scheduledAt = performance.now();
+    setTimeout(() => {
+      const now = performance.now();
+      try {
+        for (const probe of machine.tick({ now, elapsedMs: now - scheduledAt })) sendProbe(probe);
+      } finally {
+        isScheduled = false;
+        if (!machine.isIdle) schedule();
+      }
+    }, timingTickMs);
+  }
+
+  return machine;
+}

@@ -1,0 +1,232 @@
+// Distinguishes a slow peer from a failed one. Callers state a deadline as it would be on a LAN,
+// and this state machine extends it by what it has measured for that peer.
+//
+// It probes a peer while data arrives from it or a caller waits for it. The responses give the
+// round trip. Any byte from the peer counts as progress, including the peer's own probes. So a
+// sender sees progress even while its probes are queued behind the data that it sends.
+//
+// Deadlines advance only in tick(), and by a limited step. Time in which this process was paused
+// or waited for a CPU therefore does not count against a peer.
+
+import type { NodeId } from "../base/ids.ts";
+import { KiB } from "../base/limits.ts";
+import { type RoundTrip, RoundTripEstimator } from "../base/round_trip.ts";
+
+/** The interval of tick() while there is work, and so the precision of deadlines. */
+export const timingTickMs = 50;
+const stepMsMax = 2 * timingTickMs;
+const probeEveryMs = 250;
+const probesPendingMax = 256;
+/** Receiving this much triggers a probe. An idle peer takes many seconds to send it. */
+const probeAfterBytes = 8 * KiB;
+/** The first samples of a connection are inflated by its handshakes, so several are taken. */
+const firstProbes = 8;
+/** Probing continues while the timeout exceeds twice the latest sample by more than this. */
+const outdatedMs = 100;
+/** TCP doubles its timer after each loss, so this many timeouts cover two losses in a row. */
+const allowedTimeouts = 4;
+/** Another program can fill a home router's queue faster than probes can measure it. */
+const suddenQueueMs = 2_500;
+const allowanceMsMax = 60_000;
+/** The rate assumed for a large request: an eighth of a 1 Mbit/s connection. */
+const bytesPerMsMin = 16;
+
+/** The deadline of one response. */
+export interface ReplyDeadline {
+  /** The timeout that would apply on a LAN. */
+  readonly workMs: number;
+  /** The size of the request. A large one gets extra time unless the peer has stalled. */
+  readonly sentBytes?: number;
+  /** Called at each tick. Returning true restarts the deadline. */
+  readonly isProgressing?: () => boolean;
+}
+
+/** Estimates and deadlines for all peers. Each `on` method returns a function that cancels it. */
+export interface PeerTiming {
+  /** Undefined until the peer has responded to a probe on its current connection. */
+  roundTrip(peer: NodeId): RoundTrip | undefined;
+  /** The time to add to a LAN deadline for one exchange with the peer. Near zero on a LAN. */
+  allowanceMs(peer: NodeId): number;
+  /** Whether the peer has sent nothing since a probe, for `baseMs` plus its allowance. */
+  isStalled(peer: NodeId, baseMs: number): boolean;
+  /** Probes the peer, and calls back once it has sent nothing for `baseMs` plus its allowance. */
+  onStall(peer: NodeId, baseMs: number, callback: () => void): () => void;
+  /** Calls back once a response is overdue, even if the peer still sends other data. */
+  onOverdue(peer: NodeId, deadline: ReplyDeadline, callback: () => void): () => void;
+}
+
+/** A probe that the driver must send. The peer echoes its ID. */
+export interface Probe {
+  readonly peer: NodeId;
+  readonly id: number;
+}
+
+interface Wait extends ReplyDeadline {
+  readonly callback: () => void;
+  waitedMs: number;
+}
+
+interface Path {
+  estimator: RoundTripEstimator;
+  /** The send times of unanswered probes by ID, oldest first. */
+  readonly pending: Map<number, number>;
+  readonly waits: Set<Wait>;
+  isConnected: boolean;
+  nextId: number;
+  probesWanted: number;
+  probedAt: number;
+  bytesSinceProbe: number;
+  isHeard: boolean;
+  silentMs: number;
+  /** The age of the oldest unanswered probe when the peer was last heard. */
+  backlogMs: number;
+}
+
+/** The state machine behind PeerTiming. It reads no clock, and no method throws. */
+export class PeerTimingMachine implements PeerTiming {
+  readonly #paths = new Map<NodeId, Path>();
+  readonly #active = new Map<NodeId, Path>();
+  readonly #wake: () => void;
+
+  /** @param wake asks the driver to call tick() until `isIdle` */
+  constructor(wake: () => void) {
+    this.#wake = wake;
+  }
+
+  get isIdle(): boolean {
+    return this.#active.size === 0;
+  }
+
+  roundTrip(peer: NodeId): RoundTrip | undefined {
+    return this.#paths.get(peer)?.estimator.current;
+  }
+
+  allowanceMs(peer: NodeId): number {
+    const path = this.#paths.get(peer);
+    if (path === undefined || !path.isConnected) return 0;
+    const { timeoutMs = 0, isDistant = true } = path.estimator.current ?? {};
+    const measuredMs = Math.max(allowedTimeouts * timeoutMs, 2 * path.backlogMs);
+    return Math.min(allowanceMsMax, measuredMs + (isDistant ? suddenQueueMs : 0));
+  }
+
+  isStalled(peer: NodeId, baseMs: number): boolean {
+    return (this.#paths.get(peer)?.silentMs ?? 0) > baseMs + this.allowanceMs(peer);
+  }
+
+  onStall(peer: NodeId, baseMs: number, callback: () => void): () => void {
+    return this.onOverdue(peer, { workMs: baseMs, sentBytes: Infinity }, callback);
+  }
+
+  onOverdue(peer: NodeId, deadline: ReplyDeadline, callback: () => void): () => void {
+    // Part of the current tick has already passed, and a deadline must not expire early.
+    const wait = { ...deadline, callback, waitedMs: this.isIdle ? 0 : -timingTickMs };
+    const { waits } = this.#activate(peer);
+    waits.add(wait);
+    return () => void waits.delete(wait);
+  }
+
+  /** Discards the estimate after the peer's preferred connection has changed or closed. */
+  reset(peer: NodeId, { isConnected }: { readonly isConnected: boolean }): void {
+    const path = this.#activate(peer);
+    const probesWanted = isConnected ? firstProbes : 0;
+    const { waits, nextId } = path;
+    Object.assign(path, newPath(), { waits, nextId, isConnected, probesWanted });
+  }
+
+  /** Requests one probe, to keep the estimate of an idle peer current. */
+  refresh(peer: NodeId): void {
+    this.#activate(peer).probesWanted ||= 1;
+  }
+
+  /** Records bytes that arrived from the peer on any connection. */
+  received(peer: NodeId, bytes: number): void {
+    const path = this.#paths.get(peer);
+    if (path === undefined) return;
+    path.isHeard = true;
+    path.silentMs = 0;
+    path.bytesSinceProbe += bytes;
+    if (path.bytesSinceProbe >= probeAfterBytes && !this.#active.has(peer)) this.#activate(peer);
+  }
+
+  /** Records the response to a probe. */
+  answered({ peer, id }: Probe, now: number): void {
+    const path = this.#paths.get(peer);
+    const sentAt = path?.pending.get(id);
+    if (path === undefined || sentAt === undefined) return;
+    for (const earlier of path.pending.keys()) if (earlier <= id) path.pending.delete(earlier);
+    this.received(peer, 0);
+    const sampleMs = now - sentAt;
+    path.estimator.add({ sampleMs, now });
+    // An estimate that stayed high after congestion would delay the detection of a failure.
+    if ((path.estimator.current?.timeoutMs ?? 0) > 2 * sampleMs + outdatedMs) this.refresh(peer);
+  }
+
+  /** Advances all deadlines, and runs the callbacks of expired ones. @returns the probes to send */
+  tick({ now, elapsedMs }: { readonly now: number; readonly elapsedMs: number }): Probe[] {
+    const stepMs = Math.min(elapsedMs, stepMsMax);
+    const probes: Probe[] = [];
+    for (const [peer, path] of [...this.#active]) {
+      const [oldestSentAt = now] = path.pending.values();
+      if (path.isHeard) path.backlogMs = now - oldestSentAt;
+      else if (path.pending.size > 0 || !path.isConnected) path.silentMs += stepMs;
+      path.isHeard = false;
+      const longestMs = advanceWaits(path, { stepMs, allowanceMs: this.allowanceMs(peer) });
+      const isLate = longestMs > (path.estimator.current?.minMs ?? 0) + timingTickMs;
+      const wantsProbe = path.isConnected && path.pending.size < probesPendingMax &&
+        (isLate || path.probesWanted > 0 || path.bytesSinceProbe >= probeAfterBytes);
+      if (wantsProbe && now - path.probedAt >= probeEveryMs) {
+        const id = path.nextId++;
+        path.pending.set(id, now);
+        [path.probedAt, path.bytesSinceProbe] = [now, 0];
+        path.probesWanted = Math.max(0, path.probesWanted - 1);
+        probes.push({ peer, id });
+      }
+      if (wantsProbe || path.waits.size > 0 || path.pending.size > 0) continue;
+      this.#active.delete(peer);
+      if (!path.isConnected) this.#paths.delete(peer);
+    }
+    return probes;
+  }
+
+  #activate(peer: NodeId): Path {
+    const path = this.#paths.get(peer) ?? newPath();
+    this.#paths.set(peer, path);
+    this.#active.set(peer, path);
+    this.#wake();
+    return path;
+  }
+}
+
+/** Expires the waits that are overdue. @returns the longest time that any of them has waited */
+function advanceWaits(
+  path: Path,
+  { stepMs, allowanceMs }: { readonly stepMs: number; readonly allowanceMs: number },
+): number {
+  let longestMs = 0;
+  for (const wait of path.waits) {
+    wait.waitedMs = wait.isProgressing?.() ? 0 : wait.waitedMs + stepMs;
+    longestMs = Math.max(longestMs, wait.waitedMs);
+    const limitMs = wait.workMs + allowanceMs;
+    const sendingMs = path.silentMs >= limitMs ? 0 : (wait.sentBytes ?? 0) / bytesPerMsMin;
+    if (wait.waitedMs < limitMs + sendingMs) continue;
+    path.waits.delete(wait);
+    wait.callback();
+  }
+  return longestMs;
+}
+
+function newPath(): Path {
+  return {
+    estimator: new RoundTripEstimator(),
+    pending: new Map(),
+    waits: new Set(),
+    isConnected: false,
+    nextId: 0,
+    probesWanted: 0,
+    probedAt: -Infinity,
+    bytesSinceProbe: 0,
+    isHeard: false,
+    silentMs: 0,
+    backlogMs: 0,
+  };
+}
