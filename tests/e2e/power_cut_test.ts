@@ -2,9 +2,10 @@
 
 import assert from "node:assert/strict";
 import { needing } from "../gate/needs.ts";
+import { driveNeeds } from "../lab/drive.ts";
 import { cutPower } from "./power_cuts.ts";
 
 Deno.test({
-  ...needing(["mkfs.btrfs", "mkfs.ext4"], "a node has all that it acknowledged after power cuts"),
+  ...needing(driveNeeds, "a node has all that it acknowledged after power cuts"),
   fn: async () => assert.ok(await cutPower({ nodes: 1, cuts: 2, seed: 1 }) > 30),
 });

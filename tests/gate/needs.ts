@@ -19,6 +19,7 @@ export type Need =
   | "cjpeg"
   | "openssl"
   | "fish"
+  | "fuse"
   | "firefox-esr"
   | "nft"
   | "nginx"
@@ -74,6 +75,7 @@ const remedies: Readonly<Record<Need, string>> = {
   openssl: "the Debian package openssl",
   "firefox-esr": "the Debian package firefox-esr",
   fish: "the Debian package fish",
+  fuse: "a kernel with FUSE and time namespaces, and permission to mount (root)",
   glewlwyd: "the Debian package glewlwyd",
   nft: "the Debian package nftables",
   nginx: "the Debian package nginx-light",
@@ -131,6 +133,7 @@ export function remedyOf(testName: string): string | undefined {
 /** Whether the need is met on this machine. @throws never */
 export function isPresent(need: Need): boolean {
   if (["ip", "mount", "s3fs"].includes(need) && Deno.uid() !== 0) return false;
+  if (need === "fuse") return Deno.uid() === 0 && canOpen("/dev/fuse");
   if (need === "s3fs" && !canOpen("/dev/fuse")) return false;
   if (need.startsWith("mkfs.") && !canOpen("/dev/loop-control")) return false;
   if (need === "other-systems") return (Deno.env.get("SKYRING_SYSTEMS") ?? "") !== "";
