@@ -274,13 +274,18 @@ export const profileBytesMax = 2 * KiB;
 /** HTTP sockets: one for each tab, tool and proxy of a small group. More wait in the backlog. */
 export const httpConnectionsMax = 1_024;
 export const httpHeaderBytesMax = 16 * KiB;
-/** A browser sends its headers at once. A client that sends them slowly is closed. */
-export const httpHeadersTimeoutMs = 5_000;
-/** A connection without a byte in either direction is closed after this time. */
+/** Time for a request's headers. It allows two TCP retransmissions behind a full router queue. */
+export const httpHeadersTimeoutMs = 20_000;
+/** A silent connection is closed after this time, unless the client is waiting for the server. */
 export const httpIdleTimeoutMs = 60_000;
 /** An upload must bring this many bytes in each window of time. */
-export const httpBodyWindowMs = 20_000;
+export const httpBodyWindowMs = 60_000;
 export const httpBodyBytesPerWindowMin = 16 * KiB;
+/**
+ * After a pause of the process, timers fire before sockets are read. So an expired client timeout is
+ * checked again after this delay, when any data that arrived meanwhile has been seen.
+ */
+export const timeoutRecheckMs = 250;
 /** After an early answer, the node reads on within these limits: so the client sees the answer. */
 export const httpLingerBytesMax = 64 * MiB;
 export const httpLingerMs = 1_000;

@@ -49,12 +49,12 @@ Deno.test("createHttpServer() closes half-open clients while others are served",
     try {
       const answer = await fetch(`http://127.0.0.1:${port}/`);
       assert.equal(await answer.text(), "ok");
-      await Promise.all(slow.map((client) => client.closed(9_000)));
+      await Promise.all(slow.map((client) => client.closed()));
     } finally {
       clearInterval(trickle);
       slow.forEach((client) => client.socket.destroy());
     }
-  });
+  }, { headersMs: 2_000 });
 });
 
 Deno.test("createListener() lets other work run during a body that never waits", async () => {

@@ -27,6 +27,7 @@ import { type S3Domains, s3RouteOf } from "./s3_routing.ts";
 import { piecesOf, streamOf, wholeBodyOf } from "./responses.ts";
 import { type TargetReader, targetReader } from "./target.ts";
 import { loggedOf, type RequestEnd } from "./request_end.ts";
+import { UploadKeepalive } from "./upload_keepalive.ts";
 
 /** With cached blocks and a fast client nothing waits. After this time, other work may run. */
 const turnMs = 10;
@@ -49,11 +50,14 @@ export interface ListenerOptions {
   readonly onWritten?: ((bytes: Uint8Array) => void) | undefined;
   /** See body_chunks.ts; for tests. */
   readonly bodyWindowMs?: number;
+  /** The interval of upload_keepalive.ts; for tests. */
+  readonly keepaliveMs?: number;
 }
 
 interface Listener extends ListenerOptions {
   readonly handler: FetchHandler;
   readonly readTarget: TargetReader;
+  readonly keepalive: UploadKeepalive;
 }
 
 /** The `request` (and `checkContinue`) listener that feeds `handler`. @throws never */
@@ -61,7 +65,8 @@ export function createListener(
   handler: FetchHandler,
   options: ListenerOptions,
 ): (incoming: IncomingMessage, outgoing: ServerResponse, expectsContinue?: boolean) => void {
-  const listener = { ...options, handler, readTarget: targetReader(options) };
+  const keepalive = new UploadKeepalive(options.keepaliveMs);
+  const listener = { ...options, handler, keepalive, readTarget: targetReader(options) };
   return (incoming, outgoing, expectsContinue = false) => {
     const connection = options.connectionOf(incoming.socket);
     const exchange: Exchange = { incoming, outgoing, connection, holdsBody: expectsContinue };
@@ -136,7 +141,7 @@ function rawRequest(exchange: Exchange, listener: Listener): RawRequest {
 }
 
 /** The body of a request; null for methods without one. */
-function bodyOf(exchange: Exchange, { bodyWindowMs }: Listener): Chunks | null {
+function bodyOf(exchange: Exchange, { bodyWindowMs, keepalive }: Listener): Chunks | null {
   const { incoming, outgoing } = exchange;
   if (incoming.method === "GET" || incoming.method === "HEAD" || !hasBody(incoming)) return null;
   const onFirstRead = () => {
@@ -144,7 +149,7 @@ function bodyOf(exchange: Exchange, { bodyWindowMs }: Listener): Chunks | null {
     exchange.holdsBody = false;
     outgoing.writeContinue();
   };
-  return bodyChunks(incoming, { onFirstRead, bodyWindowMs });
+  return keepalive.wrap(bodyChunks(incoming, { onFirstRead, bodyWindowMs }), outgoing);
 }
 
 /** @throws {SkyringError} bad_request, bad_name */

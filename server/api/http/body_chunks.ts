@@ -7,7 +7,11 @@
 
 import type { IncomingMessage } from "node:http";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { httpBodyBytesPerWindowMin, httpBodyWindowMs } from "../../../shared/base/limits.ts";
+import {
+  httpBodyBytesPerWindowMin,
+  httpBodyWindowMs,
+  timeoutRecheckMs,
+} from "../../../shared/base/limits.ts";
 import { adoptPiece } from "../../platform/net/socket_buffers.ts";
 
 /** `onFirstRead` runs once, before the first byte is asked for. */
@@ -134,12 +138,13 @@ function stallClock(windowMs: number): {
   let waitedMs = 0;
   let bytes = 0;
   let waiting: { readonly since: number; readonly onStall: () => void } | undefined;
-  const look = () => {
+  const look = (isRecheck = false) => {
     timer = undefined;
     if (waiting === undefined) return;
     const leftMs = windowMs - waitedMs - (performance.now() - waiting.since);
     if (leftMs > 0) timer = setTimeout(look, leftMs);
-    else waiting.onStall();
+    else if (isRecheck) waiting.onStall();
+    else timer = setTimeout(() => look(true), timeoutRecheckMs);
   };
   return {
     wait(onStall) {

@@ -3,7 +3,8 @@
 //
 // Why node:http: unlike Deno.serve, it limits headers and connections and closes half-open
 // requests. requestTimeout stays off, because an upload may take hours. body_chunks.ts cuts off
-// slow bodies, the inactivity timeout silent sockets, and headersTimeout slow headers.
+// slow bodies, the inactivity timeout silent sockets, and headersTimeout slow headers. None of
+// them counts time in which the client waits for the server.
 
 import { createServer, type IncomingMessage, type Server } from "node:http";
 import { createServer as createTlsServer, type Server as TlsServer } from "node:https";
@@ -15,12 +16,15 @@ import {
   httpIdleTimeoutMs,
   httpLingerMs,
   httpStopGraceMs,
+  timeoutRecheckMs,
 } from "../../../shared/base/limits.ts";
 import type { Log } from "../../platform/work/log.ts";
-import { keepSockets } from "./http_sockets.ts";
+import { type HttpSocket, keepSockets } from "./http_sockets.ts";
 import { createListener, type FetchHandler, type ListenerOptions } from "./adapter.ts";
 import { createRequestEnd, type RequestEnd } from "./request_end.ts";
 import { ServedCertificate, type TlsSource } from "./served_certificate.ts";
+
+const headerCheckMs = 500;
 
 /** Parser errors that have an HTTP status of their own. */
 const clientErrors: ReadonlyMap<string, string> = new Map([
@@ -45,6 +49,7 @@ interface HttpLimits {
   readonly idleMs: number;
   readonly headersMs: number;
   readonly bodyWindowMs: number;
+  readonly keepaliveMs: number;
   readonly connectionsMax: number;
 }
 
@@ -69,7 +74,7 @@ export function createHttpServer(handler: FetchHandler, options: HttpServerOptio
   const certificate = options.tls && new ServedCertificate(options.tls, log);
   const encrypted = certificate !== undefined;
   const settings = {
-    connectionsCheckingInterval: 500,
+    connectionsCheckingInterval: headerCheckMs,
     headersTimeout: limits.headersMs ?? httpHeadersTimeoutMs,
     requestTimeout: 0,
     // The inactivity timeout is enough. Another one would start and stop a timer for each request.
@@ -90,33 +95,83 @@ export function createHttpServer(handler: FetchHandler, options: HttpServerOptio
     ...certificate.pair,
     handshakeTimeout: settings.headersTimeout,
   }) as unknown as Server;
+  skipLateHeaderChecks(node);
   certificate?.onRenewed((pair) => (node as TlsServer).setSecureContext(pair));
   node.once("listening", () => certificate && node.once("close", certificate.follow()));
   const connectionOf = keepSockets(node, { log, encrypted, ...limits });
-  node.setTimeout(limits.idleMs ?? httpIdleTimeoutMs, (socket) => socket.destroy());
+  const { idleMs = httpIdleTimeoutMs } = limits;
+  node.setTimeout(
+    idleMs,
+    (socket) => closeIfIdle(socket, { connection: connectionOf(socket), idleMs }),
+  );
   const isStopping = () => !node.listening;
   const end = createRequestEnd(log);
   const given = { log, end, s3, version, encrypted, onWritten, connectionOf, isStopping };
   const serve = createListener(handler, { ...given, ...limits });
   node.on("request", (incoming, outgoing) => serve(incoming, outgoing));
   node.on("checkContinue", (incoming, outgoing) => serve(incoming, outgoing, true));
-  node.on("clientError", (error, socket) => {
+  node.on("clientError", (error, duplex) => {
+    const socket = duplex as Socket;
+    const connection = connectionOf(socket);
     const code = String(Reflect.get(error, "code"));
     log.debug("http_client_error", { error });
-    // In the middle of an answer, the client would take this text for a part of the body.
-    if (!socket.writable || connectionOf(socket as Socket).isAnswered()) {
-      return void socket.destroy();
-    }
-    const status = clientErrors.get(code) ?? "400 Bad Request";
-    // Destroyed after the write, because a half-open client would keep the socket.
-    const known = options.version === undefined ? "" : `Skyring-Version: ${options.version}\r\n`;
-    const answer = `HTTP/1.1 ${status}\r\nConnection: close\r\n${known}Content-Length: 0\r\n\r\n`;
-    socket.end(answer, () => socket.destroy());
-    // Before TLS is established, nothing can be written and no write ends.
-    const late = setTimeout(() => socket.destroy(), httpLingerMs);
-    socket.once("close", () => clearTimeout(late));
+    // Clients open spare connections, and would read a 408 as the response to their next request.
+    if (socket.bytesRead === 0) socket.destroy();
+    else rejectRequest(socket, { code, connection, version });
   });
   return { node, end, certificate, start: () => listen(node, options), stop: () => close(node) };
+}
+
+/** Closes a socket whose inactivity timeout expired, unless the server caused the silence. */
+function closeIfIdle(
+  socket: Socket,
+  { connection, idleMs }: { readonly connection: HttpSocket; readonly idleMs: number },
+): void {
+  if (connection.isAnswered() && socket.writableLength === 0) {
+    // TCP keep-alive detects a client that vanishes during the wait, and preserves NAT mappings.
+    return void socket.setKeepAlive(true, httpIdleTimeoutMs).setTimeout(idleMs);
+  }
+  const transferred = () => socket.bytesRead + socket.bytesWritten - socket.writableLength;
+  const before = transferred();
+  setTimeout(() => transferred() === before && socket.destroy(), timeoutRecheckMs).unref();
+}
+
+/**
+ * Disables the header timeout for any check that runs late: the process was paused or overloaded, so
+ * the headers may be waiting in the socket. node:http reads the property once per check, and offers
+ * no way to undo an expiry.
+ */
+function skipLateHeaderChecks(node: Server): void {
+  const { headersTimeout } = node;
+  let checkedAt = performance.now();
+  Object.defineProperty(node, "headersTimeout", {
+    get() {
+      const previous = checkedAt;
+      checkedAt = performance.now();
+      return checkedAt - previous > headerCheckMs + timeoutRecheckMs ? 0 : headersTimeout;
+    },
+  });
+}
+
+/** Responds to a request that the HTTP parser rejected with `code`, and closes its socket. */
+function rejectRequest(
+  socket: Socket,
+  { code, connection, version }: {
+    readonly code: string;
+    readonly connection: HttpSocket;
+    readonly version: string | undefined;
+  },
+): void {
+  // In the middle of a response, the client would read this text as part of the body.
+  if (!socket.writable || connection.isAnswered()) return void socket.destroy();
+  const status = clientErrors.get(code) ?? "400 Bad Request";
+  const known = version === undefined ? "" : `Skyring-Version: ${version}\r\n`;
+  const answer = `HTTP/1.1 ${status}\r\nConnection: close\r\n${known}Content-Length: 0\r\n\r\n`;
+  // Destroyed after the write, because a half-open client would keep the socket.
+  socket.end(answer, () => socket.destroy());
+  // Before TLS is established, a write never completes.
+  const late = setTimeout(() => socket.destroy(), httpLingerMs);
+  socket.once("close", () => clearTimeout(late));
 }
 
 function listen(node: Server, options: HttpServerOptions): Promise<number> {

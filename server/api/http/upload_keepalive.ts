@@ -1,0 +1,106 @@
+// Keeps the AWS CLI and boto3 from timing out while their uploads wait for a slow uplink.
+//
+// They send ten parts of 8 MiB at once, and fail a part when one socket read or write blocks for 60
+// seconds. Replicating that much at 10 Mbit/s takes over two minutes. So the server buffers a little
+// more of a waiting body at each interval, which unblocks the client's write. Once it has the whole
+// body, it repeats "100 Continue", which unblocks the client's read.
+//
+// RFC 9110, section 15.2, permits any number of interim responses, but some HTTP libraries fail on
+// them. Other clients therefore get neither measure: buffering alone would only lengthen the
+// silence after their last byte.
+
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { MiB } from "../../../shared/base/limits.ts";
+import type { Chunks } from "./body_chunks.ts";
+
+const defaultIntervalMs = 15_000;
+/** Linux wakes a blocked writer only when a third of its send buffer, up to 4 MiB, is free. */
+const bytesPerInterval = 2 * MiB;
+const bufferedBytesMax = { perUpload: 16 * MiB, total: 128 * MiB } as const;
+
+/** The keep-alive timers of one server's uploads, which share a memory budget. */
+export class UploadKeepalive {
+  readonly #intervalMs: number;
+  readonly #bodies = new Set<BufferedBody>();
+
+  constructor(intervalMs: number = defaultIntervalMs) {
+    this.#intervalMs = intervalMs;
+  }
+
+  /** Keeps the request alive until its response starts. @returns the body for the handler */
+  wrap(chunks: Chunks, outgoing: ServerResponse): Chunks {
+    if (!acceptsRepeatedContinue(outgoing.req)) return chunks;
+    const body = new BufferedBody(chunks);
+    let receivedBefore = 0;
+    const timer = setInterval(() => {
+      if (outgoing.headersSent) return;
+      if (outgoing.req.complete) return outgoing.writeContinue();
+      const target = receivedBefore + bytesPerInterval;
+      receivedBefore = Math.max(target, body.receivedBytes);
+      void body.readAhead(() => body.receivedBytes < target && this.#hasSpaceFor(body));
+    }, this.#intervalMs);
+    this.#bodies.add(body);
+    outgoing.once("close", () => {
+      clearInterval(timer);
+      this.#bodies.delete(body);
+    });
+    return body;
+  }
+
+  #hasSpaceFor(body: BufferedBody): boolean {
+    const total = this.#bodies.values().reduce((sum, each) => sum + each.bufferedBytes, 0);
+    return body.bufferedBytes < bufferedBytesMax.perUpload && total < bufferedBytesMax.total;
+  }
+}
+
+function acceptsRepeatedContinue({ headers }: IncomingMessage): boolean {
+  return headers.expect !== undefined &&
+    /\b(aws-cli|botocore)\//i.test(headers["user-agent"] ?? "");
+}
+
+/** A request body that can be read ahead of its consumer. Errors keep their position in it. */
+class BufferedBody implements Chunks {
+  receivedBytes = 0;
+  bufferedBytes = 0;
+  readonly #source: Chunks;
+  readonly #reads: Promise<IteratorResult<Uint8Array>>[] = [];
+  /** False while a read is pending, since the source allows only one, and after the last read. */
+  #canRead = true;
+
+  constructor(source: Chunks) {
+    this.#source = source;
+  }
+
+  async readAhead(shouldContinue: () => boolean): Promise<void> {
+    while (this.#canRead && shouldContinue()) {
+      const read = this.#read();
+      this.#reads.push(read);
+      await read.catch(() => undefined); // next() reports the error
+    }
+  }
+
+  async next(): Promise<IteratorResult<Uint8Array>> {
+    const result = await (this.#reads.shift() ?? this.#read());
+    if (!result.done) this.bufferedBytes -= result.value.length;
+    return result;
+  }
+
+  async return(): Promise<IteratorResult<Uint8Array>> {
+    await this.#source.return?.();
+    return { done: true, value: undefined };
+  }
+
+  [Symbol.asyncIterator](): Chunks {
+    return this;
+  }
+
+  async #read(): Promise<IteratorResult<Uint8Array>> {
+    this.#canRead = false;
+    const result = await this.#source.next();
+    if (result.done) return result;
+    this.receivedBytes += result.value.length;
+    this.bufferedBytes += result.value.length;
+    this.#canRead = true;
+    return result;
+  }
+}
