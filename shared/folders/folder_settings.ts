@@ -12,20 +12,28 @@ import { type Attachment, renamed, topOf } from "./attachment.ts";
 
 type Field = keyof BucketSettings;
 
-/** The ids of settings as attachments, with the fields that each stands for. */
-const fieldsById: Readonly<Record<string, readonly Field[]>> = {
-  public: ["policy", "acl"],
-  expiry: ["lifecycle"],
-  versioning: ["versioning"],
-  lock: ["lock"],
-  quota: ["quota"],
-  trash: ["trashDays"],
-  hold: ["isNeverHeld"],
-  website: ["website"],
-  cors: ["cors"],
-  tags: ["tags"],
-  blocked: ["blocked"],
-};
+/**
+ * The id of the attachment with which each setting follows a renamed folder. A setting with `null`
+ * is not carried over. The type requires this decision for every new setting.
+ */
+const idsByField = {
+  policy: "public",
+  acl: "public",
+  lifecycle: "expiry",
+  versioning: "versioning",
+  lock: "lock",
+  quota: "quota",
+  trashDays: "trash",
+  isNeverHeld: "hold",
+  website: "website",
+  cors: "cors",
+  tags: "tags",
+  blocked: "blocked",
+  ownership: null,
+  createdAt: null,
+  accessChangedAt: null,
+} as const satisfies Record<Field, string | null>;
+const movedFields = (Object.keys(idsByField) as Field[]).filter((field) => idsByField[field]);
 
 const publicVerbs: Readonly<Partial<Record<PolicyAction, string>>> = {
   GetObject: "read",
@@ -49,7 +57,7 @@ export function settingAttachments(settings: BucketSettings, bucket: string): At
     cors: cors && formatCount(cors.length, "CORS rule"),
     tags: tags && formatCount(tags.length, "bucket tag"),
     blocked: blocked && "settings that block public access",
-  };
+  } satisfies Record<Exclude<typeof idsByField[Field], "public" | "expiry" | null>, unknown>;
   return [
     ...publicAccess(settings, bucket),
     ...(settings.lifecycle ?? []).map((rule) => expiryAttachment(rule, bucket)),
@@ -70,7 +78,7 @@ export function settingsForBucket(
   const policy = settings.policy &&
     withPolicyNames(settings.policy, { resource, prefix: (prefix) => prefix });
   const all = { ...settings, policy };
-  const fields = ids.flatMap((id) => fieldsById[id] ?? []);
+  const fields = ids.flatMap((id) => movedFields.filter((field) => idsByField[field] === id));
   return Object.fromEntries(
     fields.flatMap((field) => all[field] === undefined ? [] : [[field, all[field]]]),
   );
@@ -78,7 +86,7 @@ export function settingsForBucket(
 
 /** Whether a bucket has a setting that it would not get from `wanted` anyway. */
 export function hasOtherSettings(present: BucketSettings, wanted: BucketSettings): boolean {
-  return Object.values(fieldsById).flat().some((field) =>
+  return movedFields.some((field) =>
     present[field] !== undefined && JSON.stringify(present[field]) !== JSON.stringify(wanted[field])
   );
 }
@@ -112,7 +120,7 @@ export function withPrefixMoved(
 export function settingsOfOldVersions(
   { versioning, lock, lifecycle }: BucketSettings,
 ): BucketSettings {
-  const none = Object.values(fieldsById).flat().map((field) => [field, undefined]);
+  const none = movedFields.map((field) => [field, undefined]);
   const rules = (lifecycle ?? []).filter((rule) => rule.noncurrentDays !== undefined)
     .map((rule) => ({ ...rule, days: undefined, date: undefined }));
   return {
