@@ -190,7 +190,8 @@ function push(
 ): Promise<PushResult> {
   const { contentLength, chunkBytes, digests, signal } = options;
   return write(ports, { ...options, bytes: contentLength ?? 0 }, async (reservation) => {
-    ports.assertRoom(contentLength);
+    // The margin above the metadata limit is reserved for deletions and internal records.
+    if (contentLength !== 0 || !isOwnRecord(options.name)) ports.assertRoom(contentLength);
     if (contentLength !== 0) await assertNotOverheld(ports, options.partOf ?? options.name);
     const form = await formFor(ports, options);
     const { replicas, need } = form;
