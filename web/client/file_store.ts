@@ -9,6 +9,7 @@ interface FileSystem {
   readFile(path: string, encoding: "utf8"): Promise<string>;
   writeFile(path: string, text: string): Promise<void>;
   rename(from: string, to: string): Promise<void>;
+  open(path: string, flags: "r+"): Promise<{ sync(): Promise<void>; close(): Promise<void> }>;
 }
 
 /** A store in the JSON file at `path`. One program at a time may use it. */
@@ -25,6 +26,9 @@ export function fileStore(path: string): SetStore {
       const roots = await read(files, path);
       edit(roots);
       await files.writeFile(`${path}.new`, JSON.stringify(Object.fromEntries(roots), undefined, 1));
+      // Without a flush, a power failure could replace all trusted roots with an empty file.
+      const written = await files.open(`${path}.new`, "r+");
+      await written.sync().finally(() => written.close());
       await files.rename(`${path}.new`, path);
     });
   return {

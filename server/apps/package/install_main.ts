@@ -2,7 +2,7 @@
 // FOLDER/bin. Such a command only points to its script. So the package goes to FOLDER/lib/skyring
 // first, and the checkout may move or go.
 
-import { existsSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { homedir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
 import { readArguments } from "../launch/flags.ts";
@@ -10,6 +10,7 @@ import { sayFailure } from "../launch/plain_or_json.ts";
 import { userFolder } from "../launch/program.ts";
 import { checkout } from "./bundled_folder.ts";
 import { removeIfThere } from "../../platform/disk/durable_file.ts";
+import { flushFiles } from "../../platform/disk/flush.ts";
 
 async function install(): Promise<void> {
   const { flags, operands } = readArguments(Deno.args, { root: "value", help: "switch" });
@@ -28,8 +29,13 @@ async function install(): Promise<void> {
   // The installed command stays as it is if the build fails.
   const fresh = `${folder}.new`;
   await deno(["task", "--quiet", "package", fresh], "null");
-  await removeIfThere(folder, { recursive: true });
+  await flushFiles(pathsBelow(fresh));
+  // A half-deleted installation would look like a folder with other files, so it is renamed first.
+  const old = `${folder}.replaced`;
+  await removeIfThere(old, { recursive: true });
+  if (existsSync(folder)) await Deno.rename(folder, old);
   await Deno.rename(fresh, folder);
+  await removeIfThere(old, { recursive: true });
   const rights = ["--allow-all", "--no-config", "--no-lock"];
   await deno([
     "install",
@@ -42,6 +48,11 @@ async function install(): Promise<void> {
     "skyring",
     script,
   ]);
+  await flushFiles([folder, ...pathsBelow(join(root, "bin"))]);
+}
+
+function pathsBelow(folder: string): string[] {
+  return readdirSync(folder, { recursive: true }).map((name) => join(folder, String(name)));
 }
 
 async function deno(args: string[], stdout: "inherit" | "null" = "inherit"): Promise<void> {

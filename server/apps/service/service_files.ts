@@ -7,6 +7,7 @@ import { removeIfThere, writeDurably } from "../../platform/disk/durable_file.ts
 import { readTextFile } from "../../platform/disk/text_file.ts";
 import { misuse } from "../cli/base/cli_failure.ts";
 import { madeMark, type ServiceFile, type ServiceManager } from "./service_manager.ts";
+import { flushNames } from "../../platform/disk/flush.ts";
 
 /** The names of the services that `service install` has made, sorted. */
 export function installedIn({ folder, ending }: ServiceManager): string[] {
@@ -36,6 +37,7 @@ export async function writeFiles(files: readonly ServiceFile[]): Promise<void> {
     await Deno.mkdir(dirname(path), { recursive: true });
     const bytes = isUtf16 ? Buffer.from(`\uFEFF${text}`, "utf16le") : Buffer.from(text);
     await writeDurably(path, bytes, { mode: isPrivate ? 0o600 : 0o644 });
+    await flushNames([path]);
   }
 }
 
@@ -43,4 +45,5 @@ export async function writeFiles(files: readonly ServiceFile[]): Promise<void> {
 export async function removeFiles(manager: ServiceManager, name: string): Promise<void> {
   const paths = [join(manager.folder, name + manager.ending), ...manager.otherPaths(name)];
   for (const path of paths) await removeIfThere(path);
+  await flushNames(paths);
 }

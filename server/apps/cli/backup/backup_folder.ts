@@ -49,6 +49,7 @@ import { type FolderLock, lockFolder } from "../../../platform/disk/folder_lock.
 import { Semaphore } from "../../../platform/work/semaphore.ts";
 import { misuse } from "../base/cli_failure.ts";
 import type { Pace } from "../packs/object_store.ts";
+import { flushFiles, flushNames } from "../../../platform/disk/flush.ts";
 
 const markFile = "skyring-backup";
 const markText = "A backup of a Skyring pool, format 1.\n" +
@@ -88,8 +89,9 @@ export async function writePlainBackup(
   folder: string,
   options: WriterOptions,
 ): Promise<BackupWriter> {
-  // The root of a new file system has lost+found.
-  const isEmpty = namesIn(folder).every((name) => ["lost+found", "lock"].includes(name));
+  // A new file system has lost+found, and an interrupted first run leaves its lock and marker.
+  const ignored = ["lost+found", "lock", `${markFile}.new`];
+  const isEmpty = namesIn(folder).every((name) => ignored.includes(name));
   if (!isEmpty && !isPlainBackup(folder)) {
     throw misuse(
       `Cannot back up to ${folder}: expected an earlier backup, or a new or empty folder`,
@@ -98,6 +100,10 @@ export async function writePlainBackup(
   const lock = await lockFolder(folder);
   try {
     if (isEmpty) await writeDurably(join(folder, markFile), Buffer.from(markText), { mode: 0o644 });
+    // This run reuses the blocks of a killed run, which may still be only in the page cache.
+    const { segments } = createBlockPaths(blocksFolder(folder));
+    const unclosed = namesIn(segments).flatMap((name) => /^(\d+)\.open$/.exec(name)?.[1] ?? []);
+    await flushFiles(unclosed.map((name) => join(segments, name)));
     return new FolderWriter(lock, options);
   } catch (error) {
     await lock.release();
@@ -240,7 +246,9 @@ class FolderWriter implements BackupWriter {
       if (keys !== undefined) await put(beside(path, "keys"), JSON.stringify(keys));
     };
     const { pool } = noFindings();
-    await writeRecordFile(this.#folder, { now: at, isExact: true, pool, pages, beforeNaming });
+    const content = { now: at, isExact: true, pool, pages, beforeNaming };
+    const { path } = await writeRecordFile(this.#folder, content);
+    await flushNames([path]);
   }
 
   async close(): Promise<void> {

@@ -5,7 +5,7 @@ import { resolve } from "node:path";
 import { messageOf } from "../../../../shared/base/errors.ts";
 import { unquoted } from "../../../../shared/base/pasted.ts";
 import type { Backup } from "../../../engine/rescue/backup_port.ts";
-import { namesIn, statIfThere } from "../../../platform/disk/durable_file.ts";
+import { namesIn, removeIfThere, statIfThere } from "../../../platform/disk/durable_file.ts";
 import { misuse } from "../base/cli_failure.ts";
 import type { Command } from "../base/command.ts";
 import { S3Store } from "../s3/s3_store.ts";
@@ -131,13 +131,16 @@ export async function lockBackup(
   },
 ): Promise<LockedBackup> {
   const isNewKey = flags.has("new-key") && await statIfThere(keyPath) === undefined;
+  // This marker exists while a new key has no backup yet, so that --new-key can be repeated.
+  const unusedMarker = `${keyPath}.unused`;
+  const isUnusedKey = isNewKey || await statIfThere(unusedMarker) !== undefined;
   const [store, key] = [storeOf(), isNewKey ? new BackupKey() : BackupKey.read(keyPath)];
   const backup = new PackBackup(store, key);
   await using undo = new AsyncDisposableStack();
   undo.use(backup);
   if (!await backup.find(now)) {
     if (isForPrune) throw misuse(`Cannot use ${store.name}: it contains no backup`);
-    if (flags.has("new-key") && !isNewKey) {
+    if (flags.has("new-key") && !isUnusedKey) {
       throw misuse(`Cannot write a new key: ${keyPath} exists. To use it, leave out --new-key`);
     }
     await store.prepare();
@@ -146,8 +149,8 @@ export async function lockBackup(
   undo.defer(() => lock.release());
   // Another process may have changed it before the lock.
   if (!await backup.find(now)) {
-    if (isNewKey) {
-      await key.save(keyPath);
+    if (isNewKey) await key.save(keyPath, { marker: unusedMarker });
+    if (isUnusedKey) {
       terminal.warn(
         `wrote a new key to ${keyPath}. Keep a copy elsewhere, such as in a password manager: ` +
           "without the key, nobody can read this backup",
@@ -155,6 +158,7 @@ export async function lockBackup(
     } else terminal.remark(`started a new backup, because ${store.name} had none`);
     await backup.create();
   }
+  if (isUnusedKey) await removeIfThere(unusedMarker);
   const held = undo.move();
   return { backup, lock, [Symbol.asyncDispose]: () => held.disposeAsync() };
 }

@@ -2,8 +2,8 @@
 // is checked. An item that cannot have its path, such as `a/b` beside a file `a`, goes to
 // lost+found.
 //
-// Invariants: nothing is replaced, nothing is written outside the folder or through a link, and a
-// file gets its name only when all its bytes were checked.
+// Invariants: only the leftovers of an interrupted run are replaced, nothing is written outside the
+// folder or through a link, and a file gets its name only when all its bytes were checked.
 
 import { Buffer } from "node:buffer";
 import { dirname, join } from "node:path";
@@ -19,27 +19,36 @@ const linkBytesMax = 4_095;
 /** A small file is read first, and then written under its name, which takes half as long. */
 const smallBytesMax = 64 * 1024;
 
+/** The temporary name of the item that is being written. */
+export const partFileName = ".skyring-part";
+
+/** An item and its verified bytes. */
+export interface ItemContent {
+  readonly item: RescuedItem;
+  readonly pieces: AsyncIterable<Uint8Array>;
+}
+
 /** Makes something at a free path. @throws AlreadyExists */
 type Put = (path: string) => void;
 
 /**
- * Writes one item. `pieces` are its bytes.
+ * Writes one item. It may replace a file in `leftovers`, and then removes its path from that set.
  * @returns its path below the folder, which may be another than its own
  * @throws what `pieces` throws; system errors
  */
 export async function writeItem(
   folder: string,
-  { item, pieces }: { readonly item: RescuedItem; readonly pieces: AsyncIterable<Uint8Array> },
+  { item, pieces, leftovers }: ItemContent & { readonly leftovers?: Set<string> },
 ): Promise<string> {
   const kind = item.path.endsWith("/") && item.size === 0 ? "folder" : kindOf(item);
-  if (kind === "file" && item.size <= smallBytesMax) {
+  if (kind === "file" && item.size <= smallBytesMax && !leftovers?.size) {
     const bytes = Buffer.concat(await Array.fromAsync(pieces));
     return placeItem(folder, { item, put: (path) => writeSmall(path, { item, bytes }) });
   }
-  const part = join(folder, ".skyring-part");
+  const part = join(folder, partFileName);
   const put: Put = (path) => {
     const present = infoAt(path);
-    if (present === undefined) Deno.renameSync(part, path);
+    if (present === undefined || leftovers?.delete(path)) Deno.renameSync(part, path);
     else if (!present.isDirectory || kind !== "folder") throw new Deno.errors.AlreadyExists(path);
   };
   try {
@@ -89,7 +98,7 @@ function setDate(file: Deno.FsFile, { mtime }: RescuedItem): void {
 
 async function writeFile(
   path: string,
-  { item, pieces }: Parameters<typeof writeItem>[1],
+  { item, pieces }: ItemContent,
 ): Promise<void> {
   using file = createFile(path, item);
   let length = 0;

@@ -16,7 +16,7 @@ import {
   unnamedFolder,
 } from "../../../engine/rescue/rescued_items.ts";
 import type { Source } from "../../../engine/rescue/salvage.ts";
-import { namesIn, statIfThere } from "../../../platform/disk/durable_file.ts";
+import { statIfThere } from "../../../platform/disk/durable_file.ts";
 import { CliFailure, type ExitCode, exitCodes, misuse } from "../base/cli_failure.ts";
 import { type Command, operandsMax, type Verb } from "../base/command.ts";
 import { type Progress, startProgress } from "../base/progress.ts";
@@ -30,7 +30,7 @@ import {
   targetOf,
 } from "./backup_target.ts";
 import { chooseRun } from "./chosen_run.ts";
-import { writeItem } from "./rescue_folder.ts";
+import { isUsableOutput, openOutput, type RescueOutput } from "./rescue_output.ts";
 import { timeText } from "../base/terminal.ts";
 
 /** The verb `rescue`. */
@@ -144,16 +144,17 @@ async function saveAll(
   },
 ): Promise<Tally> {
   const { terminal, signal } = command;
-  if (target !== undefined) await Deno.mkdir(target, { recursive: true, mode: 0o700 });
+  const output = target === undefined ? undefined : await openOutput(command, target);
   const tally = new Tally(command);
   const progress = startProgress({ ...command, label: "checking", total: undefined });
   try {
     for await (const item of readAhead(items)) {
-      const outcome = await save(item, { target, progress, signal });
+      const outcome = await save(item, { output, progress, signal });
       const isLine = target === undefined || "missing" in outcome || "writtenAs" in outcome;
       if (isLine && terminal.errorIsTerminal) terminal.complain("\r\x1b[K");
       tally.add(outcome, isLine);
     }
+    await output?.finish();
   } finally {
     progress.end();
   }
@@ -196,9 +197,10 @@ async function pathsOf({ args, userFolder }: Command): Promise<string[]> {
 
 /** The folder to write to; undefined with --list. */
 async function outputOf(
-  { args, userFolder }: Command,
+  command: Command,
   paths: readonly string[],
 ): Promise<string | undefined> {
+  const { args, userFolder } = command;
   const to = args.flags.get("to");
   if (args.flags.has("list")) return undefined;
   if (to === undefined) throw misuse("Cannot rescue: expected --to DIR, or --list");
@@ -207,7 +209,7 @@ async function outputOf(
     if (!`${target}${sep}`.startsWith(join(await Deno.realPath(path), sep))) continue;
     throw misuse(`Cannot rescue to ${target}: it is inside ${path}, which is being rescued`);
   }
-  if ((await statIfThere(target))?.isFile || namesIn(target).length > 0) {
+  if ((await statIfThere(target))?.isFile || !isUsableOutput(command, target)) {
     throw misuse(`Cannot rescue to ${target}: expected a new or empty folder`);
   }
   return target;
@@ -245,8 +247,8 @@ function stateOf({ isWhole, pages, at }: Source): string {
 
 async function save(
   item: RescuedItem,
-  { target, progress, signal }: {
-    readonly target: string | undefined;
+  { output, progress, signal }: {
+    readonly output: RescueOutput | undefined;
     readonly progress: Progress;
     readonly signal: AbortSignal;
   },
@@ -261,8 +263,8 @@ async function save(
     }
   }
   try {
-    if (target === undefined) { for await (const _ of checked()); }
-    const at = target === undefined ? path : await writeItem(target, { item, pieces: checked() });
+    if (output === undefined) { for await (const _ of checked()); }
+    const at = await output?.write({ item, pieces: checked() }) ?? path;
     return { kind, path, size, ...(at === path ? {} : { writtenAs: at }) };
   } catch (error) {
     if (!isDamage(error)) throw error;

@@ -5,6 +5,7 @@ import * as v from "valibot";
 import { removeIfThere, writeDurably } from "../../../platform/disk/durable_file.ts";
 import { readTextFile } from "../../../platform/disk/text_file.ts";
 import { misuse } from "./cli_failure.ts";
+import { flushNames } from "../../../platform/disk/flush.ts";
 
 const loginShape = v.object({
   urls: v.pipe(v.array(v.pipe(v.string(), v.url())), v.minLength(1)),
@@ -35,9 +36,10 @@ export async function writeLogin(home: string, login: Login): Promise<void> {
   await Deno.mkdir(dirname(path), { recursive: true, mode: 0o700 });
   const bytes = new TextEncoder().encode(`${JSON.stringify(login, undefined, 2)}\n`);
   await writeDurably(path, bytes, { mode: 0o600 });
+  await flushNames([path]);
 }
 
 /** Deletes the stored login, if there is one. */
 export async function removeLogin(home: string): Promise<void> {
-  await removeIfThere(loginPath(home));
+  if (await removeIfThere(loginPath(home))) await flushNames([loginPath(home)]);
 }

@@ -106,4 +106,7 @@ export function replaceText(path: string, text: string): void {
     throw error;
   }
   Deno.renameSync(`${path}.new`, path);
+  if (Deno.build.os === "windows") return;
+  using folder = Deno.openSync(dirname(path));
+  ifKept(() => syncFileNow(folder));
 }

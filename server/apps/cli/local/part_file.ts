@@ -1,19 +1,22 @@
-// A file on its way out of the pool. Its bytes lie beside their place, under a name that no pulled
-// file can have, with the CID that they belong to; all of them on disk, the file is renamed.
+// A file that is being downloaded. Its bytes go to a part file beside the target, which is renamed
+// once it is complete and durable. A note beside the part records the CID and the flushed length.
+// A download resumes from that length, because a power failure can leave zeros in the rest.
 //
-// Invariants: one process at a time writes a part (an OS lock); the CID is written after what
-// another content left was cut off; no pulled file replaces another of the same command, also
-// where the disk does not tell two names apart (`A` and `a`).
+// Invariants: one process at a time writes a part (an OS lock); no downloaded file replaces another
+// of the same command, even if the disk does not distinguish their names (`A` and `a`).
 
 import { basename, dirname, join } from "node:path";
 import { CliFailure, exitCodes } from "../base/cli_failure.ts";
 import { infoAt } from "./local_entry.ts";
 import { partName } from "./local_name.ts";
 import { appendSparse } from "./sparse_file.ts";
-import { syncFile } from "../../../platform/work/system.ts";
+import { syncFile, syncFileNow } from "../../../platform/work/system.ts";
+import { flushContents } from "../../../platform/disk/flush.ts";
 
 /** How often another process may finish a part between its opening and its locking. */
 const opensMax = 5;
+/** A download that is killed or loses power has to repeat at most this much of its work. */
+const checkpointEveryMs = 5_000;
 
 /** The files that one command has written or is writing, by their identity on disk. */
 export type Claims = Set<string>;
@@ -43,15 +46,20 @@ export interface PartFile {
  */
 export async function openPart(
   path: string,
-  { cid, claims }: { readonly cid: string; readonly claims: Claims },
+  { cid, claims, mode = 0o666 }: {
+    readonly cid: string;
+    readonly claims: Claims;
+    readonly mode?: number;
+  },
 ): Promise<PartFile> {
   await Deno.mkdir(dirname(path), { recursive: true });
   const part = join(dirname(path), partName(basename(path)));
-  const { file, identity } = await openLocked(part, path);
+  const { file, identity } = await openLocked(part, { path, mode });
   try {
     claim(identity, { path, claims });
-    const length = await readCid(`${part}.cid`) === cid ? (await file.stat()).size : 0;
-    return partFile({ path, part, file, identity, claims, length });
+    const note = await readNote(`${part}.cid`);
+    const length = note?.cid === cid ? Math.min(note.length, (await file.stat()).size) : 0;
+    return partFile({ path, part, file, identity, claims, length, hasNote: note !== undefined });
   } catch (error) {
     file.close();
     throw error;
@@ -65,26 +73,45 @@ interface Opened {
   readonly identity: string;
   readonly claims: Claims;
   readonly length: number;
+  readonly hasNote: boolean;
 }
 
-function partFile({ path, part, file, identity, claims, length }: Opened): PartFile {
+function partFile({ path, part, file, identity, claims, length, hasNote }: Opened): PartFile {
   let isOpen = true;
   let end = 0;
+  let unfinishedCid: string | undefined;
+  let checkpointAt = performance.now();
+  const writeNote = () => Deno.writeTextFileSync(`${part}.cid`, `${unfinishedCid}\n${end}`);
   const close = () => {
-    if (isOpen) file.close();
+    if (!isOpen) return;
     isOpen = false;
+    using _closing = file;
+    if (unfinishedCid === undefined) return;
+    try {
+      syncFileNow(file);
+      writeNote();
+    } catch {
+      // If the disk has failed, the next download resumes from the previous checkpoint.
+    }
   };
   return {
     path: part,
     length,
     begin: async (from, cid) => {
       await file.truncate(from);
-      end = await file.seek(from, Deno.SeekMode.Start);
-      await Deno.writeTextFile(`${part}.cid`, cid);
+      await file.seek(from, Deno.SeekMode.Start);
+      [unfinishedCid, end] = [cid, from];
+      writeNote();
+      // After a power failure, an old note must not vouch for bytes that have been overwritten.
+      if (hasNote) await flushContents([`${part}.cid`]);
     },
     write: async (bytes) => {
       await appendSparse(file, { bytes, length: end });
       end += bytes.length;
+      if (performance.now() - checkpointAt < checkpointEveryMs) return;
+      await syncFile(file);
+      writeNote();
+      checkpointAt = performance.now();
     },
     finish: async (onPlace) => {
       await syncFile(file);
@@ -93,12 +120,14 @@ function partFile({ path, part, file, identity, claims, length }: Opened): PartF
       const there = identityAt(path);
       if (there !== undefined && there !== identity) refuseClaimed(there, { path, claims });
       Deno.renameSync(part, path);
+      unfinishedCid = undefined;
       // Without inode numbers the path identifies a file, and the path has just changed.
       const now = identityAt(path);
       if (now !== undefined) claims.add(now);
       await Deno.remove(`${part}.cid`);
     },
     discard: () => {
+      unfinishedCid = undefined;
       close();
       claims.delete(identity); // the disk gives its number to another file
       for (const each of [part, `${part}.cid`]) if (infoAt(each)) Deno.removeSync(each);
@@ -110,10 +139,10 @@ function partFile({ path, part, file, identity, claims, length }: Opened): PartF
 /** Opens a part and locks it. It tries again when another process finished the part meanwhile. */
 async function openLocked(
   part: string,
-  path: string,
+  { path, mode }: { readonly path: string; readonly mode: number },
 ): Promise<{ readonly file: Deno.FsFile; readonly identity: string }> {
   for (let opens = 0; opens < opensMax; opens++) {
-    const file = await Deno.open(part, { read: true, write: true, create: true });
+    const file = await Deno.open(part, { read: true, write: true, create: true, mode });
     // Some network disks have no locks. Pulls work there without them.
     if (!await file.tryLock(true).catch(() => true)) {
       file.close();
@@ -160,9 +189,13 @@ function identityOf({ dev, ino }: Deno.FileInfo, path: string): string {
   return ino ? `${dev}:${ino}` : Deno.realPathSync(path);
 }
 
-async function readCid(path: string): Promise<string | undefined> {
+async function readNote(
+  path: string,
+): Promise<{ readonly cid: string; readonly length: number } | undefined> {
   try {
-    return (await Deno.readTextFile(path)).trim();
+    // The notes of earlier releases have no length.
+    const [cid = "", length = Infinity] = (await Deno.readTextFile(path)).trimEnd().split("\n");
+    return { cid, length: Number(length) || 0 };
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) return undefined;
     throw error;

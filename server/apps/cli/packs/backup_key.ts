@@ -5,14 +5,12 @@
 
 import { Buffer } from "node:buffer";
 import { createCipheriv, createDecipheriv, createHmac, randomBytes } from "node:crypto";
-import { dirname } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 import * as v from "valibot";
 import { messageOf, SkyringError } from "../../../../shared/base/errors.ts";
-import { writeAll } from "../../../platform/disk/durable_file.ts";
 import { readTextFile } from "../../../platform/disk/text_file.ts";
-import { syncFile, syncFolder } from "../../../platform/work/system.ts";
 import { misuse } from "../base/cli_failure.ts";
+import { createFile } from "../local/new_file.ts";
 
 const cipher = "chacha20-poly1305";
 const nonceBytes = 12;
@@ -42,14 +40,15 @@ export class BackupKey {
     );
   }
 
-  /** Writes a new file that only its owner can read. @throws {SkyringError} bad_setting */
-  async save(path: string): Promise<void> {
+  /**
+   * Writes the key to a new file that only its owner can read. `marker` names an empty file to
+   * create first. @throws {SkyringError} bad_setting
+   */
+  async save(path: string, { marker }: { readonly marker?: string } = {}): Promise<void> {
     const text = `${fileHead}${Buffer.from(this.#secret).toString("hex")}\n`;
     try {
-      using file = await Deno.open(path, { write: true, createNew: true, mode: 0o600 });
-      await writeAll(file, Buffer.from(text));
-      await syncFile(file);
-      await syncFolder(dirname(path));
+      if (marker !== undefined) await Deno.writeTextFile(marker, "");
+      await createFile(path, { pieces: [Buffer.from(text)], mode: 0o600 });
     } catch (error) {
       throw misuse(`Cannot write the key ${path}: ${messageOf(error)}`);
     }

@@ -14,6 +14,7 @@ import { tryLockFolder } from "../../../platform/disk/folder_lock.ts";
 import { syncFolder } from "../../../platform/work/system.ts";
 import { misuse } from "../base/cli_failure.ts";
 import { goneError, type ObjectStore, type Pace, type StoredObject } from "./object_store.ts";
+import { flushNames } from "../../../platform/disk/flush.ts";
 
 /** What writeDurably() leaves when it is killed. */
 const unfinished = /\.new$/;
@@ -69,6 +70,7 @@ export function folderStore(folder: string, pace: Pace | undefined): ObjectStore
           `Cannot change ${folder}: another backup is running there`,
         );
       }
+      await flushNames([folder]);
       for (const part of ["packs/", "index/", "runs/"]) {
         for (const { name } of await filesAt(folder, part)) {
           if (unfinished.test(name)) await removeIfThere(join(folder, name));

@@ -35,7 +35,7 @@ import type { Listing, SyncedFolder } from "./sync_survey.ts";
 /** What the rounds of one run share. */
 export interface RenameOptions extends SyncedFolder {
   readonly state: SyncState;
-  readonly save: () => void;
+  readonly save: () => Promise<void>;
   readonly tally: SyncTally;
   readonly declined: Set<string>;
   /** Why the pool did not rename a folder, by its old name. "" lets its files move one by one. */
@@ -121,7 +121,7 @@ async function followPool(work: Work): Promise<boolean> {
     const to = move?.to?.startsWith(`${folder}/`) ? move.to.slice(folder.length + 1) : "";
     if (!added.has(to) || topOf(to, held) !== undefined || topOf(to, done) !== undefined) continue;
     if (!renameOnDisk(work, { from, to, inPool })) continue;
-    noteRename(work, { from, to });
+    await noteRename(work, { from, to });
     done.add(bare(from)).add(bare(to));
   }
   return done.size > 0;
@@ -172,7 +172,7 @@ async function renameInPool(work: Work, rename: FolderRename): Promise<void> {
     const { stayed: [stayed], carried = [], ended = [] } = await command.client.files
       .move(from, to, { confirm });
     if (stayed !== undefined) throw new SkyringError("conflict", stayed.detail);
-    noteRename(work, rename);
+    await noteRename(work, rename);
     for (const line of ended) command.terminal.warn(`revoked: ${line}`);
     if (command.terminal.quiet) return;
     command.terminal.say(`renamed ${rename.from} to ${rename.to} in the pool`);
@@ -249,12 +249,12 @@ async function reportLeftAttachments(work: Work, isFree: (name: string) => boole
   }
 }
 
-function noteRename({ state, save, tally }: Work, rename: FolderRename): void {
+async function noteRename({ state, save, tally }: Work, rename: FolderRename): Promise<void> {
   tally.addChange();
   const mounts = new Map(state.mounts);
   renameKeys(state.common, rename);
   renameKeys(state.folders, rename);
   renameKeys(mounts, rename);
   state.mounts = mounts;
-  save();
+  await save();
 }

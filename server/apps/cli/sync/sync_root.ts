@@ -10,6 +10,7 @@ import { type MountPoint, mountPointOf } from "../local/local_disk.ts";
 import { reasonOf } from "../local/local_entry.ts";
 import { hasState, outerPath, wasReadOnly } from "./state_file.ts";
 import { type FolderIdentity, identityOf, isSameFolder } from "./sync_state.ts";
+import { replaceText } from "../local/local_files.ts";
 
 const noteShape = v.object({ path: v.string(), born: v.number() });
 /** How long to wait for the round of another process. */
@@ -42,7 +43,7 @@ export function noteItsDisk(root: string): void {
   const path = outerPath(root, "json");
   if (isSystemDisk) return Deno.removeSync(path);
   Deno.mkdirSync(dirname(path), { recursive: true });
-  Deno.writeTextFileSync(path, JSON.stringify({ root, ...now }));
+  replaceText(path, JSON.stringify({ root, ...now }));
 }
 
 /** A folder as a running `sync` has last seen it. */

@@ -36,6 +36,7 @@ import type { SyncTally } from "./sync_summary.ts";
 import { checkContents, listSides, type Survey, type SyncedFolder } from "./sync_survey.ts";
 import { holdUnsent, patternChanges } from "./sync_unsent.ts";
 import { ReaderGone } from "../base/terminal.ts";
+import { createStateFlusher } from "./sync_durability.ts";
 
 /** What one process remembers from run to run. */
 export interface SyncSession extends SyncedFolder {
@@ -92,7 +93,7 @@ interface Run {
   readonly attempts: Map<string, number>;
   readonly restores: RestoreGuard;
   /** Writes the state to the disk. A failure is reported in the result of the run. */
-  readonly save: () => void;
+  readonly save: () => Promise<void>;
 }
 
 /** A conflict takes two steps of one name, and so does a change meanwhile. */
@@ -150,7 +151,10 @@ async function runWith(
   }
   state.isUnproven = read?.isUnproven === true;
   const problems: FailedFile[] = [];
-  const save = () => {
+  const flush = createStateFlusher(root, state);
+  const unflushed: FailedFile[] = [];
+  const save = async () => {
+    await flush().catch((error) => unflushed[0] = { name: root, error });
     try {
       if (!isSameRoot(root, seen)) return;
       session.unsaved = stateText(state, place);
@@ -173,7 +177,7 @@ async function runWith(
   const restores = new RestoreGuard(command, { ...session, state });
   const run = { command, session, state, seen, restores, save, attempts: new Map() };
   const result = await runRounds({ ...run, startedAt: command.now() }, bootId);
-  const failed = [...result.failed, ...problems];
+  const failed = [...result.failed, ...unflushed, ...problems];
   return { ...result, failed, remarks: [...remarks, ...result.remarks] };
 }
 

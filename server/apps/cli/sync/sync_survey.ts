@@ -23,6 +23,7 @@ import { hasContent, type Hashes, hashOf } from "../transfer/same_content.ts";
 import { forgetForeignFiles, forgetLostVersions } from "./sync_proofs.ts";
 import { requireNotRenamed } from "./sync_renames.ts";
 import type { SyncState } from "./sync_state.ts";
+import { recoverLostWrites } from "./sync_durability.ts";
 
 /** A folder on this disk, and its name in the pool. */
 export interface SyncedFolder {
@@ -109,6 +110,7 @@ export async function listSides(command: Command, options: SurveyOptions): Promi
   holdAbsentDisks(sides, { root, state, mounts });
   await forgetForeignFiles(command, { ...options, sides });
   await forgetLostVersions(command, { ...options, sides });
+  recoverLostWrites(command, sides);
   const ignoresCase = (name: string) => habitsAt(name).ignoresCase;
   const special = left.filter(({ kind }) => kind === "special")
     .map(({ path }) => `${path} is skipped: it is a FIFO, socket or device`);

@@ -152,9 +152,11 @@ async function fillPart(
     else progress.add(chunk.length);
     counted = kept;
   }
+  // Set the date before the flush, but the mode after it: a read-only part file cannot be resumed.
+  if (content.cid === file.cid) setAttributes(part.path, { ...file, mode: undefined });
   await part.finish(async () => {
     await onPlace?.();
-    if (content.cid === file.cid) setAttributes(part.path, { ...file, mode });
+    if (content.cid === file.cid && mode !== undefined) setMode(part.path, mode);
   });
   const { size, cid, start: resumed } = content;
   return { name: file.name, path, size, cid, resumed, ...kept > 0 && { unchanged: kept } };

@@ -27,6 +27,7 @@ import { someOf } from "../base/question.ts";
 import { checkedName, filesBelow, olderVersion, statFile } from "../base/remote_file.ts";
 import { decryptionOf } from "../base/secrets.ts";
 import { holeWords, newHoles, pastFolderOf } from "../base/past_folder.ts";
+import { flushNames } from "../../../platform/disk/flush.ts";
 
 /** The verb `download`. */
 export const pullVerb: Verb = {
@@ -85,6 +86,7 @@ async function pullSingle(command: Command): Promise<void> {
     const pulled = wanted === undefined
       ? { name: file.name, path, size: file.size, cid: file.cid, resumed: 0 }
       : await pullFile(command, { ...wanted, progress, claims: new Set(), root: dirname(path) });
+    await flushNames([path]);
     progress.end();
     const resumed = pulled.resumed > 0 ? `, ${formatSize(pulled.resumed)} of it resumed` : "";
     const size = `${formatSize(pulled.size)}${resumed}`;
@@ -150,6 +152,7 @@ async function pullFolder(command: Command): Promise<void> {
       const isAlone = files.length === 1;
       failed = failed.concat(await transferEach(some, { work, signal: command.signal, isAlone }));
     }
+    await flushNames([root, ...[...pulled, ...same].map(({ path }) => path)]);
   } finally {
     progress.end();
   }

@@ -18,6 +18,7 @@ import { encodeSymlinkNode, readFolderNode } from "../../../../shared/blocks/fol
 import type { KnownFile } from "../../../../web/client/file_info.ts";
 import { importStore } from "../import/import_s3.ts";
 import { isStoreUrl } from "../s3/store_login.ts";
+import { createFile } from "../local/new_file.ts";
 
 /** The verb `export`. */
 export const exportVerb: Verb = {
@@ -39,13 +40,7 @@ async function exportCar(command: Command): Promise<void> {
     return;
   }
   const path = resolve(command.userFolder, target ?? `${lastSegment(name)}.car`);
-  const output = await Deno.open(path, { write: true, createNew: true });
-  try {
-    await ReadableStream.from(bytes).pipeTo(output.writable, { signal });
-  } catch (error) {
-    await Deno.remove(path); // half a CAR looks like a whole one
-    throw error;
-  }
+  await createFile(path, { pieces: bytes, signal });
   terminal.report(`exported ${name}  ${path}`, { name, cid, path });
 }
 

@@ -6,6 +6,7 @@ import { formatSize } from "../../../../shared/base/units.ts";
 import { printable } from "../../../../shared/base/visible.ts";
 import { CliFailure, exitCodes, misuse } from "../base/cli_failure.ts";
 import type { Command, Verb } from "../base/command.ts";
+import { createFile } from "../local/new_file.ts";
 
 /** The verb `kv`. */
 export const kvVerb: Verb = {
@@ -54,7 +55,7 @@ async function get(
     throw new CliFailure(exitCodes.notFound, `Cannot find key ${printable(key)}: no such key`);
   }
   if (target === "-") await terminal.writeBytes(value.bytes);
-  else await Deno.writeFile(resolve(userFolder, target), value.bytes, { createNew: true });
+  else await createFile(resolve(userFolder, target), { pieces: [value.bytes] });
 }
 
 /** `-` reads the value from standard input. The node refuses one that is too large. */

@@ -7,6 +7,7 @@ import type { BlobLike } from "../../../../web/client/sent_body.ts";
 import { CliFailure, exitCodes, misuse } from "../base/cli_failure.ts";
 import { type Command, operandsMax, type Verb } from "../base/command.ts";
 import { localFailure } from "../transfer/push_file.ts";
+import { createFile } from "../local/new_file.ts";
 
 const usage = "set ls [PREFIX] | put ID FILE... | get [--root ROOT] ID INDEX [FILE] | rm ID";
 
@@ -79,7 +80,7 @@ async function get(
   await client.sets.trust(id, { size, root: args.flags.get("root") ?? root });
   const bytes = await client.sets.get(id, index, { signal });
   if (target === undefined || target === "-") await terminal.writeBytes(bytes);
-  else await Deno.writeFile(resolve(userFolder, target), bytes, { createNew: true });
+  else await createFile(resolve(userFolder, target), { pieces: [bytes] });
 }
 
 async function remove({ client, terminal }: Command, id: string): Promise<void> {

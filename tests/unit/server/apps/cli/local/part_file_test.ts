@@ -119,3 +119,17 @@ Deno.test("finish() keeps files apart that differ in capitals, where the disk do
       for (const path of paths) assert.equal(await Deno.readTextFile(path), path);
     })
   ));
+
+Deno.test("openPart() resumes only after the bytes that were flushed", () =>
+  inFolder(async (folder) => {
+    const path = join(folder, "f");
+    const first = await open(path, "one");
+    await first.begin(0, "one");
+    await first.write(bytesOf("abcdef"));
+    first.close();
+    // A power failure can keep a file's new length without the data.
+    await Deno.truncate(first.path, 4_096);
+    const again = await open(path, "one");
+    again.close();
+    assert.equal(again.length, 6);
+  }));

@@ -1,0 +1,64 @@
+// The output folder of `rescue`. A marker file stays in it until every rescued file is durable, so
+// the same command can be repeated after an interruption. The repeat replaces a file only when it
+// has read that file again, because the source disk may have deteriorated in the meantime.
+
+import { join, resolve } from "node:path";
+import { sha256Text, toHex } from "../../../../shared/base/hash.ts";
+import { namesIn, removeIfThere } from "../../../platform/disk/durable_file.ts";
+import { flushFiles, flushNames } from "../../../platform/disk/flush.ts";
+import type { Command } from "../base/command.ts";
+import { type ItemContent, partFileName, writeItem } from "./rescue_folder.ts";
+
+/** Flushing files in batches costs a hard disk one journal commit per batch instead of per file. */
+const unflushedMax = 4_096;
+
+/** A folder that is being filled. Its methods throw system errors, and `disk_failed`. */
+export interface RescueOutput {
+  /** Writes one item. @returns its path below the folder */
+  write(content: ItemContent): Promise<string>;
+  /** Makes all written files durable, and marks the rescue as finished. */
+  finish(): Promise<void>;
+}
+
+/** Whether a folder is missing, empty, or the output of an interrupted run of this command. */
+export function isUsableOutput(command: Command, folder: string): boolean {
+  const names = namesIn(folder);
+  return names.length === 0 || names.includes(markerNameOf(command));
+}
+
+/** Creates or reopens the output folder. @throws system errors */
+export async function openOutput(command: Command, folder: string): Promise<RescueOutput> {
+  const marker = join(folder, markerNameOf(command));
+  await Deno.mkdir(folder, { recursive: true, mode: 0o700 });
+  await removeIfThere(join(folder, partFileName));
+  const leftovers = new Set(filesBelow(folder).filter((path) => path !== marker));
+  await Deno.writeTextFile(marker, "");
+  await flushFiles([marker]);
+  const unflushed: string[] = [];
+  return {
+    async write(content) {
+      const path = await writeItem(folder, { ...content, leftovers });
+      if (unflushed.push(join(folder, path)) >= unflushedMax) await flushFiles(unflushed.splice(0));
+      return path;
+    },
+    async finish() {
+      await flushFiles(unflushed);
+      await Deno.remove(marker);
+      await flushNames([marker]);
+    },
+  };
+}
+
+/** The marker's name depends on the sources, so that a different rescue cannot overwrite files. */
+function markerNameOf({ args: { operands, flags }, userFolder }: Command): string {
+  const sources = operands.map((operand) => resolve(userFolder, operand)).sort();
+  const hash = sha256Text(JSON.stringify([sources, flags.get("at"), flags.get("folder")]));
+  return `.skyring-unfinished-rescue-${toHex(hash).slice(0, 12)}`;
+}
+
+function* filesBelow(folder: string): Generator<string> {
+  for (const { name, isDirectory } of Deno.readDirSync(folder)) {
+    if (isDirectory) yield* filesBelow(join(folder, name));
+    else yield join(folder, name);
+  }
+}

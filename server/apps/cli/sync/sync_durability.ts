@@ -1,0 +1,84 @@
+// Protects the pool from a power failure on the computer that syncs. If the sync state listed a
+// file that the disk then lost, the next pass would upload that loss as an edit or a deletion.
+//
+// Invariant: the saved state describes only local files and deletions that are already durable.
+
+import { sha256 } from "../../../../shared/base/hash.ts";
+import { cidOfDigest } from "../../../../shared/blocks/cid.ts";
+import { lostWriteOf } from "../../../../shared/sync/lost_writes.ts";
+import { bare, type CommonFile, type Sides, topOf } from "../../../../shared/sync/sides.ts";
+import { commonOf } from "../../../../shared/sync/sync_plan.ts";
+import { flushContents, flushNames } from "../../../platform/disk/flush.ts";
+import type { Command } from "../base/command.ts";
+import { someOf } from "../base/question.ts";
+import { pathFinder } from "../local/local_disk.ts";
+import type { SyncState } from "./sync_state.ts";
+
+/**
+ * Returns a function that flushes the local files whose entries in the state have changed since
+ * its previous call. If the disk fails, it drops those entries and throws `disk_failed`.
+ */
+export function createStateFlusher(root: string, { common }: SyncState): () => Promise<void> {
+  let durable = new Map(common);
+  return async () => {
+    const changed = [...common].filter(([name, file]) => !isSameOnDisk(file, durable.get(name)));
+    const removed = [...durable].filter(([name]) => !common.has(name));
+    if (changed.length + removed.length === 0) return;
+    // The files of a renamed folder have new names, but their content is already durable.
+    const byInode = new Map(removed.map(([, file]) => [file.inode, file]));
+    const written = changed.filter(([, file]) => !isSameOnDisk(file, byInode.get(file.inode)));
+    try {
+      await flushContents(pathsOf(root, written));
+      await flushNames(pathsOf(root, [...changed, ...removed]));
+    } catch (error) {
+      for (const [name] of changed) common.delete(name);
+      throw error;
+    } finally {
+      durable = new Map(common);
+    }
+  };
+}
+
+/**
+ * Adjusts the state so that files damaged by a power failure are downloaded again instead of being
+ * uploaded. This covers states that earlier releases saved, and drives that ignore flushes.
+ */
+export function recoverLostWrites(
+  { terminal }: Command,
+  { here, there, held, common }: Sides & Pick<SyncState, "common">,
+): void {
+  const damaged: string[] = [];
+  for (const [name, local] of here) {
+    const remote = there.get(name);
+    const damage = remote && lostWriteOf({ local, remote, base: common.get(name) });
+    if (damage === undefined || topOf(name, held) !== undefined) continue;
+    damaged.push(name);
+    // A file without an entry is kept as a conflict copy. One that matches its entry is replaced.
+    if (damage === "truncated") common.delete(name);
+    else {
+      const cid = cidOfDigest(sha256(new Uint8Array(0)), "raw");
+      common.set(name, commonOf(local, { cid, size: 0 }));
+    }
+  }
+  if (damaged.length === 0) return;
+  terminal.warn(
+    `${someOf(damaged.sort())} lost content without being edited, probably in a power failure; ` +
+      "downloading again from the pool",
+  );
+}
+
+function isSameOnDisk(file: CommonFile, other: CommonFile | undefined): boolean {
+  return file.cid === other?.cid && file.inode === other.inode && file.mtime === other.mtime &&
+    file.ctime === other.ctime && file.mode === other.mode;
+}
+
+function pathsOf(root: string, entries: readonly [string, CommonFile][]): string[] {
+  const pathOf = pathFinder(root);
+  return entries.flatMap(([name]) => {
+    try {
+      return [pathOf(bare(name))];
+    } catch {
+      return []; // A name that is invalid on this system has no local file to flush.
+    }
+  });
+}
