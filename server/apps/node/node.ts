@@ -315,6 +315,7 @@ async function startLoops(parts: NodeParts): Promise<void> {
   parts.tokenTalk.start(workers);
   engines.chord.start();
   await engines.sync.start();
+  engines.recovery.start(workers);
   engines.repair.start();
   engines.sets.start();
   offers.start();

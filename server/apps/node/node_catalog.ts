@@ -2,7 +2,11 @@
 // records behind it.
 
 import { messageOf } from "../../../shared/base/errors.ts";
-import { recordMessageBytesMax, tombstoneAgeMs } from "../../../shared/base/limits.ts";
+import {
+  freshCatalogMs,
+  recordMessageBytesMax,
+  tombstoneAgeMs,
+} from "../../../shared/base/limits.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
 import { requireCurrent } from "../../engine/files/pool_reads.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
@@ -20,6 +24,7 @@ import type { Channel } from "../../platform/net/network.ts";
 import type { NodeNetwork } from "./node_network.ts";
 import { timed } from "./node_timings.ts";
 import type { EngineParts } from "./engine_parts.ts";
+import { CatalogRecovery } from "../../engine/names/catalog_recovery.ts";
 
 const catalogChannel = {
   messageBytesMax: recordMessageBytesMax,
@@ -36,6 +41,7 @@ type Settle = CatalogSyncOptions["settle"];
 
 export interface NodeCatalog {
   readonly catalog: Catalog;
+  readonly recovery: CatalogRecovery;
   readonly sync: CatalogSync;
   readonly offers: Offers;
   readonly records: Records;
@@ -61,11 +67,24 @@ export async function makeCatalog(options: EngineParts): Promise<NodeCatalog> {
       requireCurrent({ name: names[at]?.name ?? "", stale });
     }
   };
-  const sync = makeSync(options, { catalog, channel, settle, offered: (key) => offers.left(key) });
+  const recovery: CatalogRecovery = new CatalogRecovery({
+    database,
+    catalog,
+    isCompared: () => sync.isCompared,
+    mayVote: options.disk.check.mayVote,
+    read: (key) => records.read(key, { settle: true }),
+  });
+  await recovery.prepare(options.disk.runs);
+  const offered: CatalogSyncOptions["offered"] = (key) => offers.left(key);
+  const sync = makeSync(options, { catalog, channel, settle, recovery, offered });
   const offers = makeOffers(options, { catalog, sync });
   const records = makeRecords(options, { catalog, channel, sync, operate: offers.operate });
   serveCatalog(options, { sync, catalog });
-  const freshCatalog = createFreshCatalog({ netmap, reach, log, sync, settle, catalog });
+  const catchUp = createFreshCatalog({ netmap, reach, log, sync, settle, catalog });
+  const freshCatalog: FreshCatalog = async (isNeeded) => {
+    const isRecovered = recovery.isComplete || await recovery.completesWithin(freshCatalogMs);
+    return await catchUp(isNeeded) && isRecovered;
+  };
   const spread = async (name: string) => {
     const { self } = options.network;
     const entry = catalog.getAny(fileKey(name));
@@ -75,14 +94,14 @@ export async function makeCatalog(options: EngineParts): Promise<NodeCatalog> {
     );
     if (entry !== undefined) await Promise.all(gives.map((give) => give(entry, self)));
   };
-  return { catalog, sync, offers, records, settle, freshCatalog, spread };
+  return { catalog, recovery, sync, offers, records, settle, freshCatalog, spread };
 }
 
 function makeSync(
   options: EngineParts,
   given:
     & { readonly catalog: Catalog; readonly channel: Channel }
-    & Pick<CatalogSyncOptions, "settle" | "offered">,
+    & Pick<CatalogSyncOptions, "settle" | "offered" | "recovery">,
 ): CatalogSync {
   const { network: { host, netmap, consensus }, disk, workers, prng, log } = options;
   const { database } = disk;

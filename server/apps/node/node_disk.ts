@@ -49,6 +49,7 @@ import { jobMigrations } from "../../engine/admin/jobs.ts";
 import { clockMigrations } from "../../engine/names/records.ts";
 import { type AwakeClock, createAwakeClock } from "../../platform/work/clock.ts";
 import type { Log } from "../../platform/work/log.ts";
+import { voteLogMigrations } from "../../engine/names/vote_log.ts";
 
 export interface NodeDisk {
   readonly database: Database;
@@ -63,8 +64,15 @@ export interface NodeDisk {
   readonly check: DatabaseCheck;
   /** The time in which this process ran. It is made here, since the syncs need it first. */
   readonly awake: AwakeClock;
-  /** The name of this run, and the run before it if the database is as that one left it. */
-  readonly runs: { readonly run: string; readonly last: LastRun | undefined };
+  readonly runs: {
+    /** The names of this run and the previous one. */
+    readonly run: string;
+    readonly previous: string;
+    /** The previous run, if the database is exactly as that run left it. */
+    readonly last: LastRun | undefined;
+    /** Whether the previous run also shut down cleanly. */
+    readonly wasClean: boolean;
+  };
   stop(): Promise<void>;
 }
 
@@ -84,6 +92,7 @@ const migrations = [
   blockMigrations,
   catalogMigrations,
   ...consensusMigrations,
+  voteLogMigrations,
   addressMigrations,
   startMarkMigrations,
   goodbyeMigrations,
@@ -183,7 +192,7 @@ async function openFiles(options: NodeDiskOptions): Promise<NodeDisk> {
       await database.stop();
       await opened.stopped();
     };
-    const runs = { run, last };
+    const runs = { run, last, previous: runName(id, starts), wasClean: !!last && !wasUnclean };
     return { database, blocks, buffers, identity, returns, brake, check, awake, runs, stop };
   } catch (error) {
     await database.stop();

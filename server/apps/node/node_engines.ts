@@ -98,7 +98,8 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     activity,
     replicas: config.replicas,
     policyReplicas: () => policies.policyFor("")?.replicas,
-    assertReadable: () => assertRoster(network.netmap, joinsUntil),
+    assertReadable: () =>
+      assertRoster(network.netmap, joinsUntil).then(() => named.recovery.assertAttempted()),
     assertWritable: options.assertWritable,
     assertRoom: (contentLength: number | undefined) =>
       assertRoom(contentLength ?? 0, {

@@ -7,6 +7,7 @@ import { requireCurrent } from "../files/pool_reads.ts";
 import { dateOf } from "../../../shared/files/file_attributes.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import type { FileInfo, Pool } from "../files/pool.ts";
+import { requireWhole } from "../files/pool_reads.ts";
 
 const pageFiles = 200;
 const readAtOnce = 8;
@@ -62,7 +63,10 @@ async function* pickedFiles(
 ): AsyncGenerator<readonly FileInfo[]> {
   const uncounted = { after: undefined, limit: pageFiles, counted: false };
   const names = picks.filter((pick) => !pick.endsWith("/"));
-  if (names.length > 0) yield (await pool.list({ ...uncounted, prefix: "", names })).items;
+  // An archive cannot report that it is incomplete. One fresh listing updates the whole catalog.
+  const named = await pool.list({ ...uncounted, prefix: "", names, fresh: true });
+  requireWhole(named);
+  yield named.items;
   for (const prefix of picks.filter((pick) => pick.endsWith("/"))) {
     let after: string | undefined;
     do {

@@ -10,6 +10,7 @@ import type { Lineage, NodeId } from "../../../shared/base/ids.ts";
 import {
   catalogPageEntriesMax,
   catalogStaleMsMax,
+  freshCatalogMs,
   tombstoneRestMs,
 } from "../../../shared/base/limits.ts";
 import { undefinedIf } from "../../../shared/base/errors.ts";
@@ -37,6 +38,7 @@ import type { Database } from "../../platform/disk/database.ts";
 import { CatalogComparison, type CatalogComparisonOptions } from "./catalog_comparison.ts";
 import { type CatalogGossip, CatalogNews, newsQueueMax } from "./catalog_news.ts";
 import type { StepReport, Workers } from "../../platform/work/workers.ts";
+import { type CatalogRecovery, stillRecovering } from "./catalog_recovery.ts";
 
 export interface CatalogSyncOptions extends CatalogComparisonOptions {
   readonly database: Database;
@@ -59,6 +61,7 @@ export interface CatalogSyncOptions extends CatalogComparisonOptions {
   /** Whether this node is the only member. */
   readonly alone: () => boolean;
   readonly nameOf: (node: NodeId) => string;
+  readonly recovery?: Pick<CatalogRecovery, "isComplete" | "hasAttempted" | "completesWithin">;
 }
 
 const everyMs = 5_000;
@@ -133,8 +136,13 @@ export class CatalogSync {
   }
 
   /** Whether a whole comparison has ended since the start, or none is needed. */
-  get synced(): boolean {
+  get isCompared(): boolean {
     return this.#synced || this.#options.alone();
+  }
+
+  /** Whether the catalog has caught up since the start, with a peer and with its own registers. */
+  get synced(): boolean {
+    return this.isCompared && (this.#options.recovery?.hasAttempted ?? true);
   }
 
   /** Compares soon, since peers came or the lineage changed. */
@@ -239,6 +247,11 @@ export class CatalogSync {
       await this.#options.catalog.merge(request.entries);
       return undefined;
     }
+    const { recovery } = this.#options;
+    const isForListing = request.kind === "settle" || request.kind === "compare" && request.since;
+    if (isForListing && recovery?.isComplete === false) {
+      if (!await recovery.completesWithin(freshCatalogMs)) throw stillRecovering();
+    }
     if (request.kind === "keep") await this.#options.catalog.keep([request.entry]);
     if (request.kind === "settle") await this.#options.settle(request.makers);
     const page = this.#changesFor(request);
@@ -260,7 +273,9 @@ export class CatalogSync {
         return { kind: "done" };
       case "compare": {
         const answers = answerClaims(catalog, request.claims);
-        return { kind: "answers", answers, mark: catalog.mark };
+        // `more` makes a listing ask again from the mark, and that request waits for recovery.
+        const rest = this.#options.recovery?.isComplete === false && { changes: [], more: true };
+        return { kind: "answers", answers, mark: catalog.mark, ...rest };
       }
       case "fetch":
         return { kind: "entries", entries: withinPage(catalog.marked(request.marks)) };

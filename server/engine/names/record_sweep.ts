@@ -33,6 +33,7 @@ import type { Catalog } from "./catalog.ts";
 import type { SweepFile } from "./sweep_file.ts";
 import { orAborted } from "../../platform/work/until_aborted.ts";
 import type { StepReport, Workers } from "../../platform/work/workers.ts";
+import { readLastVote, trimVoteLog } from "./vote_log.ts";
 
 export interface RecordSweepOptions {
   readonly database: Database;
@@ -135,6 +136,10 @@ export function startRecordSweep(options: RecordSweepOptions): RecordSweep {
     // This pass also saw the rows that an earlier one left open.
     state.ended = pass;
     await endQuiet(pass);
+    if (pass.lacked !== undefined && catalog.isSaved && catalog.cleared === pass.cleared) {
+      const except = pass.lacked.map(({ key }) => key);
+      await trimVoteLog(options.database, { through: pass.lastVote, except });
+    }
     return { more: false, progress: progress() };
   };
   options.workers.start({ name: "record sweep", everyMs, step });
@@ -175,6 +180,8 @@ interface Pass {
   /** How far it has come, and the number of the last row at its start. */
   after: number | undefined;
   readonly last: number;
+  /** The newest entry of the vote log that this pass is certain to cover. */
+  readonly lastVote: number;
   /** Live rows that the catalog lacked when the pass saw them; undefined if too many. */
   open: Map<string, { readonly key: RecordKey; readonly version: Ballot }> | undefined;
   /** All rows that the catalog lacked, deleted ones included; undefined if too many. */
@@ -200,11 +207,12 @@ async function beginPass(
   state.before = undefined; // an abort loses the written rows, so that a whole pass must follow
   // A handover may end during the wait, and `written` does not have its rows.
   const epoch = options.settledIn();
+  const lastVote = readLastVote(options.database);
   const written = await orAborted(options.takeWritten(), signal);
   const rows = lacked && joined(lacked, written);
   const last = rows === undefined ? readLastRegisterNumber(options.database) : rows.length;
   const times = { beganAt, writtenAt: beganAt };
-  return { rows, after: 0, last, open: new Map(), lacked: [], ...times, cleared, epoch };
+  return { rows, after: 0, last, lastVote, open: new Map(), lacked: [], ...times, cleared, epoch };
 }
 
 /**

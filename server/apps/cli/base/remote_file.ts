@@ -1,7 +1,7 @@
 // Files of the pool for the verbs. Their names become local paths and lines on the terminal, so no
 // name is trusted.
 
-import { hasCode } from "../../../../shared/base/errors.ts";
+import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
 import { checkName, checkOldName } from "../../../../shared/base/name.ts";
 import { kindOf } from "../../../../shared/files/file_attributes.ts";
 import type { Doubts, FileInfo, KnownFile } from "../../../../web/client/file_info.ts";
@@ -58,8 +58,9 @@ export async function orFolder(
 }
 
 /**
- * All files below a folder, `DIR` or `DIR/`. An empty folder is a file itself. It warns if names
- * may be missing. @throws {CliFailure} not found when there are none
+ * All files below a folder, `DIR` or `DIR/`. An empty folder is a file itself. If the listing may
+ * be incomplete, it warns and calls `onStale`, or fails if there is no such callback.
+ * @throws {CliFailure} not found when there are none; {SkyringError} no_quorum
  */
 export async function filesBelow(
   { client, terminal }: Pick<Command, "client" | "terminal">,
@@ -68,10 +69,13 @@ export async function filesBelow(
   past?: Pick<ListOptions, "at" | "onUnknown">,
 ): Promise<KnownFile[]> {
   const bare = checkedName(folder.replace(/\/+$/, ""));
+  let isStale = false;
   const onDoubts = ({ stale }: Doubts) => {
     if (!stale) return;
+    if (onStale === undefined) throw incompleteListing(`${bare}/`);
+    isStale = true;
     terminal.warn(`${bare}/ may have more files: ${fewNodes}`);
-    onStale?.();
+    onStale();
   };
   const files: KnownFile[] = [...past?.at === undefined ? await client.files.find([bare]) : []]
     .filter((file) => kindOf(file) === "folder");
@@ -83,6 +87,12 @@ export async function filesBelow(
     files.push(file);
   }
   if (files.length > 0) return files;
+  if (isStale) throw incompleteListing(`${bare}/`);
   const state = past?.at === undefined ? "it has no files" : "it had no files at that time";
   throw new CliFailure(exitCodes.notFound, `Cannot find folder ${bare}/: ${state}`);
+}
+
+function incompleteListing(folder: string): SkyringError {
+  const text = `Cannot list all files in ${folder}: ${fewNodes}`;
+  return new SkyringError("no_quorum", text, { retriable: true });
 }

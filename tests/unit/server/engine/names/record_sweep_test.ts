@@ -22,6 +22,7 @@ import {
 import { openSweepFile, type SweepFile } from "../../../../../server/engine/names/sweep_file.ts";
 import { inFolder } from "../../../../temp_folder.ts";
 import type { StepReport } from "../../../../../server/platform/work/workers.ts";
+import { readVotePage, voteLogMigrations } from "../../../../../server/engine/names/vote_log.ts";
 
 const node = asNodeId("n");
 const dayMs = 86_400_000;
@@ -51,7 +52,7 @@ interface Sweep {
 
 async function withSweep(names: number, use: (sweep: Sweep) => Promise<void>): Promise<void> {
   const folder = await Deno.makeTempDir();
-  const migrations = [catalogMigrations, ...consensusMigrations];
+  const migrations = [catalogMigrations, ...consensusMigrations, voteLogMigrations];
   const database = await openDatabase({ path: `${folder}/skyring.db`, migrations });
   const rows = new Map<string, Value>();
   for (let at = 0; at < names; at++) rows.set(`f${at}`, valueOf(at + 1));
@@ -384,3 +385,18 @@ Deno.test("startRecordSweep() goes on where the last run stopped, and only then"
       assert.equal(roundOf(later, "f0"), 98, "another run came in between");
     })
   ));
+
+Deno.test("the sweep trims the vote log to the registers that the catalog lacks", async () => {
+  await withSweep(20, async (sweep) => {
+    const logged = () =>
+      readVotePage(sweep.database, { after: 0, limit: 100 }).rows.map(({ key }) => key);
+    await sweep.open();
+    await sweep.pass(new Set(["f3"]));
+    assert.equal(logged().length, 20);
+    await sweep.pass(new Set(["f3"]));
+    assert.deepEqual(logged(), [registerKey(keyOf("f3"))]);
+    await sweep.pass();
+    await sweep.pass();
+    assert.deepEqual(logged(), []);
+  });
+});

@@ -1,0 +1,172 @@
+// Restores the changes that a crash removed from the catalog. At startup, it compares the registers
+// in the vote log with the catalog, and reads those that are ahead through a quorum. If an older
+// release crashed in this data folder, the log is unreliable and every register is compared.
+//
+// The node is not ready until the first attempt has ended, because a lost change may be a revoked
+// key. If some names have no quorum, the node then serves requests and keeps retrying, and listings
+// report that they may be incomplete.
+
+import { setImmediate as turn } from "node:timers/promises";
+import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
+import { counted } from "../../../shared/base/words.ts";
+import { compareBallots } from "../../../shared/consensus/ballot.ts";
+import { recordKeyOf } from "../../../shared/consensus/register_key.ts";
+import type { Ballot, RecordKey } from "../../../shared/consensus/value.ts";
+import type { Database } from "../../platform/disk/database.ts";
+import { forEachConcurrent } from "../../platform/work/semaphore.ts";
+import { orAborted, within } from "../../platform/work/until_aborted.ts";
+import type { StepReport, Workers } from "../../platform/work/workers.ts";
+import { readRegisterPage } from "../consensus/committed_rows.ts";
+import type { Catalog } from "./catalog.ts";
+import { claimVoteLog, readVoteLogRun, readVotePage } from "./vote_log.ts";
+
+export interface CatalogRecoveryOptions {
+  readonly database: Database;
+  readonly catalog: Pick<Catalog, "versionOf" | "settled" | "failures">;
+  /** Whether the catalog has been compared with a peer's, which is cheaper than quorum reads. */
+  readonly isCompared: () => boolean;
+  /** False while the database check after a power failure prevents this node from voting. */
+  readonly mayVote: () => boolean;
+  /** Settles a register through a quorum, and merges its value into the catalog. */
+  readonly read: (key: RecordKey) => Promise<{ readonly stale: boolean }>;
+}
+
+interface Vote {
+  readonly key: RecordKey;
+  readonly version: Ballot;
+}
+
+const pageRows = 500;
+const readsAtOnce = 64;
+const firstAttemptPollMs = 100;
+const retryMs = 1_000;
+const finishedRestMs = 3_600_000;
+const requestWaitMs = 10_000;
+
+/** The recovery of one node's catalog. */
+export class CatalogRecovery {
+  readonly #options: CatalogRecoveryOptions;
+  readonly #pending = new Map<string, Vote>();
+  readonly #attempt = Promise.withResolvers<void>();
+  #hasAttempted = false;
+
+  constructor(options: CatalogRecoveryOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Finds the registers that are ahead of the catalog. Call it before the node votes.
+   * @throws as Database.read() and write()
+   */
+  async prepare(
+    { run, previous, wasClean }: {
+      readonly run: string;
+      readonly previous: string;
+      readonly wasClean: boolean;
+    },
+  ): Promise<void> {
+    const { database } = this.#options;
+    const isLogReliable = wasClean || readVoteLogRun(database) === previous;
+    const readPage = isLogReliable ? readVotePage : readRegisterPage;
+    const compare = (after: number): number | undefined => {
+      const { rows, next } = readPage(database, { after, limit: pageRows });
+      for (const { key: register, version } of rows) {
+        const key = recordKeyOf(register);
+        if (key === undefined || version === null) continue;
+        if (this.#isAhead({ key, version })) this.#pending.set(register, { key, version });
+      }
+      return next;
+    };
+    for (let next: number | undefined = 0; next !== undefined; await turn()) {
+      const after: number = next;
+      next = database.together(() => compare(after));
+    }
+    const claim = claimVoteLog(run, isLogReliable ? [] : [...this.#pending.keys()]);
+    // If the claim is lost, the only cost is that the next start compares every register.
+    await undefinedIf("metadata_full", database.write(claim));
+    if (this.isComplete) this.#endAttempt();
+  }
+
+  /** Starts the quorum reads, if any are needed. */
+  start(workers: Pick<Workers, "start">): void {
+    if (this.isComplete) return;
+    const step = (signal: AbortSignal): Promise<StepReport> => this.#step(signal);
+    workers.start({ name: "catalog recovery", everyMs: firstAttemptPollMs, step });
+  }
+
+  /** Whether the catalog has every change that this node voted for before it started. */
+  get isComplete(): boolean {
+    return this.#pending.size === 0;
+  }
+
+  /** Whether the first attempt has ended, successfully or not. */
+  get hasAttempted(): boolean {
+    return this.#hasAttempted;
+  }
+
+  /** Waits up to `ms` for the first attempt, and returns whether recovery is complete. */
+  async completesWithin(ms: number): Promise<boolean> {
+    if (!this.#hasAttempted) await within(this.#attempt.promise, ms);
+    return this.isComplete;
+  }
+
+  /**
+   * Delays a request during the first attempt. A node that reaches no peer is exempt, so that it
+   * can still serve stale reads. @throws {SkyringError} not_ready
+   */
+  async assertAttempted(): Promise<void> {
+    if (this.#hasAttempted || !this.#options.isCompared()) return;
+    await within(this.#attempt.promise, requestWaitMs);
+    if (!this.#hasAttempted) throw stillRecovering();
+  }
+
+  async #step(signal: AbortSignal): Promise<StepReport> {
+    if (!this.#options.isCompared()) return { more: false, progress: "waiting for another node" };
+    const couldVote = this.#options.mayVote();
+    await orAborted(this.#readPending(signal), signal);
+    if (couldVote || this.isComplete) this.#endAttempt();
+    if (this.isComplete) return { more: false, restMs: finishedRestMs, progress: "finished" };
+    const progress = `waiting for the voters of ${counted(this.#pending.size, "name")}`;
+    return { more: false, restMs: retryMs, progress };
+  }
+
+  async #readPending(signal: AbortSignal): Promise<void> {
+    const { catalog, read } = this.#options;
+    const { failures } = catalog;
+    const recovered: string[] = [];
+    let failed = 0;
+    await forEachConcurrent([...this.#pending], readsAtOnce, async ([register, vote]) => {
+      // Each read without a quorum lasts until its deadline, so an attempt must give up early.
+      if (signal.aborted || failed >= readsAtOnce) return;
+      try {
+        if (!this.#isAhead(vote) || !(await read(vote.key)).stale) {
+          return void recovered.push(register);
+        }
+      } catch (error) {
+        if (!(error instanceof SkyringError)) throw error;
+      }
+      failed++;
+      // The next attempt tries the other names first.
+      this.#pending.delete(register);
+      this.#pending.set(register, vote);
+    });
+    await catalog.settled();
+    if (catalog.failures !== failures) return;
+    for (const register of recovered) this.#pending.delete(register);
+  }
+
+  #isAhead({ key, version }: Vote): boolean {
+    return compareBallots(version, this.#options.catalog.versionOf(key) ?? null) > 0;
+  }
+
+  #endAttempt(): void {
+    this.#hasAttempted = true;
+    this.#attempt.resolve();
+  }
+}
+
+/** The error for a request that needs the changes that are still being recovered. */
+export function stillRecovering(): SkyringError {
+  const text = "Cannot serve the request yet: this node is recovering from a crash; try again";
+  return new SkyringError("not_ready", text, { retriable: true });
+}

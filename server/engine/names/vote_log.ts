@@ -1,0 +1,80 @@
+// A durable list of the registers that this node wrote recently. The catalog commits later than the
+// registers and without fsync, so a crash can leave it behind them. This log lets the next start
+// find the affected names without reading every register (catalog_recovery.ts).
+//
+// Triggers append to the log in the transaction of each vote, so it costs no extra fsync. They are
+// temporary, because an older release that opens this database would never trim the log.
+//
+// Invariant: while the log is reliable, it lists every register that is ahead of the catalog.
+
+import { undefinedIf } from "../../../shared/base/errors.ts";
+import { toHex } from "../../../shared/base/hash.ts";
+import type { Database, Migrations, Statement } from "../../platform/disk/database.ts";
+import { readRegister } from "../consensus/committed_rows.ts";
+import { keyBytes, keyText } from "../consensus/register_rows.ts";
+import { headOf, type RegisterHead } from "../consensus/written_rows.ts";
+
+const append = "WHEN new.value IS NOT NULL BEGIN INSERT INTO vote_log (key) VALUES (new.key); END";
+
+/** The log's tables, for openDatabase(). They must follow the tables of consensus. */
+export const voteLogMigrations: Migrations = {
+  name: "vote log",
+  steps: [],
+  additions: `
+    CREATE TABLE IF NOT EXISTS vote_log (seq INTEGER PRIMARY KEY, key BLOB NOT NULL);
+    CREATE TABLE IF NOT EXISTS vote_log_run (one INTEGER PRIMARY KEY, run TEXT NOT NULL);
+    CREATE TEMP TRIGGER log_first_vote AFTER INSERT ON main.register_row ${append};
+    CREATE TEMP TRIGGER log_vote AFTER UPDATE OF value ON main.register_row ${append};`,
+};
+
+/** The last run of the node during which the log was reliable. */
+export function readVoteLogRun(database: Database): string | undefined {
+  return database.readOne<{ run: string }>("SELECT run FROM vote_log_run")?.run;
+}
+
+/** Adds registers that the log may lack, and marks it as reliable in this run. */
+export function claimVoteLog(run: string, registers: readonly string[]): Statement[] {
+  return [{
+    sql: "INSERT INTO vote_log (key) SELECT unhex(value) FROM json_each(?)",
+    params: [hexList(registers)],
+  }, { sql: "INSERT OR REPLACE INTO vote_log_run (one, run) VALUES (1, ?)", params: [run] }];
+}
+
+/** The sequence number of the newest entry, or 0 if the log is empty. */
+export function readLastVote(database: Database): number {
+  return database.readOne<{ seq: number | null }>("SELECT max(seq) AS seq FROM vote_log")?.seq ?? 0;
+}
+
+/** The current state of one page of logged registers. `next` is undefined on the last page. */
+export function readVotePage(
+  database: Database,
+  { after, limit }: { readonly after: number; readonly limit: number },
+): { readonly rows: readonly RegisterHead[]; readonly next: number | undefined } {
+  const sql = "SELECT seq, key FROM vote_log WHERE seq > ? ORDER BY seq LIMIT ?";
+  const votes = database.read<{ seq: number; key: Uint8Array }>(sql, after, limit);
+  const registers = new Set(votes.map(({ key }) => keyText(key)));
+  return {
+    rows: [...registers].map((key) => headOf(key, readRegister(database, key) ?? null)),
+    next: votes.length === limit ? votes.at(-1)?.seq : undefined,
+  };
+}
+
+/**
+ * Removes the entries up to `through`, but keeps one for each register in `except`. No fsync is
+ * needed: if this commit survives a power failure, so do the catalog's earlier commits.
+ */
+export async function trimVoteLog(
+  database: Database,
+  { through, except }: { readonly through: number; readonly except: readonly string[] },
+): Promise<void> {
+  if (through === 0) return;
+  const sql = `DELETE FROM vote_log WHERE seq <= ? AND seq NOT IN (
+    SELECT max(seq) FROM vote_log WHERE key IN (SELECT unhex(value) FROM json_each(?))
+    GROUP BY key)`;
+  const trimmed = database.write([{ sql, params: [through, hexList(except)] }], { synced: false });
+  await undefinedIf("metadata_full", trimmed);
+}
+
+function hexList(registers: readonly string[]): string {
+  return JSON.stringify(registers.map((key) => toHex(keyBytes(key))));
+}
