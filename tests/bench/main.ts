@@ -13,6 +13,7 @@ import { backupRates, listRates } from "./backup_rates.ts";
 import { changedBlocks } from "./changed_blocks.ts";
 import { coderRates } from "./coder_rates.ts";
 import { crowdCosts } from "./crowd_bench.ts";
+import { distanceCosts } from "./distance.ts";
 import { erasureCost } from "./erasure_cost.ts";
 import { folderCosts } from "./folder_costs.ts";
 import { diskRate, hashRate } from "./machine_rates.ts";
@@ -76,7 +77,7 @@ const { values: args } = parseArgs({
     pools: { type: "string", default: "3,12,25" },
     /** For crowd: the size of the class. */
     visitors: { type: "string", default: "30" },
-    /** For versus and crowd: which rows. For versus: the length of one round of reads. */
+    /** For versus, crowd and distance: which rows. For versus: the length of a round of reads. */
     rows: { type: "string" },
     /** The rate of the connection. For changed: 20, or 0 for no limit. For crowd: 1. */
     mbit: { type: "string" },
@@ -101,6 +102,11 @@ const longParts: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
       rows: args.rows?.split(","),
       visitors: Number(args.visitors),
       mbit: Number(args.mbit ?? 1),
+    }),
+  distance: async ({ report }) =>
+    distanceCosts(report, {
+      rows: args.rows?.split(","),
+      program: args["last-release"] ? await programOf(lastRelease) : presentProgram,
     }),
   erasure: erasureCost,
   folders: async (bench) =>

@@ -29,7 +29,7 @@ export class Report {
   compare(name: string, unit: string, figures: readonly Figure[]): void {
     const first = figures[0]?.value ?? NaN;
     const cells = figures.map(({ of, value }, at) => {
-      const ratio = at === 0 ? "" : ` (x ${rounded(value / first)})`;
+      const ratio = at === 0 || first <= 0 ? "" : ` (x ${rounded(value / first)})`;
       this.#rows.push({ name: `${name}: ${of}`, value, unit });
       return `${of} ${rounded(value)}${ratio}`.padEnd(24);
     });

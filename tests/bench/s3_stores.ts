@@ -8,10 +8,11 @@ import { join } from "node:path";
 import { freeBasePort, freePort, gatewayPortOf } from "../e2e/free_port.ts";
 import { fetchWithToken, testToken } from "../http/token_fetch.ts";
 import { succeed } from "../release/releases.ts";
+import { formGarage } from "./garage_cluster.ts";
 import { checkout } from "./node_fleet.ts";
 import { cpuSecondsOf, familyOf, peakBytesOf } from "./process_meter.ts";
 import { areInstalled, type RivalProcess, startRival, untilReady } from "./rival_process.ts";
-import { connectS3, region, type S3Door } from "./s3_client.ts";
+import { connectS3, type S3Door } from "./s3_client.ts";
 
 export type StoreName = keyof typeof starters;
 
@@ -188,40 +189,14 @@ async function makeCertificate(folder: string, host: string): Promise<string> {
 }
 
 async function startGarage({ folder, key, start }: Site): Ports {
-  const nodes = ["a", "b", "c"].map((zone) => ({
+  const port = freePort();
+  const nodes = ["a", "b", "c"].map((zone, at) => ({
     zone,
-    port: freePort(),
-    rpc: `127.0.0.1:${freePort()}`,
-    settings: join(folder, `${zone}.toml`),
+    folder: join(folder, zone),
+    s3Address: `127.0.0.1:${at === 0 ? port : freePort()}`,
+    rpcAddress: `127.0.0.1:${freePort()}`,
+    start,
   }));
-  for (const { zone, port, rpc, settings } of nodes) {
-    await Deno.writeTextFile(
-      settings,
-      [
-        `metadata_dir = "${join(folder, zone, "meta")}"`,
-        `data_dir = "${join(folder, zone, "data")}"`,
-        ...['db_engine = "lmdb"', "replication_factor = 3"],
-        ...["data_fsync = true", "metadata_fsync = true"],
-        ...[`rpc_bind_addr = "${rpc}"`, `rpc_public_addr = "${rpc}"`],
-        `rpc_secret = "${key.secret}"`,
-        ...["[s3_api]", `s3_region = "${region}"`, `api_bind_addr = "127.0.0.1:${port}"`],
-      ].join("\n"),
-    );
-    start(["garage", "-c", settings, "server"], { RUST_LOG: "garage=warn" });
-  }
-  const order = async (args: readonly string[], settings = nodes[0]?.settings ?? "") => {
-    let output = "";
-    const run = async () => output = await succeed("garage", ["-c", settings, ...args], {});
-    await untilReady("Garage", () => succeeds(run()));
-    return output.trim();
-  };
-  for (const [at, { zone, settings }] of nodes.entries()) {
-    const id = await order(["node", "id", "-q"], settings);
-    if (at > 0) await order(["node", "connect", id]);
-    await order(["layout", "assign", "-z", zone, "-c", `${capacityGiB}G`, id.slice(0, 16)]);
-  }
-  await order(["layout", "apply", "--version", "1"]);
-  await order(["key", "import", "--yes", key.id, key.secret]);
-  await order(["key", "allow", "--create-bucket", key.id]);
-  return { port: nodes[0]?.port ?? 0 };
+  await formGarage(nodes, key);
+  return { port };
 }

@@ -146,7 +146,7 @@ export class Classroom implements AsyncDisposable {
 
   /** Limits the router's connection in both directions. */
   limit(mbit: number): Promise<void> {
-    return this.router.slow({ upMbit: mbit, downMbit: mbit });
+    return this.router.shape({ upMbit: mbit, downMbit: mbit });
   }
 
   /** Drops multicast DNS, without which browsers cannot find each other's addresses. */

@@ -31,6 +31,7 @@ export class Lab implements AsyncDisposable {
   readonly #folder = Deno.makeTempDirSync({ prefix: "skyring-lab-" });
   readonly #spaces: string[] = [];
   readonly #hosts: LabHost[] = [];
+  readonly #routers: Machine[] = [];
   /** How many machines each network has, by its namespace. */
   readonly #counts = new Map<string, number>();
   #internet: Network | undefined;
@@ -38,6 +39,7 @@ export class Lab implements AsyncDisposable {
   /** A home's router. It lets nothing in that was not asked for, but see `Machine.forward()`. */
   async router(name: string): Promise<Machine> {
     const router = new Machine(await this.#plug(name, await this.#networkOf(undefined)));
+    this.#routers.push(router);
     await addBridge(router.space, `${homeNet}.1`);
     await router.must(["sh", "-c", "echo 1 > /proc/sys/net/ipv4/ip_forward"]);
     await router.must(["nft", routerRules]);
@@ -77,7 +79,7 @@ export class Lab implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all(this.#hosts.map((host) => host.end()));
+    await Promise.all([...this.#hosts, ...this.#routers].map((machine) => machine.end()));
     for (const space of this.#spaces) await ip(["netns", "del", space]);
     await Deno.remove(this.#folder, { recursive: true });
   }
@@ -105,7 +107,10 @@ export class Lab implements AsyncDisposable {
     await ip(["-n", network, "link", "set", port, "master", "lan", "up"]);
     await ip(["-n", space, "addr", "add", `${address}/24`, "dev", "eth0"]);
     await ip(["-n", space, "link", "set", "eth0", "up"]);
-    await ip(["-n", space, "route", "add", "default", "via", `${net}.1`]);
+    // Most systems use CUBIC, which fills queues and slows down on loss. This kernel may not.
+    const cubic = ["dev", "eth0", "congctl", "cubic"];
+    await ip(["-n", space, "route", "replace", `${net}.0/24`, ...cubic]);
+    await ip(["-n", space, "route", "add", "default", "via", `${net}.1`, ...cubic]);
     return { name, space, address, socket: { network, port } };
   }
 

@@ -73,9 +73,9 @@ export class LabHost extends Machine {
   }
 
   /** Runs a line of shell in the home folder, as its user types it. */
-  async run(line: string): Promise<Ran> {
+  async run(line: string, withinMs = commandMsMax): Promise<Ran> {
     const { child, output, ended } = this.#spawn(line);
-    const timer = setTimeout(() => signalGroup(child, "SIGKILL"), commandMsMax);
+    const timer = setTimeout(() => signalGroup(child, "SIGKILL"), withinMs);
     const code = await ended;
     clearTimeout(timer);
     return { code, text: output() };
@@ -92,8 +92,9 @@ export class LabHost extends Machine {
   }
 
   /** Ends all its processes. */
-  async end(): Promise<void> {
+  override async end(): Promise<void> {
     await Promise.all([
+      super.end(),
       ...this.#nodes.map((node) => node.end()),
       ...this.#ends.map((end) => end()),
     ]);

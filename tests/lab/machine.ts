@@ -2,6 +2,8 @@
 
 import assert from "node:assert/strict";
 import { ip } from "./ip.ts";
+import { insertEmulator, type LinkEmulator } from "./link_emulator.ts";
+import type { LinkShape } from "./link_queue.ts";
 
 /** Where a machine is. */
 export interface Place {
@@ -19,7 +21,8 @@ export class Machine {
   readonly name: string;
   readonly space: string;
   #address: string;
-  readonly #socket: Place["socket"];
+  #socket: Place["socket"];
+  #emulator: LinkEmulator | undefined;
 
   constructor(place: Place) {
     this.name = place.name;
@@ -46,20 +49,27 @@ export class Machine {
     await ip(["-n", this.#socket.network, "link", "set", this.#socket.port, "master", "lan"]);
   }
 
-  /** Limits its line in both directions, with a modem's queue of a tenth of a second. */
-  async slow({ upMbit, downMbit }: { readonly upMbit: number; readonly downMbit: number }) {
-    const { network, port } = this.#socket;
-    for (const [space, device, mbit] of [[this.space, "eth0", upMbit], [network, port, downMbit]]) {
-      const queue = `tbf rate ${mbit}mbit burst 32kb latency 100ms`;
-      await ip(`netns exec ${space} tc qdisc replace dev ${device} root ${queue}`.split(" "));
-    }
+  /** Changes the given properties of its connection, and keeps the others. */
+  async shape(shape: Partial<LinkShape>): Promise<void> {
+    this.#emulator ??= await insertEmulator(this.#socket);
+    this.#socket = { ...this.#socket, port: this.#emulator.port };
+    await this.#emulator.change(shape);
   }
 
-  /** All bytes that have arrived over its line, including the headers of packets. */
-  async receivedBytes(): Promise<number> {
-    const args = ["-n", this.space, "-json", "-stats", "link", "show", "eth0"];
-    const { stdout } = await new Deno.Command("ip", { args, stdin: "null" }).output();
-    return JSON.parse(new TextDecoder().decode(stdout))[0].stats64.rx.bytes;
+  /** Bytes that its connection has delivered to it, including packet headers. */
+  receivedBytes(): Promise<number> {
+    return bytesReceivedAt({ network: this.space, port: "eth0" });
+  }
+
+  /** Bytes that its connection has delivered to the switch. The first shape() resets the count. */
+  sentBytes(): Promise<number> {
+    return bytesReceivedAt(this.#socket);
+  }
+
+  /** Stops its processes. */
+  async end(): Promise<void> {
+    await this.#emulator?.stop();
+    this.#emulator = undefined;
   }
 
   /** Gives it another address of its network, which ends in `last`. */
@@ -84,4 +94,10 @@ export class Machine {
     const chain = `chain in { type filter hook input priority 0; ${rules} }`;
     await this.must(["nft", `table inet firewall { ${chain}; }`]);
   }
+}
+
+async function bytesReceivedAt({ network, port }: Place["socket"]): Promise<number> {
+  const args = ["-n", network, "-json", "-stats", "link", "show", port];
+  const { stdout } = await new Deno.Command("ip", { args, stdin: "null" }).output();
+  return JSON.parse(new TextDecoder().decode(stdout))[0].stats64.rx.bytes;
 }

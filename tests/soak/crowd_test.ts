@@ -54,13 +54,13 @@ Deno.test({
         await room.visit(file, { desk: 0 }),
         await room.visit(file, { desk: 1 }),
       ];
-      await room.desk(0).slow({ upMbit: 100, downMbit: 0.5 });
+      await room.desk(0).shape({ upMbit: 100, downMbit: 0.5 });
       await root.click();
       await root.shows("status", /from the server/);
       await assertSaves(child, file);
       assert.doesNotMatch(await root.text("status"), /complete/);
       await root.page.close();
-      await room.desk(0).slow({ upMbit: 1_000, downMbit: 1_000 });
+      await room.desk(0).shape({ upMbit: 1_000, downMbit: 1_000 });
     });
     await step("multicast is blocked", async () => {
       await room.blockMulticast();

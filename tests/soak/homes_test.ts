@@ -18,7 +18,7 @@ Deno.test({
   async fn() {
     await using lab = new Lab();
     const { router, server, home, friend } = await formHomes(lab);
-    await router.slow({ upMbit, downMbit: 100 });
+    await router.shape({ upMbit, downMbit: 100 });
     const body = randomBytes(24 * MiB);
     const { tookMs, slowestMs } = await whileKeysAreWritten(home, () => store(home, "big", body));
     // Each byte crosses the line once for each of the two copies elsewhere.

@@ -56,7 +56,7 @@ Deno.test({
   fn: async () => {
     await using lab = new Lab();
     const [slow, other] = [await lab.router("slow"), await lab.router("other")];
-    await slow.slow({ upMbit: 20, downMbit: 50 });
+    await slow.shape({ upMbit: 20, downMbit: 50 });
     const server = await lab.host("server");
     const home = await lab.host("home", { behind: slow });
     const friend = await lab.host("friend", { behind: other });
