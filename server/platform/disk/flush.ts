@@ -8,8 +8,11 @@ import { forEachConcurrent } from "../work/semaphore.ts";
 import { syncFile, syncFolder } from "../work/system.ts";
 
 const flushesAtOnce = 32;
-/** Read-only media and some network file systems do not implement fsync. */
-const unsupportedCodes = ["EINVAL", "EROFS", "ENOSYS", "ENOTSUP", "EOPNOTSUPP"];
+/**
+ * The errors of file systems that do not implement fsync, such as CD-ROMs and some network shares.
+ * EROFS is not among them: ext4 returns it after a write error, when the data is lost.
+ */
+const unsupportedCodes = ["EINVAL", "ENOSYS", "ENOTSUP", "EOPNOTSUPP"];
 
 /** Flushes the content and attributes of files and folders. @throws {SkyringError} disk_failed */
 export async function flushContents(paths: readonly string[]): Promise<void> {
@@ -58,7 +61,7 @@ function cannotBeFlushed(error: unknown): boolean {
   if (kinds.some((kind) => error instanceof kind)) return true;
   const code = error instanceof Error && "code" in error ? String(error.code) : "";
   // Deno omits some codes. On Windows, these numbers mean write-protected, in use and locked.
-  const numbers = Deno.build.os === "windows" ? /error (19|32|33)\)/ : /error (22|30|38|95)\)/;
+  const numbers = Deno.build.os === "windows" ? /error (19|32|33)\)/ : /error (22|38|95)\)/;
   if (code === "ENAMETOOLONG") return true;
   return unsupportedCodes.includes(code) || numbers.test(String(error));
 }
