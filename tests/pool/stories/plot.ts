@@ -7,6 +7,7 @@ import { crashSteps } from "./crash_steps.ts";
 import { Dice } from "./dice.ts";
 import { fileSteps } from "./file_steps.ts";
 import { folderSteps } from "./folder_steps.ts";
+import { fullPoolSteps } from "./full_pool_steps.ts";
 import { heirSteps } from "./heir_steps.ts";
 import { holdSteps } from "./hold_steps.ts";
 import { keySteps } from "./key_steps.ts";
@@ -40,6 +41,7 @@ export const allSteps: readonly Step[] = [
   ...bucketSteps,
   ...poolSteps,
   ...crashSteps,
+  ...fullPoolSteps,
 ];
 
 const storySteps = 36;

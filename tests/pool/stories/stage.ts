@@ -10,7 +10,8 @@ import { LocalPool } from "../local_pool.ts";
 import { MovedClock } from "./moved_clock.ts";
 
 /** So small that 1 MiB of replaced files is a mass change. */
-const capacity = "100MiB";
+export const capacityBytes = 100 * 2 ** 20;
+const capacity = `${capacityBytes / 2 ** 20}MiB`;
 
 export class Stage {
   readonly pool: LocalPool;
