@@ -8,7 +8,7 @@ import { assertSameBytes, bytesOf } from "../e2e/content.ts";
 import { openLine } from "../e2e/cut_line.ts";
 import { testToken as token } from "../http/token_fetch.ts";
 import { inProcess, LocalPool } from "../pool/local_pool.ts";
-import { lastRelease, programOf } from "../release/releases.ts";
+import { programOf, thirdRelease } from "../release/releases.ts";
 
 const old = bytesOf(1, 64 * MiB);
 const edited = old.with(5 * MiB, 1).with(5 * MiB + 1, 2).with(60 * MiB, 1).with(60 * MiB + 1, 2);
@@ -42,10 +42,10 @@ Deno.test({
 
 Deno.test({
   ...inProcess,
-  name: "a node of the last release gets whole parts, and sends only the changed blocks",
+  name: "a node of 0.5.0 gets whole parts, and sends only the changed blocks",
   async fn() {
     const folder = await Deno.makeTempDir();
-    const fleet = createFleet({ folder, program: await programOf(lastRelease) });
+    const fleet = createFleet({ folder, program: await programOf(thirdRelease) });
     try {
       await using line = await openLine((await fleet.add()).url);
       await fleet.untilReady(1);
