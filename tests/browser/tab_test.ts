@@ -181,6 +181,8 @@ async function shares({ page, context }: Watched, base: string): Promise<void> {
 async function adds({ page }: Watched, pool: NodePool): Promise<void> {
   await page.evaluate(`(${dropFiles})([{ name: "from the tab.bin", bytes: 3_000_000 }])`);
   await seen(page, "#tab-added", /stored in the pool/);
+  // The tutorial tells its reader to watch this counter.
+  await seen(page, "#tab-rates", /uploaded\s*[1-9]/);
   const answer = await fetch(`${pool.node(1).url}/api/files/from%20the%20tab.bin`);
   assert.equal(answer.status, 200);
   assert.equal((await answer.arrayBuffer()).byteLength, 3_000_000);
