@@ -17,11 +17,15 @@ export const queuedStatementsMax = 200_000;
 export const queuedBytesMax = 64 * MiB;
 /** Different SQL texts in one process. Values must be parameters, not part of the text. */
 export const sqlTextsMax = 1_000;
+/** A database up to this size is checked at every start, which takes 0.3 s once it is cached. */
+export const checkBytesMax = 256 * MiB;
 
 /** The store begins a new segment at this size. Compaction rewrites at most this much at once. */
 export const segmentBytesMax = 128 * MiB;
-/** Blocks written and synced together. A larger group only lets its first block wait. */
+/** The most bytes of one write to a segment. On a fast disk, each write has its own fsync. */
 export const appendBytesMax = 4 * MiB + 64 * KiB;
+/** The most bytes that share an fsync on a hard disk, which then spends 85% of its time writing. */
+export const syncGroupBytesMax = 32 * MiB + 64 * KiB;
 /** The store rewrites a segment when more than this share of it belongs to no block. */
 export const segmentWasteShare = 1 / 3;
 /** The share while the disk is full. The reserve has enough room for that. */
@@ -30,17 +34,10 @@ export const segmentWasteShareFull = 1 / 16;
 export const openSegmentsMax = 64;
 /** Puts that wait or are under way, in blocks and in bytes. More are refused as busy. */
 export const putsWaitingMax = 1_024;
-export const putsWaitingBytesMax = 64 * MiB;
+export const putsWaitingBytesMax = 96 * MiB;
 /** Rows of new blocks share a commit. They wait at most this long, or until this many wait. */
 export const newRowsWaitMs = 250;
 export const newRowsAtOnce = 256;
-/** More than `callsSlowMax` reads or writes in a row that take this long mean a slow disk. */
-export const callSlowMs = 5;
-export const callsSlowMax = 2;
-/** One call that takes this long means a slow disk too: it stopped its whole thread. */
-export const callStallMs = 25;
-/** Then this many calls go to another thread. */
-export const callsAsideCount = 64;
 /** A lease or verification of a block that lies further in the future comes from a wrong clock. */
 export const blockTimeAheadMsMax = 3_600_000;
 /** Bad blocks kept for inspection; the oldest go first. */

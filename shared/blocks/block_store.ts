@@ -30,6 +30,10 @@ export interface StoreUse {
   readonly full: boolean;
 }
 
+export interface ReadOptions {
+  readonly fromDisk?: boolean;
+}
+
 export interface BlockStore {
   /**
    * Stores a block and resolves once it is durable. The caller has checked the bytes against `cid`,
@@ -41,11 +45,19 @@ export interface BlockStore {
   put(cid: Cid, bytes: Uint8Array, kind: BlockKind): Promise<PutOutcome>;
   /**
    * The bytes, or undefined when not held. They are not hashed again: verified_store.ts does that.
+   * `fromDisk` bypasses the page cache, which may still have data that the disk has lost.
    * @throws {SkyringError} corrupt: this block cannot be read; busy; disk_failed
    */
-  get(cid: Cid): Promise<Uint8Array | undefined>;
+  get(cid: Cid, options?: ReadOptions): Promise<Uint8Array | undefined>;
   /** Says that get() gave these bytes and they match the CID. The store may keep checksums. */
   noteHashed?(cid: Cid, bytes: Uint8Array): void;
+  /** Whether the store wants more blocks before it acknowledges any, so that they share a sync. */
+  wantsMorePuts?(): boolean;
+  /**
+   * Calls `reads`, which may use the synchronous methods, without blocking on the disk. It may be
+   * called several times. Stores in memory do not need this method.
+   */
+  whenCached?<Result>(reads: () => Result): Result | Promise<Result>;
   /** Whether the block is held and durable. This only reads an index. */
   has(cid: Cid): boolean;
   /** Size in bytes, or undefined when not held. */

@@ -25,6 +25,7 @@ import {
 } from "../../platform/disk/last_run.ts";
 import { emptyIfDeparted } from "../../engine/membership/departed.ts";
 import { blocksFolder, freeBytes } from "../../platform/disk/disk_space.ts";
+import { rewriteDurably } from "../../platform/disk/durable_file.ts";
 import { type Identity, readStarts } from "../../platform/disk/identity.ts";
 import { closeToOthers, exposesSecrets, privacyAdvice } from "../../platform/disk/secret_file.ts";
 import {
@@ -158,6 +159,8 @@ async function openFiles(options: NodeDiskOptions): Promise<NodeDisk> {
     check?.damaged();
     options.onFailed(error);
   };
+  // SQLite recovers its log from the page cache, which may have commits that the disk rejected.
+  await rewriteDurably(`${path}-wal`);
   const awake = createAwakeClock();
   const database = await openDatabase({
     path,

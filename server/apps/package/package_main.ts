@@ -22,6 +22,7 @@ const entries = [
   "server/apps/example/main.ts",
   "server/platform/disk/database_worker.ts",
   "server/platform/disk/check_worker.ts",
+  "server/platform/disk/reader_worker.ts",
   "server/platform/disk/direct_worker.ts",
   "server/engine/thumbnails/thumbnail_worker.ts",
   "server/api/s3/sum_worker.ts",
@@ -31,6 +32,7 @@ const entries = [
 const changes = [
   [/"\.\/database_worker\.ts"/g, '"./platform/disk/database_worker.js"'],
   [/"\.\/check_worker\.ts"/g, '"./platform/disk/check_worker.js"'],
+  [/"\.\/reader_worker\.ts"/g, '"./platform/disk/reader_worker.js"'],
   [/"\.\/direct_worker\.ts"/g, '"./platform/disk/direct_worker.js"'],
   [/"\.\/thumbnail_worker\.ts"/g, '"./engine/thumbnails/thumbnail_worker.js"'],
   [/"\.\/sum_worker\.ts"/g, '"./api/s3/sum_worker.js"'],

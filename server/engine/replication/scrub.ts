@@ -33,7 +33,7 @@ import type { TimeFile } from "../../platform/disk/time_file.ts";
 
 export interface ScrubOptions {
   /** Must report quarantined blocks (repair_service.ts), so that repair fetches them again. */
-  readonly store: VerifiableStore & { readonly doubtCache?: () => void };
+  readonly store: VerifiableStore;
   readonly checkMark: TimeFile;
   readonly buffers?: BufferPool;
   /** Compares an intact shard with the others of its leaf, if that is this node's task. */
@@ -102,7 +102,6 @@ export class Scrub {
   /** One step of a full check: reads the next blocks after a CID. @throws as the store */
   async readAfter(after: Cid | null): Promise<ReadStep> {
     const { store, clock, activity, checkMark } = this.#options;
-    if (after === null) store.doubtCache?.();
     const page = store.list(after ?? undefined, collectPageBlocks);
     const began = clock.now();
     const verified: Cid[] = [];
@@ -115,7 +114,7 @@ export class Scrub {
       if (verdict === "good") bad += (await this.#options.checkShards?.(held.cid))?.bad ?? 0;
       read.blocks++;
       read.bytes += held.bytes;
-      // Reads may run on this thread, so requests get their turn after each large block.
+      // Hashing runs on this thread, so requests get their turn after each large block.
       const pauseMs = activity.busy ? held.bytes / compactBusyBytesPerSecond * 1_000 : 0;
       if (held.bytes >= chunkBytesDefault || read.blocks % stepBlocks === 0) {
         await clock.sleep(pauseMs);

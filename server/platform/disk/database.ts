@@ -1,6 +1,5 @@
 // The node's one SQLite database. A worker thread does all writes and joins many transactions into
-// one commit (group commit). Reads run on the main thread, on a read-only connection, because a
-// message to a worker takes as long as twenty reads.
+// one commit (group commit). Reads use separate read-only connections (database_reader.ts).
 //
 //   write() -> queue -> [at most one message under way] -> worker: BEGIN .. COMMIT, sync -> resolve
 //
@@ -8,11 +7,9 @@
 // failed commit or sync there is no other try: all later writes reject, and `onFailed` tells the
 // node to stop. Modules bring their tables as `Migrations`.
 
-import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { commitMemoryBytes, sqlTextsMax } from "../../../shared/base/disk_limits.ts";
+import { checkBytesMax, commitMemoryBytes } from "../../../shared/base/disk_limits.ts";
 import { knownFeatures } from "../../../shared/base/version.ts";
-import { waitFor } from "../../../shared/peer/wait.ts";
 import { CommitQueue, type WriteOptions } from "./commit_queue.ts";
 import type {
   DatabaseSizes,
@@ -22,9 +19,10 @@ import type {
   Opening,
   Statement,
 } from "./database_messages.ts";
+import { DatabaseReader } from "./database_reader.ts";
+import { ReadAhead } from "./read_ahead.ts";
 import { damageAdvice } from "./renewal.ts";
 import { failureOf } from "./sqlite_failure.ts";
-import { prepareOnce } from "./sqlite_statement.ts";
 import { type AwakeClock, createAwakeClock } from "../work/clock.ts";
 import { SyncTimes } from "./sync_times.ts";
 import { type SqlValue, ThreadMemory } from "./thread_memory.ts";
@@ -71,12 +69,20 @@ export interface Database {
   read<Row>(sql: string, ...params: SqlValue[]): Row[];
   /** The first row, or undefined. @throws as read() */
   readOne<Row>(sql: string, ...params: SqlValue[]): Row | undefined;
+  /** Like read(), on another thread. It sees every write that resolved before the call. */
+  readAsync<Row>(sql: string, ...params: SqlValue[]): Promise<Row[]>;
+  /**
+   * Calls `reads` so that its read() and readOne() calls do not wait for the disk. If their pages
+   * may not be cached, it is interrupted, and called again after another thread has loaded them. So
+   * it must be synchronous, safe to repeat, and make only a few queries. @throws as `reads`
+   */
+  whenCached<Result>(reads: () => Result): Result | Promise<Result>;
   /**
    * Makes several reads on one state of the data. They take a quarter of the time, because the
    * first read after a commit finds no page in memory. @throws as the reads
    */
   together<Result>(reads: () => Result): Result;
-  /** Pages of rows. Each page is a short read, and other work runs between them. */
+  /** Pages of rows. Each page is a separate readAsync(). */
   scan<Row>(sql: string, options: ScanOptions<Row>): AsyncGenerator<readonly Row[]>;
   /** Size on disk after the last commit, or after one shortly before. */
   sizeBytes(): DatabaseSizes;
@@ -102,17 +108,18 @@ const pageRowsDefault = 500;
  * @throws {SkyringError} corrupt (data.file), conflict (written by a newer program), disk_failed
  */
 export async function openDatabase(options: DatabaseOptions): Promise<Database> {
+  const readAhead = new ReadAhead(options.path);
+  const checksAnySize = options.checkAll === true || options.checksLarge === "always";
+  await readAhead.load(checksAnySize ? Infinity : checkBytesMax);
   const worker = new Worker(new URL("./database_worker.ts", import.meta.url), { type: "module" });
   try {
     const memory = new SharedArrayBuffer(commitMemoryBytes);
     const checking = new SharedArrayBuffer(4);
     const opened = await openInWorker(worker, { ...options, memory, checking });
-    const reader = new DatabaseSync(options.path, { readOnly: true });
-    reader.exec("PRAGMA busy_timeout = 5000; PRAGMA query_only = ON");
-    reader.exec(`PRAGMA cache_size = ${options.isDerived ? -2_048 : -8_192}`);
-    return assemble({ worker, memory, checking, reader, options, opened });
+    return assemble({ worker, memory, checking, readAhead, options, opened });
   } catch (thrown) {
     worker.terminate();
+    await readAhead.close();
     throw thrown instanceof SkyringError ? thrown : errorOf(failureOf(thrown), options.path);
   }
 }
@@ -145,12 +152,12 @@ interface Parts {
   readonly worker: Worker;
   readonly memory: SharedArrayBuffer;
   readonly checking: SharedArrayBuffer;
-  readonly reader: DatabaseSync;
+  readonly readAhead: ReadAhead;
   readonly options: DatabaseOptions;
   readonly opened: Ready;
 }
 
-function assemble({ worker, memory, checking, reader, options, opened }: Parts): Database {
+function assemble({ worker, memory, checking, readAhead, options, opened }: Parts): Database {
   const { now, lateMs } = options.awake ?? createAwakeClock();
   const syncs = new SyncTimes(now, lateMs);
   const queue = new CommitQueue({
@@ -161,43 +168,39 @@ function assemble({ worker, memory, checking, reader, options, opened }: Parts):
     errorOf: (failure) => errorOf(failure, options.path),
     onFailed: options.onFailed ?? (() => {}),
   });
-  const prepared = new Map<string, StatementSync>();
-  const run = <Result>(read: (statement: StatementSync) => Result, sql: string): Result => {
-    try {
-      return read(statementOf({ reader, prepared }, sql));
-    } catch (thrown) {
-      if (thrown instanceof SkyringError) throw thrown;
-      const error = errorOf(failureOf(thrown), options.path);
+  const reader = new DatabaseReader({
+    path: options.path,
+    isDerived: options.isDerived ?? false,
+    commits: () => queue.commits,
+    isStalled: syncs.isStalled,
+    onMiss: (tookMs) => readAhead.recordMiss({ tookMs, fileBytes: queue.sizes().database }),
+    errorOf(failure) {
+      const error = errorOf(failure, options.path);
       if (error.code === "corrupt") options.onFailed?.(error);
-      throw error;
-    }
-  };
-  const rows = <Row>(sql: string, params: readonly SqlValue[]): Row[] =>
-    run((statement) => statement.all(...params.map(bound)) as Row[], sql);
+      return error;
+    },
+  });
   let stopping: Promise<void> | undefined;
   const ended = Promise.withResolvers<"stopped">();
   return {
     write: (statements, how) => queue.write(statements, how),
-    read: (sql, ...params) => rows(sql, params),
-    readOne: <Row>(sql: string, ...params: SqlValue[]) =>
-      run((statement) => statement.get(...params.map(bound)) as Row | undefined, sql),
-    together(reads) {
-      reader.exec("BEGIN");
-      try {
-        return reads();
-      } finally {
-        reader.exec("COMMIT");
-      }
-    },
-    scan: (sql, scanOptions) => scan(rows, { sql, ...scanOptions }),
+    read: (sql, ...params) => reader.read(sql, params),
+    readOne: <Row>(sql: string, ...params: SqlValue[]) => reader.read<Row>(sql, params, "get")[0],
+    readAsync: (sql, ...params) => reader.readAsync(sql, params),
+    whenCached: (reads) => reader.whenCached(reads),
+    together: (reads) => reader.together(reads),
+    scan: (sql, scanOptions) => scan(reader, { sql, ...scanOptions }),
     sizeBytes: () => queue.sizes(),
     syncs,
     wasUnclean: opened.wasUnclean,
     wasChecked: opened.wasChecked,
-    check: () => checkAside(options.path, { checking, ended: ended.promise }),
+    async check() {
+      await Promise.race([readAhead.load(), ended.promise]);
+      await checkAside(options.path, { checking, ended: ended.promise });
+    },
     stop() {
       ended.resolve("stopped");
-      return stopping ??= stopAll({ queue, reader, worker });
+      return stopping ??= stopAll({ queue, reader, worker }).then(() => readAhead.close());
     },
   };
 }
@@ -225,49 +228,28 @@ async function checkAside(
 }
 
 async function stopAll(
-  parts: { queue: CommitQueue; reader: DatabaseSync; worker: Worker },
+  parts: { queue: CommitQueue; reader: DatabaseReader; worker: Worker },
 ): Promise<void> {
   await parts.queue.drain();
   // The reader closes first, because the last connection removes the log.
-  parts.reader.close();
+  await parts.reader.close();
   await parts.queue.close();
   parts.worker.terminate();
 }
 
-/** As in the worker, whole numbers are bound as integers, not as floats. */
-function bound(value: SqlValue): SqlValue {
-  return Number.isSafeInteger(value) ? BigInt(value as number) : value;
-}
-
-function statementOf(
-  cache: { reader: DatabaseSync; prepared: Map<string, StatementSync> },
-  sql: string,
-): StatementSync {
-  if (!cache.reader.isOpen) {
-    throw new SkyringError("stopped", "Cannot read: the database is stopped");
-  }
-  const known = cache.prepared.get(sql);
-  if (known !== undefined) return known;
-  if (cache.prepared.size >= sqlTextsMax) cache.prepared.clear();
-  const statement = prepareOnce(cache.reader, sql);
-  cache.prepared.set(sql, statement);
-  return statement;
-}
-
 async function* scan<Row>(
-  rows: (sql: string, params: readonly SqlValue[]) => Row[],
+  reader: DatabaseReader,
   options: ScanOptions<Row> & { readonly sql: string },
 ): AsyncGenerator<readonly Row[]> {
   const pageRows = options.pageRows ?? pageRowsDefault;
   let after = options.after;
   while (true) {
-    const page = rows(options.sql, [...after, pageRows]);
+    const page = await reader.readAsync<Row>(options.sql, [...after, pageRows]);
     const last = page.at(-1);
     if (last === undefined) return;
     yield page;
     if (page.length < pageRows) return;
     after = options.keyOf(last);
-    await waitFor(0);
   }
 }
 

@@ -9,12 +9,13 @@
 // no room in the database stays as it is. The worker knows no table but its own.
 
 import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite";
+import { checkBytesMax } from "../../../shared/base/disk_limits.ts";
 import type { Answer, DatabaseSizes, Failure, Opened, Opening } from "./database_messages.ts";
 import { hasRoomBeside } from "./disk_errors.ts";
 import { featureOfMark } from "./feature_marks.ts";
 import { findDamage } from "./page_check.ts";
 import { failureOf, isFailedWrite } from "./sqlite_failure.ts";
-import { prepareOnce } from "./sqlite_statement.ts";
+import { bindable, prepareOnce } from "./sqlite_statement.ts";
 import { type SqlValue, ThreadMemory } from "./thread_memory.ts";
 
 // Limits of the worker alone.
@@ -23,8 +24,6 @@ import { type SqlValue, ThreadMemory } from "./thread_memory.ts";
 const walPagesCheckpoint = 3_000;
 /** At this many pages (64 MiB), the checkpoint waits for readers, so that the log can restart. */
 const walPagesMax = 16_384;
-/** A database up to this size is checked at every start, which takes 0.3 s. */
-const checkBytesMax = 256 * 1024 * 1024;
 
 /** Room may come between a refused write and the probe, but hardly so many times in a row. */
 const unexplainedMax = 3;
@@ -160,8 +159,7 @@ function transactionsIn(question: readonly SqlValue[]): Transaction[] {
       for (let left = Number(question[at++]); left > 0; left--) {
         const value = question[at++] ?? null;
         if (value instanceof Uint8Array) unchecked += value.length / pageBytes;
-        // The library binds every number as a float, but expressions need whole ones as integers.
-        values.push(Number.isSafeInteger(value) ? BigInt(value as number) : value);
+        values.push(bindable(value));
       }
       transaction.push({
         text: typeof sql === "string" ? texts.push(sql) - 1 : Number(sql),

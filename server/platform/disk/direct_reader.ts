@@ -1,10 +1,11 @@
-// Reads ranges of files past the page cache (direct_io.ts), on other threads. It reports no errors:
-// the caller then reads through the cache, and meets them there.
+// Reads ranges of files past the page cache (direct_io.ts), on other threads. It reports only
+// unreadable sectors. After other errors, the caller reads through the cache and meets them there.
 
 import { closeSync, constants, open, read } from "node:fs";
 import { promisify } from "node:util";
 import { Semaphore } from "../work/semaphore.ts";
 import { alignedMemory, hasDirectIo, pageBytes, wholePages } from "./direct_io.ts";
+import { isUnreadable } from "./disk_errors.ts";
 
 /** The disk has the next request while one is answered. Each needs its own buffer. */
 const readsAtOnce = 3;
@@ -38,7 +39,7 @@ export class DirectReader {
     this.#bufferBytes = bytesMax + 2 * pageBytes;
   }
 
-  /** Copies a range into `room`. @returns false when it cannot be read in this way @throws never */
+  /** Copies a range into `room`. @returns false when it cannot be read in this way @throws EIO */
   async read(range: FileRange, room: Uint8Array): Promise<boolean> {
     if (!this.#isSupported) return false;
     const { path } = range;
@@ -51,6 +52,7 @@ export class DirectReader {
       handle = await file.opened;
       return await this.#readInto(room, { ...range, handle });
     } catch (thrown) {
+      if (isUnreadable(thrown)) throw thrown;
       if (Reflect.get(Object(thrown), "code") === "EINVAL") this.#isSupported = false;
       return false;
     } finally {

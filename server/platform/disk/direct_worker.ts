@@ -3,6 +3,7 @@
 // the thread that asks for it.
 
 import { closeSync, constants, openSync, writeSync } from "node:fs";
+import { pageBytes, wholePages } from "./direct_io.ts";
 
 /** Write `bytes`, which lie in shared memory, at `offset` of an existing file. */
 export interface DirectWrite {
@@ -21,15 +22,24 @@ if (typeof WorkerGlobalScope !== "undefined" && self instanceof WorkerGlobalScop
 }
 
 function write({ path, offset, bytes }: DirectWrite): DirectAnswer {
+  const end = offset + bytes.length;
+  const pagesStart = Math.min(end, wholePages(offset));
+  const pagesEnd = Math.max(pagesStart, end - end % pageBytes);
+  const parts = [
+    { from: offset, to: pagesStart, flags: 0 },
+    { from: pagesStart, to: pagesEnd, flags: constants.O_DIRECT },
+    { from: pagesEnd, to: end, flags: 0 },
+  ];
   try {
-    const file = openSync(path, constants.O_WRONLY | constants.O_DIRECT);
-    try {
-      return writeSync(file, bytes, 0, bytes.length, offset) === bytes.length
-        ? "written"
-        : "failed";
-    } finally {
-      closeSync(file);
+    for (const { from, to, flags } of parts) {
+      const file = openSync(path, constants.O_WRONLY | flags);
+      try {
+        if (writeSync(file, bytes, from - offset, to - from, from) < to - from) return "failed";
+      } finally {
+        closeSync(file);
+      }
     }
+    return "written";
   } catch (thrown) {
     const code = thrown instanceof Error && "code" in thrown ? thrown.code : undefined;
     return code === "EINVAL" ? "unsupported" : "failed";

@@ -1,16 +1,14 @@
 // Appends bytes to a file past the page cache (direct_io.ts), on a thread of its own.
 //
-//   pieces -> one aligned buffer:  | head | whole pages, by the worker | tail |
+//   pieces -> one aligned buffer:  | head | whole pages | tail |
 //
-// Only whole pages can be written directly. The caller writes head and tail, and syncs the file.
-// If a direct write fails, the caller writes its pages too, and so meets any error of the disk.
+// Only whole pages can be written directly. Head and tail go through the page cache.
+// If the thread fails, the caller writes everything again, and so meets any error of the disk.
 
 import { assert } from "../../../shared/base/assert.ts";
-import { alignedMemory, hasDirectIo, pageBytes, wholePages } from "./direct_io.ts";
+import { alignedMemory, hasDirectIo, pageBytes } from "./direct_io.ts";
 import type { DirectAnswer, DirectWrite } from "./direct_worker.ts";
-
-/** A thread needs some open files. Deno ends the whole process if it cannot get them. */
-const spareHandles = 64;
+import { hasSpareHandles } from "./disk_errors.ts";
 
 /** Bytes for the end of a file. */
 export interface Appended {
@@ -18,8 +16,8 @@ export interface Appended {
   /** The length of the file. */
   readonly offset: number;
   readonly pieces: readonly Uint8Array[];
-  /** Writes through the page cache. */
-  readonly write: (bytes: Uint8Array, offset: number) => Promise<void>;
+  /** Writes at `offset` through the page cache. */
+  readonly write: (bytes: Uint8Array) => Promise<void>;
 }
 
 /** Makes one append at a time. Its thread and memory exist from the first start() to stop(). */
@@ -60,18 +58,13 @@ export class DirectWriter {
     assert(this.#state === "ready", "a direct write needs its thread");
     // Each byte has the same place in its page as in the file.
     const start = offset % pageBytes;
-    const base = offset - start;
     let end = start;
     for (const piece of pieces) {
       this.#buffer.set(piece, end);
       end += piece.length;
     }
-    const from = Math.min(end, wholePages(start));
-    const to = Math.max(from, end - end % pageBytes);
-    await write(this.#buffer.subarray(start, from), offset);
-    const bytes = this.#buffer.subarray(from, to);
-    const rest = await this.#ask({ path, offset: base + from, bytes }) === "written" ? to : from;
-    await write(this.#buffer.subarray(rest, end), base + rest);
+    const bytes = this.#buffer.subarray(start, end);
+    if (await this.#ask({ path, offset, bytes }) !== "written") await write(bytes);
   }
 
   /** Ends the thread. Call it only while nothing is being written. @throws never */
@@ -93,17 +86,5 @@ export class DirectWriter {
     if (answer === "ready" && this.#state === "starting") this.#state = "ready";
     if (answer === "unsupported") this.stop();
     this.#answered(answer);
-  }
-}
-
-function hasSpareHandles(path: string): boolean {
-  const files: Deno.FsFile[] = [];
-  try {
-    while (files.length < spareHandles) files.push(Deno.openSync(path));
-    return true;
-  } catch {
-    return false; // the next large group asks again
-  } finally {
-    for (const file of files) file.close();
   }
 }

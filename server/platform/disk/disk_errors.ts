@@ -9,6 +9,7 @@ const quotaText = `(os error ${Deno.build.os === "linux" ? 122 : 69})`;
 export const probeBytes = 1 * MiB;
 /** For one call of getRandomValues(). */
 const randomBytesMax = 64 * KiB;
+const handlesPerThread = 64;
 
 /**
  * Whether a small file can be written beside `path` now. The free space does not tell: it knows
@@ -46,6 +47,27 @@ export function isDiskFull(thrown: unknown): boolean {
 /** Too many files are open. That passes, so callers try again and do not stop the node. */
 export function isOutOfHandles(thrown: unknown): boolean {
   return hasCode(thrown, ["EMFILE", "ENFILE"]);
+}
+
+/**
+ * Whether enough file handles are free to start a thread. Deno aborts the process if they are not.
+ * `path` should be a file that is already open, so that opening it needs no disk access.
+ */
+export function hasSpareHandles(path: string): boolean {
+  const files: Deno.FsFile[] = [];
+  try {
+    while (files.length < handlesPerThread) files.push(Deno.openSync(path));
+    return true;
+  } catch {
+    return false;
+  } finally {
+    for (const file of files) file.close();
+  }
+}
+
+/** Recognizes the errors of both Deno's and Node's file APIs. */
+export function isMissingFile(thrown: unknown): boolean {
+  return hasCode(thrown, ["ENOENT"]);
 }
 
 /** The disk cannot give these bytes, as at a bad sector. Others may still be readable. */

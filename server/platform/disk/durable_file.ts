@@ -3,6 +3,8 @@
 
 import { dirname } from "node:path";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
+import { MiB } from "../../../shared/base/limits.ts";
+import { isDiskFull, isMissingFile } from "./disk_errors.ts";
 import { syncFile, syncFolder, whenReleased } from "../work/system.ts";
 
 /** Replaces a file safely; `mode` as in chmod. @throws {SkyringError} disk_failed */
@@ -28,6 +30,27 @@ export async function writeDurably(
       cause,
       data: { path },
     });
+  }
+}
+
+/**
+ * Writes a file's content from an offset onward again, and syncs it. After a failed fsync, Linux
+ * marks the unwritten pages as clean: they stay readable, and a second fsync succeeds without
+ * writing them. No other process may be writing the file.
+ * @throws disk errors, except for a missing file or a full copy-on-write file system
+ */
+export async function rewriteDurably(path: string, from = 0): Promise<void> {
+  try {
+    using file = await Deno.open(path, { read: true, write: true });
+    const buffer = new Uint8Array(4 * MiB);
+    await file.seek(from, Deno.SeekMode.Start);
+    for (let count = await file.read(buffer); count !== null; count = await file.read(buffer)) {
+      await file.seek(-count, Deno.SeekMode.Current);
+      await writeAll(file, buffer.subarray(0, count));
+    }
+    await file.syncData();
+  } catch (thrown) {
+    if (!isMissingFile(thrown) && !isDiskFull(thrown)) throw thrown;
   }
 }
 

@@ -1,13 +1,16 @@
 // SQLite tables in memory, for rows that a full disk refuses and that can be made again.
 
-import { DatabaseSync, type StatementSync } from "node:sqlite";
+import { DatabaseSync } from "node:sqlite";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { MiB } from "../../../shared/base/limits.ts";
 import type { Database, Migrations, SqlValue } from "./database.ts";
-import { prepareOnce } from "./sqlite_statement.ts";
+import { cacheStatements } from "./sqlite_statement.ts";
 
 /** What a database on disk and one in memory have in common. */
-export type Tables = Pick<Database, "read" | "readOne" | "together" | "write" | "stop">;
+export type Tables = Pick<
+  Database,
+  "read" | "readOne" | "readAsync" | "whenCached" | "together" | "write" | "stop"
+>;
 
 /** Beyond this size, a write throws `metadata_full`. */
 export const inMemoryBytesMax = 128 * MiB;
@@ -18,16 +21,14 @@ export function tablesInMemory({ steps }: Migrations): Tables {
   const database = new DatabaseSync(":memory:");
   database.exec(`PRAGMA max_page_count = ${inMemoryBytesMax / pageBytes}`);
   for (const step of steps) database.exec(step);
-  const statements = new Map<string, StatementSync>();
-  const prepared = (sql: string) => {
-    const statement = statements.get(sql) ?? prepareOnce(database, sql);
-    statements.set(sql, statement);
-    return statement;
-  };
+  const prepared = cacheStatements(database);
   return {
     read: <Row>(sql: string, ...params: SqlValue[]) => prepared(sql).all(...params) as Row[],
     readOne: <Row>(sql: string, ...params: SqlValue[]) =>
       prepared(sql).get(...params) as Row | undefined,
+    readAsync: <Row>(sql: string, ...params: SqlValue[]) =>
+      Promise.resolve(prepared(sql).all(...params) as Row[]),
+    whenCached: (reads) => reads(),
     together: (reads) => reads(),
     write(all) {
       try {

@@ -1,6 +1,8 @@
 // Prepares the statements that are kept and run many times.
 
 import type { DatabaseSync, StatementSync } from "node:sqlite";
+import { sqlTextsMax } from "../../../shared/base/disk_limits.ts";
+import type { SqlValue } from "./thread_memory.ts";
 
 /**
  * SQLite plans a statement with `LIMIT ?` anew at each use, which makes a short read four times as
@@ -8,4 +10,21 @@ import type { DatabaseSync, StatementSync } from "node:sqlite";
  */
 export function prepareOnce(database: DatabaseSync, sql: string): StatementSync {
   return database.prepare(sql.replace(/\bLIMIT \?\d*/g, "$& + 0"));
+}
+
+/** Returns a function that prepares each SQL text only once. */
+export function cacheStatements(database: DatabaseSync): (sql: string) => StatementSync {
+  const prepared = new Map<string, StatementSync>();
+  return (sql) => {
+    let statement = prepared.get(sql);
+    if (statement !== undefined) return statement;
+    if (prepared.size >= sqlTextsMax) prepared.clear();
+    prepared.set(sql, statement = prepareOnce(database, sql));
+    return statement;
+  };
+}
+
+/** The library binds every number as a float, but SQL expressions need whole ones as integers. */
+export function bindable(value: SqlValue): SqlValue {
+  return Number.isSafeInteger(value) ? BigInt(value as number) : value;
 }

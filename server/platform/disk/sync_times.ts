@@ -3,6 +3,9 @@
 
 /** A hard disk under load needs a tenth of this. */
 const slowMs = 500;
+/** No SSD needs this long for every sync, and no hard disk needs less. */
+const costlyMs = 6;
+const costlySamples = 4;
 /** The median of so many syncs counts, so that a few slow ones mean nothing. */
 const samplesMax = 9;
 const samplesMin = 5;
@@ -39,6 +42,18 @@ export class SyncTimes {
       if (this.#samples.push({ endedAt, ms }) > samplesMax) this.#samples.shift();
     };
   }
+
+  /** Whether syncs cost so much that a large upload should use more memory to need fewer. */
+  get areCostly(): boolean {
+    const latest = this.#samples.slice(-costlySamples);
+    return latest.length > 0 && latest.every(({ ms }) => ms >= costlyMs);
+  }
+
+  /** Whether a sync has been running for longer than a healthy disk needs. */
+  readonly isStalled = (): boolean => {
+    const [oldest] = this.#running;
+    return oldest !== undefined && this.#now() - oldest > slowMs;
+  };
 
   /** The typical time of a sync, rounded to one digit; undefined unless the disk is slow. */
   slowness(): { readonly syncMs: number } | undefined {

@@ -16,11 +16,13 @@ import {
   putsWaitingBytesMax,
   putsWaitingMax,
   segmentBytesMax,
+  syncGroupBytesMax,
 } from "../../../../shared/base/disk_limits.ts";
 import { blockBytesMax } from "../../../../shared/base/limits.ts";
 import type {
   NewBlock,
   PutOutcome,
+  ReadOptions,
   VerifiableStore,
 } from "../../../../shared/blocks/block_store.ts";
 import { isShardId } from "../../../../shared/blocks/shard_id.ts";
@@ -36,12 +38,13 @@ import {
   verifyBlocks,
 } from "./block_index.ts";
 import { createBlockPaths, keepForInspection } from "./block_paths.ts";
-import { createBlockReader, type ReaderOptions } from "./block_reader.ts";
+import { BlockReader, type ReaderOptions } from "./block_reader.ts";
 import { recoverBlocks } from "./block_recovery.ts";
 import { createBlockSpace, type SpaceOptions } from "./block_space.ts";
 import { type LeafRange, makeSums, matchesSums, piecesAround } from "./block_sums.ts";
 import { BufferedIndex } from "./buffered_index.ts";
 import { compact, type CompactionParts, type ReadChecked } from "./compaction.ts";
+import { CacheStreak } from "../../../platform/disk/cache_streak.ts";
 import type { Statement } from "../../../platform/disk/database.ts";
 import { isOutOfHandles, isUnreadable } from "../../../platform/disk/disk_errors.ts";
 import { freeBytes, openDiskReserve, reservePath } from "../../../platform/disk/disk_space.ts";
@@ -79,8 +82,6 @@ export interface BlockFiles extends VerifiableStore {
   isDiskFull(): boolean;
   /** How many blocks the index had at this start, and the segments had not. */
   readonly missingAtStart: number;
-  /** Makes the next reads ask the disk: an open file or the page cache may hide a fault. */
-  doubtCache(): void;
   /**
    * Does one bounded step of compaction, which returns the space of removed blocks.
    * @returns bytes moved, or undefined when there is nothing to do
@@ -110,9 +111,10 @@ export async function openBlockFiles(options: BlockFilesOptions): Promise<BlockF
     parts.failed ??= error;
     options.onFailed?.(error);
   };
-  const reader = createBlockReader({ now: () => performance.now(), allocate: options.allocate });
   const { syncs } = database;
-  const onCached = reader.noteCached;
+  const streak = new CacheStreak({ isStalled: syncs.isStalled });
+  const reader = new BlockReader({ streak, allocate: options.allocate });
+  const onCached = reader.noteCached.bind(reader);
   const index = new BufferedIndex({
     database,
     commit: (statements, synced) => commit(parts, statements, synced),
@@ -147,10 +149,12 @@ function storeOf(parts: Parts): Omit<BlockFiles, "missingAtStart"> {
   const { index, now } = parts;
   return {
     put: (cid, bytes, kind) => put(parts, { cid, bytes, kind }),
-    get: (cid) => getBytes(parts, cid),
-    getPart: async (part) => await readPart(parts, index.find(part.cid), part),
+    get: (cid, how) => getBytes(parts, cid, how),
+    getPart: async (part) => await readPart(parts, await index.load(part.cid), part),
     getSummed: (leaf) => getSummed(parts, leaf),
     noteHashed: (cid, bytes) => noteHashed(parts, cid, bytes),
+    wantsMorePuts: () => parts.database.syncs.areCostly && parts.putBytes < syncGroupBytesMax,
+    whenCached: parts.database.whenCached,
     has: (cid) => index.find(cid) !== undefined,
     sizeOf: (cid) => index.find(cid)?.bytes,
     pointOf: (cid) => index.find(cid)?.point,
@@ -168,10 +172,6 @@ function storeOf(parts: Parts): Omit<BlockFiles, "missingAtStart"> {
     verifiedSpan: (after, limit) => readVerifiedSpan(parts.database, { after, limit }),
     noteDiskFull: async () => void await parts.space.noteDiskFull(),
     isDiskFull: () => parts.space.isDiskFull(),
-    doubtCache: () => {
-      parts.reader.doubtCache();
-      parts.reader.close();
-    },
     compact: async (read) => {
       throwIfOver(parts);
       // Nobody sends blocks to a full node, so no put would notice that there is space again.
@@ -214,9 +214,9 @@ async function putInTurn(parts: Parts, block: NewBlock): Promise<PutOutcome> {
   const { cid } = block;
   const sums = makeSums(cid, block.bytes);
   let replaces = false;
-  if (parts.index.find(cid) !== undefined) {
+  if (await parts.index.load(cid) !== undefined) {
     // The stored bytes may have gone bad, and the caller counts a copy after this answer.
-    const held = await undefinedIf("corrupt", getBytes(parts, cid));
+    const held = await undefinedIf("corrupt", getBytes(parts, cid, { fromDisk: true }));
     if (held !== undefined && Buffer.compare(held, block.bytes) === 0) {
       const at = parts.now();
       await changeRows(parts, [cid], [touchBlocks([cid], at), verifyBlocks([cid], at)]);
@@ -264,10 +264,14 @@ function throwIfOver(parts: Parts): void {
   }
 }
 
-async function getBytes(parts: Parts, cid: Cid): Promise<Uint8Array | undefined> {
-  let row = parts.index.find(cid);
+async function getBytes(
+  parts: Parts,
+  cid: Cid,
+  how?: ReadOptions,
+): Promise<Uint8Array | undefined> {
+  let row = await parts.index.load(cid);
   while (row !== undefined) {
-    const bytes = await readRow(parts, cid, row);
+    const bytes = await readRow(parts, cid, { ...row, ...how });
     if (bytes !== undefined) return bytes;
     // The block was moved, removed or lost during the read. Its present row tells which.
     const again = parts.index.find(cid);
@@ -286,7 +290,7 @@ async function getSummed(
   leaf: Parameters<BlockFiles["getSummed"]>[0],
 ): Promise<Uint8Array | undefined> {
   const { cid } = leaf;
-  const row = parts.index.findSummed(cid);
+  const row = await parts.database.whenCached(() => parts.index.findSummed(cid));
   if (row === undefined) return undefined;
   const { sums, bytes: size } = row;
   const range = "size" in leaf ? leaf : { size, from: 0, to: size };
@@ -301,10 +305,13 @@ async function getSummed(
 function noteHashed({ index, database }: Parts, cid: Cid, bytes: Uint8Array): void {
   const sums = makeSums(cid, bytes);
   if (sums === undefined) return;
-  const known = index.findSummed(cid)?.sums;
-  if (known !== undefined && Buffer.compare(known, sums) === 0) return;
+  const save = async () => {
+    const known = (await database.whenCached(() => index.findSummed(cid)))?.sums;
+    if (known !== undefined && Buffer.compare(known, sums) === 0) return;
+    await database.write([putSums(cid, sums)], { synced: false });
+  };
   // If this fails, the next read hashes again. The database itself reports a failed disk.
-  database.write([putSums(cid, sums)], { synced: false }).catch(() => undefined);
+  save().catch(() => undefined);
 }
 
 function readPart(
@@ -322,7 +329,7 @@ function readPart(
 async function readRow(
   { database, paths, reader }: Parts,
   cid: Cid,
-  { bytes, place }: Pick<BlockRow, "bytes" | "place">,
+  { bytes, place, fromDisk }: Pick<BlockRow, "bytes" | "place"> & ReadOptions,
 ): Promise<Uint8Array | undefined> {
   if (place < 0n) return readSmallBlock(database, place);
   const segment = segmentOf(place);
@@ -330,7 +337,7 @@ async function readRow(
     ? { path: paths.segment(segment), offset: offsetOf(place) + recordHeaderBytes, bytes }
     : { path: paths.loose(offsetOf(place), cid), offset: 0, bytes };
   try {
-    return await reader.read(range);
+    return await reader.read(range, fromDisk);
   } catch (thrown) {
     throw readError(cid, thrown);
   }
@@ -365,7 +372,7 @@ function corrupt(cid: Cid, state: string, cause?: unknown): SkyringError {
 
 function remove(parts: Parts, cid: Cid, touchedBefore?: number): Promise<boolean> {
   return parts.turns.run(cid, async () => {
-    if (parts.index.find(cid) === undefined) return false;
+    if (await parts.index.load(cid) === undefined) return false;
     await changeRows(parts, [cid], [deleteBlock(cid, touchedBefore)]);
     return parts.index.find(cid) === undefined;
   });
@@ -375,8 +382,7 @@ function remove(parts: Parts, cid: Cid, touchedBefore?: number): Promise<boolean
 function quarantine(parts: Parts, cid: Cid): Promise<void> {
   return parts.turns.run(cid, async () => {
     if (parts.index.find(cid) === undefined) return;
-    parts.reader.doubtCache();
-    const held = await undefinedIf("corrupt", getBytes(parts, cid));
+    const held = await undefinedIf("corrupt", getBytes(parts, cid, { fromDisk: true }));
     if (held === undefined || !matches(cid, held)) await putAway(parts, cid, held);
   });
 }

@@ -1,109 +1,130 @@
-// Reads ranges of files, on the main thread while the disk is fast (disk_pace.ts). Most large
-// blocks are read once, so only a second read brings them into the page cache.
+// Reads ranges of segment files without letting the main thread wait for the disk.
+//
+//   a small range, used within the last minute, under load    main thread (cache_streak.ts)
+//   the first read of a large block, and every verification   thread pool, bypassing the page cache
+//   anything else                                             thread pool
+//
+// Most large blocks are read only once, so only a second read brings them into the page cache.
 
+import { closeSync, open, read, readSync } from "node:fs";
+import { promisify } from "node:util";
 import { openSegmentsMax } from "../../../../shared/base/disk_limits.ts";
 import { blockBytesMax } from "../../../../shared/base/limits.ts";
 import { RecentMap } from "../../../../shared/base/recent_map.ts";
+import type { CacheStreak } from "../../../platform/disk/cache_streak.ts";
 import { DirectReader, type FileRange } from "../../../platform/disk/direct_reader.ts";
+import { isMissingFile } from "../../../platform/disk/disk_errors.ts";
+import { Semaphore } from "../../../platform/work/semaphore.ts";
 import { isOfLargeLeaf } from "../shards/shard_format.ts";
-import { createDiskPace } from "./disk_pace.ts";
 
-/** So many large blocks are remembered as read or cached: 4 GiB, about what a page cache holds. */
-const cachedMax = 4_096;
-
-/** Reads of one store. */
-export interface BlockReader {
-  /** The bytes, or undefined when they are missing. @throws disk errors */
-  read(range: FileRange): Promise<Uint8Array<ArrayBuffer> | undefined>;
-  /** Notes that the page cache has a range, so that its first read goes there. */
-  noteCached(range: FileRange): void;
-  /** Reads all large blocks from the disk again, since the cache may hide a fault. */
-  doubtCache(): void;
-  /** Closes a file before its removal, so that the disk gets the space back. */
-  forget(path: string): void;
-  /** Closes all files. A later read opens its file again. */
-  close(): void;
-}
+/** The total size of the ranges that are assumed to be in the page cache, and their number. */
+const cachedMax = { bytes: 2 ** 32, ranges: 16_384 };
+/** The system rarely evicts a page this soon after its use. */
+const recentMs = 60_000;
+/** Reads from a stalled disk must leave threads of Deno's pool for cached reads and other work. */
+const coldReadsMax = 8;
 
 export interface ReaderOptions {
-  /** Milliseconds. */
-  readonly now: () => number;
-  /** Gives memory for a block, with any content. By default it is new memory. */
+  readonly streak: Pick<CacheStreak, "isActive" | "record">;
+  /** Returns a buffer for a block, with any content. By default it allocates a new one. */
   readonly allocate?: ((bytes: number) => Uint8Array<ArrayBuffer>) | undefined;
 }
 
-/** Creates a reader that measures its disk. @throws never */
-export function createBlockReader(options: ReaderOptions): BlockReader {
-  const { allocate = (bytes: number) => new Uint8Array(bytes) } = options;
-  /** Open files; the most recently used one is last. */
-  const files = new Map<string, Deno.FsFile>();
-  const pace = createDiskPace(options.now);
-  const direct = new DirectReader(blockBytesMax);
-  const cached = new RecentMap<string, true>(cachedMax);
-  /** Notes a range as cached. @returns whether it is large, and was not noted before */
-  const isNewToCache = ({ path, offset, bytes }: FileRange) => {
-    if (!isOfLargeLeaf(bytes)) return false;
-    const place = `${offset} ${path}`;
-    const isNew = cached.get(place) === undefined;
-    cached.set(place, true);
-    return isNew;
-  };
-  const forget = (path: string) => {
-    files.get(path)?.close();
-    files.delete(path);
-  };
-  const fileAt = (path: string): Deno.FsFile => {
-    const file = files.get(path) ?? Deno.openSync(path);
-    files.delete(path);
-    files.set(path, file);
-    for (const oldest of files.keys()) {
-      if (files.size <= openSegmentsMax) break;
-      forget(oldest);
+/** A shared file descriptor. The list of open files counts as one of its users. */
+interface OpenFile {
+  readonly opening: Promise<number>;
+  descriptor?: number;
+  users: number;
+}
+
+/** The reads of one block store. */
+export class BlockReader {
+  readonly #options: ReaderOptions;
+  /** The most recently used file is last. */
+  readonly #files = new Map<string, OpenFile>();
+  readonly #cachedAt = new RecentMap<string, number>(cachedMax.bytes);
+  readonly #direct = new DirectReader(blockBytesMax);
+  readonly #coldReads = new Semaphore(() => coldReadsMax);
+  readonly #open = promisify(open);
+  readonly #read = promisify(read);
+
+  constructor(options: ReaderOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * With `fromDisk`, the page cache and open files are bypassed, since both can hide lost data.
+   * @returns undefined if the file is missing or too short @throws disk errors
+   */
+  async read(range: FileRange, fromDisk = false): Promise<Uint8Array<ArrayBuffer> | undefined> {
+    const { streak, allocate } = this.#options;
+    const buffer = allocate?.(range.bytes) ?? new Uint8Array(range.bytes);
+    const cachedAt = this.#cachedAt.get(keyOf(range));
+    const isLarge = isOfLargeLeaf(range.bytes);
+    if (fromDisk || isLarge && cachedAt === undefined) {
+      if (!fromDisk) this.noteCached(range, -Infinity);
+      if (await this.#direct.read(range, buffer)) return buffer;
+      if (fromDisk) this.forget(range.path);
+    }
+    const isRecent = performance.now() - (cachedAt ?? -Infinity) < recentMs;
+    const release = isRecent ? undefined : await this.#coldReads.take();
+    const file = this.#acquire(range.path);
+    try {
+      const descriptor = file.descriptor ??= await file.opening;
+      const startedAt = performance.now();
+      for (let at = 0, count = 0; at < buffer.length; at += count) {
+        const call = [descriptor, buffer, at, buffer.length - at, range.offset + at] as const;
+        const isHere = isRecent && !isLarge && streak.isActive;
+        count = isHere ? readSync(...call) : (await this.#read(...call)).bytesRead;
+        if (count === 0) return undefined;
+      }
+      if (isRecent) streak.record(performance.now() - startedAt);
+      this.noteCached(range);
+      return buffer;
+    } catch (thrown) {
+      this.forget(range.path);
+      if (isMissingFile(thrown)) return undefined;
+      throw thrown;
+    } finally {
+      release?.();
+      releaseFile(file);
+    }
+  }
+
+  /** Records that a range was read or written through the page cache. */
+  noteCached(range: FileRange, at = performance.now()): void {
+    this.#cachedAt.set(keyOf(range), at, Math.max(range.bytes, cachedMax.bytes / cachedMax.ranges));
+  }
+
+  /** Closes a file once its reads have finished. A deleted file keeps its space until then. */
+  forget(path: string): void {
+    const file = this.#files.get(path);
+    this.#files.delete(path);
+    if (file !== undefined) releaseFile(file);
+  }
+
+  /** Closes all files. A later read opens its file again. */
+  close(): void {
+    for (const path of this.#files.keys()) this.forget(path);
+  }
+
+  #acquire(path: string): OpenFile {
+    const file = this.#files.get(path) ?? { opening: this.#open(path, "r"), users: 1 };
+    file.users++;
+    this.#files.delete(path);
+    this.#files.set(path, file);
+    for (const oldest of this.#files.keys()) {
+      if (this.#files.size <= openSegmentsMax) break;
+      this.forget(oldest);
     }
     return file;
-  };
-  return {
-    read: async (range) => {
-      const room = allocate(range.bytes);
-      if (isNewToCache(range) && await direct.read(range, room)) return room;
-      try {
-        const isWhole = pace.isSlow()
-          ? await readAside(range, room)
-          : pace.run(() => readHere(fileAt(range.path), range, room));
-        return isWhole ? room : undefined;
-      } catch (thrown) {
-        if (thrown instanceof Deno.errors.NotFound) return undefined;
-        throw thrown;
-      }
-    },
-    noteCached: (range) => void isNewToCache(range),
-    doubtCache: () => cached.clear(),
-    forget,
-    close: () => {
-      for (const path of files.keys()) forget(path);
-    },
-  };
+  }
 }
 
-/** Fills `room`. @returns false when the file ends before */
-function readHere(file: Deno.FsFile, { offset }: FileRange, room: Uint8Array): boolean {
-  file.seekSync(offset, Deno.SeekMode.Start);
-  for (let end = 0; end < room.length;) {
-    const count = file.readSync(room.subarray(end));
-    if (count === null) return false;
-    end += count;
-  }
-  return true;
+function releaseFile(file: OpenFile): void {
+  if (--file.users === 0 && file.descriptor !== undefined) closeSync(file.descriptor);
 }
 
-/** Opens the file again: asynchronous reads run in parallel, and each needs its own position. */
-async function readAside({ path, offset }: FileRange, room: Uint8Array): Promise<boolean> {
-  using file = await Deno.open(path);
-  await file.seek(offset, Deno.SeekMode.Start);
-  for (let end = 0; end < room.length;) {
-    const count = await file.read(room.subarray(end));
-    if (count === null) return false;
-    end += count;
-  }
-  return true;
+function keyOf({ path, offset, bytes }: FileRange): string {
+  return `${offset} ${bytes} ${path}`;
 }

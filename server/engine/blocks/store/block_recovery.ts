@@ -2,9 +2,11 @@
 // no rows; after the loss of the database no block has one. These blocks count as held but never
 // verified, so the scrubber reads them first.
 
+import { syncGroupBytesMax } from "../../../../shared/base/disk_limits.ts";
 import { codecOf } from "../../../../shared/blocks/cid.ts";
 import { isShardId } from "../../../../shared/blocks/shard_id.ts";
-import { readAt } from "../../../platform/disk/durable_file.ts";
+import { readAt, rewriteDurably } from "../../../platform/disk/durable_file.ts";
+import { syncFolder } from "../../../platform/work/system.ts";
 import { pointOfShard, shardHeaderBytes } from "../shards/shard_format.ts";
 import {
   addBlock,
@@ -48,6 +50,8 @@ const adoptingLoose = -1n;
 export async function recoverBlocks(recovery: Recovery): Promise<SegmentEnd> {
   const { database, paths } = recovery;
   const segments = await openFolders(paths);
+  // The last run may have been killed before it synced the name of its newest segment.
+  if (segments.length > 0) await syncFolder(paths.segments);
   const marked = readIndexed(database);
   const isLost = marked === adoptingLoose ||
     (marked === 0n && readTotals(database).blocks === 0);
@@ -64,6 +68,7 @@ export async function recoverBlocks(recovery: Recovery): Promise<SegmentEnd> {
     if (isBack) await enterAgain(recovery, segment);
     if (segment >= segmentOf(indexed)) {
       const from = segment === segmentOf(indexed) ? offsetOf(indexed) : 0;
+      if (segment === segments.at(-1)) await rewriteLastGroup(paths.segment(segment), from);
       last = await enterRecords(recovery, { segment, end: from });
     } else if (isBack && usedOf(database, segment) === 0) {
       await Deno.remove(paths.segment(segment));
@@ -71,6 +76,14 @@ export async function recoverBlocks(recovery: Recovery): Promise<SegmentEnd> {
   }
   // Nothing is appended after a torn record, or in a file that has become shorter.
   return last ?? { segment: Math.max(segmentOf(indexed), segments.at(-1) ?? 0) + 1, end: 0 };
+}
+
+/** The writer stops at its first failed sync, so only its last group can be missing on disk. */
+async function rewriteLastGroup(path: string, indexedBytes: number): Promise<void> {
+  const { size } = await Deno.stat(path);
+  if (size > indexedBytes) {
+    await rewriteDurably(path, Math.max(indexedBytes, size - syncGroupBytesMax));
+  }
 }
 
 /**

@@ -93,6 +93,11 @@ export class BufferedIndex {
     return this.#rows.get(cid) ?? findBlock(this.#options.database, cid);
   }
 
+  /** Like find(), but does not block the main thread on the disk. */
+  load(cid: Cid): BlockRow | undefined | Promise<BlockRow | undefined> {
+    return this.#options.database.whenCached(() => this.find(cid));
+  }
+
   findSummed(cid: Cid): SummedRow | undefined {
     if (!this.#filter().mayHave(cid)) return undefined;
     const row = this.#rows.get(cid);

@@ -11,13 +11,13 @@
 // place is a bigint: a JavaScript number would be exact only below segment 2^21.
 //
 // Invariant: the writer appends a group of records only after it has synced the one before. So
-// after a crash, only the last `appendBytesMax` bytes of a file can hold a header without its
+// after a crash, only the last `syncGroupBytesMax` bytes of a file can hold a header without its
 // block.
 
 import { Buffer } from "node:buffer";
 import { crc32 } from "node:zlib";
 import type { Cid } from "../../../../shared/base/ids.ts";
-import { appendBytesMax } from "../../../../shared/base/disk_limits.ts";
+import { syncGroupBytesMax } from "../../../../shared/base/disk_limits.ts";
 import { blockBytesMax } from "../../../../shared/base/limits.ts";
 import { cidBytes, cidToBytes } from "../../../../shared/blocks/cid.ts";
 import { parseBlockId } from "../../../../shared/blocks/shard_id.ts";
@@ -71,7 +71,7 @@ export function* scanRecords(file: Deno.FsFile, from: number): Generator<FoundRe
     const header = parseHeader(readAt(file, offset, recordHeaderBytes));
     const end = offset + recordHeaderBytes + (header?.bytes ?? 0);
     if (header !== undefined && end > size && isSure) return;
-    const mayBeWrong: boolean = !isSure || offset >= size - appendBytesMax;
+    const mayBeWrong: boolean = !isSure || offset >= size - syncGroupBytesMax;
     const isWhole: boolean = header !== undefined && end <= size &&
       (!mayBeWrong || matches(header.cid, readAt(file, end - header.bytes, header.bytes)));
     if (header !== undefined && isWhole) yield { ...header, offset, end };

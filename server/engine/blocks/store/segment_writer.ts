@@ -1,18 +1,17 @@
 // Makes many blocks durable at once. While one group is written and synced, the next blocks wait
 // and form the next group. Blocks of a large transfer come more slowly, so the first ones wait a
-// moment for others. A long transfer is written past the page cache.
+// moment for others. A long transfer is written past the page cache. Where syncs are costly, a
+// group stays open for further writes as long as large blocks keep arriving.
 //
-//   waiting -> one write -> one sync -> rows into the index -> answered
+//   waiting -> writes -> one sync -> rows into the index -> answered
 //
 // Invariants: a block gets the answer "ok" only after all four steps. A group is written only after
 // the sync of the one before. A full disk refuses the blocks of a group and keeps nothing of them.
 // After a failed sync the writer stops and never tries again.
 
-import { setImmediate as turn } from "node:timers/promises";
-import { joined } from "../../../../shared/base/bytes.ts";
 import { messageOf, SkyringError } from "../../../../shared/base/errors.ts";
-import { appendBytesMax } from "../../../../shared/base/disk_limits.ts";
-import { chunkBytesLarge, KiB, MiB } from "../../../../shared/base/limits.ts";
+import { appendBytesMax, syncGroupBytesMax } from "../../../../shared/base/disk_limits.ts";
+import { chunkBytesLarge, MiB } from "../../../../shared/base/limits.ts";
 import type { NewBlock } from "../../../../shared/blocks/block_store.ts";
 import { isShardId } from "../../../../shared/blocks/shard_id.ts";
 import { isOfLargeLeaf, pointOfShard } from "../shards/shard_format.ts";
@@ -21,13 +20,13 @@ import type { BufferedIndex } from "./buffered_index.ts";
 import type { FileRange } from "../../../platform/disk/direct_reader.ts";
 import { DirectWriter } from "../../../platform/disk/direct_writer.ts";
 import { isDiskFull, isOutOfHandles } from "../../../platform/disk/disk_errors.ts";
+import { writeAll } from "../../../platform/disk/durable_file.ts";
 import { syncFolder } from "../../../platform/work/system.ts";
 import type { SyncTimes } from "../../../platform/disk/sync_times.ts";
-import { createDiskPace } from "./disk_pace.ts";
 import { headerOf, placeAt, recordHeaderBytes } from "./segment_format.ts";
 
-/** Linux caches larger writes in larger pages, and finds those more slowly. */
-const writeBytesMax = 256 * KiB;
+/** An open group is synced after this long without a new block, and at this age. */
+const openGroupMsMax = { silence: 60, age: 500 };
 
 /** The blocks of a large file come one by one. Some of them wait so long for others. */
 const gatherMs = 30;
@@ -79,19 +78,21 @@ const recordBytes = ({ block }: Waiting) => recordHeaderBytes + block.bytes.leng
 export class SegmentWriter {
   readonly #options: WriterOptions;
   readonly #waiting: Waiting[] = [];
-  readonly #pace = createDiskPace(() => performance.now());
   readonly #direct = new DirectWriter(appendBytesMax);
   #segment: number;
   #end: number;
   #file: Deno.FsFile | undefined;
+  #isNameDurable = false;
+  /** Joins the records of one write, since each asynchronous call waits for the event loop. */
+  #buffer: Uint8Array | undefined;
   #running = false;
   #leaving = false;
   #failed: SkyringError | undefined;
   #largeAt = -Infinity;
-  /** Bytes since the last pause between two groups, and the time of the last group. */
+  /** Bytes since the last pause between two writes, and the time of the last write. */
   #transfer = { bytes: 0, at: -Infinity };
-  /** Ends the wait for more large blocks. */
-  #gathered = () => {};
+  #arrivedAt = -Infinity;
+  #onArrival: (block: BlockToWrite) => void = () => {};
 
   constructor(options: WriterOptions) {
     this.#options = options;
@@ -112,7 +113,8 @@ export class SegmentWriter {
     if (this.#failed !== undefined) return Promise.reject(this.#failed);
     return new Promise((resolve, reject) => {
       this.#waiting.push({ block, resolve, reject });
-      if (!isLarge(block) || this.#waiting.length >= gatheredMax(block)) this.#gathered();
+      this.#arrivedAt = performance.now();
+      this.#onArrival(block);
       this.#start();
     });
   }
@@ -131,6 +133,7 @@ export class SegmentWriter {
   #closeFile(): void {
     this.#file?.close();
     this.#file = undefined;
+    this.#isNameDurable = false;
   }
 
   /** Waits for the end of this turn, so that all puts of the turn share a group. */
@@ -142,8 +145,9 @@ export class SegmentWriter {
 
   async #run(): Promise<void> {
     while ((this.#waiting.length > 0 || this.#leaving) && this.#failed === undefined) {
-      if (this.#mayGather()) await this.#gather();
-      const group = this.#takeGroup();
+      if (this.#mayGather()) await this.#waitForBlocks(gatherMs, gatheredMax);
+      this.#leaveFullSegment();
+      const group = this.#takeBatch(0);
       try {
         this.#enter(group, await this.#append(group));
       } catch (thrown) {
@@ -164,18 +168,19 @@ export class SegmentWriter {
     return flows && this.#waiting.length < gatheredMax(first.block);
   }
 
-  #gather(): Promise<void> {
+  /** Resolves after `ms`, once enough blocks are waiting, or when a small block arrives. */
+  #waitForBlocks(ms: number, enough: (block: BlockToWrite) => number): Promise<void> {
     return new Promise((resolve) => {
-      const timer = setTimeout(resolve, gatherMs);
-      this.#gathered = () => {
+      const timer = setTimeout(resolve, ms);
+      this.#onArrival = (block) => {
+        if (isLarge(block) && this.#waiting.length < enough(block)) return;
         clearTimeout(timer);
         resolve();
       };
     });
   }
 
-  /** Takes the waiting blocks that fit into one write and into the segment. */
-  #takeGroup(): Waiting[] {
+  #leaveFullSegment(): void {
     const { segmentBytes } = this.#options;
     const [first] = this.#waiting;
     const isFull = first !== undefined && this.#end + recordBytes(first) > segmentBytes;
@@ -185,68 +190,100 @@ export class SegmentWriter {
       this.#end = 0;
       this.#leaving = false;
     }
-    const bytesMax = Math.min(appendBytesMax, segmentBytes - this.#end);
+  }
+
+  /** The bytes that still fit into a group of this size, and into its segment. */
+  #spaceAfter(groupBytes: number): number {
+    return Math.min(syncGroupBytesMax, this.#options.segmentBytes - this.#end) - groupBytes;
+  }
+
+  /** Takes the waiting blocks for the next write of a group. */
+  #takeBatch(groupBytes: number): Waiting[] {
+    const bytesMax = Math.min(appendBytesMax, this.#spaceAfter(groupBytes));
     let count = 0;
     let bytes = 0;
     for (const each of this.#waiting) {
       bytes += recordBytes(each);
-      if (count > 0 && bytes > bytesMax) break;
+      if (count + groupBytes > 0 && bytes > bytesMax) break;
       count++;
     }
     return this.#waiting.splice(0, count);
   }
 
-  /** Writes and syncs a group. @returns the place of its first record */
-  async #append(group: readonly Waiting[]): Promise<bigint> {
+  /** Writes and syncs a group, adding later blocks to it. @returns its first record's place */
+  async #append(group: Waiting[]): Promise<bigint> {
+    const { paths, syncs } = this.#options;
     const start = placeAt(this.#segment, this.#end);
     if (group.length === 0) return start;
-    const file = this.#file ??= await this.#open();
-    const pieces = group.flatMap(({ block }) => [headerOf(block), block.bytes]);
-    const bytes = group.reduce((sum, each) => sum + recordBytes(each), 0);
-    const path = this.#options.paths.segment(this.#segment);
-    const write = (piece: Uint8Array, offset: number) => this.#write(file, piece, offset);
+    const path = paths.segment(this.#segment);
+    const file = this.#file ??= await Deno.open(path, { write: true, create: true });
+    const openUntil = syncs.areCostly ? performance.now() + openGroupMsMax.age : -Infinity;
+    let bytes = 0;
     try {
-      if (this.#isInLongTransfer(bytes) && this.#direct.start(path)) {
-        await this.#direct.append({ path, offset: this.#end, pieces, write });
-      } else {
-        let offset = this.#end;
-        for (const piece of bytes <= writeBytesMax ? [joined(pieces)] : pieces) {
-          await write(piece, offset);
-          this.#options.onCached({ path, offset, bytes: piece.length });
-          offset += piece.length;
-          if (piece.length >= chunkBytesLarge) await turn(); // other work may not wait for all
-        }
+      for (let batch = [...group]; batch.length > 0; group.push(...batch)) {
+        bytes += await this.#writeBatch(batch, { file, path, offset: this.#end + bytes });
+        batch = performance.now() < openUntil ? await this.#nextBatch(batch, bytes) : [];
       }
+      // The kernel may have dropped data that it could not write, so a failure here is final.
+      const synced = syncs.begin();
+      await file.syncData().catch((cause) => {
+        throw diskFailed(cause);
+      });
+      synced();
+      // In this order, a journaling file system has already committed the name and needs no flush.
+      if (!this.#isNameDurable) await syncFolder(paths.segments);
+      this.#isNameDurable = true;
     } catch (thrown) {
-      if (isDiskFull(thrown)) await file.truncate(this.#end);
+      if (isDiskFull(thrown) || isOutOfHandles(thrown)) await file.truncate(this.#end);
       throw thrown;
     }
-    // The kernel may have dropped data that it could not write, so a failure here is final.
-    const synced = this.#options.syncs.begin();
-    await file.syncData().catch((cause) => {
-      throw diskFailed(cause);
-    });
-    synced();
     this.#end += bytes;
     return start;
   }
 
-  /** Counts the bytes of a group. @returns whether it is a large one of a long transfer */
+  /** More blocks for an open group. Only blocks of large files are kept waiting for later ones. */
+  async #nextBatch(last: readonly Waiting[], groupBytes: number): Promise<Waiting[]> {
+    const waitMs = this.#arrivedAt + openGroupMsMax.silence - performance.now();
+    if (!last.some(({ block }) => isLarge(block))) return [];
+    const mayWait = waitMs > 0 && this.#spaceAfter(groupBytes) > chunkBytesLarge &&
+      last.every(({ block }) => isLarge(block));
+    if (mayWait && this.#waiting.length === 0) await this.#waitForBlocks(waitMs, () => 1);
+    return this.#takeBatch(groupBytes);
+  }
+
+  /** Writes records without syncing them. @returns their size in bytes */
+  async #writeBatch(
+    batch: readonly Waiting[],
+    { file, path, offset }: Omit<FileRange, "bytes"> & { readonly file: Deno.FsFile },
+  ): Promise<number> {
+    const bytes = batch.reduce((sum, each) => sum + recordBytes(each), 0);
+    const write = (content: Uint8Array) => {
+      file.seekSync(offset, Deno.SeekMode.Start);
+      return writeAll(file, content);
+    };
+    if (this.#isInLongTransfer(bytes) && this.#direct.start(path)) {
+      const pieces = batch.flatMap(({ block }) => [headerOf(block), block.bytes]);
+      await this.#direct.append({ path, offset, pieces, write });
+      return bytes;
+    }
+    const buffer = this.#buffer ??= new Uint8Array(appendBytesMax);
+    let at = 0;
+    for (const { block } of batch) {
+      buffer.set(headerOf(block), at);
+      buffer.set(block.bytes, at += recordHeaderBytes);
+      this.#options.onCached({ path, offset: offset + at, bytes: block.bytes.length });
+      at += block.bytes.length;
+    }
+    await write(buffer.subarray(0, bytes));
+    return bytes;
+  }
+
+  /** Counts the bytes of a write. @returns whether it is a large one of a long transfer */
   #isInLongTransfer(bytes: number): boolean {
     const at = performance.now();
     const before = at - this.#transfer.at < pauseMs ? this.#transfer.bytes : 0;
     this.#transfer = { bytes: before + bytes, at };
     return before >= cachedBytesMax && bytes >= chunkBytesLarge;
-  }
-
-  async #write(file: Deno.FsFile, bytes: Uint8Array, offset: number): Promise<void> {
-    file.seekSync(offset, Deno.SeekMode.Start);
-    for (let at = 0; at < bytes.length;) {
-      const part = bytes.subarray(at, at + writeBytesMax);
-      at += this.#pace.isSlow()
-        ? await file.write(part)
-        : this.#pace.run(() => file.writeSync(part));
-    }
   }
 
   /** Syncs the folder after a segment was removed. A failed sync ends the writer, as its own do. */
@@ -255,18 +292,6 @@ export class SegmentWriter {
       await syncFolder(this.#options.paths.segments);
     } catch (thrown) {
       throw isDiskFull(thrown) || isOutOfHandles(thrown) ? thrown : this.#fail(thrown);
-    }
-  }
-
-  async #open(): Promise<Deno.FsFile> {
-    const { paths } = this.#options;
-    const file = await Deno.open(paths.segment(this.#segment), { write: true, create: true });
-    try {
-      await syncFolder(paths.segments);
-      return file;
-    } catch (thrown) {
-      file.close();
-      throw thrown;
     }
   }
 

@@ -7,7 +7,7 @@
 import { createHash } from "node:crypto";
 import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
-import type { BlockStore } from "../../../../shared/blocks/block_store.ts";
+import type { BlockStore, ReadOptions } from "../../../../shared/blocks/block_store.ts";
 import { digestOf } from "../../../../shared/blocks/cid.ts";
 import { isShardId } from "../../../../shared/blocks/shard_id.ts";
 import type { BufferPool } from "../buffer_pool.ts";
@@ -15,15 +15,19 @@ import { isIntactShard } from "../shards/shard_format.ts";
 
 /** Wraps a store; only get() changes. @throws never */
 export function createVerifiedStore<Store extends BlockStore>(store: Store): Store {
-  return { ...store, get: (cid: Cid) => getVerified(store, cid) };
+  return { ...store, get: (cid: Cid, how?: ReadOptions) => getVerified(store, cid, how) };
 }
 
 /**
  * Reads and verifies a block. A bad or unreadable one goes to quarantine.
  * @throws {SkyringError} corrupt (the block is then no longer held), and as BlockStore.get()
  */
-export async function getVerified(store: BlockStore, cid: Cid): Promise<Uint8Array | undefined> {
-  const bytes = await read(store, cid);
+export async function getVerified(
+  store: BlockStore,
+  cid: Cid,
+  how?: ReadOptions,
+): Promise<Uint8Array | undefined> {
+  const bytes = await read(store, cid, how);
   if (bytes === undefined) return undefined;
   if (matches(cid, bytes)) {
     store.noteHashed?.(cid, bytes);
@@ -40,21 +44,25 @@ export async function getVerified(store: BlockStore, cid: Cid): Promise<Uint8Arr
 }
 
 /**
- * Whether a block is held and matches its CID. Its buffer goes back to the pool.
+ * Whether a block is held and its bytes on disk match its CID. Its buffer goes back to the pool.
  * @throws as getVerified()
  */
 export async function isIntact(
   { store, buffers }: { readonly store: BlockStore; readonly buffers?: BufferPool },
   cid: Cid,
 ): Promise<boolean> {
-  const bytes = await getVerified(store, cid);
+  const bytes = await getVerified(store, cid, { fromDisk: true });
   if (bytes !== undefined) buffers?.free(bytes);
   return bytes !== undefined;
 }
 
-async function read(store: BlockStore, cid: Cid): Promise<Uint8Array | undefined> {
+async function read(
+  store: BlockStore,
+  cid: Cid,
+  how?: ReadOptions,
+): Promise<Uint8Array | undefined> {
   try {
-    return await store.get(cid);
+    return await store.get(cid, how);
   } catch (thrown) {
     if (hasCode(thrown, "corrupt")) await store.quarantine(cid);
     throw thrown;

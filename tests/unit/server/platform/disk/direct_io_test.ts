@@ -26,8 +26,8 @@ async function appendAll(path: string, toldPath: string) {
   const writer = new DirectWriter(bytesMax);
   using file = await Deno.open(path, { write: true, create: true });
   let [all, cached] = [Buffer.alloc(0), 0];
-  const write = async (bytes: Uint8Array, offset: number) => {
-    await file.seek(offset, Deno.SeekMode.Start);
+  const write = async (bytes: Uint8Array) => {
+    await file.seek(all.length, Deno.SeekMode.Start);
     cached += await file.write(bytes);
   };
   try {
@@ -48,10 +48,10 @@ async function appendAll(path: string, toldPath: string) {
 const test = (name: string, run: (path: string) => Promise<void>) =>
   Deno.test({ name, ignore: !hasDirectIo, fn: () => inFolder((folder) => run(`${folder}/file`)) });
 
-test("DirectWriter leaves only parts of pages to the cache", async (path) => {
+test("DirectWriter writes pieces of any alignment on its thread", async (path) => {
   const { all, cached, goesOn } = await appendAll(path, path);
   assert.ok(all.equals(await Deno.readFile(path)));
-  assert.ok(goesOn && cached < 6 * pageBytes, `${cached} of ${all.length} bytes were cached`);
+  assert.ok(goesOn && cached === 0, `${cached} of ${all.length} bytes were cached`);
 });
 
 test("DirectWriter leaves everything to the cache where direct writes are refused", async (path) => {

@@ -255,14 +255,14 @@ Deno.test("getVerified() never returns wrong bytes and quarantines the block", (
 Deno.test("put() answers busy when too many bytes wait, and stopped after stop()", () =>
   inFolder(async (folder) => {
     const opened = await open(folder);
-    const blocks = Array.from({ length: 80 }, (_, seed) => testBlock(seed, 1 * MiB));
+    const blocks = Array.from({ length: 112 }, (_, seed) => testBlock(seed, 1 * MiB));
     const outcomes = await Promise.allSettled(blocks.map((block) => put(opened.store, block)));
     const refused = outcomes.filter(({ status }) => status === "rejected");
     assert.equal(refused.length, 16);
     for (const each of refused) {
       assert.ok(each.status === "rejected" && failsWith("busy")(each.reason));
     }
-    assert.equal(opened.store.use().blocks, 64);
+    assert.equal(opened.store.use().blocks, 96);
     const last = put(opened.store, large(1));
     await close(opened);
     assert.deepEqual(await last, { ok: true, fresh: true });

@@ -1,0 +1,57 @@
+// Decides whether a read may run on the main thread. A read from the page cache is several times
+// cheaper there than on another thread, but a miss stops the whole node until the disk answers, and
+// Deno cannot ask whether a page is cached.
+//
+// The saving matters only under load. So reads move to the main thread only during a dense series
+// of cache hits. A pause, a miss or a stalled fsync ends the series.
+
+import process from "node:process";
+
+/** How long a series must last before reads move to the main thread, and its longest pause. */
+export const streakLimits = { warmUpMs: 200, pauseMs: 50 } as const;
+/** A shorter delay does no harm, even if the read went to an SSD. */
+const seekMs = 3;
+/** A longer delay always counts as a miss, because some file systems do not report their reads. */
+const stallMs = 100;
+
+export interface StreakOptions {
+  /** Whether a write is waiting for the disk. Even a cached read may then wait for the journal. */
+  readonly isStalled: () => boolean;
+  readonly now?: () => number;
+  /** A counter that grows when this process reads from a disk; NaN if it is unavailable. */
+  readonly diskReads?: () => number;
+}
+
+/** Tracks the recent reads of one set of files. */
+export class CacheStreak {
+  readonly #options: Required<StreakOptions>;
+  #startedAt = 0;
+  #lastAt = -Infinity;
+  #diskReads = NaN;
+
+  constructor(options: StreakOptions) {
+    this.#options = { now: () => performance.now(), diskReads, ...options };
+  }
+
+  /** Whether the next read may run on the main thread. */
+  get isActive(): boolean {
+    return this.#lastAt - this.#startedAt >= streakLimits.warmUpMs &&
+      this.#options.now() - this.#lastAt <= streakLimits.pauseMs && !this.#options.isStalled();
+  }
+
+  /** Records a finished read on any thread. @returns whether it probably waited for the disk */
+  record(tookMs: number): boolean {
+    const now = this.#options.now();
+    const readsBefore = this.#diskReads;
+    // Without disk activity, a slow read was only waiting for a processor.
+    const isMiss = tookMs > stallMs ||
+      tookMs > seekMs && (this.#diskReads = this.#options.diskReads()) !== readsBefore;
+    if (isMiss || now - tookMs - this.#lastAt > streakLimits.pauseMs) this.#startedAt = now;
+    this.#lastAt = now;
+    return isMiss;
+  }
+}
+
+function diskReads(): number {
+  return Deno.build.os === "linux" ? process.resourceUsage().fsRead : NaN;
+}

@@ -1,0 +1,142 @@
+// The read side of a database. Most reads are synchronous, because their callers combine rows with
+// state in memory and must see both at one instant. To keep the main thread from waiting for the
+// disk, whenCached() interrupts such a caller at its first query, runs that query on a thread, and
+// then calls it again:
+//
+//   reads() -> query A: interrupted -> a thread loads A's pages -> reads() -> A, from the cache
+//
+// The rows always come from the last call, so they are as current as those of any other read.
+
+import { DatabaseSync } from "node:sqlite";
+import { SkyringError } from "../../../shared/base/errors.ts";
+import { CacheStreak } from "./cache_streak.ts";
+import type { Failure, Statement } from "./database_messages.ts";
+import { ReaderThreads } from "./reader_threads.ts";
+import { failureOf } from "./sqlite_failure.ts";
+import { bindable, cacheStatements } from "./sqlite_statement.ts";
+import type { SqlValue } from "./thread_memory.ts";
+
+/** Each interruption repeats all earlier queries. After this many, the rest run uninterrupted. */
+const interruptionsMax = 24;
+/** The pages of about this many rows fit in the connection's private cache. */
+const rememberedRowsMax = 1_000;
+
+export interface ReaderOptions {
+  readonly path: string;
+  readonly isDerived: boolean;
+  /** The number of commits so far. */
+  readonly commits: () => number;
+  readonly isStalled: () => boolean;
+  /** Called with the duration of each read that waited for the disk. */
+  readonly onMiss: (tookMs: number) => void;
+  readonly errorOf: (failure: Failure) => SkyringError;
+}
+
+/** The state of one whenCached() call. */
+interface Attempt {
+  loaded?: Set<string>;
+  missing?: Statement | undefined;
+}
+
+/** Implements the reads of `Database`, which documents them. */
+export class DatabaseReader {
+  readonly #options: ReaderOptions;
+  readonly #connection: DatabaseSync;
+  readonly #prepare: ReturnType<typeof cacheStatements>;
+  readonly #threads: ReaderThreads;
+  readonly #streak: CacheStreak;
+  readonly #interruption = new Error("The read will be repeated once its pages are cached");
+  /** Queries whose pages are in the connection's private cache, which every commit empties. */
+  readonly #remembered = { keys: new Set<string>(), rows: 0, commits: 0 };
+  #attempt: Attempt | undefined;
+
+  constructor(options: ReaderOptions) {
+    this.#options = options;
+    this.#connection = new DatabaseSync(options.path, { readOnly: true });
+    this.#connection.exec("PRAGMA busy_timeout = 5000; PRAGMA query_only = ON");
+    this.#connection.exec(`PRAGMA cache_size = ${options.isDerived ? -2_048 : -8_192}`);
+    this.#prepare = cacheStatements(this.#connection);
+    this.#threads = new ReaderThreads(options.path, options.isDerived ? 0 : 1);
+    this.#streak = new CacheStreak({ isStalled: options.isStalled });
+  }
+
+  read<Row>(sql: string, params: readonly SqlValue[], method: "all" | "get" = "all"): Row[] {
+    if (!this.#connection.isOpen) {
+      throw new SkyringError("stopped", "Cannot read: the database is stopped");
+    }
+    if (this.#attempt && !this.#streak.isActive) {
+      this.#requireCached(this.#attempt, { sql, params });
+    }
+    const startedAt = performance.now();
+    try {
+      const result = this.#prepare(sql)[method](...params.map(bindable));
+      const rows = Array.isArray(result) ? result : [result];
+      this.#remembered.rows += rows.length;
+      this.#record(performance.now() - startedAt);
+      return rows as Row[];
+    } catch (thrown) {
+      throw this.#options.errorOf(failureOf(thrown));
+    }
+  }
+
+  async readAsync<Row>(sql: string, params: readonly SqlValue[]): Promise<Row[]> {
+    const result = await this.#threads.run({ sql, params, returnsRows: true });
+    // A failure may be the thread's own, such as a lack of file handles. A real one recurs here.
+    if (result === undefined || "kind" in result) return this.read(sql, params);
+    this.#record(result.tookMs);
+    return result.rows as Row[];
+  }
+
+  whenCached<Result>(reads: () => Result, attempt: Attempt = {}): Result | Promise<Result> {
+    const outer = this.#attempt;
+    this.#attempt = (attempt.loaded?.size ?? 0) < interruptionsMax ? attempt : undefined;
+    try {
+      const result = reads();
+      // The caller may have caught the interruption, and returned an incomplete result.
+      if (attempt.missing === undefined) return result;
+    } catch (thrown) {
+      if (attempt.missing === undefined) throw thrown;
+    } finally {
+      this.#attempt = outer;
+    }
+    const loaded = (attempt.loaded ?? new Set()).add(keyOf(attempt.missing));
+    return this.#threads.run({ ...attempt.missing, returnsRows: false }).then((result) => {
+      if (result !== undefined && "tookMs" in result) this.#record(result.tookMs);
+      return this.whenCached(reads, { loaded });
+    });
+  }
+
+  together<Result>(reads: () => Result): Result {
+    this.#connection.exec("BEGIN");
+    try {
+      return reads();
+    } finally {
+      this.#connection.exec("COMMIT");
+    }
+  }
+
+  async close(): Promise<void> {
+    await this.#threads.stop();
+    this.#connection.close();
+  }
+
+  #requireCached(attempt: Attempt, query: Statement): void {
+    const [remembered, commits, key] = [this.#remembered, this.#options.commits(), keyOf(query)];
+    const isFull = remembered.rows + remembered.keys.size > rememberedRowsMax;
+    if (isFull || remembered.commits !== commits) {
+      remembered.keys.clear();
+      [remembered.rows, remembered.commits] = [0, commits];
+    }
+    if (attempt.loaded?.has(key) || remembered.keys.has(key)) return void remembered.keys.add(key);
+    attempt.missing ??= query;
+    throw this.#interruption;
+  }
+
+  #record(tookMs: number): void {
+    if (this.#streak.record(tookMs)) this.#options.onMiss(tookMs);
+  }
+}
+
+function keyOf({ sql, params }: Statement): string {
+  return `${params.join("\0")}\0${sql}`;
+}

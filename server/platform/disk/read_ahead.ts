@@ -1,0 +1,55 @@
+// Loads a database into the page cache by reading it from start to end. SQLite reads in tree order,
+// at one seek per page, and a hard disk reads 300 consecutive pages in the time of one seek.
+
+import { MiB } from "../../../shared/base/limits.ts";
+
+/** A conservative sequential rate of a hard disk. */
+const bytesPerMs = 100_000;
+/** A larger file is unlikely to stay in the cache of a machine that has already evicted it. */
+const reloadBytesMax = 1_024 * MiB;
+
+/** Reads one file ahead. No method throws: SQLite reports any error when it reads the same page. */
+export class ReadAhead {
+  readonly #path: string;
+  #file: Deno.FsFile | undefined;
+  #loading: Promise<void> | undefined;
+  #missedMs = 0;
+  #isClosed = false;
+
+  constructor(path: string) {
+    this.#path = path;
+  }
+
+  /** Reads the whole file, unless it is larger than `bytesMax`. */
+  load(bytesMax = Infinity): Promise<void> {
+    return this.#loading ??= this.#read(bytesMax).catch(() => undefined).finally(() => {
+      this.#loading = undefined;
+      this.#missedMs = 0;
+    });
+  }
+
+  /**
+   * Loads the file once cache misses have cost as much time as loading does. This at most doubles
+   * the disk's work if the file does not stay cached.
+   */
+  recordMiss({ tookMs, fileBytes }: { readonly tookMs: number; readonly fileBytes: number }): void {
+    this.#missedMs += tookMs;
+    if (this.#missedMs >= fileBytes / bytesPerMs) void this.load(reloadBytesMax);
+  }
+
+  /** Call this after SQLite has closed the file: closing any handle releases its POSIX locks. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#loading;
+    this.#file?.close();
+  }
+
+  async #read(bytesMax: number): Promise<void> {
+    if (this.#isClosed) return;
+    const file = this.#file ??= await Deno.open(this.#path);
+    if ((await file.stat()).size > bytesMax) return;
+    await file.seek(0, Deno.SeekMode.Start);
+    const buffer = new Uint8Array(MiB);
+    while (!this.#isClosed && await file.read(buffer) !== null);
+  }
+}

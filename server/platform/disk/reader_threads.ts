@@ -1,0 +1,98 @@
+// The threads that read a database when the main thread must not wait for the disk. One thread
+// normally takes all waiting queries as a batch. If it is slow, more are started, so that queries
+// for cached pages do not queue behind one that needs the disk.
+
+import { setImmediate } from "node:timers";
+import { hasSpareHandles } from "./disk_errors.ts";
+import type { QueryResult, ReaderRequest, ThreadQuery } from "./reader_worker.ts";
+
+/** Each thread takes about 10 MiB. */
+const threadsMax = 4;
+/** Queries wait this long for a busy thread before another one is started. */
+const queueMsMax = 250;
+const surplusIdleMs = 10_000;
+
+interface Job {
+  readonly query: ThreadQuery;
+  readonly resolve: (result: QueryResult | undefined) => void;
+}
+
+/** Threads are started on demand. No method throws. */
+export class ReaderThreads {
+  readonly #path: string;
+  readonly #threadsKept: number;
+  readonly #queue: Job[] = [];
+  readonly #idle: Worker[] = [];
+  readonly #busy = new Map<Worker, Promise<void>>();
+  #growTimer: ReturnType<typeof setTimeout> | undefined;
+  #shrinkTimer: ReturnType<typeof setTimeout> | undefined;
+  #isStopped = false;
+
+  /** @param threadsKept how many threads keep running while there are no queries */
+  constructor(path: string, threadsKept: number) {
+    this.#path = path;
+    this.#threadsKept = threadsKept;
+  }
+
+  /** @returns undefined if no thread is available, so that the caller must run the query itself */
+  run(query: ThreadQuery): Promise<QueryResult | undefined> {
+    return new Promise((resolve) => {
+      if (this.#queue.push({ query, resolve }) === 1) setImmediate(() => this.#dispatch());
+    });
+  }
+
+  /** Resolves once every connection is closed. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await Promise.all(this.#busy.values());
+    clearTimeout(this.#growTimer);
+    clearTimeout(this.#shrinkTimer);
+    for (const worker of this.#idle.splice(0)) this.#send(worker, []);
+    await Promise.all(this.#busy.values());
+  }
+
+  #dispatch(mayGrow = this.#busy.size === 0): void {
+    clearTimeout(this.#growTimer);
+    if (this.#queue.length === 0) return;
+    const worker = this.#isStopped ? undefined : this.#idle.pop() ?? (mayGrow && this.#spawn());
+    if (worker) this.#send(worker, this.#queue.splice(0));
+    else if (this.#isStopped || this.#busy.size === 0) {
+      for (const { resolve } of this.#queue.splice(0)) resolve(undefined);
+    } else this.#growTimer = setTimeout(() => this.#dispatch(true), queueMsMax);
+  }
+
+  #spawn(): Worker | undefined {
+    // Closing a handle of the database itself would release SQLite's POSIX locks. The log has none.
+    if (this.#busy.size >= threadsMax || !hasSpareHandles(`${this.#path}-wal`)) return undefined;
+    return new Worker(new URL("./reader_worker.ts", import.meta.url), { type: "module" });
+  }
+
+  /** Without jobs, the thread closes its connection and is terminated. */
+  #send(worker: Worker, jobs: readonly Job[]): void {
+    const reply = Promise.withResolvers<QueryResult[]>();
+    worker.onmessage = ({ data }: MessageEvent<QueryResult[]>) => reply.resolve(data);
+    worker.onerror = (event) => {
+      event.preventDefault();
+      reply.resolve([]);
+    };
+    const queries = jobs.map(({ query }) => query);
+    worker.postMessage({ path: this.#path, queries } satisfies ReaderRequest);
+    const finished = reply.promise.then((results) => {
+      this.#busy.delete(worker);
+      if (results.length === 0) worker.terminate();
+      else if (this.#idle.push(worker) > this.#threadsKept) this.#shrinkLater();
+      jobs.forEach(({ resolve }, index) => resolve(results[index]));
+      this.#dispatch();
+    });
+    this.#busy.set(worker, finished);
+  }
+
+  #shrinkLater(): void {
+    if (this.#idle.length === 1) clearTimeout(this.#shrinkTimer);
+    else if (this.#shrinkTimer !== undefined) return;
+    this.#shrinkTimer = setTimeout(() => {
+      this.#shrinkTimer = undefined;
+      for (const worker of this.#idle.splice(this.#threadsKept)) this.#send(worker, []);
+    }, surplusIdleMs);
+  }
+}

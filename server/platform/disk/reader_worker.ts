@@ -1,0 +1,52 @@
+/// <reference lib="webworker" />
+// Runs queries for reader_threads.ts on its own read-only connection.
+
+import { DatabaseSync } from "node:sqlite";
+import type { Failure, Statement } from "./database_messages.ts";
+import { failureOf } from "./sqlite_failure.ts";
+import { bindable, cacheStatements } from "./sqlite_statement.ts";
+
+/** Without `returnsRows`, a query only brings its pages into the page cache. */
+export interface ThreadQuery extends Statement {
+  readonly returnsRows: boolean;
+}
+
+/** An empty list of queries closes the connection. */
+export interface ReaderRequest {
+  readonly path: string;
+  readonly queries: readonly ThreadQuery[];
+}
+
+/** The reply has one result for each query. */
+export type QueryResult = { readonly rows: unknown[]; readonly tookMs: number } | Failure;
+
+let database: DatabaseSync | undefined;
+let prepare: ReturnType<typeof cacheStatements> | undefined;
+
+if (typeof WorkerGlobalScope !== "undefined" && self instanceof WorkerGlobalScope) {
+  const scope = self as DedicatedWorkerGlobalScope;
+  scope.onmessage = ({ data: { path, queries } }: MessageEvent<ReaderRequest>) => {
+    const results = queries.map((query) => run(path, query));
+    if (queries.length === 0) database?.close();
+    // A page in SQLite's private cache would not be read again after the system has evicted it.
+    else database?.exec("PRAGMA shrink_memory");
+    scope.postMessage(results);
+  };
+}
+
+function run(path: string, { sql, params, returnsRows }: ThreadQuery): QueryResult {
+  const startedAt = performance.now();
+  try {
+    if (prepare === undefined) {
+      database = new DatabaseSync(path, { readOnly: true });
+      database.exec("PRAGMA busy_timeout = 5000; PRAGMA temp_store = MEMORY");
+      prepare = cacheStatements(database);
+    }
+    // Creating JavaScript objects is most of a query's cost. MATERIALIZED still reads every column.
+    const text = returnsRows ? sql : `WITH q AS MATERIALIZED (${sql}) SELECT count(*) FROM q`;
+    const rows = prepare(text).all(...params.map(bindable));
+    return { rows, tookMs: performance.now() - startedAt };
+  } catch (thrown) {
+    return failureOf(thrown);
+  }
+}
