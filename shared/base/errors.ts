@@ -28,6 +28,7 @@ export type ErrorCode =
   | "set_index_out_of_range"
   | "too_large" // over a limit
   | "range_unsatisfiable"
+  | "cursor_expired" // the change feed cannot continue: list again
   | "busy" // a queue is full: try again later
   | "no_quorum" // not enough deciders answered: nothing was written
   | "outcome_unknown" // a write may or may not have happened

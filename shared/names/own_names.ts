@@ -32,6 +32,9 @@ export const notifyFolder = `${ownFolders.secret}notify/` as const;
 /** The folder of the records of links. */
 export const linkFolder = `${ownFolders.records}links/` as const;
 
+/** The folder of the records of folder renames. */
+export const renameFolder = `${ownFolders.records}renames/` as const;
+
 /** The folder of the records of storage policies. */
 export const policyFolder = `${ownFolders.records}policies/` as const;
 

@@ -19,6 +19,23 @@ export const poolCases: readonly ClientTest[] = [
     },
   },
   {
+    name: "client follows changes, with plain and encrypted names",
+    run: async ({ lib, url, token }) => {
+      for (const nameSecret of [undefined, "secret"]) {
+        const { files } = new lib.SkyringClient(url, { token, nameSecret });
+        const { cursor } = await files.changes("followed/");
+        const waiting = files.changes("followed/", { cursor, waitMs: 50_000 });
+        const { cid } = await files.put("followed/a", "one");
+        const page = await waiting;
+        same(page.items.map(({ name, file }) => [name, file?.cid]), [["followed/a", cid]]);
+        await files.delete("followed/a");
+        const { items } = await files.changes("followed/", { cursor: page.cursor });
+        same(items.find(({ name }) => name === "followed/a")?.file, null);
+        same(await codeOf(files.changes("other/", { cursor })), "cursor_expired");
+      }
+    },
+  },
+  {
     name: "client creates, lists and ends links",
     run: async ({ lib, url, token }) => {
       const { files, links } = new lib.SkyringClient(url, { token });

@@ -29,6 +29,7 @@ import { Accounts, type AccountsOptions } from "../../server/engine/people/accou
 import { tokenHolder } from "../../shared/people/rights.ts";
 import { servicesOf } from "../../server/api/app/caller_services.ts";
 import { fixtureJobs, withRealJobs } from "./fixture_undo.ts";
+import { ChangeFeed } from "../../server/engine/changes/change_feed.ts";
 
 export const fixturePort = 7_000;
 /** Shared by all tests, because its key is slow to compute. */
@@ -265,10 +266,17 @@ export function createFixture(
 /** The services that a node builds on the pool that reaches every name. */
 function wholePoolServices(
   ports: FixturePool["ports"],
-): Pick<Services, "links"> {
+): Pick<Services, "links" | "changes"> {
   const pool = createPool({ ...ports, isOwn: true });
   const findContents = createFindContents({ ...ports, kept: pool.kept });
   return {
+    changes: new ChangeFeed({
+      ...ports,
+      self: asNodeId(node.id),
+      signingKey: () => new Uint8Array(32).fill(7),
+      isOffline: () => true,
+      readPeer: () => Promise.reject(new SkyringError("unreachable", "Cannot dial: no network")),
+    }),
     links: { useFeature: () => Promise.resolve(), findContents, openContent: pool.openCid },
   };
 }

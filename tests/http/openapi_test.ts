@@ -73,6 +73,7 @@ const requests: readonly (readonly [operation: string, path: string, json?: unkn
   ["DELETE /api/folders", "/api/folders?name=anna/out/&detach=1"],
   ["DELETE /api/attachments", "/api/attachments?folder=media/"],
   ["DELETE /api/files/{name}", "/api/files/b"],
+  ["GET /api/changes", "/api/changes"],
   ["GET /api/trash", "/api/trash"],
   ["GET /api/trash/obstacles", "/api/trash/obstacles?name=a&at=0"],
   ["POST /api/trash", "/api/trash"],

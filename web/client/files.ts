@@ -36,6 +36,7 @@ import { bodyOf, bytesIn, type Content, type Progress, type SentBody } from "./s
 import { Trash } from "./trash.ts";
 import { Undo } from "./undo.ts";
 import { batchedBytesMax, UploadBatches } from "./upload_batches.ts";
+import { type ChangeOptions, type ChangePage, fetchChanges } from "./changes.ts";
 
 /** A header for some hundred recipients fits. Small files come whole with it. */
 const beginningBytes = 64 * 1024;
@@ -286,6 +287,15 @@ export class Files {
         }
       }
     }
+  }
+
+  /**
+   * The changes under a prefix since `options.cursor`. After the error `cursor_expired`, get a new
+   * cursor and list again. Nodes up to 0.6.0 fail with `not_found`.
+   */
+  async changes(prefix = "", options: ChangeOptions = {}): Promise<ChangePage> {
+    const cipher = await this.#cipher();
+    return await fetchChanges(this.#connection, { ...options, prefix, cipher });
   }
 
   /** Renames a file, or a folder if `from` ends with a slash. Dates and versions come along. */

@@ -40,6 +40,7 @@ import { Accounts } from "../../engine/people/accounts.ts";
 import type { Caller } from "../../../shared/people/rights.ts";
 import type { Buckets } from "../../engine/buckets/bucket_rules.ts";
 import type { UndoFor } from "../../engine/undo/undo.ts";
+import type { ChangeFeed } from "../../engine/changes/change_feed.ts";
 
 /** One page of a list whose cursor is the last item's own key. */
 export interface Page<Item> {
@@ -132,6 +133,7 @@ export interface Services {
   readonly poolRecords: PoolRecords;
   readonly sets: Sets;
   readonly keys: Keys;
+  readonly changes: Pick<ChangeFeed, "read">;
   readonly config: HttpConfig;
   readonly log: Log;
   readonly now: () => number;

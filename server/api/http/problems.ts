@@ -38,6 +38,7 @@ const kinds: Readonly<Record<ErrorCode, ProblemKind>> = {
   set_index_out_of_range: { status: 422, title: "Index out of range" },
   too_large: { status: 413, title: "Too large" },
   range_unsatisfiable: { status: 416, title: "Range outside the file" },
+  cursor_expired: { status: 410, title: "List again" },
   busy: { status: 429, title: "Busy", retryAfterSeconds: 1 },
   no_quorum: { status: 503, title: "No quorum", retryAfterSeconds: 2 },
   outcome_unknown: { status: 503, title: "Outcome unknown", retryAfterSeconds: 2 },

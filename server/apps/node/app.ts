@@ -50,6 +50,7 @@ import { routeSso } from "../../api/rest/sso.ts";
 import { routeSsoLogin } from "../../api/app/sso_login.ts";
 import { routeCallers } from "../../api/app/callers.ts";
 import { appForAll, type Routes } from "./caller_apps.ts";
+import { routeChanges } from "../../api/rest/changes.ts";
 
 /** The whole app over services; call `app.fetch(request, connection)`. @throws never */
 export function createApp(services: Services): App {
@@ -94,6 +95,7 @@ function routesOver(services: Services): ReturnType<Routes> {
   routeSyncReports(app, services);
   routePackage(app, services);
   routeTabs(app, services);
+  routeChanges(app, services);
   routeEvents(app, services);
   routeIpfs(app, services);
   routeRouting(app, services);

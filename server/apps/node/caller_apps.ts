@@ -12,6 +12,7 @@ import { servicesOf } from "../../api/app/caller_services.ts";
 import { type App, emptyApp, mayUse } from "../../api/app/routes.ts";
 import type { Services } from "../../api/app/services.ts";
 import { perCaller } from "../../engine/people/per_caller.ts";
+import { waitedHeader } from "../../api/rest/changes.ts";
 
 /** All routes over some services, and the answer where none fits. */
 export type Routes = (services: Services) => {
@@ -42,6 +43,16 @@ export function appForAll(node: Services, routes: Routes): App {
     // The routes for strangers check a link, a password or an invitation themselves.
     const isWhole = caller.kind === "token" || caller.kind === "stranger";
     const response = await (isWhole ? route : appOfUser(caller).fetch)(request, connection);
+    if (response.headers.has(waitedHeader) && await stillHolds?.() === false) {
+      // The caller's permissions changed during the wait, so the response must not be sent.
+      const url = new URL(request.url);
+      url.searchParams.delete("wait");
+      const { method, headers, signal } = request;
+      return await app.fetch(
+        new Request(url, { method, headers: [...headers], signal }),
+        connection,
+      );
+    }
     const isStream = response.headers.get("content-type") === "text/event-stream";
     if (stillHolds === undefined || !isStream || response.body === null) return response;
     return new Response(response.body.pipeThrough(passingWhile(stillHolds)), response);

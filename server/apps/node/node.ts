@@ -278,6 +278,7 @@ async function startParts(parts: NodeParts, stopping: (() => unknown)[]): Promis
   parts.startCommandSweep();
   disk.check.start(() => consensus.wake());
   stopping.push(every(viewEveryMs, () => refresh(parts)), () => parts.events.stop());
+  stopping.push(() => engines.changes.stop());
   parts.log.info("node_started", {
     id: disk.identity.id,
     members: netmap.roster()?.members.length,

@@ -51,6 +51,7 @@ import { clockMigrations } from "../../engine/names/records.ts";
 import { type AwakeClock, createAwakeClock } from "../../platform/work/clock.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { voteLogMigrations } from "../../engine/names/vote_log.ts";
+import { changeLogMigrations } from "../../engine/names/change_log.ts";
 
 export interface NodeDisk {
   readonly database: Database;
@@ -94,6 +95,7 @@ const migrations = [
   catalogMigrations,
   ...consensusMigrations,
   voteLogMigrations,
+  changeLogMigrations,
   addressMigrations,
   startMarkMigrations,
   goodbyeMigrations,

@@ -1,7 +1,7 @@
 // Makes the engines of a node over its disk and network, and the pool that the API uses.
 
 import { dialAddressesOf } from "../../platform/net/http_address.ts";
-import type { Cid } from "../../../shared/base/ids.ts";
+import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import type { BlockStore } from "../../../shared/blocks/block_store.ts";
 import { contentKinds } from "../../../shared/replication/contents.ts";
 import { createPoolRecords, type PoolRecords } from "../../engine/rescue/pool_records.ts";
@@ -50,6 +50,10 @@ import { makeBlocks, type NodeBlocks } from "./node_blocks.ts";
 import type { EngineParts } from "./engine_parts.ts";
 import type { Accounts } from "../../engine/people/accounts.ts";
 import { makeAccounts } from "./node_accounts.ts";
+import { changeChannelLimits, connectChangeChannel } from "../../engine/changes/change_channel.ts";
+import { ChangeFeed, type ChangeFeedPorts } from "../../engine/changes/change_feed.ts";
+import { ChangeLog } from "../../engine/names/change_log.ts";
+import { isGone } from "../../../shared/membership/status.ts";
 
 export interface NodeEngines extends NodeCatalog {
   readonly store: BlockStore;
@@ -73,6 +77,7 @@ export interface NodeEngines extends NodeCatalog {
   readonly poolRecords: PoolRecords;
   readonly sets: SetService;
   readonly keys: Keys;
+  readonly changes: ChangeFeed;
   /** The answering nodes that hold each block. */
   readonly holdersOf: (cids: readonly Cid[]) => Promise<Holders>;
 }
@@ -149,8 +154,20 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     poolRecords: createPoolRecords({ ...files, pool, useFeature }),
     sets: createSets({ ...service, workers, writable, channel }),
     keys: createKeys({ ...service, members }),
+    changes: await makeChangeFeed(options, service),
     holdersOf: (cids) => sourcesOf(ports, cids),
   };
+}
+
+async function makeChangeFeed(
+  { disk, network: { self, host, netmap, shareKey } }: EngineParts,
+  names: Pick<ChangeFeedPorts, "catalog" | "freshCatalog" | "assertReadable">,
+): Promise<ChangeFeed> {
+  const source = { ...names, changeLog: new ChangeLog(disk.database, disk.runs) };
+  await source.changeLog.start();
+  const readPeer = connectChangeChannel(host.channel("changes", changeChannelLimits), source);
+  const isOffline = (node: NodeId): boolean => isGone(netmap.stateOf(node));
+  return new ChangeFeed({ ...source, self, isOffline, readPeer, signingKey: shareKey });
 }
 
 function makeLinks(

@@ -119,6 +119,7 @@ function makeServices(options: NodeFacesOptions): Omit<Services, "operations" | 
     poolRecords: engines.poolRecords,
     sets: engines.sets,
     keys: engines.keys,
+    changes: engines.changes,
     events,
     codes: options.codes,
     history: options.history,

@@ -19,7 +19,7 @@ export function requireCurrent({ name, stale }: Pick<FileInfo, "name" | "stale">
  * Refuses a list that may lack a name. Programs delete what a list does not show.
  * @throws {SkyringError} no_quorum
  */
-export function requireWhole({ stale }: Pick<EntryPage, "stale">): void {
+export function requireWhole({ stale }: Partial<Pick<EntryPage, "stale">>): void {
   if (!stale) return;
   throw new SkyringError(
     "no_quorum",

@@ -9,13 +9,14 @@ import { dayMs } from "../../../shared/buckets/lifecycle.ts";
 import { type FolderMove, Lineage } from "../../../shared/files/lineage.ts";
 import { parentOf, renamed } from "../../../shared/folders/attachment.ts";
 import { targetContents } from "../../../shared/folders/rename_plan.ts";
-import { ownFolders } from "../../../shared/names/own_names.ts";
+import { renameFolder } from "../../../shared/names/own_names.ts";
 import { type Caller, may } from "../../../shared/people/rights.ts";
 import { isMoveUnfinished } from "../bulk/move_marks.ts";
 import type { Pool } from "../files/pool.ts";
 import type { RenameRules } from "../files/past_files.ts";
 import type { Catalog } from "../names/catalog.ts";
 import type { OwnRecords } from "../own/own_records.ts";
+import { parseOwnRecord } from "../own/followed_records.ts";
 
 const shape = v.object({
   from: v.string(),
@@ -41,7 +42,7 @@ export type RenameRecord = v.InferOutput<typeof shape>;
 
 /** Where the records are, and their shape. */
 export const renameRecords = {
-  folder: `${ownFolders.records}renames/`,
+  folder: renameFolder,
   shape,
   isUrgent: true,
 } as const;
@@ -208,6 +209,23 @@ export async function otherNamesOf(
     names.push({ folder: other, isNew, hasAllFiles: movedAt !== undefined, job });
   }
   return names;
+}
+
+/** The renames that started or finished between two versions of a record, oldest first. */
+export function renamesBetween(
+  { oldBody, newBody }: { readonly oldBody: Uint8Array | null; readonly newBody: Uint8Array },
+): { from: string; to: string; movedAt: number | null }[] {
+  const before = oldBody === null ? undefined : parseOwnRecord(renameRecords, oldBody);
+  const after = parseOwnRecord(renameRecords, newBody);
+  if (after === undefined) return [];
+  const { from, to, begunAt, movedAt } = after;
+  const [moves, last] = [movesIn(after), movesIn(before).at(-1)];
+  // A job may raise `movedAt` after it has first set it, so the times need not be equal.
+  const reported = moves.findIndex((move) => move.to === last?.to && move.movedAt >= last.movedAt);
+  const finished = moves.slice(reported + 1);
+  const hasStarted = movedAt === undefined && (before?.begunAt !== begunAt || before.to !== to);
+  return [...finished, ...hasStarted ? [{ to, movedAt: null }] : []]
+    .map((move) => ({ from, ...move }));
 }
 
 function movesIn(record: RenameRecord | undefined): { to: string; movedAt: number }[] {

@@ -2,7 +2,7 @@
 // health report.
 
 import * as v from "valibot";
-import { decodeEntry } from "../../../shared/files/file_entry.ts";
+import { decodeCurrent } from "../../../shared/files/file_entry.ts";
 import { valueHeader } from "../../../shared/names/own_names.ts";
 import type { Catalog } from "../names/catalog.ts";
 import type { OwnKind, OwnRecord } from "./own_records.ts";
@@ -20,7 +20,6 @@ export function followRecords<Value extends Readonly<Record<string, unknown>>>(
   catalog: FollowedCatalog,
   { folder: prefix, shape }: OwnKind<Value>,
 ): () => readonly KnownRecord<Value>[] {
-  const json = v.pipe(v.string(), v.parseJson(), shape);
   let known: KnownRecord<Value>[] | undefined;
   catalog.onChange((changes) => {
     if (changes.some(({ entry }) => entry.key.name.startsWith(prefix))) known = undefined;
@@ -29,12 +28,22 @@ export function followRecords<Value extends Readonly<Record<string, unknown>>>(
     for (let after: string | undefined;;) {
       const page = catalog.names("file", { prefix, after, limit: pageRows });
       for (const { key: { name }, value } of page) {
-        const parsed = v.safeParse(json, decodeEntry(value).current?.headers?.[valueHeader]);
-        if (parsed.success) yield { id: name.slice(prefix.length), value: parsed.output };
+        const parsed = parseOwnRecord({ shape }, value.body);
+        if (parsed !== undefined) yield { id: name.slice(prefix.length), value: parsed };
         after = name;
       }
       if (page.length < pageRows) return;
     }
   }
   return () => known ??= [...read()];
+}
+
+/** The value in the body of a live record; undefined if it does not match the schema. */
+export function parseOwnRecord<Value>(
+  { shape }: { readonly shape: v.GenericSchema<unknown, Value> },
+  body: Uint8Array,
+): Value | undefined {
+  const json = decodeCurrent(body)?.headers?.[valueHeader] ?? "{}";
+  const parsed = v.safeParse(v.pipe(v.string(), v.parseJson(), shape), json);
+  return parsed.success ? parsed.output : undefined;
 }

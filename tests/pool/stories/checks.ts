@@ -218,7 +218,7 @@ export async function checkAccess(
 }
 
 /** "" if both have the same lines. */
-function differences(wanted: readonly string[], found: readonly string[]): string {
+export function differences(wanted: readonly string[], found: readonly string[]): string {
   return [
     ...wanted.filter((line) => !found.includes(line)).map((line) => `missing: ${line}`),
     ...found.filter((line) => !wanted.includes(line)).map((line) => `unexpected: ${line}`),

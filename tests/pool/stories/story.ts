@@ -19,6 +19,7 @@ import { Stage } from "./stage.ts";
 import { type Act, invariants, Violation } from "./step.ts";
 import { type Survey, surveyFiles } from "./survey.ts";
 import { Visitor, wordsOf } from "./visitor.ts";
+import { checkFeeds, type Mirrors } from "./feeds.ts";
 
 interface Turn {
   readonly stage: Stage;
@@ -28,6 +29,7 @@ interface Turn {
 
 /** One run of a story. */
 interface Telling {
+  readonly mirrors: Mirrors;
   readonly commands: Command[];
   readonly told: string[];
   readonly seen: SeenNames;
@@ -99,13 +101,20 @@ export class Storyteller {
     await stage.reset();
     const turn = { stage, model: structuredClone(this.#model), dice: new Dice(seed, "end") };
     const { model } = turn;
-    const telling: Telling = { commands: [], told: [], seen: new Map(), survey: await look(turn) };
+    const telling: Telling = {
+      commands: [],
+      told: [],
+      seen: new Map(),
+      mirrors: new Map(),
+      survey: await look(turn),
+    };
     noteNames(telling.seen, { model, survey: telling.survey });
     try {
       for (const command of commandsFor(model)) await this.#take(command, { model, telling });
       const scene = sceneOf(turn, { survey: telling.survey, names: [...model.files.keys()] });
       await check(scene, { dice: turn.dice, tries: 2, share: 1 });
       await checkSettings(scene);
+      await checkFeeds(scene, { mirrors: telling.mirrors, dice: turn.dice, share: 1 });
     } catch (error) {
       return { ...telling, error, script: stage.script };
     }
@@ -141,6 +150,7 @@ export class Storyteller {
     const scene = sceneOf(turn, { survey, names: namesToCheck(act, turn) });
     await check(scene, { dice, tries: 1, share: isOnFiles ? 0.4 : 1 });
     if (!isOnFiles) await checkSettings(scene);
+    await checkFeeds(scene, { mirrors: telling.mirrors, dice, share: 0.25 });
     if (ok && step.name === "write") await checkChurn(scene, topOf(act.names[0] ?? ""));
     const done = ok ? act : undefined;
     noteNames(telling.seen, { ...scene, renames: done?.renames });

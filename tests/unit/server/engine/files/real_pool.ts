@@ -28,11 +28,13 @@ import { readFileStart } from "../../../../../server/engine/undo/change_grading.
 import { tokenHolder } from "../../../../../shared/people/rights.ts";
 import type { Purger } from "../../../../../server/engine/bulk/purges.ts";
 import { Holds } from "../../../../../server/engine/undo/holds.ts";
+import { ChangeLog, changeLogMigrations } from "../../../../../server/engine/names/change_log.ts";
 
 type Ports = PoolPorts & {
   readonly activity: Activity;
   readonly buckets: Buckets;
   readonly holds: Holds;
+  readonly changeLog: ChangeLog;
 };
 
 /** Runs a test with the ports of an empty pool. Stamps come from `now`. */
@@ -49,7 +51,9 @@ export function createPoolPorts(
   forcedStamp?: () => number | undefined,
   stampClock = now,
 ): Ports {
-  const catalog = new Catalog({ database: memoryDatabase(), tombstoneAgeMs: 30 * 86_400_000, now });
+  const steps = [...catalogMigrations.steps, changeLogMigrations.additions ?? ""];
+  const database = memoryDatabase({ ...catalogMigrations, steps });
+  const catalog = new Catalog({ database, tombstoneAgeMs: 30 * 86_400_000, now });
   const own = () => new OwnRecords(createPool({ ...ports, isOwn: true }));
   const buckets = createBucketRules({
     catalog,
@@ -59,6 +63,7 @@ export function createPoolPorts(
   });
   const ports: Ports = {
     buckets,
+    changeLog: new ChangeLog(database, { run: "a 1", previous: "a 0" }),
     holds: new Holds({
       catalog,
       own,

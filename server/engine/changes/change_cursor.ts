@@ -1,0 +1,50 @@
+// The cursor of the change feed: a position in one node's log, signed together with the part of the
+// pool that its caller could list. The signature detects changed permissions. It also prevents a
+// caller from rewinding to names that were deleted before they first had access.
+
+import { SkyringError } from "../../../shared/base/errors.ts";
+import type { NodeId } from "../../../shared/base/ids.ts";
+import { isSame, sign } from "../auth/signing.ts";
+import type { LogPosition } from "../names/change_log.ts";
+
+export interface ChangeCursor extends LogPosition {
+  readonly node: NodeId;
+}
+
+/** The pool's signing key, and a text that identifies the names that the caller can list. */
+export interface CursorSigner {
+  readonly key: Uint8Array;
+  readonly scope: string;
+}
+
+/** 132 bits in base64url. */
+const signatureLength = 22;
+
+const reasons = {
+  scope: "it was issued for a different prefix, different permissions or another pool",
+  history: "the changes since then are no longer recorded",
+  node: "the node that issued it is offline",
+} as const;
+
+/** Encodes a cursor as URL-safe text. */
+export function encodeChangeCursor(
+  { node, epoch, seq }: ChangeCursor,
+  { key, scope }: CursorSigner,
+): string {
+  const position = `${node}.${epoch}.${seq}`;
+  return `${position}.${sign(`changes\n${position}\n${scope}`, key).slice(0, signatureLength)}`;
+}
+
+/** Decodes and verifies a cursor. @throws {SkyringError} cursor_expired */
+export function decodeChangeCursor(text: string, signer: CursorSigner): ChangeCursor {
+  const [node = "", epoch = "", seq = ""] = text.split(".");
+  const cursor = { node: node as NodeId, epoch, seq: Number(seq) };
+  if (!isSame(text, encodeChangeCursor(cursor, signer))) throw cursorExpired("scope");
+  return cursor;
+}
+
+/** The error that tells a client to start over. */
+export function cursorExpired(reason: keyof typeof reasons): SkyringError {
+  const text = `Cannot use this cursor: ${reasons[reason]}. Get a new cursor, then list again`;
+  return new SkyringError("cursor_expired", text, { data: { reason } });
+}

@@ -1,0 +1,177 @@
+// The change feed: the files under a prefix that have changed since a cursor, as one caller may see
+// them. It reports each name's current state, not each write, so a client can apply a page twice.
+//
+// The node that receives a request checks permissions and does the waiting, even if the cursor is
+// for another node's log. Every catalog receives every change, so its own tells it when to ask
+// again.
+
+import type { changesAnswer } from "../../../shared/api/change_answers.ts";
+import type { Shaped } from "../../../shared/api/fields.ts";
+import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
+import type { NodeId } from "../../../shared/base/ids.ts";
+import {
+  accountFolder,
+  isOwnName,
+  ownNameRefused,
+  renameFolder,
+} from "../../../shared/names/own_names.ts";
+import { waitFor } from "../../../shared/peer/wait.ts";
+import { allowedBelow, type Caller, may } from "../../../shared/people/rights.ts";
+import type { Catalog } from "../names/catalog.ts";
+import type { ReadPeerChanges } from "./change_channel.ts";
+import { cursorExpired, decodeChangeCursor, encodeChangeCursor } from "./change_cursor.ts";
+import {
+  type ChangeSourcePorts,
+  overlapsAny,
+  readChanges,
+  type SourcePage,
+  type SourceRequest,
+} from "./change_source.ts";
+
+export interface ChangeFeedPorts extends ChangeSourcePorts {
+  readonly self: NodeId;
+  readonly catalog: ChangeSourcePorts["catalog"] & Pick<Catalog, "onChange">;
+  readonly readPeer: ReadPeerChanges;
+  readonly isOffline: (node: NodeId) => boolean;
+  /** A secret that all nodes of the pool share. */
+  readonly signingKey: () => Uint8Array;
+}
+
+export interface ChangeQuery {
+  readonly prefix: string;
+  /** Without a cursor, the page is empty and has the cursor of the present moment. */
+  readonly cursor: string | undefined;
+  readonly limit: number;
+  /** How long to wait if nothing has changed. */
+  readonly waitMs: number;
+  readonly signal: AbortSignal;
+}
+
+/** `stale`: recent changes may be missing. A later page will have them. */
+export type ChangePage = Shaped<typeof changesAnswer> & { readonly stale: boolean };
+
+/** A request that is waiting for a change. */
+interface Poll {
+  readonly prefixes: readonly string[];
+  /** In the time of performance.now(). */
+  deadline: number;
+  wake: AbortController;
+}
+
+/** The feed of one node. */
+export class ChangeFeed {
+  readonly #ports: ChangeFeedPorts;
+  readonly #polls = new Set<Poll>();
+  #isStopped = false;
+
+  constructor(ports: ChangeFeedPorts) {
+    this.#ports = ports;
+    ports.catalog.onChange((changes) => {
+      if (this.#polls.size === 0) return;
+      for (const { entry: { key } } of changes) if (key.kind === "file") this.#wakeFor(key.name);
+    });
+  }
+
+  /** Reads one page. @throws {SkyringError} cursor_expired, forbidden, and as a listing does */
+  async read(caller: Caller, query: ChangeQuery): Promise<ChangePage> {
+    const { limit, signal } = query;
+    const { prefixes, scope } = viewOf(caller, query.prefix);
+    await this.#ports.assertReadable();
+    const signer = { key: this.#ports.signingKey(), scope };
+    const cursor = query.cursor === undefined
+      ? undefined
+      : decodeChangeCursor(query.cursor, signer);
+    const node = cursor?.node ?? this.#ports.self;
+    const deadline = cursor === undefined ? 0 : performance.now() + query.waitMs;
+    const poll: Poll = { prefixes, deadline, wake: new AbortController() };
+    this.#polls.add(poll);
+    try {
+      for (let after: SourceRequest["after"] = cursor;; poll.wake = new AbortController()) {
+        const source = await this.#readLog(node, { after, prefixes, limit }, signal);
+        after = source.position;
+        const next = encodeChangeCursor({ ...after, node }, signer);
+        const page = { ...visiblePart(source, { caller, prefixes }), cursor: next };
+        const leftMs = this.#isStopped ? 0 : poll.deadline - performance.now();
+        if (page.items.length + page.renames.length > 0 || page.more || leftMs <= 0) return page;
+        await waitFor(leftMs, AbortSignal.any([signal, poll.wake.signal]));
+        if (signal.aborted || this.#isStopped) return page;
+      }
+    } finally {
+      this.#polls.delete(poll);
+    }
+  }
+
+  /** Responds to all waiting requests, so that they do not delay a shutdown. */
+  stop(): void {
+    this.#isStopped = true;
+    for (const poll of this.#polls) poll.wake.abort();
+  }
+
+  #wakeFor(name: string): void {
+    const isAccount = name.startsWith(accountFolder);
+    const wakesAll = isAccount || name.startsWith(renameFolder);
+    if (isOwnName(name) && !wakesAll) return;
+    for (const poll of this.#polls) {
+      // Ending the request lets the client learn of a new or revoked share immediately.
+      if (isAccount) poll.deadline = 0;
+      if (wakesAll || poll.prefixes.some((prefix) => name.startsWith(prefix))) poll.wake.abort();
+    }
+  }
+
+  async #readLog(node: NodeId, request: SourceRequest, signal: AbortSignal): Promise<SourcePage> {
+    const page = node === this.#ports.self
+      ? await readChanges(this.#ports, request)
+      : await this.#readPeerLog(node, request, signal);
+    if (page === null) throw cursorExpired("history");
+    return page;
+  }
+
+  async #readPeerLog(
+    node: NodeId,
+    request: SourceRequest,
+    signal: AbortSignal,
+  ): Promise<SourcePage | null> {
+    const { isOffline, readPeer, freshCatalog } = this.#ports;
+    try {
+      if (!isOffline(node)) return await readPeer(node, request, signal);
+    } catch (error) {
+      if (!hasCode(error, "unreachable", "timeout")) throw error;
+    }
+    // If this node is the one that is cut off, listing again would not help the client.
+    if (await freshCatalog()) throw cursorExpired("node");
+    const text = "Cannot read changes: too few nodes are responding";
+    throw new SkyringError("no_quorum", text, { retriable: true });
+  }
+}
+
+/** The prefixes that contain every name that a caller can list, and a text that identifies them. */
+function viewOf(caller: Caller, asked: string): { prefixes: string[]; scope: string } {
+  if (isOwnName(asked)) throw ownNameRefused(asked);
+  // A pattern can match a top folder that does not exist yet, so it has no fixed prefixes.
+  const patterns = asked.includes("/") ? [] : caller.grants.filter(({ isPattern }) => isPattern);
+  const forms = [...new Set([asked, asked.normalize("NFC")])];
+  const allowed = forms.flatMap((prefix) => allowedBelow(caller, { action: "list", prefix }));
+  const prefixes = patterns.length > 0 ? forms : allowed;
+  if (prefixes.length > 0 || asked === "") {
+    return { prefixes, scope: JSON.stringify([asked, allowed, patterns]) };
+  }
+  const text = `Cannot list ${asked}: you have no access there`;
+  throw new SkyringError("forbidden", text, { data: { name: asked } });
+}
+
+function visiblePart(
+  { items, renames, more, stale }: SourcePage,
+  { caller, prefixes }: { readonly caller: Caller; readonly prefixes: readonly string[] },
+): Omit<ChangePage, "cursor"> {
+  const shown = (prefix: string): string | null =>
+    allowedBelow(caller, { action: "list", prefix }).length > 0 ? prefix : null;
+  const isInView = (folder: string | null): boolean =>
+    folder !== null && overlapsAny(folder, prefixes);
+  return {
+    items: items.filter(({ name }) => may(caller, "list", name)),
+    renames: renames.map(({ from, to, movedAt }) => ({ from: shown(from), to: shown(to), movedAt }))
+      .filter(({ from, to }) => isInView(from) || isInView(to)),
+    more,
+    stale,
+  };
+}

@@ -1,0 +1,125 @@
+// The order in which files changed in this node's catalog, for the change feed. Triggers append
+// each changed name in the catalog's transaction, and drop the oldest entries. They are temporary,
+// so an older release can use the database; the log is then discarded.
+//
+// Sequence numbers alone are ambiguous: a power failure or a restored data folder reuses them. So
+// each start begins an epoch with a random id, and a position is valid only if its number is within
+// the part of its epoch that survived.
+
+import { randomBytes } from "node:crypto";
+import { undefinedIf } from "../../../shared/base/errors.ts";
+import { ownFolder, renameFolder } from "../../../shared/names/own_names.ts";
+import type { Database, Migrations } from "../../platform/disk/database.ts";
+
+/** Takes about 20 MB. A client that has missed more changes than this must list again. */
+export const changesKept = 250_000;
+/** Dropping entries in batches keeps the log's first page out of most commits. */
+const droppedAtOnce = 1_000;
+const epochsKept = 1_000;
+
+/** The log's tables, for openDatabase(). They must follow the catalog's. */
+export const changeLogMigrations: Migrations = {
+  name: "change log",
+  steps: [],
+  additions: `
+    CREATE TABLE IF NOT EXISTS change_log (
+      seq INTEGER PRIMARY KEY, name TEXT NOT NULL, old_body BLOB, new_body BLOB
+    );
+    CREATE TABLE IF NOT EXISTS change_epoch (
+      number INTEGER PRIMARY KEY, id TEXT NOT NULL UNIQUE, run TEXT NOT NULL, start INTEGER NOT NULL
+    );
+    CREATE TEMP TRIGGER log_file_change BEFORE INSERT ON main.catalog
+      WHEN new.kind = 'file' AND new.name NOT GLOB '${ownFolder}*'
+      BEGIN INSERT INTO change_log (name) VALUES (new.name); END;
+    CREATE TEMP TRIGGER log_rename BEFORE INSERT ON main.catalog
+      WHEN new.kind = 'file' AND new.name GLOB '${renameFolder}*' AND new.deleted = 0
+      BEGIN
+        INSERT INTO change_log (name, new_body, old_body) VALUES (new.name, new.body,
+          (SELECT body FROM catalog WHERE kind = 'file' AND name = new.name AND deleted = 0));
+      END;
+    CREATE TEMP TRIGGER trim_change_log AFTER INSERT ON main.change_log
+      WHEN new.seq % ${droppedAtOnce} = 0
+      BEGIN DELETE FROM change_log WHERE seq <= new.seq - ${changesKept}; END;
+    CREATE TEMP TRIGGER reset_change_log BEFORE INSERT ON main.catalog_rebuilding
+      BEGIN DELETE FROM change_epoch; END;`,
+};
+
+/** The point in a node's log after the entry `seq`. */
+export interface LogPosition {
+  readonly epoch: string;
+  readonly seq: number;
+}
+
+/** One change. Only a rename record has bodies, since one record covers many renames. */
+export interface LoggedChange {
+  readonly seq: number;
+  readonly name: string;
+  readonly oldBody: Uint8Array | null;
+  readonly newBody: Uint8Array | null;
+}
+
+/** The names of this run of the node and the previous one. */
+type Runs = Readonly<Record<"run" | "previous", string>>;
+
+/** The log of one node. Methods throw as Database.read() and write() do. */
+export class ChangeLog {
+  readonly #database: Database;
+  readonly #runs: Runs;
+  readonly #start: number;
+
+  /** Call it before the catalog changes in this run. */
+  constructor(database: Database, runs: Runs) {
+    this.#database = database;
+    this.#runs = runs;
+    this.#start = this.#bounds().last;
+  }
+
+  /** Records this run, so that the next one keeps the log. On a full disk, head() retries. */
+  async start(): Promise<void> {
+    await undefinedIf("metadata_full", this.head());
+  }
+
+  /** The position after the newest change. */
+  async head(): Promise<LogPosition> {
+    const { run, previous } = this.#runs;
+    const newest = "FROM change_epoch ORDER BY number DESC LIMIT 1";
+    while (true) {
+      const epoch = this.#database.readOne<{ id: string; run: string }>(`SELECT id, run ${newest}`);
+      if (epoch?.run === run) return { epoch: epoch.id, seq: this.#bounds().last };
+      await this.#database.write([{
+        sql: `DELETE FROM change_epoch WHERE (SELECT run ${newest}) NOT IN (?, ?)
+                OR number <= (SELECT number ${newest}) - ${epochsKept}`,
+        params: [run, previous],
+      }, {
+        sql: `INSERT INTO change_epoch (id, run, start)
+                SELECT ?1, ?2, ?3 WHERE (SELECT run ${newest}) IS NOT ?2`,
+        params: [randomBytes(9).toString("base64url"), run, this.#start],
+      }]);
+    }
+  }
+
+  /** Whether the log has every change after a position. Call head() first. */
+  covers({ epoch, seq }: LogPosition): boolean {
+    const found = this.#database.readOne<{ end: number | null }>(
+      `SELECT (SELECT min(start) FROM change_epoch WHERE number > own.number) AS end
+         FROM change_epoch AS own WHERE id = ?`,
+      epoch,
+    );
+    const { first, last } = this.#bounds();
+    return found !== undefined && seq >= first - 1 && seq <= (found.end ?? last);
+  }
+
+  /** The entries with sequence numbers in (after, through], oldest first. */
+  read({ after, through }: Readonly<Record<"after" | "through", number>>): LoggedChange[] {
+    const sql = `SELECT seq, name, old_body AS oldBody, new_body AS newBody FROM change_log
+                   WHERE seq > ? AND seq <= ? ORDER BY seq`;
+    return this.#database.read<LoggedChange>(sql, after, through);
+  }
+
+  #bounds(): { readonly first: number; readonly last: number } {
+    const row = this.#database.readOne<{ first: number | null; last: number | null }>(
+      `SELECT (SELECT min(seq) FROM change_log) AS first, (SELECT max(seq) FROM change_log) AS last`,
+    );
+    return { first: row?.first ?? 1, last: row?.last ?? 0 };
+  }
+}

@@ -1,0 +1,30 @@
+// The response of the change feed.
+
+import * as v from "valibot";
+import { answer, text, time } from "./fields.ts";
+import { foundFilesAnswer } from "./file_answers.ts";
+
+/** Proxies commonly close a connection that is silent for a minute. */
+export const changeWaitSecondsMax = 50;
+
+const folder = v.nullable(v.pipe(text, v.description("Null if it is outside the caller's view")));
+
+/** One page of changes. */
+export const changesAnswer = answer(
+  "Changes",
+  v.object({
+    items: v.array(v.object({
+      name: text,
+      file: v.pipe(
+        v.nullable(foundFilesAnswer.entries.items.item),
+        v.description("The current file; null if the name has none"),
+      ),
+    })),
+    renames: v.pipe(
+      v.array(v.object({ from: folder, to: folder, movedAt: v.nullable(time) })),
+      v.description("Folder renames that have started (movedAt is null) or finished"),
+    ),
+    cursor: v.pipe(text, v.description("The cursor for the next request")),
+    more: v.pipe(v.boolean(), v.description("Whether more changes are available now")),
+  }),
+);

@@ -1,0 +1,97 @@
+// The change feed and permissions. tests/pool/changes_test.ts covers several nodes.
+
+import assert from "node:assert/strict";
+import { ChangeFeed } from "../../server/engine/changes/change_feed.ts";
+import type { ChangePage } from "../../web/client/changes.ts";
+import { rename, withOffice } from "./office.ts";
+import type { Ask } from "./team.ts";
+
+/** Returns a function that reads the changes since its previous call. */
+async function follow(ask: Ask, query = ""): Promise<() => Promise<ChangePage>> {
+  let { cursor } = (await ask(`GET /api/changes?${query}`)).json;
+  return async () => {
+    const { status, text, json } = await ask(`GET /api/changes?${query}&cursor=${cursor}`);
+    assert.equal(status, 200, text);
+    cursor = json.cursor;
+    return json;
+  };
+}
+
+/** Starts a long poll, and resolves when it has been authenticated. */
+async function startPoll(ask: Ask): Promise<{ response: ReturnType<Ask> }> {
+  const { cursor } = (await ask("GET /api/changes")).json;
+  const [{ read }, started] = [ChangeFeed.prototype, Promise.withResolvers<void>()];
+  ChangeFeed.prototype.read = function (...query) {
+    ChangeFeed.prototype.read = read;
+    started.resolve();
+    return read.apply(this, query);
+  };
+  const response = ask(`GET /api/changes?wait=50&cursor=${cursor}`);
+  await started.promise;
+  return { response };
+}
+
+const sizesIn = ({ items }: ChangePage) =>
+  items.filter(({ name }) => !name.endsWith("/")).map(({ name, file }) => [name, file?.size]);
+
+Deno.test("the feed pages through the current state of the names that a member can list", () =>
+  withOffice(async ({ anna, order }) => {
+    const [all, paged] = [await follow(anna), await follow(anna, "prefix=team/&limit=1")];
+    for (const name of ["anna/x", "carl/x", "team/x", "team/offers/x"]) {
+      await order(`PUT /api/files/${name}`, "1");
+    }
+    await order("PUT /api/files/anna/x", "123");
+    await order("DELETE /api/files/team/offers/a.txt");
+    const shared = [["team/offers/x", 1], ["team/offers/a.txt", undefined]];
+    assert.deepEqual(sizesIn(await all()), [["anna/x", 3], ...shared]);
+    assert.deepEqual((await all()).items, []);
+    const first = await paged();
+    assert.ok(first.more);
+    assert.deepEqual([first, await paged()].flatMap(sizesIn), shared);
+    assert.equal((await anna("GET /api/changes?prefix=carl/")).status, 403);
+  }));
+
+Deno.test("the feed reports each rename once, and hides a destination without access", () =>
+  withOffice(async ({ anna, carl, admin, order }) => {
+    const [ofAnna, ofCarl] = [await follow(anna), await follow(carl)];
+    const from = "team/offers/sub/";
+    for (const [to, shown] of [["team/offers/new/", "team/offers/new/"], ["team/secret/", null]]) {
+      await order(`PUT /api/files/${from}c`, "c");
+      assert.equal((await rename(admin, { from, to, confirm: true })).status, 200);
+      const page = await ofAnna();
+      assert.deepEqual(
+        page.renames.map(({ from, to, movedAt }) => [from, to, movedAt !== null]),
+        [[from, shown, false], [from, shown, true]],
+      );
+      assert.doesNotMatch(JSON.stringify(page), /secret/);
+    }
+    const { items, renames } = await ofCarl();
+    assert.deepEqual([...items, ...renames], []);
+  }));
+
+Deno.test("the feed refuses internal names, and a cursor that it did not issue for this view", () =>
+  withOffice(async ({ anna, carl, admin }) => {
+    const { cursor } = (await anna("GET /api/changes")).json;
+    const rewound = cursor.replace(/\.\d+\./, ".0.");
+    for (const [ask, given] of [[carl, cursor], [anna, rewound], [anna, "nonsense"]] as const) {
+      const { status, json } = await ask(`GET /api/changes?cursor=${given}`);
+      assert.deepEqual([status, json.code], [410, "cursor_expired"]);
+      assert.match(json.detail, /list again/);
+    }
+    assert.equal((await admin("GET /api/changes?prefix=.skyring/secret/")).status, 403);
+    assert.equal((await anna("GET /api/changes?wait=51")).status, 422);
+  }));
+
+Deno.test("a long poll ends with a visible change, a changed share or a revoked key", () =>
+  withOffice(async ({ anna, order }) => {
+    let poll = await startPoll(anna);
+    await order("PUT /api/files/carl/x", "1");
+    await order("PUT /api/files/anna/x", "1");
+    assert.deepEqual(sizesIn((await poll.response).json), [["anna/x", 1]]);
+    poll = await startPoll(anna);
+    await order("PATCH /api/groups/office", { remove: ["anna"] });
+    assert.equal((await poll.response).json.reason, "scope");
+    poll = await startPoll(anna);
+    await order(`DELETE /api/users/anna/keys/${anna.key.id}`);
+    assert.equal((await poll.response).status, 401);
+  }));

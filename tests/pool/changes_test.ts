@@ -1,0 +1,36 @@
+// The change feed when requests reach different nodes, as they do behind a gateway.
+
+import assert from "node:assert/strict";
+import { SkyringClient } from "../../web/client/skyring_client.ts";
+import { until } from "../e2e/until.ts";
+import { testToken } from "../http/token_fetch.ts";
+import { inProcess, LocalPool } from "./local_pool.ts";
+
+Deno.test("any node accepts a cursor, also after its issuer restarts", inProcess, async () => {
+  await using pool = await LocalPool.start({ nodes: 3 });
+  const files = (index: number) =>
+    new SkyringClient(pool.node(index % 3).url, { token: testToken, patienceMs: 60_000 }).files;
+  let { cursor } = await files(0).changes("f/");
+  const changedNames = async (index: number, waitMs = 0) => {
+    const page = await until("a page that is not stale", async () => {
+      const page = await files(index).changes("f/", { cursor, waitMs });
+      return !page.stale && page;
+    });
+    cursor = page.cursor;
+    return page.items.map(({ name }) => name);
+  };
+  for (let index = 0; index < 9; index++) {
+    await files(index).put(`f/${index}`, "x");
+    assert.deepEqual(await changedNames(Math.floor(index / 3)), [`f/${index}`]);
+  }
+  const waiting = changedNames(1, 50_000);
+  await files(2).put("f/awaited", "x");
+  assert.deepEqual(await waiting, ["f/awaited"]);
+
+  await pool.node(0).stop();
+  await files(1).put("f/missed", "x");
+  await assert.rejects(files(1).changes("f/", { cursor }), /is offline.*list again/);
+  await pool.node(0).start();
+  await pool.formed();
+  assert.deepEqual(await changedNames(1), ["f/missed"]);
+});

@@ -1,0 +1,82 @@
+// Each API credential keeps a mirror of its files through the change feed, as a sync client does.
+// It catches up after random steps, through any node, and must then agree with the model.
+
+import { differences, type Scene } from "./checks.ts";
+import type { Dice } from "./dice.ts";
+import { isLive, may, type Model } from "./model.ts";
+import { filesBelow } from "./model_files.ts";
+import { queryOf, Violation } from "./step.ts";
+import { contentIn } from "./survey.ts";
+import { Visitor } from "./visitor.ts";
+
+interface Mirror {
+  cursor: string;
+  /** The CID of each name. */
+  readonly files: Map<string, string>;
+}
+
+/** The mirrors of one story, by the id of their credential. */
+export type Mirrors = Map<string, Mirror>;
+
+/** Updates a `share` of the mirrors. @throws {Violation} if one then differs from the model */
+export async function checkFeeds(
+  { admin, model }: Scene,
+  { mirrors, dice, share }: { mirrors: Mirrors; dice: Dice; share: number },
+): Promise<void> {
+  for (const who of model.credentials) {
+    if (who.kind !== "token" && who.kind !== "key" || who.appends) continue;
+    if (!dice.chance(`${who.title} follows changes`, share)) continue;
+    const visitor = new Visitor(admin.stage, { who, url: admin.url });
+    let mirror = mirrors.get(who.id);
+    if (!isLive(model, who)) {
+      const query = queryOf(mirror ? { cursor: mirror.cursor } : {});
+      if (!(await visitor.api("GET", `/api/changes${query}`)).ok) continue;
+      throw new Violation("ended", `${who.title} still gets changes`, visitor.lines);
+    }
+    if (!mirror || !await catchUp(visitor, { mirror, model })) mirror = await list(visitor);
+    mirrors.set(who.id, mirror);
+    const files = [...mirror.files].filter(([name]) => !name.endsWith("/"));
+    const wrong = differences(
+      [...filesBelow(model)].filter(([name]) => may(model, who, "read", name))
+        .map(([name, { id }]) => `${name} is ${id}`),
+      await Promise.all(
+        files.map(async ([name, cid]) => `${name} is ${await contentIn(admin, cid)}`),
+      ),
+    );
+    if (wrong !== "") {
+      throw new Violation("result", `in the feed of ${who.title}, ${wrong}`, visitor.lines);
+    }
+  }
+}
+
+async function list(visitor: Visitor): Promise<Mirror> {
+  const { cursor } = await visitor.get("/api/changes");
+  const items: { name: string; cid: string }[] =
+    (await visitor.get("/api/files?limit=1000&copies=0")).items;
+  return { cursor, files: new Map(items.map(({ name, cid }) => [name, cid])) };
+}
+
+/** @returns false if the cursor has expired for a reason that the manual allows */
+async function catchUp(
+  visitor: Visitor,
+  { mirror, model }: { mirror: Mirror; model: Model },
+): Promise<boolean> {
+  const { who, lines } = visitor;
+  for (let more = true; more;) {
+    const path = `/api/changes${queryOf({ cursor: mirror.cursor, limit: "5" })}`;
+    const { ok, text } = await visitor.api("GET", path);
+    const page = JSON.parse(text);
+    if (page.reason === "scope" && who.kind !== "token") return false;
+    if (page.reason === "node" && model.stoppedNode !== undefined) return false;
+    if (!ok) throw new Violation("result", `${who.title} cannot follow changes: ${text}`, lines);
+    for (const { name, file } of page.items) {
+      if (!may(model, who, "read", name)) {
+        throw new Violation("private", `the feed of ${who.title} has ${name}`, lines);
+      }
+      if (file === null) mirror.files.delete(name);
+      else mirror.files.set(name, file.cid);
+    }
+    [mirror.cursor, more] = [page.cursor, page.more];
+  }
+  return true;
+}

@@ -1,0 +1,76 @@
+// The change feed, which keeps a listing up to date without repeating it.
+
+import * as v from "valibot";
+import { changesAnswer, changeWaitSecondsMax } from "../../shared/api/change_answers.ts";
+import { fieldsOf } from "../../shared/api/fields.ts";
+import { readShape } from "./answer_shape.ts";
+import type { CallOptions, Connection } from "./connection.ts";
+import { doubtsOf, type KnownFile, readKnownFile } from "./file_info.ts";
+import type { NameCipher } from "./hidden_names.ts";
+
+export interface ChangeOptions extends CallOptions {
+  /** The cursor of the previous page. Omit it to get the first cursor, before you list. */
+  readonly cursor?: string | undefined;
+  /** How long to wait if nothing has changed, up to 50 seconds. Default: 0. */
+  readonly waitMs?: number | undefined;
+  /** The page size, up to 1,000. */
+  readonly limit?: number | undefined;
+}
+
+/** One page of changes. */
+export interface ChangePage {
+  /** The current state of each changed name. `file` is null if the name has no file now. */
+  readonly items: readonly { readonly name: string; readonly file: KnownFile | null }[];
+  /**
+   * Folder renames that have started (`movedAt` is null) or finished. A name that you cannot access
+   * is null. The moved files are reported in `items` too.
+   */
+  readonly renames: readonly {
+    readonly from: string | null;
+    readonly to: string | null;
+    readonly movedAt: number | null;
+  }[];
+  readonly cursor: string;
+  /** Whether more changes are available now. */
+  readonly more: boolean;
+  /** Whether recent changes may be missing. A later page will have them. */
+  readonly stale: boolean;
+}
+
+const pageShape = v.object({
+  ...fieldsOf(changesAnswer, ["renames", "cursor", "more"]).entries,
+  items: v.array(v.object({ name: v.string(), file: v.unknown() })),
+});
+/** How long a node may stay silent after the wait has ended. */
+const responseMs = 30_000;
+
+/** Requests one page. @throws {SkyringError} cursor_expired, and as the connection does */
+export async function fetchChanges(
+  connection: Connection,
+  { prefix, cipher, cursor, waitMs = 0, limit, ...call }: ChangeOptions & {
+    readonly prefix: string;
+    readonly cipher: NameCipher | undefined;
+  },
+): Promise<ChangePage> {
+  const wait = Math.min(changeWaitSecondsMax, Math.ceil(waitMs / 1_000));
+  const query = new URLSearchParams({
+    // Only whole segments can be encrypted, so the rest of the prefix is matched here.
+    prefix: cipher?.hide(prefix.slice(0, prefix.lastIndexOf("/") + 1)) ?? prefix,
+    ...cursor !== undefined && { cursor, wait: String(wait) },
+    ...limit !== undefined && { limit: String(limit) },
+  });
+  const request = { ...call, quietMs: wait * 1_000 + responseMs };
+  const { value, headers } = await connection.askJson("GET", `/api/changes?${query}`, request);
+  const page = readShape(pageShape, value);
+  const decrypt = (name: string | null): string | null =>
+    cipher === undefined || name === null ? name : cipher.show(name) ?? null;
+  const items = page.items.flatMap(({ name: stored, file }) => {
+    const name = decrypt(stored);
+    if (name === null || cipher !== undefined && !name.startsWith(prefix)) return [];
+    return [{ name, file: file === null ? null : { ...readKnownFile(file), name } }];
+  });
+  const renames = page.renames
+    .map(({ from, to, movedAt }) => ({ from: decrypt(from), to: decrypt(to), movedAt }))
+    .filter(({ from, to }) => from !== null || to !== null);
+  return { ...page, items, renames, stale: doubtsOf(headers).stale };
+}
