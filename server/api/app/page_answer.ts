@@ -6,6 +6,7 @@
 
 import { createHash } from "node:crypto";
 import { gzipSync } from "node:zlib";
+import { acceptsEncoding } from "../http/compression.ts";
 import { bytesResponse } from "../http/responses.ts";
 
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; " +
@@ -48,17 +49,13 @@ export function compressed(
   },
 ): Response {
   const { request, status, headers } = options;
-  if (bytes.length < gzipBytesMin || !takes(request.headers, "gzip")) {
+  if (
+    bytes.length < gzipBytesMin || !acceptsEncoding(request.headers.get("accept-encoding"), "gzip")
+  ) {
     return bytesResponse(bytes, { status, headers });
   }
   const packed = gzipSync(bytes, { level: 5 });
   return bytesResponse(packed, { status, headers: { ...headers, "content-encoding": "gzip" } });
-}
-
-/** Whether a client accepts an encoding (RFC 9110, section 12.5.3). @throws never */
-export function takes(headers: Headers, encoding: "gzip" | "br"): boolean {
-  const named = new RegExp(`(^|,)\\s*${encoding}\\s*(;\\s*q=(?!0(\\.0*)?\\s*(,|$))|,|$)`, "i");
-  return named.test(headers.get("accept-encoding") ?? "");
 }
 
 /** Whether If-None-Match holds the tag, compared weakly. @throws never */

@@ -18,6 +18,7 @@ import {
 } from "../../../shared/base/limits.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { bodyChunks, type Chunks } from "./body_chunks.ts";
+import { compressResponse, shouldCompress } from "./compression.ts";
 import type { Connection, HttpSocket } from "./http_sockets.ts";
 import { fieldsOf, plainHeaders } from "./plain_headers.ts";
 import { plainRequest } from "./plain_request.ts";
@@ -108,7 +109,8 @@ function signalOf(exchange: Exchange): AbortSignal {
 async function answer(exchange: Exchange, listener: Listener): Promise<void> {
   const { incoming, outgoing } = exchange;
   try {
-    const response = await responseTo(exchange, listener);
+    const plain = await responseTo(exchange, listener);
+    const response = shouldCompress(incoming, plain) ? await compressResponse(plain) : plain;
     await send(listener.end.finish(incoming, response, outgoing.destroyed), exchange, listener);
   } catch (error) {
     listener.log.error("http_answer_failed", { ...loggedOf(incoming), error });

@@ -25,7 +25,8 @@ import {
   readTabBundle,
   type TabScript,
 } from "../../app/tab_bundle.ts";
-import { compressed, hasTag, takes } from "../../app/page_answer.ts";
+import { compressed, hasTag } from "../../app/page_answer.ts";
+import { acceptsEncoding } from "../../http/compression.ts";
 import { page, type Ui } from "../base/page_routes.ts";
 
 const paths: Readonly<Partial<Record<BundleName, string>>> = {
@@ -140,7 +141,7 @@ function scriptResponse(
   const cacheControl = lasting ? "public, max-age=31536000, immutable" : "private, no-cache";
   const headers = { ...headersOf(cacheControl), vary: "Accept-Encoding", etag };
   if (hasTag(request.headers, etag)) return new Response(null, { status: 304, headers });
-  if (takes(request.headers, "br")) {
+  if (acceptsEncoding(request.headers.get("accept-encoding"), "br")) {
     return bytesResponse(brotli, {
       status: 200,
       headers: { ...headers, "content-encoding": "br" },
