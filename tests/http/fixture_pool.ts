@@ -32,7 +32,7 @@ export interface FixturePool extends Pool {
 /** An empty pool of one node, whose files want three copies. Times come from `now`. */
 export function createFixturePool(
   now: () => number = () => 1_000_000,
-  changes: Partial<Pick<PoolPorts, "nodeName" | "replicas">> = {},
+  changes: Partial<Pick<PoolPorts, "nodeName" | "replicas" | "freshCatalog">> = {},
 ): FixturePool {
   let stampMs: number | undefined;
   const ports = {

@@ -47,8 +47,11 @@ export interface S3Server extends Pick<Fixture, "ask" | "app" | "services"> {
 }
 
 /** Runs a test on an empty pool. Its domains are `s3.test` and `site.test`. */
-export async function withS3Server(use: (server: S3Server) => Promise<void>): Promise<void> {
-  const pool = createFixturePool(Date.now, { replicas: 1 });
+export async function withS3Server(
+  use: (server: S3Server) => Promise<void>,
+  changes?: Parameters<typeof createFixturePool>[1],
+): Promise<void> {
+  const pool = createFixturePool(Date.now, { replicas: 1, ...changes });
   const files = pool.ports;
   const state: S3Server["state"] = {
     isInStep: true,

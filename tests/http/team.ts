@@ -51,7 +51,10 @@ export function asking(base: string, own: Readonly<Record<string, string>> = {})
 }
 
 /** Runs a test on a pool that has no user yet. */
-export function withTeam(use: (team: Team) => Promise<void>): Promise<void> {
+export function withTeam(
+  use: (team: Team) => Promise<void>,
+  changes?: Parameters<typeof withS3Server>[1],
+): Promise<void> {
   return withS3Server((server) => {
     const admin = asking(server.endpoint, { authorization: `Bearer ${testToken}` });
     const keyOf: Team["keyOf"] = async (name, wish) => {
@@ -66,5 +69,5 @@ export function withTeam(use: (team: Team) => Promise<void>): Promise<void> {
       return await keyOf(name);
     };
     return use({ ...server, admin, stranger: asking(server.endpoint), add, keyOf });
-  });
+  }, changes);
 }

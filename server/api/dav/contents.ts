@@ -22,6 +22,7 @@ import { mtimeHeader, uploadDate } from "./client_dates.ts";
 import { DavError } from "./dav_answers.ts";
 import type { DavPorts, DavRequest } from "./dav_request.ts";
 import { requireAccess } from "./locks.ts";
+import { prefetch } from "./prefetch.ts";
 import { propertiesHeader } from "./properties.ts";
 import { existing, findResource, requireParent } from "./resources.ts";
 
@@ -56,14 +57,15 @@ export async function putFile(request: DavRequest, ports: DavPorts): Promise<Res
       "Cannot store part of a file: Content-Range is not supported",
     );
   }
-  const before = await findResource(path, ports, { isQuick: true });
+  const checks = prefetch(ports, { names: [path.name] });
+  const before = await findResource(path, checks, { isQuick: true });
   if (before?.kind === "folder" || path.hasSlash) {
     throw new DavError(405, "Cannot store a file here: this is the address of a folder");
   }
   const name = before?.name ?? allowed(checkName(path.name));
-  if (before === undefined) await requireParent(name, ports);
+  if (before === undefined) await requireParent(name, checks);
   const touched = [{ name, isMember: before === undefined }];
-  const keyring = await requireAccess(request, touched, ports);
+  const keyring = await requireAccess(request, touched, checks);
   const mtime = uploadDate(raw.headers);
   const length = announcedLength(raw.headers);
   // Windows and the Finder create an empty file, and send its content in a second request.
@@ -76,6 +78,7 @@ export async function putFile(request: DavRequest, ports: DavPorts): Promise<Res
     ...(isEmpty && { labels: () => placeholderLabels }),
     mtime,
     condition: guarded(keyring, writeCondition(raw.headers, dateOf)),
+    skipsEarlyRead: true,
     inherits: [propertiesHeader, locksHeader],
   });
   const headers = {
@@ -112,12 +115,13 @@ export async function makeFolder(request: DavRequest, ports: DavPorts): Promise<
   if (raw.body !== null) {
     throw new DavError(415, "Cannot create a folder: the request must not have a body");
   }
-  if (await findResource(path, ports) !== undefined) {
+  const checks = prefetch(ports, { names: [path.name], newName: path.name });
+  if (await findResource(path, checks) !== undefined) {
     throw new DavError(405, `Cannot create folder ${path.name}: the name is already in use`);
   }
   const name = allowed(checkName(path.name));
-  await requireParent(name, ports);
-  await requireAccess(request, [{ name, isMember: true }], ports);
+  await requireParent(name, checks);
+  await requireAccess(request, [{ name, isMember: true }], checks);
   // A folder that somebody else has just made may already be locked.
   await ports.pool.push(nothing(), {
     name: `${name}/`,
@@ -125,6 +129,7 @@ export async function makeFolder(request: DavRequest, ports: DavPorts): Promise<
     contentLength: 0,
     ...callerOf(raw),
     condition: { kind: "absent" },
+    skipsEarlyRead: true,
   });
   return new Response(null, { status: 201 });
 }

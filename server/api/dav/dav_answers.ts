@@ -22,7 +22,7 @@ export class DavError extends Error {
   }
 }
 
-/** How long an answer may be silent: davfs2 waits for 30 s, and this server for 60 s. */
+/** How long an answer may be silent: davfs2 waits for 30 s. */
 const silentMsMax = 25_000;
 const head = '<?xml version="1.0" encoding="utf-8"?>\n';
 const xmlType = { "content-type": "application/xml; charset=utf-8" };

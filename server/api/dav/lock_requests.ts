@@ -24,6 +24,7 @@ import {
   requireAccess,
   withLocks,
 } from "./locks.ts";
+import { prefetch } from "./prefetch.ts";
 import { davSpace } from "./properties.ts";
 import { findResource, requireParent, type Resource } from "./resources.ts";
 
@@ -39,11 +40,12 @@ export async function lockResource(request: DavRequest, ports: DavPorts): Promis
   const wish = await wishIn(request);
   const until = ports.now() + 1_000 * secondsOf(request.raw.headers.get("timeout"));
   if (wish === undefined) return await renew(request, until, ports);
-  const found = await findResource(request.path, ports);
+  const checks = prefetch(ports, { names: [request.path.name] });
+  const found = await findResource(request.path, checks);
   if (found?.name === "") {
     throw new SkyringError("forbidden", "Cannot lock the root folder");
   }
-  const resource = found ?? await makeEmpty(request, ports);
+  const resource = found ?? await makeEmpty(request, checks);
   const record = resource.kind === "folder" ? `${resource.name}/` : resource.name;
   if (resource.kind === "folder") await keepFolder(resource.name, ports.pool);
   const lock = { ...wish, until, record, token: `urn:uuid:${crypto.randomUUID()}` };
@@ -106,6 +108,7 @@ async function makeEmpty(request: DavRequest, ports: DavPorts): Promise<Resource
     condition,
     contentLength: 0,
     labels: () => placeholderLabels,
+    skipsEarlyRead: true,
     skipsRetention: true,
     ...callerOf(request.raw),
   });

@@ -68,10 +68,7 @@ export async function locksOver(
   { pool, now }: DavPorts,
   { isMember = false }: { readonly isMember?: boolean } = {},
 ): Promise<readonly Lock[]> {
-  if (name === "") return [];
-  const parts = name.split("/");
-  const records = [name, ...parts.map((_, index) => `${parts.slice(0, index + 1).join("/")}/`)];
-  const found = await Promise.all(records.map((record) => openIfThere(record, pool)));
+  const found = await Promise.all(lockRecordsOf(name).map((record) => openIfThere(record, pool)));
   return found.flatMap((file) => {
     if (file === undefined) return [];
     requireCurrent(file.info);
@@ -80,6 +77,13 @@ export async function locksOver(
       (isMember && record === `${parentOf(name)}/`);
     return locksIn(file.info, now()).filter(({ isDeep }) => isOwn || isDeep);
   });
+}
+
+/** The records whose locks can apply to a name: its own, as a file or folder, and its ancestors'. */
+export function lockRecordsOf(name: string): readonly string[] {
+  if (name === "") return [];
+  const parts = name.split("/");
+  return [name, ...parts.map((_, index) => `${parts.slice(0, index + 1).join("/")}/`)];
 }
 
 /** What the lock tokens of a client let it do. */

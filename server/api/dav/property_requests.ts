@@ -3,12 +3,14 @@
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { keepFolder } from "../../engine/files/folder_marks.ts";
+import { allInOrder } from "../../platform/work/all_in_order.ts";
 import { callerOf } from "../http/requests.ts";
 import { element, text, type XmlName, xmlOf } from "../http/xml.ts";
 import { isDateProperty, parseClientDate } from "./client_dates.ts";
 import { DavError, multistatusOf } from "./dav_answers.ts";
 import { type DavPorts, type DavRequest, documentIn, hrefOf } from "./dav_request.ts";
 import { type Lock, locksIn, locksOver, lockXml, requireAccess } from "./locks.ts";
+import { prefetch } from "./prefetch.ts";
 import {
   davSpace,
   emptyElement,
@@ -30,18 +32,22 @@ export async function findProperties(request: DavRequest, ports: DavPorts): Prom
     throw new DavError(403, detail, "<D:propfind-finite-depth/>");
   }
   const wanted = await wantedIn(request);
-  const resource = await existing(request.path, ports);
+  const checks = prefetch(ports, { names: showsLocks(wanted) ? [request.path.name] : [] });
+  const resource = await existing(request.path, checks);
   const { now } = ports;
-  const over = showsLocks(wanted) ? await locksOver(resource.name, ports) : [];
-  const asXml = (locks: readonly Lock[]) => locks.map((lock) => lockXml(lock, now()));
-  const room = showsRoom(wanted) ? await ports.room(resource.name) : undefined;
-  const own = responseOf({ ...resource, locks: asXml(over), room }, wanted);
-  if (depth === "0" || resource.kind === "file") return multistatusOf([own]);
   const pages = resourcesIn(resource.name, ports);
-  // An error of the first page must come before the headers.
-  const first = await pages.next();
+  const [over, room, first] = await allInOrder([
+    showsLocks(wanted) ? locksOver(resource.name, checks) : [],
+    showsRoom(wanted) ? ports.room(resource.name) : undefined,
+    // The first page is read before the response starts, so that its error can set the status.
+    depth === "1" && resource.kind === "folder" ? pages.next() : undefined,
+  ]);
+  const asXml = (locks: readonly Lock[]) => locks.map((lock) => lockXml(lock, now()));
+  const own = responseOf({ ...resource, locks: asXml(over), room }, wanted);
+  if (first === undefined) return multistatusOf([own]);
+  const firstPage = first.done ? [] : first.value;
   async function* responses(): AsyncGenerator<string> {
-    yield own + textOf(first.done ? [] : first.value);
+    yield own + textOf(firstPage);
     for await (const page of pages) yield textOf(page);
   }
   const deep = over.filter(({ isDeep }) => isDeep);
@@ -83,7 +89,8 @@ interface PropertyChange extends XmlName {
 /** PROPPATCH: all changes or none. @throws {DavError}, {SkyringError} */
 export async function changeProperties(request: DavRequest, ports: DavPorts): Promise<Response> {
   const changes = await changesIn(request);
-  const resource = await existing(request.path, ports);
+  const checks = prefetch(ports, { names: [request.path.name] });
+  const resource = await existing(request.path, checks);
   const fixed = changes.filter((change) =>
     (change.space === davSpace && !isDateProperty(change)) || resource.name === ""
   );
@@ -98,7 +105,7 @@ export async function changeProperties(request: DavRequest, ports: DavPorts): Pr
       ...(others.length === 0 ? [] : [propstat(others.map(emptyElement), 424)]),
     ]);
   }
-  await requireAccess(request, [{ name: resource.name, isMember: false }], ports);
+  await requireAccess(request, [{ name: resource.name, isMember: false }], checks);
   if (resource.kind === "folder") await keepFolder(resource.name, ports.pool);
   const record = resource.kind === "folder" ? `${resource.name}/` : resource.name;
   await ports.pool.setHeaders(record, (headers) => {

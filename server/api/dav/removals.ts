@@ -10,16 +10,18 @@ import { writeCondition } from "../http/conditions.ts";
 import { failureOf, type Outcome } from "./dav_answers.ts";
 import { type DavPorts, type DavRequest, hrefOf, lastingCaller, parentOf } from "./dav_request.ts";
 import { lockedBelow, requireAccess } from "./locks.ts";
+import { prefetch } from "./prefetch.ts";
 import { existing } from "./resources.ts";
 
 /** DELETE. @throws {DavError}, {SkyringError} */
 export async function deleteResource(request: DavRequest, ports: DavPorts): Promise<Outcome> {
-  const resource = await existing(request.path, ports);
+  const checks = prefetch(ports, { names: [request.path.name] });
+  const resource = await existing(request.path, checks);
   const { name } = resource;
   if (name === "") {
     throw new SkyringError("forbidden", "Cannot delete the root folder");
   }
-  const keyring = await requireAccess(request, [{ name, isMember: true }], ports);
+  const keyring = await requireAccess(request, [{ name, isMember: true }], checks);
   await keepParent(name, ports);
   if (resource.kind === "folder") {
     const locked = await lockedBelow(name, keyring, ports);

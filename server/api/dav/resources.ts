@@ -4,7 +4,7 @@
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { entryPages, openIfThere, requireWhole } from "../../engine/files/pool_reads.ts";
 import { dateOf, kindOf } from "../../../shared/files/file_attributes.ts";
-import type { FileInfo, Pool } from "../../engine/files/pool.ts";
+import type { EntryQuery, FileInfo, Pool } from "../../engine/files/pool.ts";
 import { type DavPath, type DavPorts, parentOf } from "./dav_request.ts";
 
 /** A file or a folder that is there. */
@@ -67,11 +67,15 @@ export function folderOf(prefix: string, first: FileInfo): Resource {
   return { kind: "folder", name: prefix.slice(0, -1), info, changedAt: dateOf(first) };
 }
 
+/** The listing that shows whether a folder exists. With `fresh`, it consults the other nodes. */
+export function folderQuery(name: string, fresh: boolean): EntryQuery {
+  return { prefix: `${name}/`, limit: 1, fresh };
+}
+
 async function folderAt(name: string, pool: Pool, fresh: boolean): Promise<Resource | undefined> {
-  const prefix = `${name}/`;
-  const page = await pool.entries({ prefix, limit: 1, fresh });
+  const page = await pool.entries(folderQuery(name, fresh));
   const [first] = page.items;
-  if (first?.kind === "file") return folderOf(prefix, first.info);
+  if (first?.kind === "file") return folderOf(`${name}/`, first.info);
   requireWhole(page);
   return undefined;
 }

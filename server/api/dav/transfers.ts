@@ -19,6 +19,7 @@ import {
   pathOf,
 } from "./dav_request.ts";
 import { lockedBelow, requireAccess } from "./locks.ts";
+import { prefetch } from "./prefetch.ts";
 import { propertiesHeader } from "./properties.ts";
 import { keepParent, runOperation } from "./removals.ts";
 import { existing, findResource, requireParent, type Resource } from "./resources.ts";
@@ -39,17 +40,12 @@ async function transfer(
   kind: "copy" | "move",
 ): Promise<Outcome> {
   const { headers } = request.raw;
-  const depth = headers.get("depth")?.toLowerCase() ?? "infinity";
-  if (depth !== "infinity" && (depth !== "0" || kind === "move")) {
-    throw new SkyringError(
-      "bad_request",
-      `Cannot ${kind} with this Depth header: expected infinity`,
-    );
-  }
+  const depth = depthOf(headers, kind);
   const path = destinationOf(request.raw);
+  const checks = prefetch(ports, { names: [request.path.name, path.name], newName: path.name });
   const [source, before] = await Promise.all([
-    existing(request.path, ports),
-    findResource(path, ports),
+    existing(request.path, checks),
+    findResource(path, checks),
   ]);
   const name = before?.name ?? allowed(checkName(path.name));
   if (isWithin(source.name, name) || isWithin(name, source.name)) {
@@ -66,11 +62,11 @@ async function transfer(
   if (before !== undefined && !hasBegun && !replaces) {
     throw new SkyringError("exists", `Cannot ${kind} to ${name}: the name is taken`);
   }
-  if (before === undefined) await requireParent(name, ports);
+  if (before === undefined) await requireParent(name, checks);
   const keyring = await requireAccess(request, [
     { name, isMember: before === undefined },
     ...(kind === "move" ? [{ name: source.name, isMember: true }] : []),
-  ], ports);
+  ], checks);
   const status = before === undefined ? 201 : 204;
   // A file that replaces a file becomes its next version.
   const doomed = !hasBegun && (isFolder || before?.kind === "folder") ? before : undefined;
@@ -102,6 +98,12 @@ async function transfer(
   const onTaken = doomed ? "remove" : replaces ? "replace" : "keep";
   const operation = { kind, pairs: [pair], onTaken, clears, lockTokens } as const;
   return { status, failures: await runOperation(ports, operation, keep) };
+}
+
+function depthOf(headers: Headers, kind: "copy" | "move"): "0" | "infinity" {
+  const depth = headers.get("depth")?.toLowerCase() ?? "infinity";
+  if (depth === "infinity" || (depth === "0" && kind === "copy")) return depth;
+  throw new SkyringError("bad_request", `Cannot ${kind} with this Depth header: expected infinity`);
 }
 
 /** COPY of a folder without what is in it: it keeps its properties. */

@@ -14,6 +14,7 @@ import {
 } from "../../engine/buckets/uploads.ts";
 import { openIfThere } from "../../engine/files/pool_reads.ts";
 import type { FileInfo } from "../../engine/files/pool.ts";
+import { allInOrder } from "../../platform/work/all_in_order.ts";
 import { requireBucket } from "./buckets.ts";
 import { type CheckedBody, checkedBody, summedBytes, sumOfContent } from "./checked_body.ts";
 import { isSumName, type SumName } from "./checksums.ts";
@@ -129,20 +130,56 @@ async function openOwnUpload(request: S3Request, ports: S3Ports): Promise<Upload
   );
 }
 
+/** An upload, and the quorum read that rejects if it has been completed or aborted meanwhile. */
+interface OpenedUpload {
+  readonly upload: Upload;
+  readonly pendingCheck: Promise<unknown>;
+}
+
+/**
+ * Runs a write on the request's upload. Its record never changes, so the write can start from the
+ * local catalog's copy, which saves a round trip. @throws {S3Error} NoSuchUpload, or as `write`
+ */
+async function withUpload(
+  request: S3Request,
+  ports: S3Ports,
+  write: (opened: OpenedUpload) => Promise<Response>,
+): Promise<Response> {
+  const where = { bucket: request.bucket, id: request.query.get("uploadId") ?? "" };
+  const known = await findUpload(ports.own, where, { isLocal: true });
+  const pendingCheck = openOwnUpload(request, ports);
+  const isUsable = known?.key === request.key && known.terms === undefined;
+  const upload = isUsable ? known : await pendingCheck;
+  const [, response] = await allInOrder([pendingCheck, write({ upload, pendingCheck })]);
+  return response;
+}
+
 /** PUT ?partNumber: the body, or a range of another object. @throws {S3Error}, {SkyringError} */
 async function putPart(request: S3Request, ports: S3Ports): Promise<Response> {
   const number = Number(request.query.get("partNumber"));
   if (!Number.isInteger(number) || number < 1 || number > partsMax) {
     throw new S3Error("InvalidArgument", `Cannot use partNumber: expected 1 to ${partsMax}`);
   }
+  return await withUpload(
+    request,
+    ports,
+    (opened) => storePart(request, ports, { ...opened, number }),
+  );
+}
+
+async function storePart(
+  request: S3Request,
+  ports: S3Ports,
+  { upload, pendingCheck, number }: OpenedUpload & { readonly number: number },
+): Promise<Response> {
   const isCopy = headerOf(request, "x-amz-copy-source") !== undefined;
-  const upload = await openOwnUpload(request, ports);
   const algorithm = sumOf(upload)?.algorithm;
   const body = isCopy
     ? await copiedBody(request, { ports, algorithm })
     : checkedBody(request, { ...request, held: ports.held, threads: ports.threads, algorithm });
   const { info } = await ports.own.files.push(body.bytes, {
     name: partName(upload, number),
+    pendingCheck,
     partOf: nameOf(request),
     chunkBytes: chunkBytesLarge,
     ...callerOf(request),
@@ -190,15 +227,29 @@ async function completeUpload(request: S3Request, ports: S3Ports): Promise<Respo
   const sum = createHash("md5");
   for (const { tag } of named) sum.update(Buffer.from(tag, "hex"));
   const etag = `${sum.digest("hex")}-${named.length}`;
-  let upload: Upload;
   try {
-    upload = await openOwnUpload(request, ports);
+    return await withUpload(
+      request,
+      ports,
+      (opened) => joinParts(request, ports, { ...opened, named, etag }),
+    );
   } catch (error) {
     // Asked again after a lost answer: the object is there already.
-    const there = error instanceof S3Error && await openIfThere(nameOf(request), ports.pool);
+    const hasEnded = error instanceof S3Error && error.code === "NoSuchUpload";
+    const there = hasEnded && await openIfThere(nameOf(request), ports.pool);
     if (there && there.info.etag === etag) return completed(request, { info: there.info, ports });
     throw error;
   }
+}
+
+async function joinParts(
+  request: S3Request,
+  ports: S3Ports,
+  { upload, pendingCheck, named, etag }: OpenedUpload & {
+    readonly named: readonly NamedPart[];
+    readonly etag: string;
+  },
+): Promise<Response> {
   const parts = await foundParts(upload, { ports, named });
   const sumOfPart = async (part: FileInfo, algorithm: SumName) => {
     const known = sumOf(part);
@@ -229,6 +280,7 @@ async function completeUpload(request: S3Request, ports: S3Ports): Promise<Respo
     ...callerOf(request),
     lock: lockIn({ headers: asked }, 0),
     labels: () => ({ etag, headers: kept }),
+    pendingCheck,
     condition: changeCondition(request),
   }).catch((error) => {
     throw absentAs404(request, error);

@@ -8,9 +8,10 @@
 import { randomBytes } from "node:crypto";
 import { nothing } from "../../../shared/base/bytes.ts";
 import { ownFolders } from "../../../shared/names/own_names.ts";
+import { allInOrder } from "../../platform/work/all_in_order.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import { entryPages, filePages, openIfThere } from "../files/pool_reads.ts";
-import type { ChangeCaller, FileInfo } from "../files/pool.ts";
+import type { ChangeCaller, FileInfo, KnownFile } from "../files/pool.ts";
 import type { OwnRecords } from "../own/own_records.ts";
 
 const removedAtOnce = 16;
@@ -66,14 +67,16 @@ export async function beginUpload(
   return id;
 }
 
-/** An upload that has not ended; undefined without one. */
+/** Finds an unfinished upload. `isLocal` reads only the local catalog, which may be outdated. */
 export async function findUpload(
   own: OwnRecords,
   { bucket, id }: { readonly bucket: string; readonly id: string },
+  { isLocal = false }: { readonly isLocal?: boolean } = {},
 ): Promise<Upload | undefined> {
   if (!/^[\w-]{32}$/.test(id)) return undefined;
-  const first = await openIfThere(partName({ place: placeOfUpload({ bucket, id }) }, 0), own.files);
-  return first && uploadOf(first.info);
+  const name = partName({ place: placeOfUpload({ bucket, id }) }, 0);
+  const first = isLocal ? await own.files.peek(name) : (await openIfThere(name, own.files))?.info;
+  return first && uploadOf(first);
 }
 
 /** The uploads to a bucket. No part is read. */
@@ -127,13 +130,23 @@ export async function dropUpload(
   { keepsFirst = false }: { readonly keepsFirst?: boolean } = {},
 ): Promise<void> {
   const folder = ownFolders.uploads;
-  // Parts that came through another node a moment ago would stay, and count for the quota.
-  const records = await recordsOf(own, upload, { fresh: true });
-  await forEachConcurrent(
-    records.filter(({ name }) => !keepsFirst || name !== partName(upload, 0)),
-    removedAtOnce,
-    ({ name }) => own.remove({ folder }, name.slice(folder.length)),
-  );
+  const handled = new Set(keepsFirst ? [partName(upload, 0)] : []);
+  const remove = (records: readonly FileInfo[]) =>
+    forEachConcurrent(
+      records.filter(({ name }) => !handled.has(name)),
+      removedAtOnce,
+      ({ name }) => {
+        handled.add(name);
+        return own.remove({ folder }, name.slice(folder.length));
+      },
+    );
+  // The fresh listing finds parts that another node has just stored, which would otherwise keep
+  // counting toward the quota. There are rarely any, so the known records do not wait for it.
+  const [, latest] = await allInOrder([
+    recordsOf(own, upload).then(remove),
+    recordsOf(own, upload, { fresh: true }),
+  ]);
+  await remove(latest);
 }
 
 /** Ends an upload, and leaves a receipt for a client that did not get the answer. */
@@ -190,7 +203,7 @@ function folderOf(bucket: string): string {
   return `${ownFolders.uploads}${bucket}/`;
 }
 
-function uploadOf({ name, headers: all = {}, modifiedAt }: FileInfo): Upload | undefined {
+function uploadOf({ name, headers: all = {}, modifiedAt }: KnownFile): Upload | undefined {
   const { [keyHeader]: key, [termsHeader]: terms, ...headers } = all;
   const place = name.slice(0, name.lastIndexOf("/") + 1);
   const id = place.split("/").at(-2) ?? "";

@@ -10,13 +10,26 @@ import {
   ownNameRefused,
 } from "../../../shared/names/own_names.ts";
 import { conditionHolds } from "../files/file_info.ts";
-import type { ChangeCaller, FileInfo, KnownFile, Pool, WriteCondition } from "../files/pool.ts";
+import type {
+  ChangeCaller,
+  FileInfo,
+  KnownFile,
+  NameOptions,
+  Pool,
+  WriteCondition,
+} from "../files/pool.ts";
 import { requireCurrent } from "../files/pool_reads.ts";
 import { guarded, isFolder, type Pair, type Unlocks } from "./work.ts";
 
 /** Who changes a file, and which WebDAV locks they hold. A replaced file keeps its locks. */
 export interface FileChange extends ChangeCaller {
   readonly unlocks?: Unlocks | undefined;
+}
+
+/** A new name, and the precondition for writing it. */
+interface Target extends FileChange {
+  readonly to: string;
+  readonly condition: WriteCondition | undefined;
 }
 
 /** The move or copy of one file. */
@@ -40,6 +53,20 @@ export async function transferFile(
   if (kind === "move") assertNotOwn(from);
   const to = checkedTarget(given, false);
   if (from === to) return false;
+  const condition = replaces ? undefined : { kind: "absent" } as const;
+  const known = kind === "move" ? await pool.peek(from) : undefined;
+  if (known !== undefined && conditionHolds(required, known)) {
+    // Starting from the local catalog saves a round trip. If the catalog is outdated or the target
+    // exists, the new name is not written, and the quorum read below decides.
+    const options = { ...targetOptions({ ...change, to, condition }), isUnconfirmed: true };
+    const written = await pool.rename(known, options).catch((error) => {
+      if (!hasCode(error, "precondition_failed", "not_found", "full")) throw error;
+    });
+    if (written !== undefined) {
+      await removeOldName(pool, { ...change, file: known, movedTo: to });
+      return true;
+    }
+  }
   const { info: file } = await pool.open(from);
   requireCurrent(file);
   if (file.name === to) return false; // It was requested in another Unicode form.
@@ -47,7 +74,6 @@ export async function transferFile(
     const text = `Cannot ${kind} ${from}: it has changed in the meantime`;
     throw new SkyringError("precondition_failed", text, { data: { name: from, cid: file.cid } });
   }
-  const condition = replaces ? undefined : { kind: "absent" } as const;
   try {
     await link(pool, { ...change, kind, file, to, condition });
   } catch (error) {
@@ -61,20 +87,20 @@ export async function transferFile(
 /** Writes the new name of a file. */
 export async function link(
   pool: Pool,
-  { kind, file, to, condition, unlocks, ...caller }: FileChange & {
-    readonly kind: FileTransfer["kind"];
-    readonly file: FileInfo;
-    readonly to: string;
-    readonly condition: WriteCondition | undefined;
-  },
+  { kind, file, ...target }: Target & Pick<FileTransfer, "kind"> & { readonly file: FileInfo },
 ): Promise<void> {
-  const options = {
+  const options = targetOptions(target);
+  await (kind === "move" ? pool.rename(file, options) : pool.copy(file, options));
+}
+
+function targetOptions({ to, condition, unlocks, ...caller }: Target): NameOptions {
+  return {
     ...caller,
     name: checkedTarget(to, isFolder(to)),
     condition: guarded({ unlocks }, condition),
+    skipsEarlyRead: true,
     inherits: unlocks === undefined ? [moveHeader] : [moveHeader, locksHeader],
   };
-  await (kind === "move" ? pool.rename(file, options) : pool.copy(file, options));
 }
 
 /**

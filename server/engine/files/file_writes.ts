@@ -10,6 +10,8 @@ import { assert } from "../../../shared/base/assert.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { toHex } from "../../../shared/base/hash.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
+import { sameBallot } from "../../../shared/consensus/ballot.ts";
+import type { Value } from "../../../shared/consensus/value.ts";
 import { flagAsRenamed, notFound, putVersion } from "../../../shared/files/entry_changes.ts";
 import {
   attributesOfVersion,
@@ -33,6 +35,7 @@ import type { Cause } from "../../../shared/files/timeline.ts";
 import { isOwnRecord, ownNameRefused } from "../../../shared/names/own_names.ts";
 import type { Formed } from "../../../shared/policies/form.ts";
 import { heldWords } from "../../../shared/undo/hold.ts";
+import { allInOrder } from "../../platform/work/all_in_order.ts";
 import { joinContent } from "../blocks/join.ts";
 import { linkContent } from "../blocks/link.ts";
 import { pushBytes } from "../blocks/push.ts";
@@ -55,6 +58,7 @@ import {
 } from "./new_versions.ts";
 import { type PastFilesPorts, versionsFor } from "./past_files.ts";
 import type { ChangePorts, NameOptions, Pool, PushOptions, PushResult } from "./pool.ts";
+import { requireCurrent } from "./pool_reads.ts";
 import { trimToQuota } from "./spare_versions.ts";
 
 export interface WritePorts
@@ -98,7 +102,7 @@ interface Source extends Pick<Stored, "brought" | "isMoved" | "restoresLabels" |
   /** The entry of its old name. */
   readonly entry?: FileEntry;
   readonly isCounted?: boolean;
-  /** Runs when the write has passed its checks. */
+  /** Runs after the write has passed its checks, while the copies are being counted. */
   readonly prepare?: (() => Promise<unknown>) | undefined;
 }
 
@@ -252,12 +256,13 @@ async function earlierVersion(
 async function renamed(
   ports: WritePorts,
   from: Parameters<Pool["rename"]>[0],
-  { name, isClaimed }: Parameters<Pool["rename"]>[1],
+  { name, isClaimed, isUnconfirmed }: Parameters<Pool["rename"]>[1],
 ): Promise<Source> {
   if (isOwnRecord(from.name)) throw ownNameRefused(from.name);
-  // The caller has just read the record, and deletes the old name only if it is still the same.
+  // The catalog is current if the caller has just read the record; otherwise `prepare` verifies it.
   const known = ports.catalog.get(fileKey(from.name))?.value;
   const isKnown = !isClaimed && known !== undefined && known.stamp[0] === from.modifiedAt;
+  if (isUnconfirmed && !isKnown) throw conditionFailed(from.name, known);
   const value = isKnown ? known : (await readRecord(ports, from.name)).value;
   const entry = decodeEntry(value);
   const { current: file, changedAt } = entry;
@@ -267,15 +272,29 @@ async function renamed(
   if (file.cid !== from.cid) throw conditionFailed(from.name, value);
   const fields = { ...labelsOfContent(file), mtime: file.mtime ?? changedAt, mode: file.mode };
   const same = { cid: file.cid, fields, entry, brought, author: contentAuthorOf(file) ?? "" };
-  if (from.name === name) return same;
-  const source = { ...same, origin: { other: from.name }, isMoved: true };
+  const assertUnchanged = (decided: Value | undefined) => {
+    if (!isUnconfirmed || (decided && value && sameBallot(decided.version, value.version))) return;
+    throw conditionFailed(from.name, decided);
+  };
+  const confirm = async () => {
+    const { value: decided, stale } = await readRecord(ports, from.name);
+    requireCurrent({ name: from.name, stale });
+    assertUnchanged(decided);
+  };
+  const confirmed = { ...same, prepare: isUnconfirmed ? confirm : undefined };
+  if (from.name === name) return confirmed;
+  const source = { ...confirmed, origin: { other: from.name }, isMoved: true };
   const isRepeated = isClaimed === true &&
     !noteClaim(ports, file.cid, { from: from.name, to: name });
   const isWithin = topFolderOf(from.name) === topFolderOf(name);
   if (isRepeated || !isWithin || !await ports.buckets.quotas.countsRenames(name)) return source;
   // The old name gets the flag first, so that the content counts once at every moment.
-  const flag = { edit: (old: FileEntry) => flagAsRenamed(old, file.cid), keepsTime: true };
-  const prepare = file.isRenamed ? undefined : () => ports.histories.change(from.name, flag);
+  const flag = async () => {
+    const edit = (old: FileEntry) => flagAsRenamed(old, file.cid);
+    const written = await ports.histories.change(from.name, { edit, keepsTime: true });
+    assertUnchanged(written.ok ? written.before : written.value);
+  };
+  const prepare = file.isRenamed ? source.prepare : flag;
   return { ...source, fields: { ...fields, isRenamed: true }, isCounted: true, prepare };
 }
 
@@ -298,8 +317,8 @@ function link(ports: WritePorts, source: Source, options: NameOptions): Promise<
     const form = await formFor(ports, { ...options, cid, like, entry });
     const { signal } = options;
     const linking = { cid, size: knownSize, replicas: form.replicas, need: form.need, signal };
-    const { size, need, blocks, chunkBytes, ...copies } = await linkContent(ports, linking);
-    await source.prepare?.();
+    const [, linked] = await allInOrder([source.prepare?.(), linkContent(ports, linking)]);
+    const { size, need, blocks, chunkBytes, ...copies } = linked;
     const file: FileRecord = {
       cid,
       size,
@@ -339,6 +358,7 @@ async function write(
     });
     try {
       const stored = await store(reservation);
+      await options.pendingCheck;
       await reservation.resize(stored.file.size);
       return await decideName(ports, stored, { ...options, sleptMs });
     } finally {
@@ -353,7 +373,9 @@ async function assertMayWrite(ports: WritePorts, options: CheckedWrite): Promise
   assertFreeToUse(ports, name);
   await ports.assertReadable();
   ports.assertWritable();
-  if (condition === undefined || options.checksLate) {
+  const holdsLocally = options.skipsEarlyRead &&
+    holdsFor(condition, { name, entry: decodeEntry(ports.catalog.getAny(fileKey(name))?.value) });
+  if (condition === undefined || options.checksLate || holdsLocally) {
     await ports.records.assertDecidable(fileKey(name));
   } else {
     const { value, last, stale, requests } = await ports.records.read(fileKey(name));

@@ -92,6 +92,13 @@ export interface PushOptions extends ChangeCaller, FileAttributes, ContentOption
   /** The name that a part of an upload is for. The part gets that name's form. */
   readonly partOf?: string | undefined;
   readonly condition?: WriteCondition | undefined;
+  /**
+   * Saves the quorum read that tests `condition` before the upload, if the local catalog satisfies
+   * it. The write of the name always enforces the condition.
+   */
+  readonly skipsEarlyRead?: boolean;
+  /** A check that runs while the content is stored. If it rejects, the name is not written. */
+  readonly pendingCheck?: Promise<unknown>;
   /** Called when the whole content has come. */
   readonly labels?: () => FileLabels;
   /** Headers of the version before that the new one keeps. */
@@ -355,10 +362,12 @@ export interface Pool {
   /**
    * Gives a file its new name, with its labels, date, mode and earlier versions. remove() with
    * `renamed` then deletes the old name. With `isClaimed`, a client sends that in a later request.
+   * `isUnconfirmed` means that `from` came from peek(): the rename confirms it with a quorum, and
+   * throws precondition_failed if the catalog was outdated.
    */
   rename(
     from: Pick<FileInfo, "name" | "cid"> & Partial<Pick<FileInfo, "modifiedAt">>,
-    options: NameOptions & { readonly isClaimed?: boolean },
+    options: NameOptions & { readonly isClaimed?: boolean; readonly isUnconfirmed?: boolean },
   ): Promise<PushResult>;
   /** Makes a version that a name keeps, also in the trash, its present file again. */
   restore(

@@ -12,6 +12,7 @@ import type { NewUserKey } from "../../../../web/pages/access/user_keys.tsx";
 import { acceptInvitation, changePassword, invitedBy } from "../../../engine/people/invitations.ts";
 import { listUserKeys, makeUserKey, revokeUserKey } from "../../../engine/people/user_keys.ts";
 import { changeUser, findUser } from "../../../engine/people/users.ts";
+import { allInOrder } from "../../../platform/work/all_in_order.ts";
 import { statusOf } from "../../http/problems.ts";
 import { queryInteger } from "../../http/requests.ts";
 import { clientOf, visitedOrigin } from "../../app/gateway_word.ts";
@@ -43,9 +44,12 @@ export function routeAccountPage(app: App, ui: Ui): void {
     },
     async render({ frame, outcome, request, secret: made }) {
       const name = ownName();
-      const [user, keys] = [await findUser(services, name), await listUserKeys(services, name)];
+      const [user, keys, logins] = await allInOrder([
+        findUser(services, name),
+        listUserKeys(services, name),
+        listLogins(services, name),
+      ]);
       const view = { ...outcome, now: now(), user, keys, made, grants: caller.grants };
-      const logins = await listLogins(services, name);
       const ownIds = userSessionsIn(request.headers).map(sessionIdIn);
       return AccountPage({
         frame,

@@ -21,6 +21,7 @@ import type { Attachment } from "../../../../shared/folders/attachment.ts";
 import { topFolderOf } from "../../../../shared/files/quota.ts";
 import type { FileInfo, Pool } from "../../../engine/files/pool.ts";
 import { attachmentsOfRows, knownAttachments } from "../../../engine/folders/folder_view.ts";
+import { allInOrder } from "../../../platform/work/all_in_order.ts";
 import { contentView } from "./content.ts";
 import { isAlbum, isFinderFile } from "../../../../web/pages/files/file_kind.ts";
 import { wordsCharactersMax, wordsOf } from "../../rest/file_views.ts";
@@ -133,10 +134,21 @@ export function createFileViews(services: Services, views: Views): FileViews {
       };
     },
     async one(name, { from, share, refusal, isPart = false }) {
-      const file = await pool.stat(name);
-      const start = Math.min(from, Math.max(0, file.blocks - 1));
+      const startOf = ({ blocks }: FileInfo) => Math.min(from, Math.max(0, blocks - 1));
+      // windowOf() caches by content, so this head start is used only if the catalog is current.
+      const prefetchWindow = async () => {
+        const { items: [known] } = await pool.entries({ prefix: name, limit: 1 });
+        if (known?.kind !== "file" || known.info.name !== name) return;
+        await windowOf(known.info, startOf(known.info));
+      };
+      const [file, { items }, versions] = await allInOrder([
+        pool.stat(name),
+        pool.kept.list({ prefix: name, isExact: true, limit: keptRowsMax }),
+        pool.versions(name),
+        prefetchWindow().catch(() => undefined), // the call below reports any error
+      ]);
+      const start = startOf(file);
       const rows = await windowOf(file, start);
-      const { items } = await pool.kept.list({ prefix: name, isExact: true, limit: keptRowsMax });
       const kept = items.flatMap((item) => item.kind === "version" ? rowOf(item.version) : []);
       const content: ContentView = isPart ? {} : await contentView(file, pool);
       return {
@@ -155,8 +167,7 @@ export function createFileViews(services: Services, views: Views): FileViews {
         share: share ?? null,
         decryptScript: canSeed() && content.isEncrypted ? decryptAddress() : null,
         refusal: refusal ?? null,
-        versions: (await pool.versions(name)).items
-          .filter(({ cid }) => !kept.some((row) => row.cid === cid)),
+        versions: versions.items.filter(({ cid }) => !kept.some((row) => row.cid === cid)),
         kept,
         links: linksMaxOf(file.chunkBytes),
       };

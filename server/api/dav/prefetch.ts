@@ -1,0 +1,40 @@
+// Before it changes anything, a WebDAV request checks its target, the parent folder, the If header
+// and the locks. These checks read the same few records, and each read is a round trip between
+// nodes. Prefetching starts all reads at once and lets the checks share the results.
+
+import type { EntryPage, EntryQuery, OpenFile, Pool } from "../../engine/files/pool.ts";
+import type { DavPorts } from "./dav_request.ts";
+import { lockRecordsOf } from "./locks.ts";
+import { folderQuery } from "./resources.ts";
+
+/**
+ * Returns ports that read each record and listing at most once. Use them only for the checks before
+ * a request's first write, since they do not see later changes.
+ * @param names the files or folders whose records and locks will be checked
+ * @param newName a name that the request creates, so it must also rule out a folder there
+ */
+export function prefetch(
+  ports: DavPorts,
+  { names, newName }: { readonly names: readonly string[]; readonly newName?: string },
+): DavPorts {
+  const files = new Map<string, Promise<OpenFile>>();
+  const pages = new Map<string, Promise<EntryPage>>();
+  const open: Pool["open"] = (name, version) =>
+    version ? ports.pool.open(name, version) : readOnce(files, name, () => ports.pool.open(name));
+  const entries = (query: EntryQuery) =>
+    readOnce(pages, JSON.stringify(query), () => ports.pool.entries(query));
+  for (const record of names.flatMap(lockRecordsOf)) void open(record);
+  if (newName) void entries(folderQuery(newName, true));
+  return { ...ports, pool: { ...ports.pool, open, entries } };
+}
+
+function readOnce<Result>(
+  cache: Map<string, Promise<Result>>,
+  key: string,
+  read: () => Promise<Result>,
+): Promise<Result> {
+  const result = cache.get(key) ?? read();
+  result.catch(() => undefined); // only a check that needs this result reports its error
+  cache.set(key, result);
+  return result;
+}
