@@ -282,8 +282,8 @@ export const httpIdleTimeoutMs = 60_000;
 export const httpBodyWindowMs = 60_000;
 export const httpBodyBytesPerWindowMin = 16 * KiB;
 /**
- * After a pause of the process, timers fire before sockets are read. So an expired client timeout is
- * checked again after this delay, when any data that arrived meanwhile has been seen.
+ * After a pause of the process, timers fire before sockets are read. So an expired client timeout
+ * is checked again after this delay, when any data that arrived meanwhile has been seen.
  */
 export const timeoutRecheckMs = 250;
 /** After an early answer, the node reads on within these limits: so the client sees the answer. */

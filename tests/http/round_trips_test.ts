@@ -62,7 +62,7 @@ Deno.test("independent lookups of a request share their round trips", async () =
       ["PROPFIND", 1, (at) => ask(`PROPFIND /dav/${at}/`, { headers: { depth: "1" } })],
       ["rename", 4, (at) => ask("POST /api/moves", { body: { from: `${at}/a`, to: `${at}/b` } })],
       ["MOVE", 5, (at) => move(`${at}/b`, `${at}/c`)],
-      ["file page", 2, (at) => ask(`GET /ui/file?name=${at}/c`)],
+      ["file page", 1, (at) => ask(`GET /ui/file?name=${at}/c`)],
       ["DELETE", 2, (at) => ask(`DELETE /dav/${at}/c`)],
       ["account page", 2, () => ask("GET /ui/account")],
       ["multipart", 6, multipart],

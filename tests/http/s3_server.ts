@@ -53,11 +53,8 @@ export async function withS3Server(
 ): Promise<void> {
   const pool = createFixturePool(Date.now, { replicas: 1, ...changes });
   const files = pool.ports;
-  const state: S3Server["state"] = {
-    isInStep: true,
-    poolKeys: [new Uint8Array(32).fill(1)],
-    holders: [],
-  };
+  const poolKey = new Uint8Array(32).fill(1);
+  const state: S3Server["state"] = { isInStep: true, poolKeys: [poolKey], holders: [] };
   const own = new OwnRecords(createPool({ ...files, isOwn: true }));
   const accounts = testAccounts({
     own,
@@ -102,13 +99,8 @@ export async function withS3Server(
   const clients: S3Client[] = [];
   const clientOf = ({ id: accessKeyId, secret: secretAccessKey }: AccessKey) => {
     const credentials = { accessKeyId, secretAccessKey };
-    const client = new S3Client({
-      endpoint,
-      forcePathStyle: true,
-      region: "here",
-      credentials,
-      maxAttempts: 1,
-    });
+    const settings = { endpoint, forcePathStyle: true, region: "here", maxAttempts: 1 };
+    const client = new S3Client({ ...settings, credentials });
     clients.push(client);
     return client;
   };

@@ -19,7 +19,9 @@ export interface TransferCost {
   readonly rate: number;
 }
 
-/** Uploads concurrently through host 0 of three sites, and waits until both remote copies are sent. */
+/**
+ * Uploads concurrently through host 0 of three sites, and waits until both remote copies are sent.
+ */
 export async function uploadAtOnce(
   sites: Sites,
   { count, bytes }: { readonly count: number; readonly bytes: number },
@@ -41,7 +43,10 @@ export async function uploadAtOnce(
   return { failures, bytesPerByte: (total - before) / remoteBytes, rate };
 }
 
-/** Waits until a byte counter shows only idle traffic. @returns its value, and when the load ended */
+/**
+ * Waits until a byte counter shows only idle traffic.
+ * @returns its value, and when the load ended
+ */
 async function untilQuiet(read: () => Promise<number>) {
   let [total, endedAt] = [await read(), performance.now()];
   await until("an idle connection", async () => {

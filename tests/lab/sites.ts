@@ -28,7 +28,9 @@ export class Sites implements AsyncDisposable {
     this.layout = layout;
   }
 
-  /** Creates the hosts, runs `start` to put a store on their port 8080, and adds the bucket `lab`. */
+  /**
+   * Creates the hosts, runs `start` to put a store on their port 8080, and adds the bucket `lab`.
+   */
   static async open(
     layout: Layout,
     start: (sites: Sites) => Promise<void> = startSkyring,

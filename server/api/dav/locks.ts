@@ -79,7 +79,9 @@ export async function locksOver(
   });
 }
 
-/** The records whose locks can apply to a name: its own, as a file or folder, and its ancestors'. */
+/**
+ * The records whose locks can apply to a name: its own, as a file or folder, and its ancestors'.
+ */
 export function lockRecordsOf(name: string): readonly string[] {
   if (name === "") return [];
   const parts = name.split("/");

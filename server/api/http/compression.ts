@@ -1,5 +1,5 @@
-// Compresses listings and other generated JSON and XML with gzip. The decision uses only headers, so
-// it also works in a gateway, for the responses of any node.
+// Compresses listings and other generated JSON and XML with gzip. The decision uses only headers,
+// so it also works in a gateway, for the responses of any node.
 //
 // Invariant: stored content is never compressed. Its ETag, digests and byte ranges refer to the
 // stored bytes.

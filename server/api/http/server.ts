@@ -137,9 +137,9 @@ function closeIfIdle(
 }
 
 /**
- * Disables the header timeout for any check that runs late: the process was paused or overloaded, so
- * the headers may be waiting in the socket. node:http reads the property once per check, and offers
- * no way to undo an expiry.
+ * Disables the header timeout for any check that runs late: the process was paused or overloaded,
+ * so the headers may be waiting in the socket. node:http reads the property once per check, and
+ * offers no way to undo an expiry.
  */
 function skipLateHeaderChecks(node: Server): void {
   const { headersTimeout } = node;

@@ -1,9 +1,9 @@
 // Keeps the AWS CLI and boto3 from timing out while their uploads wait for a slow uplink.
 //
 // They send ten parts of 8 MiB at once, and fail a part when one socket read or write blocks for 60
-// seconds. Replicating that much at 10 Mbit/s takes over two minutes. So the server buffers a little
-// more of a waiting body at each interval, which unblocks the client's write. Once it has the whole
-// body, it repeats "100 Continue", which unblocks the client's read.
+// seconds. Replicating that much at 10 Mbit/s takes over two minutes. So the server buffers a
+// little more of a waiting body at each interval, which unblocks the client's write. Once it has
+// the whole body, it repeats "100 Continue", which unblocks the client's read.
 //
 // RFC 9110, section 15.2, permits any number of interim responses, but some HTTP libraries fail on
 // them. Other clients therefore get neither measure: buffering alone would only lengthen the

@@ -44,10 +44,11 @@ export function routeAccountPage(app: App, ui: Ui): void {
     },
     async render({ frame, outcome, request, secret: made }) {
       const name = ownName();
-      const [user, keys, logins] = await allInOrder([
+      // Reads of one record take turns, so the lookup that needs a second read starts first.
+      const [logins, user, keys] = await allInOrder([
+        listLogins(services, name),
         findUser(services, name),
         listUserKeys(services, name),
-        listLogins(services, name),
       ]);
       const view = { ...outcome, now: now(), user, keys, made, grants: caller.grants };
       const ownIds = userSessionsIn(request.headers).map(sessionIdIn);

@@ -134,23 +134,26 @@ export function createFileViews(services: Services, views: Views): FileViews {
       };
     },
     async one(name, { from, share, refusal, isPart = false }) {
-      const startOf = ({ blocks }: FileInfo) => Math.min(from, Math.max(0, blocks - 1));
-      // windowOf() caches by content, so this head start is used only if the catalog is current.
-      const prefetchWindow = async () => {
-        const { items: [known] } = await pool.entries({ prefix: name, limit: 1 });
-        if (known?.kind !== "file" || known.info.name !== name) return;
-        await windowOf(known.info, startOf(known.info));
+      const readDetails = async (info: FileInfo) => {
+        const start = Math.min(from, Math.max(0, info.blocks - 1));
+        const preview = isPart ? Promise.resolve<ContentView>({}) : contentView(info, pool);
+        const [rows, content] = await allInOrder([windowOf(info, start), preview]);
+        return { cid: info.cid, start, rows, content };
       };
-      const [file, { items }, versions] = await allInOrder([
+      // The details start from the local catalog, and are read again if that was outdated or fails.
+      const readEarly = async () => {
+        const { items: [known] } = await pool.entries({ prefix: name, limit: 1 });
+        const isKnown = known?.kind === "file" && known.info.name === name;
+        return isKnown ? await readDetails(known.info) : undefined;
+      };
+      const [file, { items }, versions, early] = await allInOrder([
         pool.stat(name),
         pool.kept.list({ prefix: name, isExact: true, limit: keptRowsMax }),
         pool.versions(name),
-        prefetchWindow().catch(() => undefined), // the call below reports any error
+        readEarly().catch(() => undefined),
       ]);
-      const start = startOf(file);
-      const rows = await windowOf(file, start);
+      const { start, rows, content } = early?.cid === file.cid ? early : await readDetails(file);
       const kept = items.flatMap((item) => item.kind === "version" ? rowOf(item.version) : []);
-      const content: ContentView = isPart ? {} : await contentView(file, pool);
       return {
         now: services.now(),
         file,
