@@ -202,6 +202,10 @@ export const tombstonesAtOnceMax = 64;
 export const operationDeadlineMs = 5_000;
 /** Deadline of a change that a client waits for. It is longer, since owners may be moving. */
 export const changeDeadlineMs = 10_000;
+/** The longest extension of an operation's deadline while its voters are slow but responsive. */
+export const deadlineExtensionMsMax = 20_000;
+/** How long a proposer sends requests under one ballot. */
+export const ballotMsMax = 8_000;
 /** A change with a stamp further ahead than this is refused: it comes from a wrong clock. */
 export const stampAheadMsMax = 60_000;
 /** Addresses kept of one member. */
@@ -413,5 +417,6 @@ assert(streamWindowBytesMax <= streamBufferBytesMax, "a paused stream must hold 
 assert(eventHeartbeatMs * 2 < httpIdleTimeoutMs, "a heartbeat must keep its socket open");
 assert(swimExchangeBytesMax + 64 * KiB <= controlMessageBytesMax, "an exchange must fit a message");
 assert(swimPeriodMs + swimSuspicionMinMs > pauseMs * 2, "a paused node must have time to refute");
+assert(ballotMsMax < 2 * operationDeadlineMs, "a ballot must not span two quiet record sweeps");
 assert(trimHoldMs > 2 * trimFreshMs, "an owner's promise must outlast its use");
 assert(2 * trimApartMs < trimFreshMs, "two questions must fit while the first answer is fresh");

@@ -10,6 +10,8 @@ export interface RoundTrip {
   /** The mean deviation of the samples from `smoothedMs`. */
   readonly variationMs: number;
   readonly latestMs: number;
+  /** The smallest of the last three samples, or 0 with fewer. It ignores a single spike. */
+  readonly floorMs: number;
   /** The queueing delay in routers, sockets and event loops: `smoothedMs - minMs`. */
   readonly queueMs: number;
   /** Nearly all responses arrive within this time. Use it to retry or hedge, never to fail. */
@@ -26,6 +28,7 @@ const distantMsMin = 10;
 /** Turns samples into an estimate. Times are milliseconds of one monotonic clock. */
 export class RoundTripEstimator {
   #current: RoundTrip | undefined;
+  #secondLatestMs = 0;
   #window = { since: -Infinity, minMs: Infinity, previousMinMs: Infinity };
 
   /** Undefined before the first sample. */
@@ -44,11 +47,15 @@ export class RoundTripEstimator {
     const smoothedMs = before.smoothedMs + smoothedWeight * errorMs;
     const variationMs = before.variationMs +
       variationWeight * (Math.abs(errorMs) - before.variationMs);
+    const previousMs = this.#current?.latestMs ?? 0;
+    const floorMs = Math.min(sampleMs, previousMs, this.#secondLatestMs);
+    this.#secondLatestMs = previousMs;
     this.#current = {
       minMs,
       smoothedMs,
       variationMs,
       latestMs: sampleMs,
+      floorMs,
       queueMs: Math.max(0, smoothedMs - minMs),
       timeoutMs: smoothedMs + 4 * variationMs,
       isDistant: minMs >= distantMsMin,

@@ -1,15 +1,19 @@
 // What one attempt of an operation depends on (proposer.ts): its ballot, its time, and when it can
 // end early.
 
-import { keptBallot } from "./ballot.ts";
-import { type Core, rosterOf } from "./consensus_core.ts";
+import { keptBallot, sameBallot } from "./ballot.ts";
+import { type Core, isMember, rosterOf } from "./consensus_core.ts";
 import { majority } from "./roster_change.ts";
 import type { Operation } from "./running_operation.ts";
 import { agreed, type ShownAt } from "./shown.ts";
 import type { Ballot } from "./value.ts";
+import type { NodeId } from "../base/ids.ts";
+import { deadlineExtensionMsMax } from "../base/limits.ts";
 
-/** Attempts grow to eight times their first length, which fits the deadline of an operation. */
-const attemptDoublingsMax = 3;
+/** Retransmissions cost no fsync, so their interval stays short and recovery stays quick. */
+const attemptDoublingsMax = 2;
+/** A deadline is extended by at most this multiple of its length. */
+const extensionFactor = 4;
 
 /** Rounds that an operation skips after its first refusal. They double, up to 4,096. */
 const leadRounds = 16;
@@ -19,13 +23,44 @@ const hurriedRefusalsMax = 12;
 /** From this refusal on, each wait is followed by two attempts: the first one learns the round. */
 const starvedRefusals = 6;
 
-/** How long an attempt waits. On a slow disk, short attempts end before the answers. */
+/** How long a phase waits for replies on a LAN with fast disks. */
 export function attemptMs(
   { prng, settings }: Pick<Core, "prng" | "settings">,
   { timeouts }: Pick<Operation, "timeouts">,
 ): number {
   const [low, high] = settings.attemptMs;
   return prng.between(low, high) * 2 ** Math.min(timeouts, attemptDoublingsMax);
+}
+
+/** P12: whether an operation may continue past its deadline, because its voters are only slow. */
+export function isExtended(core: Core, operation: Operation): boolean {
+  const { deadlineAt, budgetMs, hasMetHandover, slot } = operation;
+  const extensionMs = Math.min(deadlineExtensionMsMax, extensionFactor * budgetMs);
+  const roster = rosterOf(core);
+  if (hasMetHandover || core.now >= deadlineAt + extensionMs) return false;
+  if (roster === undefined || !isMember(core)) return false;
+  const voters = core.placement.decidersOf(roster, slot);
+  const responsive = voters.filter((id) =>
+    core.alive.has(id) && core.paths.isResponsive(id, budgetMs / 2)
+  );
+  return responsive.length >= majority(voters.length);
+}
+
+/** The voters whose reply could still complete a phase. Empty if a new ballot is needed. */
+export function awaitedVoters(operation: Operation): readonly NodeId[] {
+  const { phase, voters, seen, accepted, refused, arriving } = operation;
+  if (refused.size + arriving.size > 0) return [];
+  if (phase === "create" && accepted.size >= majority(voters.length)) return [];
+  return voters.filter((id) => !(phase === "prepare" ? seen : accepted).has(id));
+}
+
+/** Whether a rejection only responds to a retransmitted prepare that the voter had promised. */
+export function isDuplicateRefusal(
+  { request, seen }: Operation,
+  { from, promised }: { readonly from: NodeId; readonly promised: Ballot },
+): boolean {
+  if (request === undefined || !sameBallot(promised, request.ballot)) return false;
+  return request.kind === "accept" ? !request.sole : seen.has(from);
 }
 
 /** P4: whether an attempt can end without an accept. @throws never */

@@ -7,7 +7,7 @@ import { type CouncilHost, createCouncilProposer } from "./council_proposer.ts";
 import { has } from "./roster_change.ts";
 import { type Roster, rosterName } from "../ring/roster.ts";
 import type { RosterBody } from "./roster_message.ts";
-import { tombstoneAgeMs, tombstoneRestMs } from "../base/limits.ts";
+import { ballotMsMax, tombstoneAgeMs, tombstoneRestMs } from "../base/limits.ts";
 import { answers, decide } from "./acceptor.ts";
 import {
   type Core,
@@ -57,6 +57,7 @@ export const consensusSettings: ConsensusSettings = {
   fastReadMs: 500,
   createMs: 250,
   attemptMs: [400, 600],
+  attemptMsMax: ballotMsMax,
   backoffMs: { first: 20, most: 1_000 },
   arrivingRetryMs: 100,
   rosterAttemptMs: 1_500,

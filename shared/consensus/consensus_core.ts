@@ -13,11 +13,13 @@ import type {
   ConsensusWrite,
   RegisterRows,
   SlotState,
+  VoterPaths,
 } from "./consensus_port.ts";
 import type { RecordBody } from "./register_message.ts";
 import { createSlotTable, type SlotTable } from "./slot_table.ts";
 
 export interface Core extends Omit<ConsensusOptions, "disk"> {
+  readonly paths: VoterPaths;
   /** Milliseconds of this node's steady clock. */
   now: number;
   /** Milliseconds since the epoch, null while in doubt. Only the age of tombstones uses it. */
@@ -92,6 +94,7 @@ export function createCore(options: ConsensusOptions): Core {
     prng,
     placement,
     settings,
+    paths: options.paths ?? { distanceMs: () => 0, probe() {}, isResponsive: () => false },
     now: 0,
     wallMs: null,
     rounds: 0,

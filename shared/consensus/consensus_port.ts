@@ -132,14 +132,26 @@ export interface SlotPlacement {
   decidersOf(roster: Roster, slot: Slot): readonly NodeId[];
 }
 
+/** What the network knows about other voters (P12). Safety does not depend on it. */
+export interface VoterPaths {
+  /** The round trip to a distant voter; 0 for this node and for a voter on its LAN. */
+  distanceMs(id: NodeId): number;
+  /** Reports that a voter is late, so that the network checks whether it still responds. */
+  probe(id: NodeId): void;
+  /** Whether a voter can vote, and has not ignored probes for longer than `silentMsMax`. */
+  isResponsive(id: NodeId, silentMsMax: number): boolean;
+}
+
 /** Times in ms (CONSENSUS.md), sizes as counts. */
 export interface ConsensusSettings {
   /** How long a read waits for the first majority before it asks the other deciders, too. */
   readonly fewReadMs: number;
   readonly fastReadMs: number;
-  /** How long a new register waits for all its deciders, before a majority decides (P8). */
+  /** The shortest wait for all voters of a new register, before a majority decides (P8). */
   readonly createMs: number;
   readonly attemptMs: readonly [low: number, high: number];
+  /** An attempt sends nothing after this time, so that it cannot revive a settled value (P12). */
+  readonly attemptMsMax: number;
   readonly backoffMs: { readonly first: number; readonly most: number };
   /** Longest pause while most deciders of a slot do not answer for it yet. */
   readonly arrivingRetryMs: number;
@@ -345,6 +357,8 @@ export interface ConsensusOptions {
   readonly prng: Prng;
   readonly disk: ConsensusDisk;
   readonly placement: SlotPlacement;
+  /** Without it, all voters count as near, and no deadline is extended. */
+  readonly paths?: VoterPaths | undefined;
   readonly settings: ConsensusSettings;
 }
 

@@ -22,6 +22,9 @@ import { readOrder } from "./read_order.ts";
 import type { RecordBody } from "./register_message.ts";
 import {
   attemptMs,
+  awaitedVoters,
+  isDuplicateRefusal,
+  isExtended,
   maySkipAccept,
   mostArrive,
   nextBallot,
@@ -35,9 +38,11 @@ import {
   noteSeen,
   type Operation,
   type OperationRequest,
+  type VoteRequest,
 } from "./running_operation.ts";
 import { answerOf, highestOf, showsLess } from "./shown.ts";
 import type { Ballot, Value } from "./value.ts";
+import { VoteTimes } from "./vote_times.ts";
 
 export interface Proposer {
   submit(request: OperationRequest): void;
@@ -63,6 +68,7 @@ export function createProposer(
   const queues = new BusyMap<string, Operation[]>();
   let total = 0;
   const kept = createKeptBallots(core);
+  const times = new VoteTimes(core);
   /** Deciders that did not answer a create in time, and when they may get one again. */
   const silent = new Map<NodeId, number>();
 
@@ -90,7 +96,7 @@ export function createProposer(
 
   /** Whether the deadline is still ahead. If not, the operation ends (P1). */
   function inTime(operation: Operation): boolean {
-    if (core.now < operation.deadlineAt) return true;
+    if (core.now < operation.deadlineAt || isExtended(core, operation)) return true;
     const { mine, shown, change } = operation;
     const seen = [...shown.values()].flatMap((value) => value ?? []);
     const isRead = change.kind === "get";
@@ -103,6 +109,8 @@ export function createProposer(
     operation.phase = phase;
     operation.voters = operation.deciders;
     operation.until = core.now + ms;
+    operation.attemptAt = core.now;
+    operation.request = undefined;
     if (operation.seen.size > 0) operation.seen.clear();
     clearVotes(operation);
   }
@@ -115,9 +123,11 @@ export function createProposer(
     if (operation.change.kind === "get" && !operation.change.settle && !operation.fastTried) {
       operation.fastTried = true;
       operation.ask = core.ask();
-      enter(operation, "fast", core.settings.fewReadMs);
-      const asked = operation.unasked = readOrder(core, operation.deciders);
+      const { deciders } = operation;
+      const asked = operation.unasked = readOrder(core, deciders, (id) => times.lags(id, deciders));
       const most = majority(asked.length);
+      const distanceMs = core.paths.distanceMs(asked[most - 1] ?? core.self);
+      enter(operation, "fast", core.settings.fewReadMs + distanceMs);
       const isEnough = asked.slice(0, most).every((id) => core.alive.has(id));
       return askMore(operation, isEnough ? most : asked.length);
     }
@@ -139,9 +149,11 @@ export function createProposer(
     // Without a majority, a prepare would only make their disks busier.
     if (core.now >= operation.until && seen.size < majority(deciders.length)) {
       operation.unasked = deciders.filter((id) => !seen.has(id));
+      for (const id of operation.unasked) core.paths.probe(id);
     }
     if (operation.unasked.length === 0) return false;
-    operation.until = core.now + core.settings.fastReadMs;
+    operation.until = core.now + core.settings.fastReadMs +
+      Math.min(...operation.unasked.map(core.paths.distanceMs));
     askMore(operation, operation.unasked.length);
     return true;
   }
@@ -166,7 +178,8 @@ export function createProposer(
     const { change, deciders, key, isNew } = operation;
     operation.isNew = false; // only the first attempt may do this
     if (change.kind === "get" || !isNew) return false;
-    const isReady = (id: NodeId) => core.alive.has(id) && core.now >= (silent.get(id) ?? 0);
+    const isReady = (id: NodeId) =>
+      core.alive.has(id) && core.now >= (silent.get(id) ?? 0) && !times.lags(id, deciders);
     if (!deciders.every(isReady)) return false;
     const verdict = judge(change, null, { mine: [], least: undefined, ballot });
     if (verdict.kind === "unknown" || !verdict.made || verdict.next === null) return false;
@@ -198,8 +211,31 @@ export function createProposer(
     toAll(operation, { kind: "prepare", key: operation.key, ballot });
   }
 
-  function toAll(operation: Operation, body: RecordBody): void {
-    for (const to of operation.voters) core.send(to, body);
+  function toAll(operation: Operation, request: VoteRequest): void {
+    operation.request = request;
+    operation.until += 2 * times.quorumMs(operation.voters);
+    for (const to of operation.voters) {
+      times.sent(to, request);
+      core.send(to, request);
+    }
+  }
+
+  /** P12: retransmits after a timeout, since a new ballot would cost each voter another fsync. */
+  function resend(operation: Operation): boolean {
+    const { request, voters } = operation;
+    const awaited = awaitedVoters(operation);
+    if (request === undefined || awaited.length === 0 || isExpired(operation)) return false;
+    operation.timeouts += 1;
+    operation.until = core.now + attemptMs(core, operation) + times.quorumMs(voters);
+    for (const to of awaited) {
+      core.paths.probe(to);
+      core.send(to, request);
+    }
+    return true;
+  }
+
+  function isExpired({ attemptAt }: Operation): boolean {
+    return core.now - attemptAt >= core.settings.attemptMsMax;
   }
 
   function backOff(operation: Operation, most = core.settings.backoffMs.most): void {
@@ -231,6 +267,7 @@ export function createProposer(
     const sole = most ? undefined : [...operation.seen].find(([_, answer]) => answer.sole)?.[0];
     if (ballot === undefined) return;
     if (!most && sole === undefined) return endIfMostArrive(operation);
+    if (isExpired(operation)) return start(operation);
     const highest = highestOf([...operation.seen.values()]);
     const lacks = showsLess(highest, known);
     const found = lacks ? known : highest;
@@ -272,6 +309,7 @@ export function createProposer(
 
   function reply(from: NodeId, body: RecordBody): void {
     if (!("key" in body)) return;
+    times.replied(from, body);
     const operation = queues.get(body.key)?.[0];
     if (operation === undefined || !operation.voters.includes(from)) return;
     if (!inTime(operation)) return;
@@ -295,9 +333,15 @@ export function createProposer(
       operation.accepted.add(from);
       if (operation.accepted.size >= majority(operation.voters.length)) succeed(operation);
     } else if (body.kind === "accepted" && operation.phase === "create") {
-      operation.accepted.add(from);
+      if (operation.accepted.has(from)) return;
+      if (operation.accepted.add(from).size === majority(operation.voters.length)) {
+        // Falling back takes two more rounds, so the remaining voters get that much time.
+        const tookMs = core.now - operation.attemptAt;
+        const waitMs = Math.min(2 * tookMs, core.settings.attemptMsMax / 2);
+        operation.until = core.now + Math.max(core.settings.createMs - tookMs, waitMs);
+      }
       endCreate(operation, from);
-    } else if (body.kind === "no") {
+    } else if (body.kind === "no" && !isDuplicateRefusal(operation, { from, ...body })) {
       onRefusal(operation, { from, ...body });
     }
   }
@@ -309,7 +353,9 @@ export function createProposer(
   }
 
   function endIfMostArrive(operation: Operation): void {
-    if (mostArrive(core, operation)) backOff(operation, core.settings.arrivingRetryMs);
+    if (!mostArrive(core, operation)) return;
+    operation.hasMetHandover = true;
+    backOff(operation, core.settings.arrivingRetryMs);
   }
 
   function onRefusal(
@@ -366,7 +412,7 @@ export function createProposer(
     tick() {
       for (const operation of firsts(queues)) {
         if (!inTime(operation) || core.now < operation.until) continue;
-        if (askRest(operation)) continue;
+        if (askRest(operation) || resend(operation)) continue;
         if (operation.phase === "create") noteSilent(operation);
         if (operation.phase !== "prepare" && operation.phase !== "accept") start(operation);
         else {
@@ -377,6 +423,7 @@ export function createProposer(
     },
     adopted() {
       kept.clear();
+      times.clear();
       // No operation goes on in the next chain, since names of the ended one may be missing there.
       if (rosterOf(core) === undefined) return abandon();
       for (const operation of firsts(queues)) {

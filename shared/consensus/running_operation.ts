@@ -4,6 +4,10 @@ import type { NodeId, Slot } from "../base/ids.ts";
 import type { Change, Outcome } from "./consensus_port.ts";
 import type { Shown } from "./shown.ts";
 import type { Ballot, Value } from "./value.ts";
+import type { RecordBody } from "./register_message.ts";
+
+/** A request that a voter must write to disk before it replies. */
+export type VoteRequest = Extract<RecordBody, { kind: "prepare" | "accept" | "create" }>;
 
 /** An operation as a proposer gets it: see the input of the same kind. */
 export interface OperationRequest {
@@ -23,11 +27,19 @@ export interface Operation {
   readonly change: Change;
   readonly known: Value | undefined;
   deadlineAt: number;
+  /** The time from its submission to its deadline, without any extension. */
+  readonly budgetMs: number;
+  /** Whether a handover has blocked it. That can last for days, so its deadline is not extended. */
+  hasMetHandover: boolean;
+  /** When the current ballot was first used. */
+  attemptAt: number;
+  /** The request of the current phase, for retransmission. */
+  request: VoteRequest | undefined;
   /** How many operations waited behind it when it began (P11). */
   waitedBehind: number;
   mine: Ballot[];
   least: number | undefined;
-  /** Attempts that were followed by a wait, and those of them that ended by time-out. */
+  /** The number of backoffs, and of timeouts. */
   failures: number;
   timeouts: number;
   /** Attempts that most deciders refused. */
@@ -85,6 +97,10 @@ export function createOperation(
     change,
     known,
     deadlineAt,
+    budgetMs: deadlineAt - now,
+    hasMetHandover: false,
+    attemptAt: now,
+    request: undefined,
     slot,
     waitedBehind: 0,
     mine: [],

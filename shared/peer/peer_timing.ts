@@ -26,7 +26,11 @@ const outdatedMs = 100;
 /** TCP doubles its timer after each loss, so this many timeouts cover two losses in a row. */
 const allowedTimeouts = 4;
 /** Another program can fill a home router's queue faster than probes can measure it. */
-const suddenQueueMs = 2_500;
+const suddenQueueMs = 3_000;
+/** LAN deadlines already include this much slack for a busy peer. */
+const lanSlackMs = 400;
+/** A peer that was near counts as distant while its round trip stays above this. */
+const delayedMsMin = 50;
 const allowanceMsMax = 60_000;
 /** The rate assumed for a large request: an eighth of a 1 Mbit/s connection. */
 const bytesPerMsMin = 16;
@@ -45,7 +49,11 @@ export interface ReplyDeadline {
 export interface PeerTiming {
   /** Undefined until the peer has responded to a probe on its current connection. */
   roundTrip(peer: NodeId): RoundTrip | undefined;
-  /** The time to add to a LAN deadline for one exchange with the peer. Near zero on a LAN. */
+  /** The current round trip to a distant or congested peer, for ranking. Zero on a LAN. */
+  distanceMs(peer: NodeId): number;
+  /** Requests one probe, so that the estimate and isStalled() become current. */
+  refresh(peer: NodeId): void;
+  /** The time to add to a LAN deadline for one exchange with the peer. Zero on a LAN. */
   allowanceMs(peer: NodeId): number;
   /** Whether the peer has sent nothing since a probe, for `baseMs` plus its allowance. */
   isStalled(peer: NodeId, baseMs: number): boolean;
@@ -101,12 +109,18 @@ export class PeerTimingMachine implements PeerTiming {
     return this.#paths.get(peer)?.estimator.current;
   }
 
+  distanceMs(peer: NodeId): number {
+    const trip = this.roundTrip(peer);
+    return trip && (trip.isDistant || trip.floorMs >= delayedMsMin) ? trip.floorMs : 0;
+  }
+
   allowanceMs(peer: NodeId): number {
     const path = this.#paths.get(peer);
     if (path === undefined || !path.isConnected) return 0;
     const { timeoutMs = 0, isDistant = true } = path.estimator.current ?? {};
     const measuredMs = Math.max(allowedTimeouts * timeoutMs, 2 * path.backlogMs);
-    return Math.min(allowanceMsMax, measuredMs + (isDistant ? suddenQueueMs : 0));
+    const marginMs = isDistant || this.distanceMs(peer) > 0 ? suddenQueueMs : 0;
+    return Math.min(allowanceMsMax, Math.max(0, measuredMs + marginMs - lanSlackMs));
   }
 
   isStalled(peer: NodeId, baseMs: number): boolean {
@@ -133,7 +147,6 @@ export class PeerTimingMachine implements PeerTiming {
     Object.assign(path, newPath(), { waits, nextId, isConnected, probesWanted });
   }
 
-  /** Requests one probe, to keep the estimate of an idle peer current. */
   refresh(peer: NodeId): void {
     this.#activate(peer).probesWanted ||= 1;
   }
@@ -157,8 +170,11 @@ export class PeerTimingMachine implements PeerTiming {
     this.received(peer, 0);
     const sampleMs = now - sentAt;
     path.estimator.add({ sampleMs, now });
-    // An estimate that stayed high after congestion would delay the detection of a failure.
-    if ((path.estimator.current?.timeoutMs ?? 0) > 2 * sampleMs + outdatedMs) this.refresh(peer);
+    // Probing continues until the estimate has caught up with a change in either direction.
+    const { timeoutMs = 0, floorMs = 0 } = path.estimator.current ?? {};
+    if (timeoutMs > 2 * sampleMs + outdatedMs || sampleMs > 2 * floorMs + delayedMsMin) {
+      this.refresh(peer);
+    }
   }
 
   /** Advances all deadlines, and runs the callbacks of expired ones. @returns the probes to send */

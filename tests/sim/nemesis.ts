@@ -86,6 +86,7 @@ export function calm(world: World): void {
   for (const node of world.nodes.values()) {
     node.clockOffMs = 0;
     node.disk.isFull = false;
+    node.delayMs = node.fsyncMs = 0;
     if (node.isPaused) resumeNode(node);
     if (node.state === "down") launch(world, node);
   }

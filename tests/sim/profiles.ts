@@ -55,6 +55,8 @@ export interface Profile {
   readonly mistakes: number;
   /** Milliseconds an un-synced write waits for the disk, at most. */
   readonly syncMs: number;
+  /** Gives some nodes a distant connection or a slow disk, and enables deadline extensions. */
+  readonly slowness?: { readonly delayMsMax: number; readonly fsyncMsMax: number };
   /** Age at which tombstones may be dropped. */
   readonly tombstoneMs: number;
 }
@@ -117,6 +119,18 @@ const withThree: readonly Profile[] = [
     name: "lossy",
     network: { ...mild, loss: 0.1, doubling: 0.1, slow: 0.05 },
     expelEveryMs: 6_000,
+  },
+  {
+    ...base,
+    name: "slow",
+    lengthMs: 30_000,
+    nodesMin: 3,
+    creates: 0.3,
+    crashEveryMs: 8_000,
+    splitEveryMs: 12_000,
+    joinEveryMs: 15_000,
+    leaveEveryMs: 20_000,
+    slowness: { delayMsMax: 300, fsyncMsMax: 800 },
   },
   {
     ...base,

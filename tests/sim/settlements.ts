@@ -8,7 +8,6 @@ import type { Roster } from "../../shared/ring/roster.ts";
 import type { Ballot } from "../../shared/consensus/value.ts";
 import { simKeys } from "./clients.ts";
 import { compareVersions, type KeyHistory, type Settlement } from "./history.ts";
-import { simDeadlineMs } from "./sim_settings.ts";
 import type { SimNode } from "./sim_node.ts";
 import type { World } from "./world.ts";
 
@@ -18,8 +17,9 @@ const everyMs = 250;
 export function startSettlement(world: World, until: number): Settlement[] {
   const found: Settlement[] = [];
   const { delayMax, slowMax } = world.profile.network;
-  /** The longest time that an operation and its last messages take. */
-  const lifeMs = simDeadlineMs + 2 * Math.max(delayMax, slowMax);
+  /** The longest time that an attempt and its last messages take. */
+  const lifeMs = world.settings.attemptMsMax +
+    2 * (Math.max(delayMax, slowMax) + (world.profile.slowness?.delayMsMax ?? 0));
   /** When no node waited for its disk. Older outputs have been sent by then. */
   const flushedAt: number[] = [];
   const quietSince = new Map<string, number>();

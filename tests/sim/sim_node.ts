@@ -13,6 +13,7 @@ import type {
   ConsensusOutput,
   ConsensusSettings,
   SlotPlacement,
+  VoterPaths,
 } from "../../shared/consensus/consensus_port.ts";
 import type { Action, EventQueue } from "./event_queue.ts";
 import type { Outbox } from "../../server/engine/consensus/consensus_outbox.ts";
@@ -27,6 +28,8 @@ export interface NodeWorld {
   readonly settings: ConsensusSettings;
   /** Longest delay of an unsynced write; 0: every write is durable at once. */
   syncMs: number;
+  /** What the network reports to a node about the other voters. */
+  pathsOf(node: SimNode): VoterPaths | undefined;
   /** Called for each output when the machine makes it. */
   observe(node: SimNode, output: ConsensusOutput): void;
   /** Called for each output that leaves the node, in order. */
@@ -48,6 +51,11 @@ export interface SimNode {
   startedAt: number;
   /** How far its wall clock is ahead. */
   clockOffMs: number;
+  /** The one-way delay of its connection, added to each message that it sends or receives. */
+  delayMs: number;
+  /** The time added to each of its fsyncs. */
+  fsyncMs: number;
+  fsyncs: number;
   isPaused: boolean;
   /** When it stopped answering; Infinity while it answers. */
   silentSince: number;
@@ -77,6 +85,9 @@ export function createSimNode(id: NodeId): SimNode {
     incarnation: 0,
     startedAt: 0,
     clockOffMs: 0,
+    delayMs: 0,
+    fsyncMs: 0,
+    fsyncs: 0,
     isPaused: false,
     silentSince: 0,
     founds: "never",
@@ -102,10 +113,14 @@ export function startNode(world: NodeWorld, node: SimNode): void {
     disk: node.disk.open(),
     placement: world.placement,
     settings: world.settings,
+    paths: world.pathsOf(node),
   });
   node.outbox = createSimOutbox({
     disk: node.disk,
-    syncMs: () => world.syncMs * world.prng.next() * (world.prng.chance(0.02) ? 20 : 1),
+    syncMs: () => {
+      node.fsyncs += 1;
+      return node.fsyncMs + world.syncMs * world.prng.next() * (world.prng.chance(0.02) ? 20 : 1);
+    },
     later: (ms, action) => plan(world, node, world.queue.now + ms, action),
     release: (output) => leave(world, node, output),
   });

@@ -21,6 +21,7 @@ export function simSettings(prng: Prng, profile: Profile): ConsensusSettings {
   return {
     ...consensusSettings,
     helloMs: prng.between(100, 200),
+    attemptMsMax: profile.slowness === undefined ? simDeadlineMs : consensusSettings.attemptMsMax,
     settleMs: 300,
     keepOpenMs: Infinity, // simulated nodes have no connections
     tombstoneAgeMs: profile.tombstoneMs,

@@ -9,7 +9,7 @@ import { checkKey } from "./chain.ts";
 import { ask, type Request } from "./clients.ts";
 import type { Operation } from "./history.ts";
 import { launch, populate } from "./nemesis.ts";
-import { profileNamed, profiles } from "./profiles.ts";
+import { type Profile, profileNamed, profiles } from "./profiles.ts";
 import { feed, type SimNode } from "./sim_node.ts";
 import { addNode, crash, createWorld, type Letter, type World } from "./world.ts";
 
@@ -56,6 +56,7 @@ export function createStage(
     /** Gives the nodes catalogs, from which lost registers are read. */
     readonly hasCatalogs?: boolean;
     readonly tombstoneAgeMs?: number;
+    readonly profile?: Partial<Profile>;
   } = {},
 ): Stage {
   const { seed = 1, trace, hasCatalogs = false, tombstoneAgeMs = 1e9 } = options;
@@ -71,7 +72,7 @@ export function createStage(
   };
   const world = createWorld({
     seed,
-    profile: hasCatalogs ? { ...calm, tombstoneMs: 1e9 } : calm,
+    profile: { ...calm, ...(hasCatalogs && { tombstoneMs: 1e9 }), ...options.profile },
     settings: { tombstoneAgeMs, historyKeep: 64, handoverPatienceMs: 0, pauseMs: 2_000 },
     placement: { slotCount: 3, slotOf: () => asSlot(0), decidersOf },
     ...(trace === undefined ? {} : { trace }),

@@ -10,6 +10,7 @@ import type {
   ConsensusSettings,
   ConsensusWrite,
   SlotPlacement,
+  VoterPaths,
 } from "../../shared/consensus/consensus_port.ts";
 import { createdBallot } from "../../shared/consensus/ballot.ts";
 import type { Ballot, Value } from "../../shared/consensus/value.ts";
@@ -165,6 +166,7 @@ export function createWorld(options: WorldOptions): World {
       drops: 0,
       settled: 0,
     },
+    pathsOf: (node) => profile.slowness && pathsOf(world, node),
     observe: (node, output) => observe(world, node, output),
     emit: (node, output) => emit(world, node, output),
     ...(trace === undefined ? {} : { trace }),
@@ -178,8 +180,25 @@ export function addNode(world: World): SimNode {
   const node = createSimNode(
     asNodeId(world.profile.erasureEveryMs > 0 ? withCrowdedHash(name) : name),
   );
+  const { profile: { slowness }, prng } = world;
+  if (slowness && prng.chance(0.4)) node.delayMs = prng.between(0, slowness.delayMsMax);
+  if (slowness && prng.chance(0.4)) node.fsyncMs = prng.between(0, slowness.fsyncMsMax);
   world.nodes.set(node.id, node);
   return node;
+}
+
+function oneWayMs(world: World, node: SimNode, to: NodeId): number {
+  return to === node.id ? 0 : node.delayMs + (world.nodes.get(to)?.delayMs ?? 0);
+}
+
+function pathsOf(world: World, node: SimNode): VoterPaths {
+  return {
+    distanceMs: (id) => 2 * oneWayMs(world, node, id),
+    probe() {},
+    isResponsive: (id, silentMsMax) =>
+      !world.network.isCut(id, node.id) &&
+      world.queue.now - (world.nodes.get(id)?.silentSince ?? 0) <= silentMsMax,
+  };
 }
 
 /** Nodes that are up, also paused ones. */
@@ -360,5 +379,6 @@ function send(world: World, node: SimNode, output: ConsensusOutput & { kind: "se
     else arrive();
   };
   if (world.intercept?.({ from, to, body: message.body, deliver }) === true) return;
-  for (const delay of world.network.delays()) world.queue.put(world.queue.now + delay, deliver);
+  const earliestAt = world.queue.now + oneWayMs(world, node, to);
+  for (const delay of world.network.delays()) world.queue.put(earliestAt + delay, deliver);
 }

@@ -44,6 +44,7 @@ import { type Seat } from "./seat.ts";
 import { maySocketOpen } from "../../api/http/socket_origins.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import { type HealthFile, openHealthFile } from "../../engine/health/health_file.ts";
+import { voterPathsOf } from "../../engine/membership/voter_paths.ts";
 
 const startingAnswer = (resource: string) =>
   errorAnswer(asS3Error(starting), { resource, requestId: "" });
@@ -106,6 +107,7 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
     boot: identity.boot,
     database,
     network: host,
+    paths: voterPathsOf(host.streams, netmap),
     onFailed: fail,
     mayVote: options.disk.check.mayVote,
     now: steady.now,

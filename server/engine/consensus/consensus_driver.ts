@@ -17,6 +17,7 @@ import type {
   ConsensusStatus,
   Outcome,
   Proposal,
+  VoterPaths,
 } from "../../../shared/consensus/consensus_port.ts";
 import { questions } from "../../../shared/consensus/acceptor.ts";
 import { isOf } from "../../../shared/consensus/chain.ts";
@@ -63,6 +64,7 @@ export interface ConsensusDriverOptions {
   readonly database: Database;
   readonly network: Pick<Network, "channel">;
   readonly opinions: ConsensusOpinions;
+  readonly paths?: VoterPaths;
   /** Milliseconds that never go back (clock.ts): deadlines and pacing. */
   readonly now: () => number;
   /** Milliseconds since the epoch: stamps and the age of tombstones. */
@@ -185,6 +187,7 @@ class Driver implements ConsensusDriver {
       boot,
       prng: createPrng(seed),
       placement: ringPlacement,
+      paths: options.paths,
       disk: { saved: loadConsensus(database), rows: table.rows },
       settings: { ...consensusSettings, ...options.settings },
     });

@@ -302,7 +302,9 @@ export class Records {
     try {
       const sql = "INSERT OR REPLACE INTO clock_mark (one, ms) VALUES (1, ?)";
       // Without the mark, stamps go back only if the clock is set back before the next start.
-      await undefinedIf("metadata_full", this.#options.database.write([{ sql, params: [ms] }]));
+      // That does not justify an fsync: the next vote on this node makes the mark durable.
+      const written = this.#options.database.write([{ sql, params: [ms] }], { synced: false });
+      await undefinedIf("metadata_full", written);
       this.#reserved = ms;
     } finally {
       this.#reserving = undefined;
