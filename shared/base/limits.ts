@@ -81,12 +81,14 @@ export const recordMessageBytesMax = valueBytesMax + 256 * KiB;
 
 /** How long a change in a pool of two waits until the other member has it in its catalog. */
 export const secondCatalogMs = 1_000;
-/** How long an operation waits for a member's offer from an earlier pool. */
+/** A request for a member's offer from an earlier pool is retried after this much silence. */
 export const offerAskMs = 1_000;
 /** Votes on names kept for lists, and for how long: then the record sweep has found the names. */
 export const votedChangesMax = 8_192;
 export const votedChangesMs = 60_000;
-/** How long a list waits for other catalogs. After that it says that it may be stale. */
+/** A listing that needs a peer on a LAN is reported as stale after this much silence from it. */
+export const listingStallMs = 2_000;
+/** How long a listing waits for a catalog that is recovering from a crash. */
 export const freshCatalogMs = 1_000;
 
 /** Unsent bytes on one connection: a liveness frame may have to wait for them. */
@@ -236,6 +238,9 @@ export const pauseMs = 2_000;
 /** Liveness (SWIM): one probe a period. After half a period without an answer, others are asked. */
 export const swimPeriodMs = 1_000;
 export const swimProbeTimeoutMs = 500;
+/** The shortest intervals of routine probes and full exchanges with one distant member. */
+export const swimDistantProbeMs = 5_000;
+export const swimDistantExchangeMs = 60_000;
 /** How long a node that stops waits until the others have heard its goodbye. */
 export const swimGoodbyeMs = 1_000;
 export const swimHelpers = 3;

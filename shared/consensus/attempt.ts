@@ -46,6 +46,11 @@ export function isExtended(core: Core, operation: Operation): boolean {
   return responsive.length >= majority(voters.length);
 }
 
+/** P12: whether the operation's ballot is too old for any further request. */
+export function isExpired({ now, settings }: Core, { attemptAt }: Operation): boolean {
+  return now - attemptAt >= settings.attemptMsMax;
+}
+
 /** The voters whose reply could still complete a phase. Empty if a new ballot is needed. */
 export function awaitedVoters(operation: Operation): readonly NodeId[] {
   const { phase, voters, seen, accepted, refused, arriving } = operation;

@@ -24,6 +24,7 @@ import {
   attemptMs,
   awaitedVoters,
   isDuplicateRefusal,
+  isExpired,
   isExtended,
   maySkipAccept,
   mostArrive,
@@ -129,33 +130,11 @@ export function createProposer(
       const distanceMs = core.paths.distanceMs(asked[most - 1] ?? core.self);
       enter(operation, "fast", core.settings.fewReadMs + distanceMs);
       const isEnough = asked.slice(0, most).every((id) => core.alive.has(id));
-      return askMore(operation, isEnough ? most : asked.length);
+      return askMore(core, operation, isEnough ? most : asked.length);
     }
     if (acceptAtOnce(operation)) return;
     const ballot = nextBallot(core, operation);
     if (!create(operation, ballot)) prepare(operation, ballot);
-  }
-
-  function askMore(operation: Operation, count: number): void {
-    const { ask, key, unasked } = operation;
-    for (const to of unasked.slice(0, count)) core.send(to, { kind: "get", ask, key });
-    operation.unasked = unasked.slice(count);
-  }
-
-  /** Asks the others, and the silent ones again. @returns false if there is nobody to ask */
-  function askRest(operation: Operation): boolean {
-    const { phase, seen, deciders } = operation;
-    if (phase !== "fast") return false;
-    // Without a majority, a prepare would only make their disks busier.
-    if (core.now >= operation.until && seen.size < majority(deciders.length)) {
-      operation.unasked = deciders.filter((id) => !seen.has(id));
-      for (const id of operation.unasked) core.paths.probe(id);
-    }
-    if (operation.unasked.length === 0) return false;
-    operation.until = core.now + core.settings.fastReadMs +
-      Math.min(...operation.unasked.map(core.paths.distanceMs));
-    askMore(operation, operation.unasked.length);
-    return true;
   }
 
   /** P9: a majority keeps a ballot for this node's next change. @returns whether it was used */
@@ -224,7 +203,7 @@ export function createProposer(
   function resend(operation: Operation): boolean {
     const { request, voters } = operation;
     const awaited = awaitedVoters(operation);
-    if (request === undefined || awaited.length === 0 || isExpired(operation)) return false;
+    if (request === undefined || awaited.length === 0 || isExpired(core, operation)) return false;
     operation.timeouts += 1;
     operation.until = core.now + attemptMs(core, operation) + times.quorumMs(voters);
     for (const to of awaited) {
@@ -232,10 +211,6 @@ export function createProposer(
       core.send(to, request);
     }
     return true;
-  }
-
-  function isExpired({ attemptAt }: Operation): boolean {
-    return core.now - attemptAt >= core.settings.attemptMsMax;
   }
 
   function backOff(operation: Operation, most = core.settings.backoffMs.most): void {
@@ -251,7 +226,7 @@ export function createProposer(
     const shown = answerOf(answers, shownAt(core, operation));
     if (shown === undefined) {
       if (answers.some((one) => one.sole) || seen.size === deciders.length) return start(operation);
-      if (seen.size + unasked.length === deciders.length && askRest(operation)) return;
+      if (seen.size + unasked.length === deciders.length && askRest(core, operation)) return;
       return endIfMostArrive(operation);
     }
     if (showsLess(shown.value, known)) return start(operation);
@@ -267,7 +242,7 @@ export function createProposer(
     const sole = most ? undefined : [...operation.seen].find(([_, answer]) => answer.sole)?.[0];
     if (ballot === undefined) return;
     if (!most && sole === undefined) return endIfMostArrive(operation);
-    if (isExpired(operation)) return start(operation);
+    if (isExpired(core, operation)) return start(operation);
     const highest = highestOf([...operation.seen.values()]);
     const lacks = showsLess(highest, known);
     const found = lacks ? known : highest;
@@ -316,7 +291,7 @@ export function createProposer(
     if (body.kind === "arriving") {
       if (operation.phase === "create") return endCreate(operation, from);
       operation.arriving.add(from);
-      return askRest(operation) ? undefined : endIfMostArrive(operation);
+      return askRest(core, operation) ? undefined : endIfMostArrive(operation);
     }
     if (body.kind === "have") {
       if (operation.phase !== "fast" || body.ask !== operation.ask) return;
@@ -412,7 +387,7 @@ export function createProposer(
     tick() {
       for (const operation of firsts(queues)) {
         if (!inTime(operation) || core.now < operation.until) continue;
-        if (askRest(operation) || resend(operation)) continue;
+        if (askRest(core, operation) || resend(operation)) continue;
         if (operation.phase === "create") noteSilent(operation);
         if (operation.phase !== "prepare" && operation.phase !== "accept") start(operation);
         else {
@@ -438,4 +413,26 @@ export function createProposer(
 
 function firsts(queues: BusyMap<string, Operation[]>): Operation[] {
   return queues.items().flatMap((queue) => queue.slice(0, 1));
+}
+
+function askMore(core: Core, operation: Operation, count: number): void {
+  const { ask, key, unasked } = operation;
+  for (const to of unasked.slice(0, count)) core.send(to, { kind: "get", ask, key });
+  operation.unasked = unasked.slice(count);
+}
+
+/** Asks the others, and the silent ones again. @returns false if there is nobody to ask */
+function askRest(core: Core, operation: Operation): boolean {
+  const { phase, seen, deciders } = operation;
+  if (phase !== "fast") return false;
+  // Without a majority, a prepare would only make their disks busier.
+  if (core.now >= operation.until && seen.size < majority(deciders.length)) {
+    operation.unasked = deciders.filter((id) => !seen.has(id));
+    for (const id of operation.unasked) core.paths.probe(id);
+  }
+  if (operation.unasked.length === 0) return false;
+  operation.until = core.now + core.settings.fastReadMs +
+    Math.min(...operation.unasked.map(core.paths.distanceMs));
+  askMore(core, operation, operation.unasked.length);
+  return true;
 }

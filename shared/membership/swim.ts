@@ -26,6 +26,7 @@ import {
   send,
   type SwimCore,
   type SwimOutput,
+  type SwimTiming,
   tellAlive,
   tellProfile,
 } from "./swim_core.ts";
@@ -60,6 +61,8 @@ export interface SwimOptions {
   /** Persisted counter of starts, from 1. It makes facts of a new start newer than old ones. */
   readonly boot: number;
   readonly prng: Prng;
+  /** Without it, all members count as near. */
+  readonly timing?: SwimTiming;
   /** Members that had said goodbye before this start, with their incarnations. */
   readonly left?: ReadonlyMap<NodeId, number>;
 }
@@ -93,6 +96,7 @@ export function createSwim(options: SwimOptions): Swim {
     self: options.self,
     boot: options.boot,
     prng: options.prng,
+    timing: options.timing ?? { allowanceMs: () => 0, roundTrip: () => undefined },
     incarnation: options.boot * incarnationsPerBoot,
     profile: undefined,
     members: new Map(),
@@ -264,6 +268,8 @@ function freshMember(core: SwimCore, id: NodeId): MemberView {
     profile: undefined,
     heardAt: undefined,
     heardClock: -Infinity,
+    probedClock: -Infinity,
+    exchangedClock: -Infinity,
     pace: unknownPace,
   };
 }

@@ -18,13 +18,14 @@ import type { Prng } from "../base/prng.ts";
 import type { Liveness } from "./status.ts";
 import type { ProfileEntry, SwimBody, SwimMessage, Update } from "./swim_message.ts";
 import { type Pace, stretchAt } from "./swim_pace.ts";
+import type { RoundTrip } from "../base/round_trip.ts";
 
 /** What the driver does or reports, in order. */
 export type SwimOutput =
   | { readonly kind: "send"; readonly to: NodeId; readonly message: SwimMessage }
   | { readonly kind: "changed"; readonly id: NodeId; readonly state: Liveness }
   | { readonly kind: "profile"; readonly entry: ProfileEntry }
-  | { readonly kind: "answered"; readonly id: NodeId; readonly roundTripMs: number }
+  | { readonly kind: "answered"; readonly id: NodeId }
   /** A helper got an answer from a member before this node did. */
   | { readonly kind: "relayed"; readonly id: NodeId }
   | { readonly kind: "paused" }
@@ -48,6 +49,9 @@ export interface MemberView {
   heardClock: number;
   /** By `clock`. */
   pace: Pace;
+  /** The `clock` of the last routine probe, and of the last full exchange. */
+  probedClock: number;
+  exchangedClock: number;
 }
 
 /** A probe under way, by its sequence number. */
@@ -75,7 +79,14 @@ interface Rumour<Fact> {
   told: number;
 }
 
+/** The part of PeerTiming that SWIM reads. */
+export interface SwimTiming {
+  allowanceMs(id: NodeId): number;
+  roundTrip(id: NodeId): Pick<RoundTrip, "isDistant" | "smoothedMs"> | undefined;
+}
+
 export interface SwimCore {
+  readonly timing: SwimTiming;
   readonly self: NodeId;
   readonly boot: number;
   readonly prng: Prng;
@@ -127,6 +138,11 @@ export function stretchFor(core: SwimCore, member: MemberView | undefined): numb
     stretchAt(core.pace, core.clock),
     stretchAt(member?.pace ?? core.pace, core.clock),
   );
+}
+
+/** Whether a member is healthy and distant. Routine messages to it are sent less often. */
+export function isSpared(core: SwimCore, { id, state }: MemberView): boolean {
+  return state === "alive" && core.timing.roundTrip(id)?.isDistant === true;
 }
 
 /** Changes local health within its bounds. A positive `by` makes it worse. @throws never */

@@ -9,12 +9,13 @@
 
 import type { NodeId } from "../base/ids.ts";
 import {
+  swimDistantExchangeMs,
   swimExchangeBytesMax,
   swimExchangeMinMs,
   swimExchangeMsPerMember,
   swimLonelyMs,
 } from "../base/limits.ts";
-import { membersIn, send, type SwimCore, tellProfile, updateBytes } from "./swim_core.ts";
+import { isSpared, membersIn, send, type SwimCore, tellProfile, updateBytes } from "./swim_core.ts";
 import {
   isNewerProfile,
   type Known,
@@ -33,8 +34,14 @@ export function runExchanges(core: SwimCore): void {
   if (core.clock < core.due.exchange) return;
   const paused = core.pausedAt !== undefined;
   core.due.exchange = core.clock + (paused ? pausedRetryMs : exchangeInterval(core));
-  const partners = core.prng.shuffle(membersIn(core, ["alive", "suspect"]));
-  for (const { id } of partners.slice(0, paused ? pausedPartners : 1)) ask(core, id);
+  const partners = membersIn(core, ["alive", "suspect"]).filter((member) =>
+    paused || !isSpared(core, member) || member.profile === undefined ||
+    core.clock - member.exchangedClock >= swimDistantExchangeMs
+  );
+  for (const member of core.prng.shuffle(partners).slice(0, paused ? pausedPartners : 1)) {
+    member.exchangedClock = core.clock;
+    ask(core, member.id);
+  }
   if (paused && core.members.size === 0) resume(core);
 }
 

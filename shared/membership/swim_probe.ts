@@ -12,6 +12,7 @@
 import type { NodeId } from "../base/ids.ts";
 import {
   swimDeadProbeMs,
+  swimDistantProbeMs,
   swimHelpers,
   swimPeriodMs,
   swimProbesMax,
@@ -19,6 +20,7 @@ import {
 } from "../base/limits.ts";
 import {
   adjustHealth,
+  isSpared,
   membersIn,
   type Probe,
   send,
@@ -41,22 +43,29 @@ export function runProbes(core: SwimCore): void {
     if (core.clock >= relay.until) core.relays.delete(seq);
   }
   for (const [seq, probe] of core.probes) {
-    if (core.clock >= probe.until) failProbe(core, { seq, probe });
-    else if (core.clock >= probe.directUntil && probe.helpers.size === 0) {
+    const allowanceMs = core.timing.allowanceMs(probe.target);
+    if (core.clock >= probe.until + allowanceMs) failProbe(core, { seq, probe });
+    else if (core.clock >= probe.directUntil + allowanceMs / 2 && probe.helpers.size === 0) {
       askHelpers(core, { seq, probe });
     }
   }
   if (core.clock >= core.due.probe) {
     core.due.probe = core.clock + swimPeriodMs;
-    const target = nextTarget(core);
-    if (target !== undefined) probe(core, { target, now: core.lastNow ?? 0 });
+    probeRoutinely(core, nextTarget(core));
   }
   if (core.clock >= core.due.neighbour) {
     core.due.neighbour = core.clock + swimPeriodMs;
-    const target = neighbour(core);
-    if (target !== undefined) probe(core, { target, now: core.lastNow ?? 0 });
+    probeRoutinely(core, neighbour(core));
   }
   if (core.clock >= core.due.deadProbe) probeTheDead(core);
+}
+
+function probeRoutinely(core: SwimCore, target: NodeId | undefined): void {
+  const member = target && core.members.get(target);
+  if (!member) return;
+  if (isSpared(core, member) && core.clock - member.probedClock < swimDistantProbeMs) return;
+  member.probedClock = core.clock;
+  probe(core, { target: member.id, now: core.lastNow ?? 0 });
 }
 
 /** Probes one member that another one suspects, to agree or disagree soon. @throws never */
@@ -101,7 +110,7 @@ export function relay(
     asker: request.asker,
     seq: request.seq,
     nackAt: core.clock + nackAfterMs,
-    until: core.clock + swimPeriodMs,
+    until: core.clock + swimPeriodMs + core.timing.allowanceMs(request.target),
     nacked: false,
   });
   send(core, { to: request.target, body: { kind: "ping", seq: own } });
@@ -127,10 +136,8 @@ export function onAck(
   adjustHealth(core, -1);
   const member = core.members.get(found.target);
   if (member !== undefined) member.heardAt = answer.now;
-  if (answer.from === found.target) {
-    const roundTripMs = Math.max(0, answer.now - found.sentNow);
-    core.outputs.push({ kind: "answered", id: found.target, roundTripMs });
-  } else core.outputs.push({ kind: "relayed", id: found.target });
+  const kind = answer.from === found.target ? "answered" : "relayed";
+  core.outputs.push({ kind, id: found.target });
 }
 
 /** Notes that a helper is alive, but got no answer from the target. */
@@ -192,12 +199,13 @@ function nextTarget(core: SwimCore): NodeId | undefined {
   return undefined;
 }
 
-/** The member with the next higher id that is not dead or gone; after the last, the first. */
+/** The near, live member with the next higher ID, wrapping around after the last. */
 function neighbour(core: SwimCore): NodeId | undefined {
   let least: NodeId | undefined;
   let next: NodeId | undefined;
-  for (const { id, state } of core.members.values()) {
-    if (state === "dead" || state === "left") continue;
+  for (const member of core.members.values()) {
+    const { id, state } = member;
+    if (state === "dead" || state === "left" || isSpared(core, member)) continue;
     if (least === undefined || id < least) least = id;
     if (id > core.self && (next === undefined || id < next)) next = id;
   }

@@ -55,7 +55,7 @@ export function endSuspicions(core: SwimCore): void {
     const { suspicion, id, incarnation } = member;
     if (suspicion === undefined) continue;
     const stretch = stillSends(core, member) ? swimStretchMax : stretchFor(core, member);
-    const slowMs = swimSuspicionMinMs * stretch;
+    const slowMs = swimSuspicionMinMs * stretch + core.timing.allowanceMs(id);
     if (core.clock - suspicion.startedAt < Math.max(slowMs, patience(core, suspicion.by))) continue;
     believe(core, { member, update: { id, incarnation, state: "dead", by: core.self } });
   }
@@ -75,7 +75,8 @@ export function restartSuspicions(core: SwimCore): void {
  * first measure of a member's pace. After a sudden load, only this shows in time that it lives.
  */
 function stillSends(core: SwimCore, member: MemberView): boolean {
-  return core.clock - member.heardClock < swimSuspicionMinMs * stretchFor(core, member);
+  return core.clock - member.heardClock <
+    swimSuspicionMinMs * stretchFor(core, member) + core.timing.allowanceMs(member.id);
 }
 
 /** Milliseconds from suspicion to death. More members that agree make it shorter. */

@@ -124,7 +124,7 @@ export class PeerTimingMachine implements PeerTiming {
   }
 
   isStalled(peer: NodeId, baseMs: number): boolean {
-    return (this.#paths.get(peer)?.silentMs ?? 0) > baseMs + this.allowanceMs(peer);
+    return (this.#paths.get(peer)?.silentMs ?? 0) >= baseMs + this.allowanceMs(peer);
   }
 
   onStall(peer: NodeId, baseMs: number, callback: () => void): () => void {

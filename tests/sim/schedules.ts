@@ -108,13 +108,13 @@ function reusesBallot(stage: Stage): void {
 /** The old configuration left a value with a high round at one decider. It must stay beaten. */
 function ballotWithoutEpoch(stage: Stage): void {
   const [a, b, c, d, p, fresh] = [1, 2, 3, 4, 5, 6];
-  // Two attempts: the first reaches nobody. a and c promise the second one, and a accepts it.
+  // An operation that reaches nobody raises the round. a and c promise the next, and a accepts it.
   const deaf = stage.drop(letters(stage, ["prepare"], { from: [p] }));
-  stage.ask(p);
-  stage.pass(300);
+  stage.answered(p);
   deaf();
   stage.drop(letters(stage, ["prepare", "accept"], { from: [p], to: [b] }));
   stage.drop(letters(stage, ["accept"], { from: [p], to: [c] }));
+  stage.ask(p);
   stage.pass(600);
   stage.drop(letters(stage, ["prepare", "accept", "get"], { from: [p] }));
   const unread = stage.drop(letters(stage, ["slot-read"], { to: [a] }));

@@ -5,6 +5,7 @@ import assert from "node:assert/strict";
 import type { Request } from "./clients.ts";
 import { pauseNode } from "./sim_node.ts";
 import { createStage, type Stage } from "./stage.ts";
+import { calmNetwork } from "./sim_network.ts";
 
 const seeds = [1, 2, 3, 4, 5];
 const voters = [1, 2, 3];
@@ -28,6 +29,8 @@ Deno.test("a write costs each voter one fsync per phase at any latency, from the
     for (const fsyncMs of [30, 400, 1_000, 2_000]) {
       for (const [isNew, phases] of [[true, 1], [false, 2]] as const) {
         const stage = stageOf(seed);
+        // TCP keeps messages in order, so a promise precedes the reply to its retransmission.
+        stage.world.network.faults = { ...calmNetwork, delayMin: seed, delayMax: seed };
         const nodes = voters.map(stage.node);
         for (const node of nodes) Object.assign(node, { fsyncMs, fsyncs: 0 });
         for (let count = 0; count < 5; count++) timed(stage, 1, { key: `new${count}`, isNew });

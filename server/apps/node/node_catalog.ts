@@ -4,6 +4,7 @@
 import { messageOf } from "../../../shared/base/errors.ts";
 import {
   freshCatalogMs,
+  offerAskMs,
   recordMessageBytesMax,
   tombstoneAgeMs,
 } from "../../../shared/base/limits.ts";
@@ -25,6 +26,8 @@ import type { NodeNetwork } from "./node_network.ts";
 import { timed } from "./node_timings.ts";
 import type { EngineParts } from "./engine_parts.ts";
 import { CatalogRecovery } from "../../engine/names/catalog_recovery.ts";
+import type { RecordKey } from "../../../shared/consensus/value.ts";
+import { unlessStalled } from "../../platform/net/timing_driver.ts";
 
 const catalogChannel = {
   messageBytesMax: recordMessageBytesMax,
@@ -60,13 +63,11 @@ export async function makeCatalog(options: EngineParts): Promise<NodeCatalog> {
   const saved = { summaryFile, onRowsDiffer: options.disk.brake.countNames };
   const catalog = await Catalog.open({ database, tombstoneAgeMs, now: Date.now, ...saved });
   const channel = host.channel("catalog", catalogChannel);
-  const settle = async (makers: readonly NodeId[]) => {
-    const names = votes.unlisted(makers, catalog);
-    const reads = names.map((key) => records.read(key, { settle: true }));
-    for (const [at, { stale }] of (await Promise.all(reads)).entries()) {
-      requireCurrent({ name: names[at]?.name ?? "", stale });
-    }
+  const read = async (key: RecordKey) => {
+    const { stale } = await records.read(key, { settle: true });
+    requireCurrent({ name: key.name, stale });
   };
+  const settle: Settle = (makers) => votes.settle(makers, { catalog, read });
   const recovery: CatalogRecovery = new CatalogRecovery({
     database,
     catalog,
@@ -80,7 +81,16 @@ export async function makeCatalog(options: EngineParts): Promise<NodeCatalog> {
   const offers = makeOffers(options, { catalog, sync });
   const records = makeRecords(options, { catalog, channel, sync, operate: offers.operate });
   serveCatalog(options, { sync, catalog });
-  const catchUp = createFreshCatalog({ netmap, reach, log, sync, settle, catalog });
+  const catchUp = createFreshCatalog({
+    netmap,
+    reach,
+    log,
+    sync,
+    settle,
+    catalog,
+    streams: host.streams,
+    settledEpoch: () => options.network.consensus.status().settledEpoch,
+  });
   const freshCatalog: FreshCatalog = async (isNeeded) => {
     const isRecovered = recovery.isComplete || await recovery.completesWithin(freshCatalogMs);
     return await catchUp(isNeeded) && isRecovered;
@@ -112,6 +122,7 @@ function makeSync(
     prng,
     now: Date.now,
     nameOf: netmap.nameOf,
+    isDistant: (id) => host.timing.roundTrip(id)?.isDistant === true,
     gossip: {
       publish: (bytes) => {
         host.gossip.publish(newsTopic, bytes).catch((error) =>
@@ -175,7 +186,11 @@ function makeOffers(
       const own = consensus.roster()?.members.find(({ id }) => id === self);
       return own === undefined || own.offers === true;
     },
-    ask: (peer, key, signal) => sync.offeredBy(peer, key, signal),
+    ask: (peer, key) =>
+      unlessStalled(
+        { timing: host.timing, peer, baseMs: offerAskMs },
+        (signal) => sync.offeredBy(peer, key, signal),
+      ),
   });
 }
 

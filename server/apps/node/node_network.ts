@@ -100,7 +100,7 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
     history: () => consensus.history(),
   });
   const netmap: Netmap = membership.netmap;
-  const votes = new VotedChanges(() => performance.now());
+  const votes = new VotedChanges(() => performance.now(), (id) => host.timing.distanceMs(id) > 0);
   const steady = createSteadyClock({ wall: Date.now, monotonic: () => performance.now() });
   const consensus = createConsensusDriver({
     self,
@@ -123,7 +123,7 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
       now: awake.now,
     }),
     onBadMessage: (from, reason) => log.warn("consensus_bad_message", { from, reason }),
-    onVote: (register, version) => votes.note(register, version),
+    onVote: (register, vote) => votes.note(register, vote),
     othersVote: () => othersVote(netmap),
     onNoRoom: () => {
       if (!options.disk.blocks.use().full) {
@@ -176,9 +176,13 @@ async function makeMembership(
     prng,
     log,
     left: goodbyes.left,
+    timing: host.timing,
     channel: host.channel("swim", swimChannelLimits),
   });
-  const reach = createReach(() => performance.now());
+  const reach = createReach(() => performance.now(), {
+    timing: host.timing,
+    reachable: (id) => host.streams.reachable(id),
+  });
   const refused = new RefusedMembers(() => performance.now());
   host.onPeer((event) => refused.note(event));
   const netmap = createNetmap({

@@ -67,7 +67,7 @@ export function createChordCalls({ channel, network, stopped, answer, onBadReply
       try {
         await reach(to, signal);
         sent += 1;
-        const options = { timeoutMs: chordAskMs, signal };
+        const options = { timeoutMs: chordAskMs, signal: stopped };
         const reply = decodeChordReply(
           await channel.request(to.peer, encodeChord(request), options),
         );

@@ -22,6 +22,8 @@ export interface ClockWatchOptions {
 }
 
 const everyMs = 5_000;
+/** Clocks that agree are compared less often. A jump of this clock is noticed without a request. */
+const agreedRestMs = 60_000;
 const askedMax = 7;
 /** Half of the difference that others refuse, so this node notices first. */
 const offMsMin = stampAheadMsMax / 2;
@@ -113,6 +115,7 @@ export class ClockWatch {
     this.#base = this.#drift();
     const way = median < 0 ? "behind" : "ahead of";
     const progress = `${Math.round(Math.abs(median))} ms ${way} ${counted(ahead.length, "other")}`;
-    return { more: false, progress };
+    const isAgreed = off.length === 0 && ahead.length === asked.length;
+    return { more: false, progress, restMs: isAgreed ? agreedRestMs : everyMs };
   }
 }

@@ -85,7 +85,7 @@ export interface ConsensusDriverOptions {
   /** A peer sent bytes that are no message. */
   readonly onBadMessage?: (from: NodeId, reason: string) => void;
   /** This node accepted another member's change. */
-  readonly onVote?: (key: string, version: Ballot) => void;
+  readonly onVote?: (key: string, vote: { proposer: NodeId; version: Ballot }) => void;
 }
 
 /** What this node's catalog knows about registers (CONSENSUS.md H5). */
@@ -367,7 +367,9 @@ class Driver implements ConsensusDriver {
         this.#outbox.put(outputs);
         if (next.kind !== "message" || next.from === this.#options.self) continue;
         const voted = acceptedChange(next, outputs);
-        if (voted !== undefined) this.#options.onVote?.(voted.key, voted.version);
+        if (voted) {
+          this.#options.onVote?.(voted.key, { proposer: next.from, version: voted.version });
+        }
       }
     } catch (thrown) {
       this.#fail(thrown);

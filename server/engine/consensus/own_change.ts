@@ -1,5 +1,5 @@
 // Finds the changes in record messages. A member sends its own changes, and may repeat those of
-// others. Only its own ones count as votes for lists (voted_changes.ts).
+// others. Listings need both, since a repeated value may include a change of the sender.
 
 import type { NodeId } from "../../../shared/base/ids.ts";
 import type {
@@ -27,15 +27,16 @@ function changeBy(from: NodeId, { body }: ConsensusMessage) {
 }
 
 /**
- * The sender's own change, if this node accepted it in the step with these outputs. Of rivals that
+ * The proposed value, if this node accepted it in the step with these outputs. Of rivals that
  * create one key, most are refused: a list must not look for them. @throws never
  */
 export function acceptedChange(
-  { from, message }: Pick<Extract<ConsensusInput, { kind: "message" }>, "from" | "message">,
+  { message: { body } }: Pick<Extract<ConsensusInput, { kind: "message" }>, "message">,
   outputs: readonly ConsensusOutput[],
 ) {
-  const made = changeBy(from, message);
-  const isAccepted = made !== undefined &&
-    outputs.some((output) => output.kind === "send" && output.message.body.kind === "accepted");
-  return isAccepted ? made : undefined;
+  if (body.kind !== "accept" && body.kind !== "create" || body.value === null) return undefined;
+  const isAccepted = outputs.some((output) =>
+    output.kind === "send" && output.message.body.kind === "accepted"
+  );
+  return isAccepted ? { key: body.key, version: body.value.version } : undefined;
 }

@@ -3,18 +3,20 @@
 // that lists and pushes wait for them once and not each time.
 //
 //   doubt() -> silent: lists ask the others instead -> an answer: as before
-//                                                   -> none for a second: cut, and gets no blocks
+//                                                   -> stalled: cut, and gets no blocks
 //
 // A silent member is asked again while somebody needs it, at most once a second.
 
 import { hasCode } from "../../../shared/base/errors.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
 import { rosterMembersMax } from "../../../shared/base/limits.ts";
+import type { PeerTiming } from "../../../shared/peer/peer_timing.ts";
+import { unlessStalled } from "../../platform/net/timing_driver.ts";
 
 export interface Reach {
   /** Whether a member has not answered yet since it was doubted. */
   isSilent(id: NodeId): boolean;
-  /** Whether it has not answered for more than a second. */
+  /** Whether it is silent, and also disconnected or stalled. A slow member is never cut. */
   isCut(id: NodeId): boolean;
   /** Notes that a member did not answer in time. `ask` resolves when it answers. */
   doubt(id: NodeId, ask: (signal: AbortSignal) => Promise<unknown>): void;
@@ -23,24 +25,32 @@ export interface Reach {
 interface Silence {
   readonly ask: (signal: AbortSignal) => Promise<unknown>;
   askedAt: number;
-  isCut: boolean;
+  hasFailed: boolean;
 }
 
-const askMs = 1_000;
+const stallMs = 1_000;
 const againMs = 2_000;
 
 /** No method throws. @param now milliseconds that never go back */
-export function createReach(now: () => number): Reach {
+export function createReach(
+  now: () => number,
+  { timing, reachable }: {
+    readonly timing: Pick<PeerTiming, "onStall" | "isStalled">;
+    readonly reachable: (id: NodeId) => boolean;
+  },
+): Reach {
   const silent = new Map<NodeId, Silence>();
 
   async function ask(id: NodeId, silence: Silence): Promise<void> {
-    silence.askedAt = now();
+    silence.askedAt = Infinity; // a slow request must not be repeated while it runs
+    const askedAt = now();
     try {
-      await silence.ask(AbortSignal.timeout(askMs));
+      await unlessStalled({ timing, peer: id, baseMs: stallMs }, silence.ask);
       silent.delete(id);
     } catch (error) {
+      silence.askedAt = askedAt;
       // A refusal is an answer, too.
-      if (hasCode(error, "timeout", "unreachable")) silence.isCut = true;
+      if (hasCode(error, "timeout", "unreachable")) silence.hasFailed = true;
       else silent.delete(id);
     }
   }
@@ -53,12 +63,13 @@ export function createReach(now: () => number): Reach {
 
   return {
     isSilent: (id) => silenceOf(id) !== undefined,
-    isCut: (id) => silenceOf(id)?.isCut === true,
+    isCut: (id) =>
+      silenceOf(id)?.hasFailed === true && (!reachable(id) || timing.isStalled(id, stallMs)),
     doubt(id, how) {
       if (silent.has(id)) return;
       // Members that left for good never answer. Those that remain are doubted again.
       if (silent.size >= rosterMembersMax) silent.clear();
-      const silence = { ask: how, askedAt: now(), isCut: false };
+      const silence = { ask: how, askedAt: now(), hasFailed: false };
       silent.set(id, silence);
       void ask(id, silence);
     },

@@ -1,5 +1,4 @@
-// Runs SWIM (shared/membership/swim.ts): its timer, its channel, and a live view of its beliefs. It
-// also measures round trips.
+// Runs SWIM (shared/membership/swim.ts): its timer, its channel, and a live view of its beliefs.
 //
 // Its clock is monotonic, so a wrong wall clock has no effect. A wrong message is logged and
 // dropped. Its sender is an admitted member, so it is a bug or another version, not an attack.
@@ -71,16 +70,12 @@ export interface SeenMember extends Belief {
   readonly facts: Profile | undefined;
 }
 
-/** Weight of the newest round trip: about the last eight count. */
-const roundTripWeight = 1 / 8;
-
 /** SWIM of one node. Methods never throw unless they say so. */
 export class SwimDriver {
   readonly #options: SwimDriverOptions;
   readonly #clock: SwimClock;
   readonly #swim: Swim;
   readonly #listeners = new Set<(event: LivenessEvent) => void>();
-  readonly #roundTrips = new Map<NodeId, number>();
   readonly #answeredAt = new Map<NodeId, number>();
   readonly #profiles = new Map<NodeId, Profile>();
   #ownProfile: Profile | undefined;
@@ -90,10 +85,9 @@ export class SwimDriver {
   #stopped = false;
 
   constructor(options: SwimDriverOptions) {
-    const { self, boot, prng, left = new Map() } = options;
     this.#options = options;
     this.#clock = options.clock ?? systemClock;
-    this.#swim = createSwim({ self, boot, prng, left });
+    this.#swim = createSwim(options);
     options.channel.handle((from, bytes) => this.#receive(from, bytes));
   }
 
@@ -136,9 +130,7 @@ export class SwimDriver {
   setMembers(ids: readonly NodeId[]): void {
     const wanted = new Set(ids);
     for (const id of this.#profiles.keys()) if (!wanted.has(id)) this.#profiles.delete(id);
-    for (const known of [this.#roundTrips, this.#answeredAt]) {
-      for (const id of known.keys()) if (!wanted.has(id)) known.delete(id);
-    }
+    for (const id of this.#answeredAt.keys()) if (!wanted.has(id)) this.#answeredAt.delete(id);
     this.#step({ kind: "members", ids });
   }
 
@@ -170,7 +162,7 @@ export class SwimDriver {
     return this.#swim.beliefs().map((belief) => ({
       ...belief,
       heardMsAgo: belief.heardAt === undefined ? undefined : Math.max(0, now - belief.heardAt),
-      roundTripMs: this.#roundTrips.get(belief.id),
+      roundTripMs: this.#options.timing?.roundTrip(belief.id)?.smoothedMs,
       facts: this.#profiles.get(belief.id),
     }));
   }
@@ -251,7 +243,6 @@ export class SwimDriver {
         this.#takeProfile(output.entry.id, output.entry.body);
         return;
       case "answered":
-        this.#smooth(output.id, output.roundTripMs);
         this.#answeredAt.set(output.id, this.#clock.now());
         return;
       case "relayed":
@@ -275,11 +266,6 @@ export class SwimDriver {
     } catch (thrown) {
       this.#options.log.warn("profile_refused", { id, reason: messageOf(thrown) });
     }
-  }
-
-  #smooth(id: NodeId, roundTripMs: number): void {
-    const before = this.#roundTrips.get(id) ?? roundTripMs;
-    this.#roundTrips.set(id, before + (roundTripMs - before) * roundTripWeight);
   }
 
   #emit(event: LivenessEvent): void {

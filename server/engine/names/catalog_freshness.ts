@@ -1,103 +1,106 @@
-// Makes lists complete. A list comes from this node's catalog, which may lack the newest changes of
-// other nodes. So before a list begins, this node asks all members that answer for what it lacks of
-// their catalogs. Most often this costs one small message each. The list then has every change that
-// any of them had acknowledged.
+// Makes listings complete. The local catalog may lack the newest changes of other nodes, so before
+// a listing this node fetches what it lacks from a set of peers, usually with one small message
+// each. For members outside that set, the peers and this node look up their recent votes instead.
 //
-// A member may answer others and not this node. After a short wait it counts as one that is away:
-// the others then look for its last changes among their votes. If they may not know them all, this
-// node waits longer for the member itself.
+// If a peer is late and another set can do without it, both attempts run, and the first to finish
+// wins. Otherwise the listing keeps waiting for that peer.
 //
-// Callers share a round of questions. A caller that comes during one waits for the next, since the
-// present one may have missed newer changes.
+// Callers share a round. A caller that arrives during a round waits for the next one, because the
+// current one may have missed newer changes.
 
 import type { NodeId } from "../../../shared/base/ids.ts";
-import { freshCatalogMs } from "../../../shared/base/limits.ts";
+import type { ListingPlan } from "../../../shared/membership/listing_plan.ts";
 
-/** How long a list waits for a silent member. Then the others tell what that one changed. */
-const silentMs = 250;
+/** The shortest wait for a peer before a second attempt starts without it. */
+const hedgeMsMin = 250;
+const roundMsMax = 30_000;
+
+/** `silent`: no response. `refused`: the node responded that it may lack changes. */
+export type QueryResult = "done" | "silent" | "refused";
 
 export interface FreshnessOptions {
-  /** Other members that seem alive and have not been silent lately, connected or not. */
-  readonly peers: () => readonly NodeId[];
-  /** Members that do not answer. Perhaps only their deciders know their last changes. */
-  readonly away: () => readonly NodeId[];
-  /** Whether `peers` know each change that was answered, also those of silent members. */
-  readonly knowAll: () => boolean;
-  /** Adds the changes of `makers` to a peer's catalog, or to this node's if `peer` is undefined. */
-  readonly settle: (
-    peer: NodeId | undefined,
-    makers: readonly NodeId[],
-    signal: AbortSignal,
-  ) => Promise<void>;
-  /** Takes what this node lacks of a peer's catalog. @throws when the peer does not answer */
-  readonly catchUp: (peer: NodeId, signal: AbortSignal) => Promise<unknown>;
-  /** Gets each failed comparison. If `peers` then lacks this peer, the others are asked again. */
-  readonly onFailed: (peer: NodeId | undefined, error: unknown) => void;
+  /** Chooses the fastest sufficient set of peers that avoids `excluded`, if there is one. */
+  readonly plan: (excluded: ReadonlySet<NodeId>) => ListingPlan;
+  /**
+   * Fetches a peer's changes, including those of `omitted` members that it voted for. An undefined
+   * peer means this node. It never rejects.
+   */
+  readonly query: (peer: NodeId | undefined, omitted: readonly NodeId[]) => Promise<QueryResult>;
+  /** Reports a peer that later rounds should avoid until it responds. */
+  readonly onLate: (peer: NodeId) => void;
 }
 
 /**
- * Returns a function that asks for a round of questions. It waits for a round that began after
- * the call, and resolves with true when all members answered. A round takes little more than
- * freshCatalogMs, and may have to wait for the one before. @throws as `peers` does
+ * Returns a function that waits for a round that starts after the call. It resolves with true if
+ * the catalog then has every change that was acknowledged before. @throws as `plan` does
  */
 export function createFreshness(options: FreshnessOptions): () => Promise<boolean> {
   let running = Promise.resolve(true);
   let next: Promise<boolean> | undefined;
-
-  /** @returns those that did not answer; undefined stands for this node */
-  async function ask(
-    asked: readonly (NodeId | undefined)[],
-    ms: number,
-  ): Promise<readonly (NodeId | undefined)[]> {
-    const away = options.away().filter((id) => !asked.includes(id));
-    const over = new AbortController();
-    const timer = setTimeout(() => over.abort(), ms);
-    const compared = asked.map((peer) => answered(options, { peer, away, signal: over.signal }));
-    const answers = await Promise.all(compared);
-    clearTimeout(timer);
-    return asked.filter((_, at) => !answers[at]);
-  }
-
-  async function round(): Promise<boolean> {
-    const isHasty = options.away().length === 0;
-    const isWhole = options.knowAll(); // a silent member may answer again before the others have
-    const first = [undefined, ...options.peers()];
-    const failed = await ask(first, isHasty ? silentMs : freshCatalogMs);
-    const peers = options.peers();
-    if (failed.length === 0) {
-      const back = peers.filter((peer) => !first.includes(peer));
-      return isWhole || options.knowAll() && (await ask(back, silentMs)).length === 0;
-    }
-    if (failed.some((peer) => peer === undefined || peers.includes(peer))) return false;
-    const next = options.knowAll() ? [undefined, ...peers] : isHasty ? failed : [];
-    return next.length > 0 && (await ask(next, freshCatalogMs)).length === 0;
-  }
-
   return () => {
     const begin = () => {
       next = undefined;
-      running = round();
+      running = runRound(options);
       return running;
     };
-    next ??= running.then(begin, begin); // the callers of a failed round have got its error
+    next ??= running.then(begin, begin); // the callers of a failed round have received its error
     return next;
   };
 }
 
-async function answered(
-  { settle, catchUp, onFailed }: FreshnessOptions,
-  { peer, away, signal }: {
-    readonly peer: NodeId | undefined;
-    readonly away: readonly NodeId[];
-    readonly signal: AbortSignal;
-  },
-): Promise<boolean> {
+async function runRound({ plan, query, onLate }: FreshnessOptions): Promise<boolean> {
+  const first = plan(new Set());
+  const result = Promise.withResolvers<boolean>();
+  const excluded = new Set<NodeId>();
+  const limit = setTimeout(() => result.resolve(false), roundMsMax);
+  let hedgeTimer: ReturnType<typeof setTimeout> | undefined;
+  let [running, isOver] = [0, false];
+
+  async function attempt({ peers, omitted, isSufficient }: ListingPlan): Promise<void> {
+    const beganAt = performance.now();
+    const missing = new Set(peers);
+    let isHedged = false;
+    const hedge = () => {
+      if (isOver || isHedged || missing.size === 0) return;
+      const other = plan(excluded.union(missing));
+      if (!other.isSufficient) return;
+      isHedged = true;
+      for (const peer of missing) {
+        excluded.add(peer);
+        onLate(peer);
+      }
+      attempt(other).catch(result.reject);
+    };
+    const scheduleHedge = () => {
+      if (isOver || isHedged) return;
+      clearTimeout(hedgeTimer);
+      // A second attempt takes about twice as long as the responses so far have taken.
+      const tookMs = performance.now() - beganAt;
+      if (missing.size > 0) {
+        hedgeTimer = setTimeout(hedge, Math.max(hedgeMsMin - tookMs, 2 * tookMs));
+      }
+    };
+    running += 1;
+    scheduleHedge();
+    const results = await Promise.all([undefined, ...peers].map(async (peer) => {
+      const outcome = await query(peer, omitted);
+      if (peer === undefined) return outcome;
+      if (outcome === "silent") onLate(peer);
+      else missing.delete(peer);
+      scheduleHedge();
+      return outcome;
+    }));
+    if (results.every((outcome) => outcome === "done")) return result.resolve(isSufficient);
+    hedge();
+    if (--running === 0) result.resolve(false);
+  }
+
   try {
-    if (away.length > 0) await settle(peer, away, signal);
-    if (peer !== undefined) await catchUp(peer, signal);
-    return true;
-  } catch (error) {
-    onFailed(peer, error);
-    return false;
+    attempt(first).catch(result.reject);
+    return await result.promise;
+  } finally {
+    isOver = true;
+    clearTimeout(limit);
+    clearTimeout(hedgeTimer);
   }
 }

@@ -61,12 +61,17 @@ export interface CatalogSyncOptions extends CatalogComparisonOptions {
   /** Whether this node is the only member. */
   readonly alone: () => boolean;
   readonly nameOf: (node: NodeId) => string;
+  readonly isDistant?: (node: NodeId) => boolean;
   readonly recovery?: Pick<CatalogRecovery, "isComplete" | "hasAttempted" | "completesWithin">;
 }
 
 const everyMs = 5_000;
-/** A note of each comparison would wake the disk for ever. Only days matter (T4). */
-const comparedNoteMs = 600_000;
+/** A distant peer is compared this seldom while nothing changes, to save traffic. */
+const distantEveryMs = 30_000;
+/** An idle node stores the time of its last comparison daily, so that its disk can sleep (T4). */
+const comparedNoteMs = catalogStaleMsMax / 15;
+/** The same while the catalog changes. After a long outage, the newest time wins (renewOld). */
+const busyNoteMs = 600_000;
 
 /** Keeps one catalog equal to those of the other members. */
 export class CatalogSync {
@@ -76,6 +81,9 @@ export class CatalogSync {
   /** Entries from gossip that wait for their commit. */
   #heard = 0;
   #synced = false;
+  #lastMark = "";
+  /** When each peer was last compared without finding a difference. */
+  readonly #equalAt = new Map<NodeId, number>();
   readonly #startedAt: number;
   #following: Pick<Roster, "lineage"> | undefined;
   #suggested: NodeId | undefined;
@@ -147,6 +155,7 @@ export class CatalogSync {
 
   /** Compares soon, since peers came or the lineage changed. */
   wake(): void {
+    this.#equalAt.clear();
     this.#wake();
   }
 
@@ -306,7 +315,9 @@ export class CatalogSync {
     await catalog.audit();
     const suggested = this.#suggested;
     this.#suggested = undefined;
-    const order = prng.shuffle(peers());
+    const usable = peers();
+    const order = prng.shuffle(usable.filter((peer) => peer === suggested || this.#isDue(peer)));
+    if (order.length === 0 && usable.length > 0) return { more: false, progress: "up to date" };
     order.sort((one, other) => Number(other === suggested) - Number(one === suggested));
     const { era } = catalog;
     for (const peer of order) {
@@ -316,8 +327,11 @@ export class CatalogSync {
       }
       if (took === undefined) continue;
       this.#synced = true;
+      if (took === 0) this.#equalAt.set(peer, now());
+      const noteMs = `${catalog.mark}` === this.#lastMark ? comparedNoteMs : busyNoteMs;
+      this.#lastMark = `${catalog.mark}`;
       // Members that are cut off from the council may all lack the same deletions.
-      if (this.#options.inTouch()) await this.#noteCompared(beganAt, comparedNoteMs);
+      if (this.#options.inTouch()) await this.#noteCompared(beganAt, noteMs);
       const name = this.#options.nameOf(peer);
       return { more: false, progress: `compared with ${name}, ${counted(took, "entry")} received` };
     }
@@ -325,6 +339,12 @@ export class CatalogSync {
       more: false,
       progress: `waiting: no peer is ready to synchronize the file catalog (tried ${order.length})`,
     };
+  }
+
+  #isDue(peer: NodeId): boolean {
+    const { isDistant, now } = this.#options;
+    if (!this.#synced || !isDistant?.(peer)) return true;
+    return Math.abs(now() - (this.#equalAt.get(peer) ?? 0)) >= distantEveryMs;
   }
 
   /**
@@ -372,7 +392,7 @@ export class CatalogSync {
   /** The only member has the newest catalog. This notes it from time to time. */
   async #noteAlone(): Promise<void> {
     const { alone, now } = this.#options;
-    if (alone()) await this.#noteCompared(now(), catalogStaleMsMax / 15);
+    if (alone()) await this.#noteCompared(now(), comparedNoteMs);
   }
 
   /**

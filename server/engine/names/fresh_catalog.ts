@@ -1,63 +1,103 @@
-// Decides whom a list asks for their last changes, and whether the list is complete afterwards.
-// catalog_freshness.ts asks the questions.
+// Connects the freshness check of listings to a node's membership, peer timing and catalog.
+// listing_plan.ts chooses the peers, and catalog_freshness.ts schedules the queries.
 
 import { hasCode } from "../../../shared/base/errors.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
-import { majority } from "../../../shared/consensus/roster_change.ts";
+import { listingStallMs } from "../../../shared/base/limits.ts";
+import { type ListingPlan, planListing } from "../../../shared/membership/listing_plan.ts";
 import { voterCount } from "../../../shared/ring/voters.ts";
+import type { StreamPort } from "../../platform/net/stream_port.ts";
+import { unlessStalled } from "../../platform/net/timing_driver.ts";
 import type { Log } from "../../platform/work/log.ts";
-import { orAborted } from "../../platform/work/until_aborted.ts";
 import type { Netmap } from "../membership/netmap.ts";
-import { hearsCouncil } from "../membership/opinions.ts";
 import type { Reach } from "../membership/reach.ts";
 import type { Catalog } from "./catalog.ts";
-import { createFreshness } from "./catalog_freshness.ts";
+import { createFreshness, type QueryResult } from "./catalog_freshness.ts";
 import type { CatalogSync, CatalogSyncOptions } from "./catalog_sync.ts";
 import type { FreshCatalog } from "./fresh_page.ts";
 
 interface FreshCatalogPorts extends Pick<CatalogSyncOptions, "settle"> {
   readonly netmap: Netmap;
   readonly reach: Reach;
+  readonly streams: Pick<StreamPort, "timing" | "onPeer">;
+  /** The last epoch in which all voters were serving their slots. */
+  readonly settledEpoch: () => number;
   readonly log: Log;
   readonly sync: CatalogSync;
-  readonly catalog: Pick<Catalog, "settled" | "failures">;
+  readonly catalog: Pick<Catalog, "settled" | "failures" | "era">;
 }
 
-/** The FreshCatalog of a node. */
-export function createFreshCatalog(
-  { netmap, reach, log, sync, settle, catalog }: FreshCatalogPorts,
-): FreshCatalog {
-  const members = () => netmap.roster()?.members ?? [];
-  const voters = () => voterCount(netmap.roster() ?? { members: [] });
-  const doubt = (peer: NodeId) => reach.doubt(peer, (signal) => sync.ping(peer, signal));
+/** Creates the FreshCatalog of a node. */
+export function createFreshCatalog(ports: FreshCatalogPorts): FreshCatalog {
+  const { netmap, reach, log, sync, catalog, streams: { timing } } = ports;
+  const onLate = (peer: NodeId) => reach.doubt(peer, (signal) => sync.ping(peer, signal));
   netmap.onEvent((event) => {
-    if (event.kind === "relayed") doubt(event.id);
+    if (event.kind === "relayed") onLate(event.id);
   });
-  const peers = () => netmap.aliveOthers().filter((id) => !reach.isSilent(id));
-  const away = () => {
-    const answering = new Set([netmap.self, ...peers()]);
-    return members().map(({ id }) => id).filter((id) => !answering.has(id));
-  };
-  const compared = createFreshness({
-    peers,
-    away,
-    // Most voters of a name know its last change, so one of them answers if fewer are away.
-    knowAll: () =>
-      away().length < Math.max(2, majority(voters())) && peers().length > 0 ||
-      netmap.aliveOthers().every((id) => !reach.isSilent(id)),
-    settle: (peer, makers, signal) =>
-      peer === undefined ? orAborted(settle(makers), signal) : sync.settleAt(peer, makers, signal),
-    catchUp: (peer, signal) => sync.catchUp(peer, signal),
-    onFailed: (peer, error) => {
+  const coverage = trackCoverage(ports);
+
+  function plan(excluded: ReadonlySet<NodeId>): ListingPlan {
+    const { self } = netmap;
+    const roster = netmap.roster() ?? { members: [], council: [] };
+    const others = roster.members.filter(({ id }) => id !== self).map(({ id }) => ({
+      id,
+      state: netmap.stateOf(id),
+      isSilent: reach.isSilent(id),
+      isSkippable: timing.distanceMs(id) > 0 && coverage.has(id),
+    }));
+    return planListing(others, { council: roster.council, voters: voterCount(roster), excluded });
+  }
+
+  async function queryPeer(peer: NodeId, omitted: readonly NodeId[]): Promise<void> {
+    const confirm = coverage.begin(peer);
+    await unlessStalled({ timing, peer, baseMs: listingStallMs }, async (signal) => {
+      if (omitted.length > 0) await sync.settleAt(peer, omitted, signal);
+      await sync.catchUp(peer, signal);
+    });
+    confirm();
+  }
+
+  async function query(peer: NodeId | undefined, omitted: readonly NodeId[]): Promise<QueryResult> {
+    if (peer !== undefined && timing.isStalled(peer, listingStallMs)) return "silent";
+    try {
+      if (peer !== undefined) await queryPeer(peer, omitted);
+      else if (omitted.length > 0) await ports.settle(omitted);
+      return "done";
+    } catch (error) {
       log.debug("list_not_fresh", { peer, error });
-      if (peer !== undefined && hasCode(error, "timeout", "unreachable")) doubt(peer);
-    },
-  });
+      return hasCode(error, "timeout", "unreachable") ? "silent" : "refused";
+    }
+  }
+
+  const refresh = createFreshness({ plan, query, onLate });
   return async (isNeeded) => {
     const { failures } = catalog;
-    const lacksOffers = members().some(({ offers }) => offers === true);
-    const isFresh = await compared();
+    const lacksOffers = netmap.roster()?.members.some(({ offers }) => offers === true);
+    const isFresh = await refresh();
     if (await isNeeded?.() ?? true) await catalog.settled();
-    return isFresh && failures === catalog.failures && !lacksOffers && hearsCouncil(netmap);
+    return isFresh && failures === catalog.failures && !lacksOffers;
+  };
+}
+
+/**
+ * Tracks the peers whose unseen changes can all be found among recent votes. A new or restarted
+ * voter may lack earlier votes, so after such an event each peer must be queried directly once.
+ */
+function trackCoverage({ streams, netmap, catalog, settledEpoch }: FreshCatalogPorts) {
+  const queriedIn = new Map<NodeId, string>();
+  let connections = 0;
+  streams.onPeer((event) => {
+    if (event.kind === "admitted" && event.role === "member") connections += 1;
+    if (event.kind === "gone") queriedIn.delete(event.id);
+  });
+  const basis = () => `${netmap.roster()?.epoch} ${connections} ${catalog.era} ${catalog.failures}`;
+  return {
+    has: (peer: NodeId): boolean => queriedIn.get(peer) === basis(),
+    /** Starts a direct query. @returns a function to call if it succeeds */
+    begin(peer: NodeId): () => void {
+      const began = basis();
+      const counts = queriedIn.get(peer) !== began && settledEpoch() === netmap.roster()?.epoch;
+      return () => void (counts && queriedIn.set(peer, began));
+    },
   };
 }

@@ -9,7 +9,7 @@
 
 import { counted } from "../../../shared/base/words.ts";
 import { asLineage, type Lineage, type NodeId } from "../../../shared/base/ids.ts";
-import { offerAskMs, operationDeadlineMs } from "../../../shared/base/limits.ts";
+import { operationDeadlineMs } from "../../../shared/base/limits.ts";
 import type { Change, Outcome } from "../../../shared/consensus/consensus_port.ts";
 import {
   latestOf,
@@ -53,11 +53,7 @@ export interface OffersOptions {
   /** Whether this node may have offers, by the roster. */
   readonly mayOffer: () => boolean;
   /** What one of them offers under a key. @throws {SkyringError} it does not answer */
-  readonly ask: (
-    peer: NodeId,
-    key: RecordKey,
-    signal: AbortSignal,
-  ) => Promise<OfferedValue | undefined>;
+  readonly ask: (peer: NodeId, key: RecordKey) => Promise<OfferedValue | undefined>;
   /** Whether the present pool has switched a feature on. If not, this asks for it. */
   readonly hasFeature: (name: string) => boolean;
   /** Called for a file that got a second name, because the pool has another one of its name. */
@@ -162,8 +158,7 @@ async function offeredByOthers(
   for (;;) {
     const others = offering() ?? [];
     if (others.length === 0) return [];
-    const signal = AbortSignal.timeout(offerAskMs);
-    const answers = await Promise.allSettled(others.map((peer) => ask(peer, key, signal)));
+    const answers = await Promise.allSettled(others.map((peer) => ask(peer, key)));
     const offers = answers.flatMap((one) => one.status === "fulfilled" ? [one.value] : []);
     if (offers.length === others.length) return offers.flatMap((offer) => offer ?? []);
     if (now() + askAgainMs >= deadlineAt) return undefined;

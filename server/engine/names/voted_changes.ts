@@ -1,7 +1,7 @@
 // Changes that this node voted on recently. A writer tells the other catalogs shortly after it has
 // answered its client. If it stops before that, only the deciders' registers have the name. So each
-// node looks through its votes for a member that has gone, and again before a list begins. It reads
-// the names that its catalog lacks through a quorum.
+// node looks through its votes for a member that has gone, or that a listing does not query. It
+// reads the names that its catalog lacks through a quorum.
 //
 // Votes are in memory, and only until the record sweep has found the same names.
 
@@ -9,11 +9,17 @@ import type { NodeId } from "../../../shared/base/ids.ts";
 import { votedChangesMax, votedChangesMs } from "../../../shared/base/limits.ts";
 import { RecentMap } from "../../../shared/base/recent_map.ts";
 import { compareBallots } from "../../../shared/consensus/ballot.ts";
-import { recordKeyOf } from "../../../shared/consensus/register_key.ts";
+import { recordKeyOf, registerKey } from "../../../shared/consensus/register_key.ts";
 import type { Ballot, RecordKey } from "../../../shared/consensus/value.ts";
 import type { Catalog } from "./catalog.ts";
+import { forEachConcurrent } from "../../platform/work/semaphore.ts";
+
+/** Well below the number of operations that consensus accepts at once. */
+const readsAtOnce = 512;
 
 interface Vote {
+  readonly register: string;
+  readonly proposer: NodeId;
   readonly version: Ballot;
   readonly at: number;
 }
@@ -21,31 +27,62 @@ interface Vote {
 /** The votes of one node. Methods throw only as the catalog's reads do. */
 export class VotedChanges {
   readonly #now: () => number;
-  /** The last vote on each register, oldest first. */
-  readonly #votes = new RecentMap<string, Vote>(votedChangesMax);
+  readonly #isDistant: (id: NodeId) => boolean;
+  /** The last vote for each proposer and register. A rival's later vote must not hide a change. */
+  readonly #near = new RecentMap<string, Vote>(votedChangesMax);
+  /** Listings rely on votes for distant proposers, so a burst of local writes cannot evict them. */
+  readonly #distant = new RecentMap<string, Vote>(votedChangesMax);
   #lastAt = -Infinity;
 
   /** @param now milliseconds that never go back */
-  constructor(now: () => number) {
+  constructor(now: () => number, isDistant: (id: NodeId) => boolean) {
+    this.#isDistant = isDistant;
     this.#now = now;
   }
 
   /** Notes a change that another member asked this node to accept. */
-  note(register: string, version: Ballot): void {
+  note(register: string, { proposer, version }: Pick<Vote, "proposer" | "version">): void {
     this.#lastAt = this.#now();
-    this.#votes.set(register, { version, at: this.#lastAt });
+    const votes = this.#isDistant(proposer) ? this.#distant : this.#near;
+    votes.set(proposer + register, { register, proposer, version, at: this.#lastAt });
+  }
+
+  /**
+   * Reads the unlisted names of these members, and then forgets their votes. Otherwise a change
+   * that lost would cost every later listing a read. @throws as `read` does
+   */
+  async settle(
+    makers: readonly NodeId[],
+    { catalog, read }: {
+      readonly catalog: Pick<Catalog, "versionOf" | "failures">;
+      readonly read: (key: RecordKey) => Promise<void>;
+    },
+  ): Promise<void> {
+    const [beganAt, { failures }] = [this.#now(), catalog];
+    await forEachConcurrent(this.unlisted(makers, catalog), readsAtOnce, async (key) => {
+      await read(key);
+      if (catalog.failures !== failures) return;
+      for (const id of makers.map((maker) => maker + registerKey(key))) {
+        for (const votes of [this.#near, this.#distant]) {
+          if ((votes.get(id)?.at ?? Infinity) < beganAt) votes.delete(id);
+        }
+      }
+    });
   }
 
   /** Names that these members changed and this node's catalog lacks. */
   unlisted(makers: readonly NodeId[], catalog: Pick<Catalog, "versionOf">): RecordKey[] {
-    return this.#votes.entries().flatMap(([register, { version, at }]) => {
-      const counts = makers.includes(version[2]) && this.#lastAt - at < votedChangesMs;
-      const key = counts ? recordKeyOf(register) : undefined;
-      if (key === undefined) return [];
-      const held = catalog.versionOf(key);
-      if (held === undefined || compareBallots(held, version) < 0) return [key];
-      this.#votes.delete(register); // so that the next list does not look again
-      return [];
-    });
+    const keys = new Map<string, RecordKey>();
+    for (const votes of [this.#near, this.#distant]) {
+      for (const [id, { register, proposer, version, at }] of votes.entries()) {
+        const isRecent = this.#lastAt - at < votedChangesMs;
+        if (isRecent && !makers.includes(proposer)) continue;
+        const key = isRecent ? recordKeyOf(register) : undefined;
+        if (key && compareBallots(catalog.versionOf(key) ?? null, version) < 0) {
+          keys.set(register, key);
+        } else votes.delete(id);
+      }
+    }
+    return [...keys.values()];
   }
 }

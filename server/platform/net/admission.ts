@@ -257,6 +257,11 @@ export class Admission {
   #track(connection: Connection): Entry {
     const known = this.#entries.get(connection);
     if (known !== undefined) return known;
+    // No round trip has been measured yet, but admission takes about as many as the handshake.
+    const handshakeMs = Math.max(
+      0,
+      Math.min(Date.now() - connection.timeline.open, admissionDeadlineMs),
+    );
     const entry: Entry = {
       standing: { kind: "pending" },
       asked: false,
@@ -264,7 +269,7 @@ export class Admission {
       over: new AbortController(),
       timer: setTimeout(
         () => this.#onDeadline(connection),
-        this.#options.deadlineMs ?? admissionDeadlineMs,
+        this.#options.deadlineMs ?? admissionDeadlineMs + 2 * handshakeMs,
       ),
     };
     this.#entries.set(connection, entry);

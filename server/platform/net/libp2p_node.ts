@@ -17,6 +17,7 @@ import type { Cid } from "../../../shared/base/ids.ts";
 import {
   connectionsMax,
   dhtReplication,
+  handshakeMsMax,
   handshakesMax,
   inboundConnectionsPerSecond,
   inboundConnectionsPerSecondLoopback,
@@ -41,6 +42,7 @@ import type { Relay } from "./relay.ts";
 import { type SelfSighting, watchedEncrypter } from "./self_watch.ts";
 import type { UpgradePort } from "./upgrade_listener.ts";
 import { websocketTransport } from "./websocket_transport.ts";
+import { allowSlowHandshakes } from "./slow_handshakes.ts";
 
 /** The protocol of our own DHT. It has no group name, so public roots are found across groups. */
 export const dhtProtocol = "/skyring/kad/1.0.0";
@@ -93,9 +95,10 @@ export async function createNode(options: Libp2pOptions) {
       appendAnnounce: [...options.announce],
     },
     transports: [
-      (components) => handshakes.guard(tcpTransport(components)),
-      (components) => handshakes.guard(websocketTransport(options.upgrade)(components)),
-      options.relay.transport,
+      (components) => handshakes.guard(allowSlowHandshakes(tcpTransport(components))),
+      (components) =>
+        handshakes.guard(allowSlowHandshakes(websocketTransport(options.upgrade)(components))),
+      (components) => allowSlowHandshakes(options.relay.transport(components)),
     ],
     connectionEncrypters: [(components) =>
       watchedEncrypter(patchedEncrypter(noise()(components)), {
@@ -115,7 +118,7 @@ export async function createNode(options: Libp2pOptions) {
       inboundConnectionThreshold: options.profile === "local"
         ? inboundConnectionsPerSecondLoopback
         : inboundConnectionsPerSecond,
-      inboundUpgradeTimeout: 10_000,
+      inboundUpgradeTimeout: handshakeMsMax,
       dialTimeout: 10_000,
       addressSorter: (left, right) => dialOrder(left.multiaddr, right.multiaddr),
       // keep_peers.ts dials again by itself.
@@ -125,7 +128,7 @@ export async function createNode(options: Libp2pOptions) {
     connectionMonitor: { enabled: false },
     peerDiscovery: discoveryOf(options.discovery),
     services: {
-      identify: identify({ maxInboundStreams: 2, maxOutboundStreams: 2 }),
+      identify: identify({ maxInboundStreams: 2, maxOutboundStreams: 2, timeout: handshakeMsMax }),
       ping: ping({ maxInboundStreams: 4, maxOutboundStreams: 4 }),
       relay: options.relay.service,
       inner: innerParts,

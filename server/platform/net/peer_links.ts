@@ -12,8 +12,10 @@ import type { ByteStream } from "../../../shared/peer/link.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { within } from "../work/until_aborted.ts";
 import type { StreamPort } from "./stream_port.ts";
+import { unlessStalled } from "./timing_driver.ts";
 
-const openTimeoutMs = 10_000;
+/** Opening a stream fails if the peer stalls, or after a limit that no working connection needs. */
+const openLimits = { stallMs: 10_000, msMax: 90_000 } as const;
 /** Behind a router TLS never comes, and a vote must not wait long for that. */
 const tlsWaitMsDefault = 50;
 const backOffMinMs = 50;
@@ -87,12 +89,11 @@ export function createPeerLinks<T extends Closable>(options: {
   }
 
   async function open(peer: NodeId, slot: Slot<T>): Promise<T> {
-    const signal = AbortSignal.any([stopping.signal, AbortSignal.timeout(openTimeoutMs)]);
     const isHasty = options.isHasty === true && !slot.link?.open;
     const route = isHasty ? undefined : options.streams.route?.(peer, options.protocol);
     slot.usesLeft = isHasty ? busyUses : 0;
     try {
-      const stream = await options.streams.open(peer, options.protocol, signal, isHasty);
+      const stream = await openStream(options, { peer, isHasty, stopped: stopping.signal });
       const link = options.attach(peer, stream);
       const old = slot.link;
       if (old?.open) void waitFor(retireMs, stopping.signal).then(() => old.retire?.());
@@ -118,8 +119,7 @@ export function createPeerLinks<T extends Closable>(options: {
     }
     const link = await within(opening, options.tlsWaitMs ?? tlsWaitMsDefault);
     if (link !== undefined) return link;
-    const signal = AbortSignal.any([stopping.signal, AbortSignal.timeout(openTimeoutMs)]);
-    const stream = await options.streams.open(peer, options.protocol, signal, true)
+    const stream = await openStream(options, { peer, isHasty: true, stopped: stopping.signal })
       .catch(() => undefined); // `opening` tells the error
     if (stream === undefined || slot.opening !== opening) {
       stream?.abort(new Error("Closing stream: another stream to this peer is already open"));
@@ -152,6 +152,20 @@ export function createPeerLinks<T extends Closable>(options: {
       slots.clear();
     },
   };
+}
+
+function openStream(
+  { streams, protocol }: { readonly streams: StreamPort; readonly protocol: string },
+  { peer, isHasty, stopped }: {
+    readonly peer: NodeId;
+    readonly isHasty: boolean;
+    readonly stopped: AbortSignal;
+  },
+): Promise<ByteStream> {
+  return unlessStalled({ timing: streams.timing, peer, baseMs: openLimits.stallMs }, (stalled) => {
+    const signal = AbortSignal.any([stopped, stalled, AbortSignal.timeout(openLimits.msMax)]);
+    return streams.open(peer, protocol, signal, isHasty);
+  });
 }
 
 /** Counts a use of a hasty link. */

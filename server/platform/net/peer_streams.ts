@@ -45,9 +45,11 @@ export class PeerStreams implements StreamPort {
     this.#admission = options.admission;
     this.#public = options.public;
     const [address] = options.listen;
-    this.#tls = address === undefined
-      ? undefined
-      : new TlsStreams({ hostname: hostOf(multiaddr(address)), port: options.blockPort ?? 0 });
+    this.#tls = address === undefined ? undefined : new TlsStreams({
+      hostname: hostOf(multiaddr(address)),
+      port: options.blockPort ?? 0,
+      allowanceMs: ({ remotePeer }) => this.timing.allowanceMs(asNodeId(`${remotePeer}`)),
+    });
   }
 
   reachable(peer: NodeId): boolean {

@@ -1,7 +1,13 @@
 // Runs the peer timing state machine on the real clock. Its timer runs only while a deadline or a
 // probe is pending, so it needs no stop() and costs an idle node nothing.
 
-import { PeerTimingMachine, type Probe, timingTickMs } from "../../../shared/peer/peer_timing.ts";
+import {
+  type PeerTiming,
+  PeerTimingMachine,
+  type Probe,
+  timingTickMs,
+} from "../../../shared/peer/peer_timing.ts";
+import type { NodeId } from "../../../shared/base/ids.ts";
 
 /** Creates a machine that ticks by itself. The caller reports connections, bytes and responses. */
 export function createTimingDriver(sendProbe: (probe: Probe) => void): PeerTimingMachine {
@@ -24,4 +30,22 @@ export function createTimingDriver(sendProbe: (probe: Probe) => void): PeerTimin
   }
 
   return machine;
+}
+
+/** Runs `work` with a signal that aborts if the peer stalls. @throws as `work` does */
+export async function unlessStalled<T>(
+  { timing, peer, baseMs }: {
+    readonly timing: Pick<PeerTiming, "onStall">;
+    readonly peer: NodeId;
+    readonly baseMs: number;
+  },
+  work: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const stalled = new AbortController();
+  const cancel = timing.onStall(peer, baseMs, () => stalled.abort());
+  try {
+    return await work(stalled.signal);
+  } finally {
+    cancel();
+  }
 }

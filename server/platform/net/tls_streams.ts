@@ -54,10 +54,20 @@ export const oneWayProtocol = (protocol: string): string => `${protocol}-one-way
 export class TlsStreams {
   readonly #door: TlsDoor;
   readonly #now: () => number;
+  readonly #allowanceMs: (connection: Connection) => number;
   readonly #failures = new WeakMap<Connection, Map<string, Failure>>();
 
-  /** @param place where this node listens @param now milliseconds from any start */
-  constructor(place: DoorPlace, now = () => performance.now()) {
+  /**
+   * @param place where this node listens, and the extra time for one round trip on a connection
+   * @param now milliseconds from any start
+   */
+  constructor(
+    { allowanceMs = () => 0, ...place }: DoorPlace & {
+      readonly allowanceMs?: (connection: Connection) => number;
+    },
+    now = () => performance.now(),
+  ) {
+    this.#allowanceMs = allowanceMs;
     this.#door = new TlsDoor(place);
     this.#now = now;
   }
@@ -109,7 +119,9 @@ export class TlsStreams {
   async meet(talk: Stream, connection: Connection, dials: Dials = "both"): Promise<TlsStream> {
     const over = new AbortController();
     const { signal } = over;
-    const timer = setTimeout(() => over.abort(new Error("it took too long")), meetMs);
+    const allowanceMs = this.#allowanceMs(connection);
+    const limitMs = meetMs + 2 * allowanceMs;
+    const timer = setTimeout(() => over.abort(new Error("it took too long")), limitMs);
     const mail = createMailbox(talk, { messageBytesMax, signal });
     try {
       if (!isPlainTcp(connection.remoteAddr)) {
@@ -119,7 +131,7 @@ export class TlsStreams {
       if (invited !== undefined) mail.send(encodeInvitation(invited.invitation));
       const theirs = dials === "peer" ? undefined : decodeInvitation(await nextOf(mail));
       const all = Promise.all([
-        theirs && dial(connection, theirs, signal),
+        theirs && dial(connection, theirs, { signal, allowanceMs }),
         invited?.arrived.then((made) => closedOn(signal, made)),
       ]).then((made) => {
         mail.send(new Uint8Array(0));
@@ -146,9 +158,9 @@ export class TlsStreams {
 async function dial(
   { remoteAddr }: Connection,
   { port, cert, token }: Invitation,
-  signal: AbortSignal,
+  { signal, allowanceMs }: { readonly signal: AbortSignal; readonly allowanceMs: number },
 ): Promise<Deno.Conn> {
-  const within = AbortSignal.any([signal, AbortSignal.timeout(connectMs)]);
+  const within = AbortSignal.any([signal, AbortSignal.timeout(Math.ceil(connectMs + allowanceMs))]);
   const plain = await Deno.connect({ hostname: hostOf(remoteAddr), port, signal: within });
   plain.setNoDelay(true);
   const options = { hostname: certificateName, caCerts: [cert] };

@@ -389,3 +389,25 @@ Deno.test("a member that sends but hears nothing is declared dead within a minut
     ok(world.runUntil(() => allSee(world, at(world, 0), "dead"), 60_000), `seed ${seed}`);
   }
 });
+
+Deno.test("distant members get few messages and survive a sudden queue, but a dead one is found", () => {
+  const timing = {
+    allowanceMs: () => 3_000,
+    roundTrip: () => ({ isDistant: true, smoothedMs: 100 }),
+  };
+  for (const seed of seeds(10)) {
+    const world = new World({ nodes: 3, seed, timing, delayMs: [50, 55], profileBytes: 300 });
+    const home = at(world, 0);
+    world.run(10_000);
+    const before = world.node(home).messages;
+    world.run(120_000);
+    ok(world.node(home).messages - before < 120);
+    world.lagMs = (from) => from === home ? 2_000 : 0;
+    world.run(30_000);
+    deepStrictEqual(world.sightings.filter(({ state }) => state !== "alive"), []);
+    world.lagMs = () => 0;
+    world.run(120_000);
+    world.kill(home);
+    ok(world.runUntil(() => allSee(world, home, "dead"), 20_000) !== undefined);
+  }
+});

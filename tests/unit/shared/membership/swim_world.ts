@@ -7,6 +7,7 @@ import type { SwimMessage } from "../../../../shared/membership/swim_message.ts"
 import { createSwim, type Swim, type SwimInput } from "../../../../shared/membership/swim.ts";
 import type { Liveness } from "../../../../shared/membership/status.ts";
 import { encodeSwimMessage } from "../../../../shared/membership/swim_codec.ts";
+import type { SwimTiming } from "../../../../shared/membership/swim_core.ts";
 
 const tickMs = 100;
 
@@ -41,6 +42,7 @@ export interface WorldOptions {
   readonly loss?: number;
   readonly delayMs?: readonly [number, number];
   readonly profileBytes?: number;
+  readonly timing?: SwimTiming;
 }
 
 /** A world of nodes that all know each other. Their ids are n0, n1 ... */
@@ -155,7 +157,13 @@ export class World {
   }
 
   #freshNode(id: NodeId, boot: number): Node {
-    const swim = createSwim({ self: id, boot, prng: createPrng(this.prng.int(2 ** 32)) });
+    const { timing } = this.#options;
+    const swim = createSwim({
+      ...(timing && { timing }),
+      self: id,
+      boot,
+      prng: createPrng(this.prng.int(2 ** 32)),
+    });
     const skew = this.prng.int(2 ** 40);
     return { swim, boot, running: "yes", skew, waiting: [], bytes: 0, messages: 0 };
   }

@@ -5,7 +5,7 @@ import type { RecordBody } from "../../../../../shared/consensus/register_messag
 import type { Ballot, Value } from "../../../../../shared/consensus/value.ts";
 import { acceptedChange } from "../../../../../server/engine/consensus/own_change.ts";
 
-const [maker, other] = [asNodeId("A"), asNodeId("B")];
+const maker = asNodeId("A");
 const ballot: Ballot = [1, 1, maker, 1];
 const key = "key\0a";
 const value: Value = {
@@ -22,10 +22,9 @@ const reply = (body: RecordBody): ConsensusOutput[] => [
   { kind: "send", to: maker, message: message(body) },
 ];
 
-Deno.test("acceptedChange() counts only a maker's own change that was accepted", () => {
+Deno.test("acceptedChange() counts only a change that was accepted", () => {
   const accepted = reply({ kind: "accepted", key, ballot });
   const refused = reply({ kind: "no", key, ballot, promised: ballot, held: true });
-  assert.deepEqual(acceptedChange({ from: maker, message: create }, accepted)?.version, ballot);
-  assert.equal(acceptedChange({ from: maker, message: create }, refused), undefined);
-  assert.equal(acceptedChange({ from: other, message: create }, accepted), undefined);
+  assert.deepEqual(acceptedChange({ message: create }, accepted)?.version, ballot);
+  assert.equal(acceptedChange({ message: create }, refused), undefined);
 });

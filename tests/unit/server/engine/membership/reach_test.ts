@@ -10,7 +10,9 @@ Deno.test("createReach() leaves out a member that stays silent, and asks it agai
   let now = 0;
   let asked = 0;
   let error: SkyringError | undefined = new SkyringError("timeout", "no answer");
-  const reach = createReach(() => now);
+  let isStalled = false;
+  const timing = { onStall: () => () => {}, isStalled: () => isStalled };
+  const reach = createReach(() => now, { timing, reachable: () => true });
   const ask = () => {
     asked++;
     return error === undefined ? Promise.resolve() : Promise.reject(error);
@@ -19,6 +21,8 @@ Deno.test("createReach() leaves out a member that stays silent, and asks it agai
   reach.doubt(peer, ask);
   assert.deepEqual([reach.isSilent(peer), reach.isCut(peer)], [true, false]);
   await turn();
+  assert.ok(!reach.isCut(peer), "its bytes still arrive");
+  isStalled = true;
   assert.deepEqual([reach.isSilent(peer), reach.isCut(peer)], [true, true]);
   reach.doubt(peer, ask);
   assert.equal(asked, 1, "it is asked already");

@@ -69,11 +69,10 @@ Deno.test("SwimDriver spreads the last profile, at most once each interval", asy
   await hub.stop();
 });
 
-Deno.test("SwimDriver measures round trips and when a member was last heard", async () => {
+Deno.test("SwimDriver reports when a member was last heard", async () => {
   const hub = new SwimHub(3);
   hub.run(5_000);
-  for (const { roundTripMs, heardMsAgo } of hub.driver(0).others()) {
-    ok(roundTripMs !== undefined && roundTripMs > 0 && roundTripMs <= 30);
+  for (const { heardMsAgo } of hub.driver(0).others()) {
     ok(heardMsAgo !== undefined && heardMsAgo < 2_500);
   }
   await hub.stop();

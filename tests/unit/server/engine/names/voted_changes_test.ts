@@ -7,12 +7,15 @@ import { VotedChanges } from "../../../../../server/engine/names/voted_changes.t
 import { entry } from "./catalog_nodes.ts";
 
 const [gone, well] = [asNodeId("gone"), asNodeId("well")];
-const by = (maker: typeof gone, round: number): Ballot => [1, round, maker, 1];
+const by = (maker: typeof gone, round: number) => ({
+  proposer: maker,
+  version: [1, round, maker, 1] as Ballot,
+});
 const register = (name: string) => registerKey({ kind: "file", name });
 const empty = { versionOf: () => undefined };
 
 Deno.test("VotedChanges names changes of a member that the catalog lacks", () => {
-  const votes = new VotedChanges(() => 0);
+  const votes = new VotedChanges(() => 0, () => false);
   votes.note(register("new"), by(gone, 5));
   votes.note(register("changed"), by(gone, 5));
   votes.note(register("known"), by(gone, 5));
@@ -29,11 +32,28 @@ Deno.test("VotedChanges names changes of a member that the catalog lacks", () =>
 
 Deno.test("VotedChanges forgets votes by age and number, the oldest first", () => {
   let now = 0;
-  const votes = new VotedChanges(() => now);
+  const votes = new VotedChanges(() => now, () => false);
   for (let at = 0; at <= votedChangesMax; at++) votes.note(register(`f${at}`), by(gone, 1));
   const kept = votes.unlisted([gone], empty);
   assert.deepEqual([kept.length, kept[0]?.name], [votedChangesMax, "f1"]);
   now = votedChangesMs;
   votes.note(register("late"), by(gone, 1));
   assert.deepEqual(votes.unlisted([gone], empty).map(({ name }) => name), ["late"]);
+});
+
+Deno.test("VotedChanges keeps a distant member's vote until it is settled", async () => {
+  let now = 0;
+  const votes = new VotedChanges(() => now++, (id) => id === gone);
+  votes.note(register("f0"), by(gone, 1));
+  for (let at = 0; at <= votedChangesMax; at++) votes.note(register(`f${at}`), by(well, 2));
+  const names: string[] = [];
+  const read = ({ name }: { readonly name: string }) => {
+    // A vote that arrives during a read may be newer than its result.
+    if (names.push(name) === 1) votes.note(register(name), by(gone, 3));
+    return Promise.resolve();
+  };
+  for (let count = 0; count < 3; count++) {
+    await votes.settle([gone], { catalog: { ...empty, failures: 0 }, read });
+  }
+  assert.deepEqual(names, ["f0", "f0"]);
 });

@@ -33,7 +33,11 @@ const limits: ChannelLimits = {
 Deno.test("settled() keeps nothing of a connection that has closed before", async () => {
   const privateKey = await generateKeyPair("Ed25519");
   const id = peerIdFromPrivateKey(privateKey);
-  const connection = { remotePeer: id, status: "closed" } as unknown as Connection;
+  const connection = {
+    remotePeer: id,
+    status: "closed",
+    timeline: { open: Date.now() },
+  } as unknown as Connection;
   const admission = new Admission({
     group: "g",
     selfId: asNodeId(id.toString()),

@@ -113,6 +113,7 @@ Deno.test("get() gives a link without TLS while TLS takes long, and moves on lat
   assert.ok(one.stream === plain && other === one);
   tls.resolve(secure);
   await tls.promise;
+  await new Promise((resolve) => setTimeout(resolve));
   assert.ok((await links.get(peer)).stream === secure);
   links.stop();
 });

@@ -1,0 +1,59 @@
+// Decides which members a listing queries for their newest changes. A majority of a name's voters
+// has accepted each acknowledged change. So if fewer than a majority are omitted, at least one
+// queried node knows that change.
+
+import type { NodeId } from "../base/ids.ts";
+import { majority } from "../consensus/roster_change.ts";
+import type { Liveness } from "./status.ts";
+
+/** What this node knows about another member. */
+export interface ListingPeer {
+  readonly id: NodeId;
+  readonly state: Liveness | undefined;
+  /** It was late for an earlier listing, and has not responded since. */
+  readonly isSilent: boolean;
+  /** It is distant, and the votes of the other members cover all its unseen changes. */
+  readonly isSkippable: boolean;
+}
+
+/** The members that a listing queries, and the members that it does not. */
+export interface ListingPlan {
+  readonly peers: readonly NodeId[];
+  readonly omitted: readonly NodeId[];
+  /** Whether `peers` and this node together know every acknowledged change. */
+  readonly isSufficient: boolean;
+}
+
+/** Chooses the fastest sufficient set of peers. If none exists, it returns the responsive ones. */
+export function planListing(
+  others: readonly ListingPeer[],
+  { council, voters, excluded }: {
+    readonly council: readonly NodeId[];
+    /** The number of voters of each name. */
+    readonly voters: number;
+    readonly excluded: ReadonlySet<NodeId>;
+  },
+): ListingPlan {
+  const planFor = (chosen: readonly ListingPeer[]): ListingPlan => {
+    const omitted = others.filter((peer) => !chosen.includes(peer));
+    const unheard = omitted.filter(({ state }) => state !== "alive").map(({ id }) => id);
+    // Without the council, this node may be in a minority partition that the pool has expelled.
+    const heard = council.filter((id) => !unheard.includes(id));
+    const isCovered = omitted.length < Math.max(2, majority(voters)) && chosen.length > 0 ||
+      unheard.length === omitted.length;
+    return {
+      peers: chosen.map(({ id }) => id),
+      omitted: omitted.map(({ id }) => id),
+      isSufficient: isCovered && heard.length >= majority(council.length),
+    };
+  };
+  const possible = others.filter(({ id, state }) =>
+    !excluded.has(id) && (state === "alive" || state === "suspect")
+  );
+  const responsive = possible.filter(({ state, isSilent }) => state === "alive" && !isSilent);
+  for (const chosen of [responsive.filter((peer) => !peer.isSkippable), responsive, possible]) {
+    const plan = planFor(chosen);
+    if (plan.isSufficient) return plan;
+  }
+  return planFor(responsive);
+}
