@@ -107,19 +107,15 @@ export const transferWindowBytes = 16 * MiB;
 export const transferWindowBytesMin = 1 * MiB;
 /** Second and third requests for late blocks of one pull. They may cost bytes twice. */
 export const fetchHedgesMax = 8;
-/** Time for one request for a block. On a slow line only few are in flight (fetch_peer.ts). */
+/** How long a request for a block may go without progress (block_deadline.ts). */
 export const fetchTimeoutMs = 10_000;
-/** Time to ask all members who holds a block. */
-export const fetchSearchMs = 5_000;
-/** A block begins no new round this long after its first request: then the pull fails. */
+/** A block begins no new round this long after its first failure: then the pull fails. */
 export const fetchPatienceMs = 30_000;
 /** How long work waits for a silent member. Mostly it answers, or is declared dead, much sooner. */
 export const silenceMsMax = 20_000;
 /** Rounds over holders that failed but sent no wrong bytes. */
 export const fetchRoundsMax = 2;
-/** Copies on their way to one node in one push. */
-export const putsPerPeerMax = 32;
-/** A node this far behind the others in a push is replaced by a stand-in. */
+/** A stand-in replaces a node that makes no progress for this long while other nodes do. */
 export const pushBehindMs = 2_000;
 /** A node without progress is replaced after this time, if no other can be compared with it. */
 export const pushStallMs = 10_000;

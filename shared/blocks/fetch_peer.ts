@@ -11,6 +11,8 @@ export interface Peer {
   readonly id: NodeId;
   /** Smoothed milliseconds per block, if one block is requested after the other. */
   serviceMs: number;
+  /** How long its last block took, including queueing; undefined before the first. */
+  lastAnswerMs?: number;
   /** Requests at this holder now, and the present limit. */
   inFlight: number;
   window: number;
@@ -25,7 +27,8 @@ const windowFirst = 4;
 /** A holder gets only as many requests as it can answer in this time. */
 const queueMsMax = 4_000;
 const overdueFactor = 4;
-const overdueMinMs = 150;
+/** A request is never late sooner, and a holder is never considered silent sooner. */
+export const overdueMinMs = 150;
 const overdueRestMs = 2_000;
 
 /** A holder about which only an estimate is known. @throws never */
@@ -53,6 +56,7 @@ export function recordAnswer(
 ): void {
   const sample = Math.max(0.1, answer.elapsedMs / answer.depth);
   peer.serviceMs += smoothing * (sample - peer.serviceMs);
+  peer.lastAnswerMs = answer.elapsedMs;
   peer.restUntil = 0;
   peer.window++;
 }
@@ -74,4 +78,13 @@ export function overdueAt(
 ): number {
   const expected = request.peer.serviceMs * request.depth;
   return request.startedAt + Math.max(overdueMinMs, overdueFactor * expected);
+}
+
+/**
+ * Whether a holder would deliver a block in a fraction of `waitedMs`. Otherwise a second request
+ * would probably only compete with the first for this node's own connection. @throws never
+ */
+export function isMuchFaster(peer: Peer, waitedMs: number): boolean {
+  const guessMs = peer.inFlight === 0 ? overdueFactor * peer.serviceMs : Infinity;
+  return overdueFactor * (peer.lastAnswerMs ?? guessMs) < waitedMs;
 }

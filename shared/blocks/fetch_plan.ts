@@ -8,18 +8,20 @@
 // many are asked at once, and one more for each that fails or is late.
 //
 // A slow or absent holder rests for a while. One that sent wrong bytes is banned for the whole
-// pull. A busy one is asked again after a growing pause. Each request has its deadline here, so the
-// pull ends even if the driver reports nothing. Invariants: a block is ready once at most, after a
-// verified answer. No holder has more than `perPeerMax` requests. Every wanted block becomes ready
-// or failed in bounded time. Source of the second request: Dean and Barroso, The Tail at Scale,
-// CACM 2013.
+// pull. A busy one is asked again after a growing pause. The driver must report a result for every
+// request and search, since only it can tell a slow transfer from a stalled one.
+// Invariants: a block is ready once at most, after a verified answer. No holder has more than
+// `perPeerMax` requests. Every wanted block becomes ready or fails after finitely many requests.
+// Source of the second request: Dean and Barroso, The Tail at Scale, CACM 2013.
 
 import { assert } from "../base/assert.ts";
 import type { NodeId } from "../base/ids.ts";
 import {
   createPeer,
   hasRoom,
+  isMuchFaster,
   overdueAt,
+  overdueMinMs,
   type Peer,
   recordAnswer,
   recordOverdue,
@@ -80,9 +82,7 @@ export interface FetchLimits {
   /** Maximum number of second and third requests, for all blocks together. */
   readonly hedgesMax: number;
   readonly requestTimeoutMs: number;
-  /** A search without an answer in this time counts as one that found nobody. */
-  readonly searchTimeoutMs: number;
-  /** How long after its first request a block may begin another round. */
+  /** How long after its first failure a block may begin another round. */
   readonly patienceMs: number;
   /** Rounds over holders that failed but sent no wrong bytes. Busy ones get more rounds. */
   readonly roundsMax: number;
@@ -100,8 +100,8 @@ interface Request {
 
 interface Task {
   readonly index: number;
-  /** When its first request began. */
-  askedAt: number | undefined;
+  /** When its first request failed. */
+  failedAt: number | undefined;
   readonly candidates: Peer[];
   readonly tried: Set<Peer>;
   /** Holders that have answered, and how many more must. */
@@ -111,7 +111,7 @@ interface Task {
   readonly soft: Map<Peer, FetchFault>;
   readonly running: Request[];
   readonly faults: Partial<Record<FetchFault, number>>;
-  search: "not yet" | { readonly until: number } | "done";
+  search: "not yet" | "running" | "done";
   round: number;
   pauseUntil: number;
 }
@@ -120,13 +120,13 @@ const pauseFirstMs = 100;
 const pauseMaxMs = 1_000;
 const unreachableRestMs = 5_000;
 const busyRestMs = 100;
-const timeoutGraceMs = 1_000;
 /** Maximum number of requests for one block beyond those that it needs. */
 const hedgesPerBlockMax = 2;
 
 /** A plan for one pull. @throws {AssertionError} on limits below 1 */
 export class FetchPlan {
   readonly #limits: FetchLimits;
+  readonly #isSending: (peer: Peer) => boolean;
   readonly #peers = new Map<NodeId, Peer>();
   /** In order of index, because wants come in order. */
   readonly #tasks = new Map<number, Task>();
@@ -135,7 +135,9 @@ export class FetchPlan {
   #lastRequest = 0;
   #wakeAt: number | undefined;
 
-  constructor(limits: FetchLimits) {
+  /** @param stalledMs how long a holder's connection has made no progress, if that is known */
+  constructor(limits: FetchLimits, stalledMs?: (peer: NodeId) => number | undefined) {
+    this.#isSending = ({ id }) => (stalledMs?.(id) ?? Infinity) < overdueMinMs;
     const isSome = limits.perPeerMax >= 1 && limits.roundsMax >= 1;
     assert(isSome, "a pull asks at least one holder, at least once");
     this.#limits = limits;
@@ -149,13 +151,12 @@ export class FetchPlan {
     else if (input.kind === "done") this.#done(input.request, { now, outputs });
     else if (input.kind === "failed") this.#failed(input.request, input.fault, { now, outputs });
     else input.kind satisfies "tick";
-    this.#expire(now, outputs);
     for (const task of this.#tasks.values()) this.#advance(task, { now, outputs });
     this.#wakeAt = this.#earliest(now);
     return outputs;
   }
 
-  /** The latest time for the next "tick". undefined when no block is wanted. */
+  /** The latest time for the next "tick". undefined when only the driver's reports matter. */
   wakeAt(): number | undefined {
     return this.#wakeAt;
   }
@@ -170,7 +171,7 @@ export class FetchPlan {
     this.#lastIndex = input.index;
     this.#tasks.set(input.index, {
       index: input.index,
-      askedAt: undefined,
+      failedAt: undefined,
       candidates: [...new Set(input.holders.map((holder) => this.#peer(holder)))],
       tried: new Set(),
       gave: new Set(),
@@ -221,6 +222,7 @@ export class FetchPlan {
     const request = this.#take(id);
     if (request === undefined) return;
     const { peer, task } = request;
+    task.failedAt ??= at.now;
     task.faults[fault] = (task.faults[fault] ?? 0) + 1;
     if (fault === "bad_block") {
       if (!peer.banned) at.outputs.push({ kind: "ban", peer: peer.id });
@@ -231,22 +233,9 @@ export class FetchPlan {
     }
   }
 
-  /** Ends requests and searches whose deadlines have passed, even if the driver reports nothing. */
-  #expire(now: number, outputs: FetchOutput[]): void {
-    const limit = this.#limits.requestTimeoutMs + timeoutGraceMs;
-    for (const request of [...this.#requests.values()]) {
-      if (now - request.startedAt < limit) continue;
-      this.#failed(request.id, "timeout", { now, outputs });
-      outputs.push({ kind: "cancel", request: request.id });
-    }
-    for (const task of this.#tasks.values()) {
-      if (typeof task.search === "object" && now >= task.search.until) task.search = "done";
-    }
-  }
-
   #advance(task: Task, at: Context): void {
     if (task.running.length >= task.missing) return this.#hedge(task, at);
-    if (typeof task.search === "object" || at.now < task.pauseUntil) return;
+    if (task.search === "running" || at.now < task.pauseUntil) return;
     while (task.running.length < task.missing) {
       const peer = this.#choose(task, { now: at.now, hedge: false });
       if (peer === undefined) break;
@@ -265,7 +254,7 @@ export class FetchPlan {
     if (task.running.length > 0) return;
     const soft = [...task.soft].filter(([peer]) => !peer.banned);
     const busy = soft.some(([, fault]) => fault === "busy");
-    const patient = at.now - (task.askedAt ?? at.now) < this.#limits.patienceMs;
+    const patient = at.now - (task.failedAt ?? at.now) < this.#limits.patienceMs;
     const more = patient && (busy || task.round < this.#limits.roundsMax);
     if (soft.length < task.missing || !more) {
       this.#tasks.delete(task.index);
@@ -281,7 +270,7 @@ export class FetchPlan {
   }
 
   #search(task: Task, at: Context): void {
-    task.search = { until: at.now + this.#limits.searchTimeoutMs };
+    task.search = "running";
     at.outputs.push({ kind: "search", index: task.index });
   }
 
@@ -289,7 +278,7 @@ export class FetchPlan {
   #hedge(task: Task, at: Context): void {
     let inTime = 0;
     for (const request of task.running) {
-      if (at.now < overdueAt(request)) inTime++;
+      if (at.now < overdueAt(request) || this.#isWorthWaiting(request, at.now)) inTime++;
       else if (!request.overdue) {
         request.overdue = true;
         recordOverdue(request.peer, at.now);
@@ -306,6 +295,12 @@ export class FetchPlan {
     if (peer === undefined) return;
     this.#start(task, peer, at);
     this.#hedge(task, at);
+  }
+
+  /** Whether a late request still receives data, and no other holder is known to be much faster. */
+  #isWorthWaiting({ peer, task, startedAt }: Request, now: number): boolean {
+    return this.#isSending(peer) &&
+      !task.candidates.some((other) => isOpen(task, other) && isMuchFaster(other, now - startedAt));
   }
 
   /** The candidate that should answer first. Resting ones are used only if no other is left. */
@@ -332,7 +327,6 @@ export class FetchPlan {
       depth: peer.inFlight,
       overdue: false,
     };
-    task.askedAt ??= at.now;
     task.running.push(request);
     this.#requests.set(request.id, request);
     at.outputs.push({
@@ -370,14 +364,12 @@ export class FetchPlan {
       if (time > now && (earliest === undefined || time < earliest)) earliest = time;
     };
     for (const task of this.#tasks.values()) {
-      if (typeof task.search === "object") note(task.search.until);
-      else note(task.pauseUntil);
+      note(task.pauseUntil);
       // While another holder is late, these may be asked next.
       for (const peer of task.candidates) note(peer.restUntil);
     }
     for (const request of this.#requests.values()) {
-      note(overdueAt(request));
-      note(request.startedAt + this.#limits.requestTimeoutMs + timeoutGraceMs);
+      note(overdueAt(request) > now ? overdueAt(request) : now + overdueMinMs);
     }
     return earliest;
   }

@@ -1,6 +1,6 @@
 // The asking side of the block protocol on one stream. Answers are matched by id, and block bytes
-// are hashed as they arrive. Every request gets exactly one result, at the latest at its deadline
-// or at the end of the stream.
+// are hashed as they arrive. Every request gets exactly one result, at the latest when the stream
+// ends or stops making progress. Requests share the stream, so the progress of one counts for all.
 //
 // Credit goes both ways. This side grants credit for blocks that it can take, and renews it as they
 // arrive. It sends put bytes only within the peer's credit.
@@ -22,8 +22,10 @@ import {
   encodePart,
   encodePutHeader,
   type Have,
+  progressId,
   putHeaderBytes,
 } from "./block_message.ts";
+import { type BlockDeadline, tabDeadline } from "./block_deadline.ts";
 import { encodeFrame, encodeFrameHeader, type FrameHeader } from "./frame.ts";
 import type { CheckShard, StartHash } from "./block_hash.ts";
 import { createIncomingBlock, type IncomingBlock, type MakeRoom } from "./incoming_block.ts";
@@ -45,8 +47,8 @@ interface Ask {
   readonly partBytes: number | undefined;
   readonly haveCount: number | undefined;
   readonly put: NewBlock | undefined;
-  /** By performance.now(). */
-  readonly deadline: number;
+  readonly timeoutMs: number;
+  cancelDeadline: (() => void) | undefined;
   readonly settle: (answer: Answer) => void;
   /** Called when the first byte arrives, for the caller's ratings. */
   readonly onFirstByte: () => void;
@@ -70,6 +72,12 @@ const smallPayloadBytesMax = 1_024;
 const idCount = 2 ** 32;
 /** Too many unanswered requests: the peer does not work, or wants to fill our memory. */
 const givenUpMax = 4 * exchangePendingMax;
+/** Most requests complete sooner, and never pay for a deadline of their own. */
+const watchAfterMs = 100;
+/** A request that this many later transfers have overtaken is stuck, such as on a bad sector. */
+const overtakenMax = 64;
+/** Puts to a slow disk must leave some places for queries. */
+const pendingBeforePutMax = exchangePendingMax - 32;
 
 /** The requests of one stream. It closes with the stream and cannot be used again. */
 export class BlockAsker {
@@ -92,13 +100,20 @@ export class BlockAsker {
   #arriving: Arriving | undefined;
   #retired = false;
   #getsParts = false;
-  /** One timer for the nearest deadline: one for each request costs as much as a small block. */
+  #reportsProgress = false;
+  readonly #deadline: BlockDeadline;
   #timer: ReturnType<typeof setTimeout> | undefined;
-  #timerAt = Infinity;
+  /** When block bytes last moved in either direction, and how many blocks have completed. */
+  #progressAt = 0;
+  #transfers = 0;
+  /** When the stream last went from no pending requests to one. */
+  #busySince = 0;
 
   constructor(stream: ByteStream, options: {
     readonly peer: NodeId;
     readonly windowBytes: number;
+    /** By default, that of a browser tab. */
+    readonly deadline?: BlockDeadline | undefined;
     readonly startHash: StartHash;
     readonly checkShard?: CheckShard;
     /** Returns memory for blocks; new memory if undefined. */
@@ -107,6 +122,7 @@ export class BlockAsker {
     readonly onFault?: (reason: string) => void;
   }) {
     this.#peer = options.peer;
+    this.#deadline = options.deadline ?? tabDeadline;
     this.#startHash = options.startHash;
     this.#checkShard = options.checkShard;
     this.#makeRoom = options.makeRoom;
@@ -135,6 +151,12 @@ export class BlockAsker {
   /** Requests without an answer yet. */
   get inFlight(): number {
     return this.#asks.size;
+  }
+
+  /** How long requests have been pending without progress. */
+  get stalledMs(): number {
+    if (this.#asks.size === 0) return 0;
+    return performance.now() - Math.max(this.#busySince, this.#progressAt);
   }
 
   close(reason: string): void {
@@ -191,11 +213,15 @@ export class BlockAsker {
     send: (ask: Ask) => void,
   ): Promise<Answer> {
     if (!this.open) return Promise.resolve({ kind: "closed" });
-    if (this.#asks.size >= exchangePendingMax) return Promise.resolve({ kind: "busy" });
+    const pendingMax = what.put === undefined ? exchangePendingMax : pendingBeforePutMax;
+    if (this.#asks.size >= pendingMax) return Promise.resolve({ kind: "busy" });
     const { promise, resolve } = Promise.withResolvers<Answer>();
     const id = this.#nextId;
     this.#nextId = this.#nextId % (idCount - 1) + 1;
-    const giveUp = () => this.#giveUp(id);
+    const giveUp = () => {
+      // A put cannot be recalled once it is sent, and it occupies the connection until its answer.
+      if (ask.put === undefined || this.#puts.includes(ask)) this.#giveUp(id);
+    };
     options.signal?.addEventListener("abort", giveUp, { once: true });
     const ask: Ask = {
       id,
@@ -203,34 +229,44 @@ export class BlockAsker {
       partBytes: what.partBytes,
       haveCount: what.haveCount,
       put: what.put,
-      deadline: performance.now() + options.timeoutMs,
+      timeoutMs: options.timeoutMs,
+      cancelDeadline: undefined,
       onFirstByte: options.onFirstByte ?? (() => {}),
       settle: (answer) => {
+        ask.cancelDeadline?.();
         options.signal?.removeEventListener("abort", giveUp);
         this.#asks.take(id);
         resolve(answer);
         if (this.#retired) this.retire();
       },
     };
+    if (this.#asks.size === 0) this.#busySince = performance.now();
     this.#asks.set(id, ask);
-    this.#watch(ask.deadline);
+    this.#timer ??= setTimeout(() => this.#watchAll(), watchAfterMs);
     if (options.signal?.aborted) ask.settle({ kind: "timeout" });
     else send(ask);
     return promise;
   }
 
-  #watch(deadline: number): void {
-    if (deadline >= this.#timerAt || !this.open) return;
-    clearTimeout(this.#timer);
-    this.#timerAt = deadline;
-    this.#timer = setTimeout(() => {
-      this.#timerAt = Infinity;
-      const now = performance.now();
-      for (const ask of this.#asks.items()) {
-        if (ask.deadline <= now) this.#giveUp(ask.id);
-        else this.#watch(ask.deadline);
-      }
-    }, Math.ceil(deadline - performance.now()));
+  /** Gives each pending request a deadline, unless it has one. */
+  #watchAll(): void {
+    this.#timer = undefined;
+    const asks = this.#asks.items();
+    const transfersMax = this.#transfers + asks.length + overtakenMax;
+    // An older node is silent until it has stored a whole block.
+    const isBlind = !this.#reportsProgress && asks.some(({ put }) => put !== undefined);
+    for (const ask of asks) {
+      let seenAt = this.#progressAt;
+      const isProgressing = () => {
+        const hasMoved = this.#progressAt > seenAt;
+        seenAt = this.#progressAt;
+        return hasMoved && (this.#transfers < transfersMax || this.#arriving?.ask === ask);
+      };
+      ask.cancelDeadline ??= this.#deadline(
+        { workMs: ask.timeoutMs, sentBytes: isBlind ? blockBytesMax : 0, isProgressing },
+        () => this.#giveUp(ask.id),
+      );
+    }
   }
 
   #giveUp(id: number): void {
@@ -315,6 +351,7 @@ export class BlockAsker {
     if (arriving === undefined) return false;
     arriving.small?.set(bytes, arriving.held);
     arriving.block?.add(bytes);
+    if (arriving.small === undefined) this.#progressAt = performance.now();
     arriving.held += bytes.length;
     return true;
   }
@@ -326,7 +363,7 @@ export class BlockAsker {
     const { header, small } = arriving;
     if (header.kind === blockFrame.block) return this.#endBlock(arriving);
     if (small === undefined) return false;
-    if (header.kind === blockFrame.credit) return this.#takeCredit(small);
+    if (header.kind === blockFrame.credit) return this.#takeCredit(header.id, small);
     // The caller may have given up while the answer was on its way.
     const ask = this.#asks.get(header.id);
     if (header.kind === blockFrame.absent || header.kind === blockFrame.busy) {
@@ -341,6 +378,7 @@ export class BlockAsker {
 
   #endBlock({ header, ask, block }: Arriving): boolean {
     const finished = block?.finish();
+    this.#transfers++;
     this.#taken += header.payloadBytes;
     if (this.#taken >= this.#windowBytes / 4) {
       this.#say(blockFrame.credit, 0, encodeCredit(this.#taken));
@@ -369,14 +407,17 @@ export class BlockAsker {
     const outcome = decodeStored(payload);
     if (outcome === undefined) return false;
     if (ask !== undefined && ask.put === undefined) return false;
+    this.#transfers++;
+    this.#progressAt = performance.now();
     ask?.settle({ kind: "stored", outcome });
     return true;
   }
 
-  #takeCredit(payload: Uint8Array): boolean {
+  #takeCredit(id: number, payload: Uint8Array): boolean {
     const bytes = decodeCredit(payload);
     if (bytes === undefined) return false;
     if (bytes === 0) this.#getsParts = true;
+    if (id === progressId) [this.#reportsProgress, this.#progressAt] = [true, performance.now()];
     this.#putCredit = Math.min(this.#putCredit + bytes, 2 ** 32);
     this.#sendPuts();
     return true;

@@ -22,8 +22,14 @@ export type OfferOutcome =
   };
 
 export interface ExchangeOptions {
+  /** How long the request may go without progress on a LAN; see block_deadline.ts. */
   readonly timeoutMs: number;
+  /** Cancels the request. A put that is already being sent still completes. */
   readonly signal?: AbortSignal | undefined;
+  /** Identifies the upload of a put, whose blocks share a place in the queue. */
+  readonly upload?: object;
+  /** Makes a want yield to other traffic. `bytes` is the block's size, or 0 if unknown. */
+  readonly repair?: { readonly bytes: number } | undefined;
 }
 
 /** Exchanges blocks with other peers. A peer's fault is a returned result, not an exception. */
@@ -45,6 +51,13 @@ export interface BlockExchange {
       readonly code: "busy" | "unreachable" | "timeout";
     }
   >;
+  /** The round trip to the peer without queueing; undefined until it is measured. */
+  roundTripMs?(peer: NodeId): number | undefined;
+  /**
+   * How long requests to the peer have made no progress, beyond what its round trip explains.
+   * Undefined while no stream is open.
+   */
+  stalledMs?(peer: NodeId): number | undefined;
   /** Smoothed bytes per second and waiting time, to choose among several peers. */
   rating(
     peer: NodeId,

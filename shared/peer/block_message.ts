@@ -37,6 +37,12 @@ export const blockFrame = {
   stored: 20,
 } as const;
 
+/**
+ * The id of a zero credit that reports progress: a put is still arriving. A server that sends such
+ * reports also sends one when the stream opens. Releases up to 0.6.0 ignore the id of a credit.
+ */
+export const progressId = 2 ** 32 - 1;
+
 /** Bytes of a CID on the wire. */
 export const cidBytes = 36;
 /** Bytes of a put before the block itself. */

@@ -29,6 +29,7 @@ import {
   encodeHeld,
   encodeStored,
   partBytes,
+  progressId,
   putHeaderBytes,
   type StoredOutcome,
 } from "./block_message.ts";
@@ -54,6 +55,7 @@ const askPayloads: ReadonlyMap<number, readonly [number, number]> = new Map([
   [blockFrame.part, [partBytes, partBytes]],
 ]);
 const creditMax = 64 * creditWindowBytes;
+const progressEveryMs = 250;
 
 /** The store behind the answers: a node's or a tab's. */
 export type ServedBlocks = Pick<BlockStore, "put" | "get" | "has" | "sizeOf" | "touch">;
@@ -78,6 +80,8 @@ export interface BlockServerOptions {
   readonly askPace?: Pick<AskPace, "take"> | undefined;
   /** The tabs of this node, for members. Without it, seek and relay are refused. */
   readonly tabs?: TabCopies | undefined;
+  /** Told when a put begins to arrive, and when it is stored or has failed. */
+  readonly incoming?: { begin(): void; end(): void } | undefined;
   readonly onFailure: (error: unknown) => void;
   /** Called when the peer sent wrong bytes. */
   readonly onLie: () => void;
@@ -120,6 +124,7 @@ class BlockServer {
   #asking = 0;
   #putCredit: number;
   #putSpent = 0;
+  #progressDueAt = 0;
   #arriving: Arriving | undefined;
 
   constructor(stream: ByteStream, options: BlockServerOptions) {
@@ -145,7 +150,7 @@ class BlockServer {
     });
     if (options.rooms !== undefined) stream.onWritten?.(options.rooms.giveBack);
     if (this.#mayStore) this.#say(blockFrame.credit, 0, encodeCredit(creditWindowBytes));
-    if (this.#servesParts) this.#say(blockFrame.credit, 0, encodeCredit(0));
+    this.#reportProgress();
   }
 
   get link(): Link {
@@ -156,7 +161,15 @@ class BlockServer {
     return this.#mayStore && this.#options.getPart !== undefined;
   }
 
+  /** The sender cannot see how much of a put has left its socket buffers, so we report it. */
+  #reportProgress(): void {
+    this.#progressDueAt = performance.now() + progressEveryMs;
+    if (this.#servesParts) this.#say(blockFrame.credit, progressId, encodeCredit(0));
+  }
+
   #close(): void {
+    if (this.#arriving?.header.kind === blockFrame.put) this.#options.incoming?.end();
+    this.#arriving = undefined;
     this.#wants.clear();
     clearTimeout(this.#rest);
     this.#relays?.close();
@@ -319,6 +332,7 @@ class BlockServer {
       }
     } else this.#options.onLie();
     if (bytes !== undefined) this.#options.rooms?.free(bytes);
+    this.#options.incoming?.end();
     this.#say(blockFrame.stored, header.id, encodeStored(outcome));
     this.#regrant(header.payloadBytes - putHeaderBytes);
   }
@@ -349,6 +363,7 @@ class BlockServer {
     put.head.set(bytes.subarray(0, headBytes), put.headHeld);
     put.headHeld += headBytes;
     if (put.headHeld < put.head.length || put.header.kind !== blockFrame.put) return true;
+    if (performance.now() >= this.#progressDueAt) this.#reportProgress();
     put.block ??= this.#beginBlock(put);
     if (bytes.length > headBytes) put.block?.add(bytes.subarray(headBytes));
     return put.block !== undefined;
@@ -390,7 +405,12 @@ class BlockServer {
     if (header.payloadBytes < least || header.payloadBytes > most) return false;
     const isPut = header.kind === blockFrame.put;
     if (isPut) this.#putCredit -= header.payloadBytes - putHeaderBytes;
-    if (this.#putCredit < 0) return false;
+    // An empty put needs no credit, so the role is checked too.
+    if (this.#putCredit < 0 || isPut && !(this.#mayStore && this.#link.open)) return false;
+    if (isPut) {
+      this.#progressDueAt = performance.now() + progressEveryMs;
+      this.#options.incoming?.begin();
+    }
     this.#arriving = {
       header,
       head: new Uint8Array(isPut ? putHeaderBytes : header.payloadBytes),
@@ -404,8 +424,7 @@ class BlockServer {
     const arriving = this.#arriving;
     if (arriving === undefined) return false;
     if (arriving.header.kind !== blockFrame.put) return this.#take(arriving);
-    // An empty put needs no credit, so it must be refused here.
-    if (!this.#mayStore) return false;
+    this.#arriving = undefined;
     void this.#storePut(arriving);
     return true;
   }

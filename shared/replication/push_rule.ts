@@ -9,6 +9,11 @@ export function holdersMinimum({ need, replicas }: Form, members: number): numbe
   return Math.min(replicas, members <= 2 ? 1 : 2);
 }
 
+/** The holders after which a write stops waiting for slow nodes. In a pool of two, it is both. */
+export function holdersQuorum({ need, replicas }: Form): number {
+  return need > 1 ? need + 1 : Math.min(replicas, 2);
+}
+
 /** The holders that a push waits for: all that were asked for and take blocks, or the minimum. */
 export function holdersAwaited(
   form: Form,

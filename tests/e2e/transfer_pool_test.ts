@@ -46,7 +46,11 @@ async function largeFile(pool: NodePool): Promise<void> {
   const body = await answer.json();
   assert.equal(answer.status, 201, JSON.stringify(body));
   assert.equal(body.size, largeBytes);
-  assert.equal(body.replicas.least, 3, JSON.stringify(body));
+  assert.ok(body.replicas.least >= 2, JSON.stringify(body));
+  await until("the third copy", async () => {
+    const info = await (await fetch(`${pool.node(0).file("large.bin")}?view=info`)).json();
+    return info.replicas.least >= 3;
+  });
   const pulledAt = performance.now();
   const pulled = await fetch(pool.node(3).file("large.bin"));
   const got = await digestOfBody(pulled.body);

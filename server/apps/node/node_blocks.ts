@@ -19,7 +19,7 @@ import { createBlockHasher } from "../../engine/blocks/block_hash.ts";
 import { HaveBatches } from "../../engine/blocks/have_batches.ts";
 import { LeafParts } from "../../engine/blocks/leaf_parts.ts";
 import type { PullPorts } from "../../engine/blocks/pull.ts";
-import { SlowNodes } from "../../engine/blocks/slow_nodes.ts";
+import { LaggingPeers } from "../../../shared/blocks/lagging_peers.ts";
 import { createTransferShares } from "../../engine/blocks/transfer_shares.ts";
 import { BlockDriver } from "../../engine/blocks/block_driver.ts";
 import { makeTabBlocks } from "./node_tabs.ts";
@@ -76,7 +76,8 @@ export function makeBlocks(options: EngineParts, repair: () => RepairService) {
     clock: systemClock,
     extra: createExtraCopies({ ring, exchange: driver, tabs, clock: systemClock }),
     shares: createTransferShares(),
-    slow: new SlowNodes(),
+    lagging: new LaggingPeers(),
+    incoming: driver.incoming,
     batches: new HaveBatches(),
     buffers,
     onWrongShard: (holder: NodeId, id: Cid) => {

@@ -4,7 +4,11 @@
 // read a few blocks slowly, and only under `public`.
 
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
-import { creditWindowBytes, strangerBytesPerSecondMax } from "../../../shared/base/limits.ts";
+import {
+  blockBytesMax,
+  creditWindowBytes,
+  strangerBytesPerSecondMax,
+} from "../../../shared/base/limits.ts";
 import {
   tabAsksBurst,
   tabAsksPerSecond,
@@ -17,6 +21,7 @@ import {
 import type { BlockStore } from "../../../shared/blocks/block_store.ts";
 import { AskPace } from "../../../shared/peer/ask_pace.ts";
 import { type Answer, BlockAsker } from "../../../shared/peer/block_asker.ts";
+import { memberDeadline } from "../../../shared/peer/block_deadline.ts";
 import type {
   BlockExchange,
   ExchangeOptions,
@@ -30,14 +35,17 @@ import type { ByteStream, Link } from "../../../shared/peer/link.ts";
 import { PeerRating } from "../../../shared/peer/peer_rating.ts";
 import type { TabCopies } from "../../../shared/peer/tab_copies.ts";
 import { channelProtocol } from "../../../shared/peer/protocol.ts";
+import { partBytesMin } from "../../../shared/replication/repair_window.ts";
 import { Semaphore } from "../../platform/work/semaphore.ts";
 import { createPeerLinks, type PeerLinks } from "../../platform/net/peer_links.ts";
 import type { BufferPool } from "./buffer_pool.ts";
 import { startNodeHash } from "./block_hash.ts";
+import { IncomingCopies } from "./incoming_copies.ts";
+import { PacedFetch } from "./paced_fetch.ts";
 import { LineQueue, type QueuedBlock } from "./line_queue.ts";
 import { isIntactShard } from "./shards/shard_format.ts";
 import type { StreamPort } from "../../platform/net/stream_port.ts";
-import { within } from "../../platform/work/until_aborted.ts";
+import { untilAborted } from "../../platform/work/until_aborted.ts";
 
 const streamsPerConnectionMax = 2;
 /**
@@ -80,6 +88,8 @@ export interface TabExchange {
 /** A block exchange that can be stopped. Create it before the network starts. */
 export class BlockDriver implements BlockExchange, TabExchange {
   readonly #options: BlockDriverOptions;
+  readonly incoming = new IncomingCopies();
+  readonly #paced = new Map<NodeId, PacedFetch>();
   readonly #links: PeerLinks<BlockAsker>;
   readonly #ratings = new Map<NodeId, PeerRating>();
   /** By the peer at their other end, which may be a relay to several. */
@@ -105,6 +115,7 @@ export class BlockDriver implements BlockExchange, TabExchange {
         new BlockAsker(stream, {
           peer,
           windowBytes: this.#tabs.has(peer) ? tabCreditBytes : creditWindowBytes,
+          deadline: this.#tabs.has(peer) ? undefined : memberDeadline(options.streams.timing, peer),
           startHash: startNodeHash,
           checkShard: isIntactShard,
           makeRoom: options.buffers?.take,
@@ -116,6 +127,7 @@ export class BlockDriver implements BlockExchange, TabExchange {
       if (event.kind === "gone") {
         this.#ratings.delete(event.id);
         this.#lines.delete(event.id);
+        this.#paced.delete(event.id);
         this.#tabs.delete(event.id);
       } else if (event.kind === "admitted" && event.role === "tab") {
         const pace = { perSecond: tabAsksPerSecond, burst: tabAsksBurst, now: performance.now() };
@@ -132,24 +144,24 @@ export class BlockDriver implements BlockExchange, TabExchange {
 
   /** Not rated: the speed of a tab says nothing about the peer in front of it. */
   async relay(peer: NodeId, cid: Cid, ask: ExchangeOptions): Promise<WantOutcome> {
-    const { timeoutMs, signal } = ask;
-    const answer = await withLink(
-      this.#links,
-      { peer, timeoutMs },
-      (link, leftMs) => link.want(cid, { timeoutMs: leftMs, signal, relay: true }),
-    );
-    return wantOutcome(answer);
+    const options = { timeoutMs: ask.timeoutMs, signal: ask.signal, relay: true };
+    return wantOutcome(await this.#withLink({ peer, ...ask }, (link) => link.want(cid, options)));
   }
 
   async want(peer: NodeId, cid: Cid, ask: ExchangeOptions): Promise<WantOutcome> {
-    const askedMs = performance.now();
+    let askedMs: number | undefined;
     let firstByteMs: number | undefined;
     const onFirstByte = () => firstByteMs ??= performance.now();
-    const answer = await this.#move(
-      { peer, timeoutMs: ask.timeoutMs, signal: ask.signal },
-      (link, timeoutMs) => link.want(cid, { timeoutMs, signal: ask.signal, onFirstByte }),
-    );
+    const request = (link: BlockAsker, part?: BlockPart) => {
+      askedMs ??= performance.now();
+      const options = { timeoutMs: ask.timeoutMs, signal: ask.signal, onFirstByte };
+      return part === undefined ? link.want(cid, options) : link.wantPart(part, options);
+    };
+    const block = { peer, ...ask };
+    const answer = (ask.repair && await this.#fetchPaced({ ...block, cid }, request)) ??
+      await this.#move(block, request);
     const endMs = performance.now();
+    if (askedMs === undefined) return wantOutcome(answer);
     if (answer.kind === "block") {
       const bytes = answer.bytes.length;
       this.#ratingOf(peer).add({ bytes, askedMs, firstByteMs: firstByteMs ?? endMs, endMs });
@@ -165,9 +177,9 @@ export class BlockDriver implements BlockExchange, TabExchange {
     part: BlockPart,
     { timeoutMs }: Pick<ExchangeOptions, "timeoutMs">,
   ): Promise<Uint8Array | undefined> {
-    const answer = await this.#move(
+    const answer = await this.#withLink(
       { peer, timeoutMs },
-      (link, leftMs) => link.wantPart(part, { timeoutMs: leftMs, signal: undefined }),
+      (link) => link.wantPart(part, { timeoutMs, signal: undefined }),
     );
     if (answer.kind === "timeout") this.#ratingOf(peer).penalize(timeoutMs);
     return answer.kind === "block" ? answer.bytes : undefined;
@@ -179,8 +191,8 @@ export class BlockDriver implements BlockExchange, TabExchange {
     ask: ExchangeOptions,
   ): Promise<OfferOutcome> {
     const answer = await this.#move(
-      { peer, timeoutMs: ask.timeoutMs, signal: ask.signal, bytes: block.bytes.length },
-      (link, timeoutMs) => link.put(block, { timeoutMs, signal: ask.signal }),
+      { peer, ...ask, bytes: block.bytes.length },
+      (link) => link.put(block, { timeoutMs: ask.timeoutMs, signal: ask.signal }),
     );
     return offerOutcome(answer);
   }
@@ -188,12 +200,11 @@ export class BlockDriver implements BlockExchange, TabExchange {
   async have(
     peer: NodeId,
     cids: readonly Cid[],
-    { lease, anyPoint, ...ask }: Parameters<BlockExchange["have"]>[2],
+    { lease, anyPoint, timeoutMs, signal }: Parameters<BlockExchange["have"]>[2],
   ): ReturnType<BlockExchange["have"]> {
-    const answer = await withLink(
-      this.#links,
-      { peer, timeoutMs: ask.timeoutMs },
-      (link, timeoutMs) => link.have({ cids, lease, anyPoint }, { timeoutMs, signal: ask.signal }),
+    const answer = await this.#withLink(
+      { peer, timeoutMs, signal },
+      (link) => link.have({ cids, lease, anyPoint }, { timeoutMs, signal }),
     );
     return haveOutcome(answer);
   }
@@ -203,13 +214,23 @@ export class BlockDriver implements BlockExchange, TabExchange {
     cids: readonly Cid[],
     { timeoutMs, signal }: ExchangeOptions,
   ): ReturnType<BlockExchange["have"]> {
-    const answer = await withLink(
-      this.#links,
-      { peer, timeoutMs },
-      (link, leftMs) =>
-        link.have({ cids, lease: false }, { timeoutMs: leftMs, signal, seek: true }),
+    const answer = await this.#withLink(
+      { peer, timeoutMs, signal },
+      (link) => link.have({ cids, lease: false }, { timeoutMs, signal, seek: true }),
     );
     return haveOutcome(answer);
+  }
+
+  roundTripMs(peer: NodeId): number | undefined {
+    const { streams } = this.#options;
+    const roundTrip = streams.timing.roundTrip(peer);
+    // On a busy machine, even the round trip to a local process can be long.
+    return roundTrip?.isDistant && streams.firstHop?.(peer) === undefined ? 0 : roundTrip?.minMs;
+  }
+
+  stalledMs(peer: NodeId): number | undefined {
+    const stalledMs = this.#links.peek(peer)?.stalledMs;
+    return stalledMs && Math.max(0, stalledMs - this.#options.streams.timing.allowanceMs(peer));
   }
 
   rating(peer: NodeId): ReturnType<BlockExchange["rating"]> {
@@ -222,20 +243,58 @@ export class BlockDriver implements BlockExchange, TabExchange {
     for (const link of [...this.#servers]) link.close("stopping");
   }
 
-  /** Sends or fetches a block, within the window of the line to a member on another machine. */
-  #move(
-    block: QueuedBlock,
-    use: (link: BlockAsker, timeoutMs: number) => Promise<Answer>,
-  ): Promise<Answer> {
+  /** Sends or fetches a block, within the window of the connection to another machine. */
+  #move(block: QueuedBlock, use: (link: BlockAsker) => Promise<Answer>): Promise<Answer> {
     const { peer } = block;
-    const move = (timeoutMs: number) => withLink(this.#links, { peer, timeoutMs }, use);
+    const move = () => this.#withLink(block, use);
     const hop = this.#tabs.has(peer) ? undefined : this.#options.streams.firstHop?.(peer);
-    if (hop === undefined) return move(block.timeoutMs);
+    if (hop === undefined) return move();
     const line = this.#lines.get(hop) ?? { up: new LineQueue(), down: new LineQueue() };
     this.#lines.set(hop, line);
-    // The link opens first, so that its handshake does not count as a slow line.
+    // The link opens first, so that its handshake does not count as a slow connection.
     const queue = block.bytes === undefined ? line.down : line.up;
-    return withLink(this.#links, block, (_, timeoutMs) => queue.run({ ...block, timeoutMs }, move));
+    return this.#withLink(block, () => queue.run(block, move));
+  }
+
+  /**
+   * Fetches a block for repair in parts, if the peer is distant.
+   * @returns undefined if the whole block must be requested, which also exposes a corrupt copy
+   */
+  async #fetchPaced(
+    block: QueuedBlock & { readonly cid: Cid },
+    request: (link: BlockAsker, part: BlockPart) => Promise<Answer>,
+  ): Promise<Answer | undefined> {
+    const { streams } = this.#options;
+    const { peer, cid, repair: { bytes } = { bytes: 0 }, timeoutMs } = block;
+    if (bytes <= partBytesMin || bytes > blockBytesMax) return undefined;
+    if (!streams.timing.roundTrip(peer)?.isDistant || !streams.firstHop?.(peer)) return undefined;
+    const paced = this.#paced.get(peer) ?? new PacedFetch();
+    this.#paced.set(peer, paced);
+    const answer = await paced.fetch({ cid, bytes }, async (part) => {
+      if (streams.timing.isStalled(peer, timeoutMs)) return { kind: "timeout" };
+      return await this.#withLink(block, (link) => request(link, part));
+    });
+    return answer.kind === "absent" || answer.kind === "bad_block" ? undefined : answer;
+  }
+
+  /** Uses the open link to a peer, or waits for a new one for as long as the peer responds. */
+  async #withLink(
+    { peer, timeoutMs, signal }: QueuedBlock,
+    use: (link: BlockAsker) => Promise<Answer>,
+  ): Promise<Answer> {
+    let link = this.#links.peek(peer);
+    if (link !== undefined) return await use(link);
+    const stalled = Promise.withResolvers<undefined>();
+    const { timing } = this.#options.streams;
+    const cancel = timing.onStall(peer, timeoutMs, () => stalled.resolve(undefined));
+    try {
+      link = await untilAborted(Promise.race([this.#links.get(peer), stalled.promise]), signal);
+    } catch {
+      return { kind: "closed" }; // peer_links throws unreachable or stopped, nothing else
+    } finally {
+      cancel();
+    }
+    return link === undefined ? { kind: "timeout" } : await use(link);
   }
 
   #serve(stream: ByteStream, caller: Caller): void {
@@ -250,6 +309,7 @@ export class BlockDriver implements BlockExchange, TabExchange {
       askPace: this.#askPaceOf(caller),
       stallMs: caller.role === "member" ? undefined : tabStallMs,
       tabs: this.#options.tabs,
+      incoming: this.incoming,
       onFault: (reason) => this.#options.onFault?.(caller.id, reason),
       onFailure: this.#options.onFailure ?? (() => undefined),
       onLie: () => this.#options.onLie?.(caller.id),
@@ -282,24 +342,6 @@ export class BlockDriver implements BlockExchange, TabExchange {
     // Ratings of disconnected peers are not kept: tabs come under ever new ids.
     if (this.#options.streams.reachable(peer)) this.#ratings.set(peer, known);
     return known;
-  }
-}
-
-/** Uses the open link, or opens one within the same deadline. */
-async function withLink(
-  links: PeerLinks<BlockAsker>,
-  to: { readonly peer: NodeId; readonly timeoutMs: number },
-  use: (link: BlockAsker, timeoutMs: number) => Promise<Answer>,
-): Promise<Answer> {
-  const open = links.peek(to.peer);
-  if (open !== undefined) return await use(open, to.timeoutMs);
-  const startMs = performance.now();
-  try {
-    const link = await within(links.get(to.peer), to.timeoutMs);
-    if (link === undefined) return { kind: "timeout" };
-    return await use(link, Math.max(1, to.timeoutMs - (performance.now() - startMs)));
-  } catch {
-    return { kind: "closed" }; // peer_links throws unreachable or stopped, nothing else
   }
 }
 

@@ -15,7 +15,6 @@ import {
   fetchHedgesMax,
   fetchPatienceMs,
   fetchRoundsMax,
-  fetchSearchMs,
   fetchTimeoutMs,
   ownersMax,
   replicasDefault,
@@ -36,6 +35,7 @@ import {
   storedIdOf,
   wholeCidOf,
 } from "../../../shared/blocks/shard_id.ts";
+import type { ExchangeOptions } from "../../../shared/peer/block_exchange.ts";
 import { workIsOver } from "../../../shared/peer/wait.ts";
 import { slotOfCid } from "../../../shared/ring/slot.ts";
 import { hashBlock } from "./block_hash.ts";
@@ -50,14 +50,15 @@ const fetchLimits = {
   perPeerMax: wantsPerPeerMax,
   hedgesMax: fetchHedgesMax,
   requestTimeoutMs: fetchTimeoutMs,
-  searchTimeoutMs: fetchSearchMs,
   patienceMs: fetchPatienceMs,
   roundsMax: fetchRoundsMax,
 } as const;
-/** Shorter than a search, so that one silent member does not cost the answers of the others. */
+/** A search waits for every member, so a silent one delays it by this much. */
 const haveTimeoutMs = 3_000;
 /** The expected time of a holder without a rating. */
 const unknownMs = 50;
+/** A new TCP connection needs about this many round trips for a typical block. */
+const slowStartTrips = 5;
 const typicalBlockBytes = 256 * 1024;
 
 export interface FetchPorts extends ShardPorts {
@@ -73,6 +74,8 @@ export interface FetchOptions {
   readonly need?: number | undefined;
   /** Peers that may have the blocks although they do not own them, most likely first. */
   readonly hints?: readonly NodeId[];
+  /** Returns the `repair` option for the requests of a block or shard. */
+  readonly repairOf?: (id: Cid) => ExchangeOptions["repair"];
   /** Called for each peer that sent wrong bytes. This pull does not ask that peer again. */
   readonly onLiar?: (peer: NodeId) => void;
 }
@@ -105,7 +108,7 @@ type Faults = Extract<FetchOutput, { kind: "fail" }>["faults"];
 export class BlockFetcher {
   readonly #ports: FetchPorts;
   readonly #options: FetchOptions;
-  readonly #plan = new FetchPlan(fetchLimits);
+  readonly #plan = new FetchPlan(fetchLimits, (peer) => this.#ports.exchange.stalledMs?.(peer));
   readonly #known: KnownHolders;
   /** Members that had blocks when the owners did not. The latest is last. */
   readonly #helpers = new Set<NodeId>();
@@ -224,7 +227,7 @@ export class BlockFetcher {
     const { bytesPerSecond, latencyMs } = this.#ports.exchange.rating(id);
     const expectedMs = bytesPerSecond > 0
       ? latencyMs + 1_000 * typicalBlockBytes / bytesPerSecond
-      : unknownMs;
+      : unknownMs + slowStartTrips * (this.#ports.exchange.roundTripMs?.(id) ?? 0);
     return { id, expectedMs };
   }
 
@@ -269,7 +272,8 @@ export class BlockFetcher {
     const stop = new AbortController();
     const { request } = fetch;
     this.#requests.set(request, stop);
-    const options = { timeoutMs: fetch.timeoutMs, signal: stop.signal };
+    const repair = this.#options.repairOf?.(waiting.cid);
+    const options = { timeoutMs: fetch.timeoutMs, signal: stop.signal, repair };
     try {
       const wanted = this.#ports.exchange.want(fetch.peer, waiting.cid, options);
       const outcome = await untilAborted(wanted, stop.signal);

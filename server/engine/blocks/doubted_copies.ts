@@ -87,5 +87,7 @@ export function createDoubtingExchange(ports: DoubtPorts): DoubtingExchange {
     put: async (peer, block, options) =>
       isLiar(peer) ? { ok: false, code: "refused" } : await exchange.put(peer, block, options),
     rating: (peer) => exchange.rating(peer),
+    roundTripMs: (peer) => exchange.roundTripMs?.(peer),
+    stalledMs: (peer) => exchange.stalledMs?.(peer),
   };
 }

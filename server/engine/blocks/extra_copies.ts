@@ -7,6 +7,7 @@
 
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { tabHaveMs, tabWantMs } from "../../../shared/base/tab_limits.ts";
+import { livePeerTimeouts } from "../../../shared/peer/block_deadline.ts";
 import type { TabCopies } from "../../../shared/peer/tab_copies.ts";
 import type { TabExchange } from "./block_driver.ts";
 import type { Clock } from "../../platform/work/clock.ts";
@@ -96,7 +97,7 @@ class Search implements ExtraSearch {
     const { tabs, clock } = this.#ports;
     const over = new AbortController();
     const signal = AbortSignal.any([this.#signal, over.signal]);
-    const late = clock.sleep(relayMs, signal).then(() => undefined);
+    const late = clock.sleep(livePeerTimeouts * relayMs, signal).then(() => undefined);
     try {
       return await Promise.race([tabs.relay(cid, signal), late]);
     } finally {

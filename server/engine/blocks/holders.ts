@@ -5,7 +5,9 @@
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { haveCidsMax } from "../../../shared/base/limits.ts";
 import type { BlockStore } from "../../../shared/blocks/block_store.ts";
+import type { LaggingPeers } from "../../../shared/blocks/lagging_peers.ts";
 import { needOf, shardIdsOf } from "../../../shared/blocks/shard_id.ts";
+import { livePeerTimeouts } from "../../../shared/peer/block_deadline.ts";
 import type { BlockExchange } from "../../../shared/peer/block_exchange.ts";
 import { heldIn } from "../../../shared/peer/held_blocks.ts";
 import { copiesOf } from "../../../shared/replication/shard_rule.ts";
@@ -15,7 +17,6 @@ import type { BlockHasher } from "./block_hash.ts";
 import type { BufferPool } from "./buffer_pool.ts";
 import type { HaveBatches, Held } from "./have_batches.ts";
 import { hasShards, type RingView } from "./place.ts";
-import type { SlowNodes } from "./slow_nodes.ts";
 
 export interface HoldersPorts {
   readonly ring: RingView;
@@ -24,8 +25,8 @@ export interface HoldersPorts {
   readonly clock: Clock;
   /** Buffers for blocks; new memory without it. */
   readonly buffers?: BufferPool;
-  /** What earlier pushes learned. Without it, each one begins without knowledge. */
-  readonly slow?: SlowNodes;
+  /** The peers that delayed earlier writes. By default, each write finds out for itself. */
+  readonly lagging?: LaggingPeers;
   /** Combines short `have` queries. By default, each query is a separate message. */
   readonly batches?: HaveBatches;
   /** By default, blocks are hashed on this thread. */
@@ -63,6 +64,7 @@ export interface CopyCount {
 
 const haveTimeoutMs = 5_000;
 const busyPauseMs = 100;
+const busyPauseMsMax = 1_000;
 /** Longer queries gain little from sharing a message. */
 const batchedCidsMax = 16;
 /** How often a question that takes long looks whether the peer can still be used. */
@@ -143,13 +145,17 @@ async function askPeer(
 ): Promise<Held> {
   const { peer, cids, lease, anyPoint, signal } = query;
   if (peer === ring.self) return await heldIn(store, cids, { lease, anyPoint });
-  const deadline = clock.now() + (query.timeoutMs ?? haveTimeoutMs);
-  for (let pause = busyPauseMs; ring.isUsable(peer); pause *= 2) {
-    const options = { timeoutMs: deadline - clock.now(), lease, anyPoint, signal };
+  const { timeoutMs = haveTimeoutMs } = query;
+  let busyMs = 0;
+  for (let pause = busyPauseMs; ring.isUsable(peer); pause = Math.min(busyPauseMsMax, 2 * pause)) {
+    const options = { timeoutMs, lease, anyPoint, signal };
     const asked = untilAborted(exchange.have(peer, cids, options), signal);
     const answer = await whileUsable(ring, peer, asked);
     if (answer?.ok) return answer.held;
-    if (answer?.code !== "busy" || clock.now() + pause >= deadline) return undefined;
+    // A lease waits for the disk, so a peer that is busy with leases gets the time of a slow disk.
+    const busyMsMax = lease ? livePeerTimeouts * timeoutMs : timeoutMs;
+    if (answer?.code !== "busy" || busyMs + pause >= busyMsMax) return undefined;
+    busyMs += pause;
     await clock.sleep(pause, signal);
   }
   return undefined;

@@ -1,15 +1,25 @@
-// Lets blocks start over one line, as its window allows. Senders take turns by bytes, and the
-// blocks of each keep their order. An upload queues many seconds of a slow line: a key's value or a
-// second upload would give up behind that. Blocks with the same signal have the same sender.
-// Source: self-clocked fair queueing; Golestani, IEEE INFOCOM 1994.
+// Queues blocks for one direction of a connection, and starts them as its window allows. Time in
+// the queue does not count towards a timeout.
+//
+// Uploads are served in the order of arrival, a few MiB per turn. With equal shares they would all
+// finish last, and their clients would time out together. Small blocks and repair are separate
+// classes, so that small writes overtake uploads, and no class can starve another.
+// Source for the classes: start-time fair queueing; Goyal et al., ACM SIGCOMM 1996.
 
 import type { NodeId } from "../../../shared/base/ids.ts";
 import type { Answer } from "../../../shared/peer/block_asker.ts";
 import type { ExchangeOptions } from "../../../shared/peer/block_exchange.ts";
 import { LineWindow, type Transfer } from "../../../shared/peer/line_window.ts";
-import { blockBytesMax } from "../../../shared/base/limits.ts";
+import { blockBytesMax, KiB, MiB } from "../../../shared/base/limits.ts";
 
-/** A block to move. The size of one that is asked for is not known. */
+/** The default part size of the aws CLI, so that a part needs only one turn. */
+const turnBytes = 8 * MiB;
+/** Less than the smallest shard of a large leaf. */
+const smallBytesMax = 127 * KiB;
+/** What one byte costs in each class. A class's share of the connection is the inverse. */
+const byteCosts = { small: 1, bulk: 1, repair: 8 } as const;
+
+/** A block to transfer. `bytes` is undefined for a download, whose size is not known. */
 export interface QueuedBlock extends ExchangeOptions {
   readonly peer: NodeId;
   readonly bytes?: number;
@@ -17,85 +27,121 @@ export interface QueuedBlock extends ExchangeOptions {
 
 interface Waiter {
   readonly block: QueuedBlock;
-  /** The lowest goes first. */
-  readonly rank: number;
+  readonly kind: keyof typeof byteCosts;
+  /** Within a class, the lowest starts first. */
+  readonly ticket: number;
+  readonly queuedAt: number;
   readonly settle: (transfer: Transfer | undefined) => void;
 }
 
-/** The blocks of one direction of a line. */
+/** The blocks of one direction of a connection. */
 export class LineQueue {
   readonly #window = new LineWindow();
   readonly #waiting = new Set<Waiter>();
-  /** The size of the blocks that came lately, as a guess for the next one. */
+  /** The size of recently received blocks, as an estimate for the next one. */
   #likelyBytes = blockBytesMax / 2;
-  /** The rank of each sender's last block, and the highest rank that has started. */
-  readonly #ranks = new WeakMap<object, number>();
-  #startedRank = 0;
+  readonly #turns = new WeakMap<object, { readonly ticket: number; bytes: number }>();
+  #lastTicket = 0;
+  /** The virtual time at which each class may start its next block, and that of the last start. */
+  readonly #dueAt = { small: 0, bulk: 0, repair: 0 };
+  #virtualNow = 0;
+  readonly #answeredAt = new Map<NodeId, number>();
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  /** Calls `move` in the block's turn, with the time that is left. Never rejects. */
-  async run(block: QueuedBlock, move: (timeoutMs: number) => Promise<Answer>): Promise<Answer> {
-    const askedAt = performance.now();
+  /** Calls `move` in the block's turn. Never rejects. */
+  async run(block: QueuedBlock, move: () => Promise<Answer>): Promise<Answer> {
+    const ticket = this.#ticketOf(block);
     const transfer = (this.#waiting.size === 0 && this.#waitMs(block) === 0)
       ? this.#start(block)
-      : await this.#turn(block);
+      : await this.#turn(block, ticket);
     if (transfer === undefined) return { kind: "timeout" };
-    const answer = await move(Math.max(1, block.timeoutMs - (performance.now() - askedAt)));
+    const answer = await move();
     const came = answer.kind === "block" ? answer.bytes.length : 0;
     if (came > 0) this.#likelyBytes = Math.max(came, Math.ceil(this.#likelyBytes * 3 / 4));
     const bytes = answer.kind === "stored" ? transfer.bytes : came;
-    this.#window.end(transfer, { bytes, now: performance.now() });
+    const now = performance.now();
+    this.#window.end(transfer, { bytes, now });
+    if (answer.kind !== "timeout") this.#answeredAt.set(block.peer, now);
+    else if (!block.signal?.aborted) this.#failStalled(transfer, now);
     this.#next();
     return answer;
   }
 
-  /** Resolves with undefined when the caller gives up first. */
-  #turn(block: QueuedBlock): Promise<Transfer | undefined> {
+  /**
+   * Fails the blocks that waited for a peer throughout a transfer in which it completed nothing.
+   * Otherwise each of them would wait for its own timeout, one after another.
+   */
+  #failStalled({ peer, startedAt }: Transfer, now: number): void {
+    for (const { block, queuedAt, settle } of this.#waiting) {
+      if (block.peer !== peer || (this.#answeredAt.get(block.peer) ?? 0) > startedAt) continue;
+      if (now - Math.max(queuedAt, startedAt) >= block.timeoutMs) settle(undefined);
+    }
+  }
+
+  /** Resolves with undefined if the block is withdrawn, or its peer stalls. */
+  #turn(block: QueuedBlock, ticket: number): Promise<Transfer | undefined> {
     if (block.signal?.aborted) return Promise.resolve(undefined);
     return new Promise((resolve) => {
-      const giveUp = () => {
+      const withdraw = () => {
         waiter.settle(undefined);
         this.#next();
       };
-      const timer = setTimeout(giveUp, block.timeoutMs);
+      const isSmall = (block.bytes ?? Infinity) <= smallBytesMax;
       const waiter: Waiter = {
         block,
-        rank: this.#rank(block),
+        kind: block.repair !== undefined ? "repair" : isSmall ? "small" : "bulk",
+        ticket,
+        queuedAt: performance.now(),
         settle: (transfer) => {
-          clearTimeout(timer);
-          block.signal?.removeEventListener("abort", giveUp);
+          block.signal?.removeEventListener("abort", withdraw);
           this.#waiting.delete(waiter);
           resolve(transfer);
         },
       };
-      block.signal?.addEventListener("abort", giveUp);
+      block.signal?.addEventListener("abort", withdraw);
       this.#waiting.add(waiter);
       this.#next();
     });
   }
 
-  #rank({ signal, bytes = this.#likelyBytes }: QueuedBlock): number {
-    const sender = signal ?? this;
-    const rank = Math.max(this.#startedRank, this.#ranks.get(sender) ?? 0) + bytes;
-    this.#ranks.set(sender, rank);
-    return rank;
+  #ticketOf({ upload, bytes = 0 }: QueuedBlock): number {
+    if (upload === undefined || bytes <= smallBytesMax) return ++this.#lastTicket;
+    let turn = this.#turns.get(upload);
+    if (turn === undefined || turn.bytes >= turnBytes) {
+      this.#turns.set(upload, turn = { ticket: ++this.#lastTicket, bytes: 0 });
+    }
+    turn.bytes += bytes;
+    return turn.ticket;
   }
 
-  /** Starts what may start. A peer that must wait does not hide the peers behind it. */
+  /** Starts what may start. Behind a relay, a peer that must wait does not block the others. */
   #next(): void {
     clearTimeout(this.#timer);
     const waits = new Map<NodeId, number>();
-    const ranked = [...this.#waiting].sort((one, other) => one.rank - other.rank);
-    for (const { block, rank, settle } of ranked) {
-      if (waits.has(block.peer)) continue;
-      const waitMs = this.#waitMs(block);
-      if (waitMs === 0) {
-        this.#startedRank = Math.max(this.#startedRank, rank);
-        settle(this.#start(block));
-      } else waits.set(block.peer, waitMs);
+    for (let first = this.#first(waits); first !== undefined; first = this.#first(waits)) {
+      const waitMs = this.#waitMs(first.block);
+      if (waitMs > 0) {
+        waits.set(first.block.peer, waitMs);
+        continue;
+      }
+      const transfer = this.#start(first.block);
+      this.#virtualNow = Math.max(this.#virtualNow, this.#dueAt[first.kind]);
+      this.#dueAt[first.kind] = this.#virtualNow + transfer.bytes * byteCosts[first.kind];
+      first.settle(transfer);
     }
     const soonest = Math.min(...waits.values());
     if (soonest < Infinity) this.#timer = setTimeout(() => this.#next(), Math.ceil(soonest));
+  }
+
+  #first(blocked: ReadonlyMap<NodeId, unknown>): Waiter | undefined {
+    let first: Waiter | undefined;
+    for (const waiter of this.#waiting) {
+      if (blocked.has(waiter.block.peer)) continue;
+      first ??= waiter;
+      const order = this.#dueAt[waiter.kind] - this.#dueAt[first.kind];
+      if ((order || waiter.ticket - first.ticket) < 0) first = waiter;
+    }
+    return first;
   }
 
   #waitMs({ peer, bytes = this.#likelyBytes }: QueuedBlock): number {

@@ -24,6 +24,8 @@ export interface LinkOptions {
   readonly replicas: number;
   /** The k of the code k+m, with `replicas` as m+1. By default 1: copies. */
   readonly need?: number | undefined;
+  /** Whether to wait for every holder, however slow, instead of only a quorum. */
+  readonly waitsForAll?: boolean | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -54,7 +56,7 @@ export async function linkContent(
   if (need > needPossible(form, roomy) && !await isCoded(ports, { cid, size, need, signal })) {
     need = 1;
   }
-  return await linkAs(ports, { cid, size, need, replicas, signal });
+  return await linkAs(ports, { ...options, size, need });
 }
 
 interface Linking extends LinkOptions {
@@ -78,7 +80,7 @@ async function isCoded(
 
 async function linkAs(
   ports: PullPorts,
-  { cid, size, need, replicas, signal }: Linking,
+  { cid, size, need, replicas, signal, waitsForAll }: Linking,
 ): Promise<LinkedContent> {
   // One fetcher for all blocks: a node that has one block of a file mostly has the next.
   const fetcher = new BlockFetcher(ports);
@@ -86,7 +88,7 @@ async function linkAs(
     return orAborted(fetcher.get(wholeCidOf(block), hints), signal);
   };
   const share = ports.shares.join();
-  const copies = new SentCopies(ports, { replicas, need, signal, fetch, share });
+  const copies = new SentCopies(ports, { replicas, need, signal, fetch, share, waitsForAll });
   const pieces = new PieceCount();
   const loadInner = async (inner: Cid) => {
     const bytes = await fetch(inner);
@@ -98,7 +100,7 @@ async function linkAs(
     const askedAt = ports.clock.now();
     for await (const batch of batchesOf(blocksOf({ root: cid, size }, loadInner))) {
       const cids = batch.map((block) => copies.idOf(block.cid));
-      const holders = await holdersOf(ports, cids, { lease: true, signal });
+      const holders = await copies.findHolders(cids);
       signal?.throwIfAborted();
       for (const [index, block] of batch.entries()) {
         copies.add(block.cid, holders[index]);

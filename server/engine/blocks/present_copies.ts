@@ -8,10 +8,11 @@
 
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { haveCidsMax, pushBehindMs } from "../../../shared/base/limits.ts";
-import { holdersWanted } from "../../../shared/blocks/shard_id.ts";
-import { workIsOver } from "../../../shared/peer/wait.ts";
+import { holdersWanted, needOf } from "../../../shared/blocks/shard_id.ts";
+import { holdersQuorum } from "../../../shared/replication/push_rule.ts";
 import { slotOfCid } from "../../../shared/ring/slot.ts";
-import { askPeers, heldBy, type Holders, type HoldersPorts } from "./holders.ts";
+import { heldBy, type Holders, type HoldersPorts } from "./holders.ts";
+import type { Stragglers } from "./stragglers.ts";
 
 const probeEvery = 16;
 
@@ -25,6 +26,7 @@ export class PresentCopies {
   readonly #ports: HoldersPorts;
   readonly #signal: AbortSignal;
   readonly #replicas: number;
+  readonly #stragglers: Stragglers;
   readonly #waiting: Waiting[] = [];
   /** Members that did not answer in time are not asked again. */
   readonly #silent = new Set<NodeId>();
@@ -34,9 +36,14 @@ export class PresentCopies {
 
   constructor(
     ports: HoldersPorts,
-    { signal, replicas }: { readonly signal: AbortSignal; readonly replicas: number },
+    { signal, replicas, stragglers }: {
+      readonly signal: AbortSignal;
+      readonly replicas: number;
+      readonly stragglers: Stragglers;
+    },
   ) {
     this.#replicas = replicas;
+    this.#stragglers = stragglers;
     this.#ports = ports;
     this.#signal = signal;
   }
@@ -72,24 +79,24 @@ export class PresentCopies {
   }
 
   async #ask(cids: readonly Cid[]): Promise<Holders> {
-    const { ring, clock } = this.#ports;
-    const over = new AbortController();
-    const signal = AbortSignal.any([this.#signal, over.signal]);
-    const late = clock.sleep(pushBehindMs, signal).then(() => undefined);
+    const { ring } = this.#ports;
+    const replicas = this.#replicas;
     // Others rarely hold a block, and a pool may have many members.
-    const owners = cids.flatMap((cid) =>
-      ring.placement().ownersOf(slotOfCid(cid), holdersWanted(cid, this.#replicas))
-    );
-    const peers = [...new Set(owners)].filter((id) => ring.isUsable(id) && !this.#silent.has(id));
-    try {
-      return await askPeers(peers, cids, async (peer, some) => {
-        const query = { peer, cids: some, lease: true, timeoutMs: pushBehindMs, signal };
-        const held = await Promise.race([heldBy(this.#ports, query), late]);
-        if (held === undefined) this.#silent.add(peer);
-        return held;
-      });
-    } finally {
-      over.abort(workIsOver);
-    }
+    const blocks = cids.map((cid) => ({
+      owners: ring.placement().ownersOf(slotOfCid(cid), holdersWanted(cid, replicas)),
+      quorum: holdersQuorum({ need: needOf(cid), replicas }),
+    }));
+    const peers = [...new Set(blocks.flatMap(({ owners }) => owners))]
+      .filter((id) => ring.isUsable(id) && !this.#silent.has(id));
+    const query = { cids, lease: true, timeoutMs: pushBehindMs, signal: this.#signal };
+    const held = await this.#stragglers.gather(peers, {
+      ask: (peer) => heldBy(this.#ports, { ...query, peer }),
+      isQuorum: (responses) =>
+        blocks.every(({ owners, quorum }) =>
+          owners.filter((id) => responses.has(id)).length >= quorum
+        ),
+    });
+    for (const peer of peers) if (!held.has(peer)) this.#silent.add(peer);
+    return cids.map((_, at) => peers.filter((id) => held.get(id)?.[at]));
   }
 }

@@ -143,7 +143,6 @@ class Push {
   async run(body: AsyncIterable<Uint8Array>): Promise<BytesPushResult> {
     const dag = (await this.#take(body)).finish();
     for (const inner of dag.inner) await this.#place(inner.cid, inner.bytes);
-    this.#copies.noteLast();
     while (this.#placing.size > 0) await Promise.all(this.#placing);
     this.signal.throwIfAborted();
     const { least, zones } = await this.#copies.settle();

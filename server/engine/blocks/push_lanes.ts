@@ -1,88 +1,63 @@
-// Sends the blocks of one push. Each node that takes copies has a lane with a limit of blocks in
-// flight. A node that is unreachable, full or behind is out: its blocks go to the next node.
+// Sends the copies of one upload, and tracks which nodes accept them. Each node has a lane. A node
+// that is unreachable, full or stalled is excluded, and its blocks go to the next node.
 //
-// A push compares nodes with each other, so that a slow uplink, which slows all, excludes nobody. A
-// node is behind in two cases. Another node confirmed the same block 2 s ago or more, in less than
-// half the time. Or another node confirmed several blocks while this one confirmed none for 2 s.
-// Without others to compare, a node may take 10 s without progress. If this process was stopped for
-// a while, all nodes start afresh.
+// A long upload retries an excluded node with exponential backoff. Otherwise one stall would send
+// all further blocks to stand-ins, and repair would write them a second time.
 //
-// A small push is in a hurry. Once a block has two copies, a further node gets
-// less time than otherwise, and almost none if it was too slow for that lately (slow_nodes.ts).
-//
-// A long push tries such a node again, after a rest that doubles each time. Otherwise one stall
-// would send all further blocks to stand-ins, and repair would write them a second time.
+// When the upload stops waiting for a copy, one that is already being sent completes in the
+// background. One that is still queued is withdrawn, so a slow node cannot fill our memory.
 
+import { undefinedIf } from "../../../shared/base/errors.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
-import { pauseMs, pushBehindMs, pushStallMs, putsPerPeerMax } from "../../../shared/base/limits.ts";
+import { pushStallMs } from "../../../shared/base/limits.ts";
 import type { NewBlock } from "../../../shared/blocks/block_store.ts";
+import { livePeerTimeouts } from "../../../shared/peer/block_deadline.ts";
+import type { OfferOutcome } from "../../../shared/peer/block_exchange.ts";
 import { workIsOver } from "../../../shared/peer/wait.ts";
-import { Semaphore } from "../../platform/work/semaphore.ts";
 import { untilAborted } from "../../platform/work/until_aborted.ts";
 import type { HoldersPorts } from "./holders.ts";
-import { SlowNodes } from "./slow_nodes.ts";
+import type { RoundRequest, Stragglers } from "./stragglers.ts";
 
-/** Only an upper bound: a full window on a slow line takes minutes. sweep() judges earlier. */
-const putTimeoutMs = 300_000;
-/** Lanes on a shared line take turns. So many blocks in a row are no longer chance. */
-const outpacedBlocksMin = 4;
 const busyPauseFirstMs = 25;
 const busyPauseMaxMs = 400;
-/** To try a node that is still behind costs the push 2 s, or 10 s without another node. */
 const restFirstMs = 8_000;
 const restMaxMs = 256_000;
 
-/** Why a node gets no copies of this push at present. */
-export type OutReason = "full" | "refused" | "unreachable" | "timeout" | "behind";
+/** Why a node is currently excluded from this upload. */
+type OutReason = "full" | "refused" | "unreachable" | "timeout" | "busy" | "stalled";
 
-/** A block on its way, with the time of its first remote copy. */
-export interface Flight extends NewBlock {
-  /** When the first remote copy was confirmed, and how long it took. */
-  first: { readonly at: number; readonly tookMs: number } | undefined;
-  /** When the block got its second copy. */
-  safeAt?: number;
-}
-
-interface Sending {
-  readonly flight: Flight;
-  startedAt: number;
+/** One copy or shard for one node. */
+export interface Copy extends RoundRequest {
+  readonly block: NewBlock;
+  /** Called once the copy is durable, even if the upload has stopped waiting for it. */
+  readonly onStored: () => void;
 }
 
 interface Lane {
   readonly peer: NodeId;
-  readonly remote: boolean;
-  readonly sending: Set<Sending>;
-  readonly places: Semaphore;
-  progressAt: number;
-  /** When another remote lane first confirmed a block since this lane's last progress. */
-  outpacedAt: number | undefined;
-  /** How many blocks each other lane has confirmed since then. */
-  readonly outpacedBy: Map<Lane, number>;
+  readonly sending: Set<AbortController>;
   out: OutReason | undefined;
-  /** When it went out last; undefined if it never did, or was forgiven. */
+  /** When it was last excluded; undefined if it never was, or was forgiven. */
   outAt: number | undefined;
   restMs: number;
-  stop: AbortController;
 }
 
-/** Sends blocks to nodes for one push. Call sweep() a few times a second. */
+/** Sends blocks to nodes for one upload. Call sweep() a few times a second. */
 export class PushLanes {
   readonly #ports: HoldersPorts;
+  readonly #stragglers: Stragglers;
   readonly #lanes = new Map<NodeId, Lane>();
-  readonly #slow: SlowNodes;
-  #sweptAt: number;
 
-  constructor(ports: HoldersPorts) {
+  constructor(ports: HoldersPorts, stragglers: Stragglers) {
     this.#ports = ports;
-    this.#slow = ports.slow ?? new SlowNodes();
-    this.#sweptAt = ports.clock.now();
+    this.#stragglers = stragglers;
   }
 
   isOut(peer: NodeId): boolean {
     return this.#lanes.get(peer)?.out !== undefined;
   }
 
-  /** Whether a node was out, also if it takes copies again. It lacks the blocks of that time. */
+  /** Whether a node was excluded at some time, and so lacks some blocks. */
   wasOut(peer: NodeId): boolean {
     return this.#lanes.get(peer)?.outAt !== undefined;
   }
@@ -92,57 +67,43 @@ export class PushLanes {
     return [...this.#lanes.values()].filter(({ out }) => out === "full").length;
   }
 
-  /**
-   * Stores one copy, or with `shard` that shard of the block.
-   * @returns true once it is durable, false when the node is out @throws disk_failed
-   */
-  async send(peer: NodeId, flight: Flight, shard?: Uint8Array): Promise<boolean> {
-    const block = shard === undefined ? flight : { ...flight, bytes: shard };
-    const lane = this.#lane(peer);
-    const release = await lane.places.take();
-    const sending: Sending = { flight, startedAt: this.#ports.clock.now() };
+  /** Stores one copy. After "failed", the caller should try another node. @throws disk_failed */
+  async send(copy: Copy): Promise<"stored" | "deferred" | "failed"> {
+    const lane = this.#lane(copy.peer);
+    const withdraw = new AbortController();
+    lane.sending.add(withdraw);
     try {
-      if (lane.out !== undefined) return false;
-      lane.sending.add(sending);
-      const stored = lane.remote ? await this.#offer(lane, block) : await this.#keep(lane, block);
-      if (stored) this.#progress(lane, sending);
-      return stored;
+      const offered = this.#offer(copy, withdraw.signal);
+      const outcome = copy.peer === this.#ports.ring.self
+        ? await offered
+        : await this.#stragglers.wait(copy, untilAborted(offered, withdraw.signal));
+      if (outcome === "stored") return outcome;
+      if (withdraw.signal.aborted || outcome === undefined) return "failed";
+      withdraw.abort(workIsOver);
+      if (outcome === "deferred") return outcome;
+      this.#putOut(lane, outcome);
+      return "failed";
     } finally {
-      lane.sending.delete(sending);
-      release();
+      lane.sending.delete(withdraw);
     }
   }
 
-  /** Excludes nodes that are behind or no longer usable. */
-  sweep({ isSmall = false }: { readonly isSmall?: boolean } = {}): void {
-    const { clock, ring } = this.#ports;
-    const now = clock.now();
-    const paused = now - this.#sweptAt > pauseMs;
-    this.#sweptAt = now;
+  /** Excludes nodes that are no longer usable. */
+  sweep(): void {
+    const { ring } = this.#ports;
     for (const lane of this.#lanes.values()) {
-      if (!lane.remote || lane.out !== undefined) continue;
-      if (paused) {
-        matched(lane, now);
-        for (const sending of lane.sending) sending.startedAt = now;
-      } else if (!ring.isUsable(lane.peer)) {
-        this.#putOut(lane, "unreachable");
-      } else if (isBehind(lane, now)) {
-        this.#putOut(lane, "behind");
-      } else if (
-        isSmall && holdsUp(lane, { now, patienceMs: this.#slow.patienceMs(lane.peer, now) })
-      ) {
-        this.#slow.missed(lane.peer, now);
-        this.#putOut(lane, "behind");
-      }
+      if (lane.peer === ring.self || ring.isUsable(lane.peer)) continue;
+      if (lane.out === undefined) this.#putOut(lane, "unreachable");
+      withdrawAll(lane);
     }
   }
 
-  /** Gives nodes that were unreachable or behind another chance, when they are usable now. */
+  /** Readmits usable nodes that were excluded for a temporary reason. */
   forgive(): void {
     for (const lane of this.#lanes.values()) if (this.#reopen(lane)) lane.outAt = undefined;
   }
 
-  /** The same for those whose rest is over. Call it before each new block. */
+  /** Readmits nodes whose backoff has passed. Call it before each new block. */
   retryRested(): void {
     for (const lane of this.#lanes.values()) {
       if (lane.outAt === undefined || this.#ports.clock.now() - lane.outAt < lane.restMs) continue;
@@ -150,119 +111,68 @@ export class PushLanes {
     }
   }
 
-  /** @returns whether the lane was out, and takes copies again */
-  #reopen(lane: Lane): boolean {
-    const passing = lane.out === "unreachable" || lane.out === "timeout" || lane.out === "behind";
-    if (!passing || !this.#ports.ring.isUsable(lane.peer)) return false;
-    lane.out = undefined;
-    lane.stop = new AbortController();
-    matched(lane, this.#ports.clock.now());
-    return true;
-  }
-
   /** Excludes a node that lost a copy after it had confirmed it. */
   exclude(peer: NodeId): void {
     this.#putOut(this.#lane(peer), "refused");
   }
 
-  /** Ends all sending; every send() settles. */
+  /** Withdraws all queued copies; every send() settles. */
   stop(): void {
-    for (const lane of this.#lanes.values()) this.#putOut(lane, lane.out ?? "refused");
+    for (const lane of this.#lanes.values()) withdrawAll(lane);
   }
 
-  async #keep(lane: Lane, block: NewBlock): Promise<boolean> {
-    const outcome = await this.#ports.store.put(block.cid, block.bytes, block.kind);
-    if (!outcome.ok) this.#putOut(lane, "full");
-    return outcome.ok;
+  /** @returns whether the lane was excluded, and accepts copies again */
+  #reopen(lane: Lane): boolean {
+    const isTemporary = lane.out !== undefined && lane.out !== "full" && lane.out !== "refused";
+    if (!isTemporary || !this.#ports.ring.isUsable(lane.peer)) return false;
+    lane.out = undefined;
+    return true;
   }
 
-  async #offer(lane: Lane, block: NewBlock): Promise<boolean> {
-    const { clock, exchange } = this.#ports;
-    const { signal } = lane.stop;
-    for (let pause = busyPauseFirstMs;; pause = Math.min(busyPauseMaxMs, pause * 2)) {
-      const put = exchange.put(lane.peer, block, { timeoutMs: putTimeoutMs, signal });
-      const outcome = await untilAborted(put, signal);
-      if (outcome === undefined || lane.out !== undefined) return false;
-      if (outcome.ok) return true;
-      if (outcome.code !== "busy") {
-        this.#putOut(lane, outcome.code);
-        return false;
+  /** Sends a copy, and retries while the node is busy. */
+  async #offer(copy: Copy, signal: AbortSignal): Promise<"stored" | OutReason> {
+    const { clock, ring } = this.#ports;
+    const startedAt = clock.now();
+    const isSample = copy.peer !== ring.self && copy.round.quorum === undefined;
+    for (let pause = busyPauseFirstMs; !signal.aborted; pause *= 2) {
+      const outcome = await this.#put(copy, signal);
+      if (outcome.ok) {
+        if (isSample) this.#stragglers.noteCopy(copy, startedAt);
+        copy.onStored();
+        return "stored";
       }
-      await clock.sleep(pause, signal);
+      if (outcome.code !== "busy") return outcome.code;
+      copy.busySince ??= clock.now();
+      if (clock.now() - copy.busySince >= livePeerTimeouts * pushStallMs) break;
+      await clock.sleep(Math.min(busyPauseMaxMs, pause), signal);
     }
+    return "busy";
   }
 
-  #progress(lane: Lane, sending: Sending): void {
-    const now = this.#ports.clock.now();
-    matched(lane, now);
-    if (!lane.remote) return;
-    if (now - sending.startedAt < this.#slow.patienceMs(lane.peer, now)) {
-      this.#slow.keptUp(lane.peer);
+  async #put({ peer, block }: Copy, signal: AbortSignal): Promise<OfferOutcome> {
+    const { exchange, ring, store } = this.#ports;
+    if (peer !== ring.self) {
+      return await exchange.put(peer, block, { timeoutMs: pushStallMs, signal, upload: this });
     }
-    sending.flight.first ??= { at: now, tookMs: now - sending.startedAt };
-    for (const other of this.#lanes.values()) {
-      if (other === lane || other.sending.size === 0) continue;
-      other.outpacedAt ??= now;
-      other.outpacedBy.set(lane, (other.outpacedBy.get(lane) ?? 0) + 1);
-    }
+    const outcome = await undefinedIf("busy", store.put(block.cid, block.bytes, block.kind));
+    return outcome?.ok ? { ok: true } : { ok: false, code: outcome ? "full" : "busy" };
   }
 
   #putOut(lane: Lane, reason: OutReason): void {
     lane.out = reason;
     lane.outAt = this.#ports.clock.now();
-    if (lane.sending.size > 0) lane.stop.abort(workIsOver); // abort() is slow
   }
 
   #lane(peer: NodeId): Lane {
     let lane = this.#lanes.get(peer);
     if (lane === undefined) {
-      lane = {
-        peer,
-        remote: peer !== this.#ports.ring.self,
-        sending: new Set(),
-        places: new Semaphore(() => putsPerPeerMax),
-        progressAt: this.#ports.clock.now(),
-        outpacedAt: undefined,
-        outpacedBy: new Map(),
-        out: undefined,
-        outAt: undefined,
-        restMs: restFirstMs,
-        stop: new AbortController(),
-      };
+      lane = { peer, sending: new Set(), out: undefined, outAt: undefined, restMs: restFirstMs };
       this.#lanes.set(peer, lane);
     }
     return lane;
   }
 }
 
-/** Starts the comparison of a lane with others afresh. */
-function matched(lane: Lane, now: number): void {
-  lane.progressAt = now;
-  lane.outpacedAt = undefined;
-  lane.outpacedBy.clear();
-}
-
-function isBehind(lane: Lane, now: number): boolean {
-  const clearly = [...lane.outpacedBy.values()].some((blocks) => blocks >= outpacedBlocksMin);
-  for (const { flight, startedAt } of lane.sending) {
-    const outpaced = clearly && lane.outpacedAt !== undefined &&
-      now - Math.max(lane.outpacedAt, startedAt) >= pushBehindMs;
-    const late = flight.first !== undefined &&
-      now - Math.max(flight.first.at, startedAt) >= Math.max(pushBehindMs, flight.first.tookMs);
-    const stalled = now - Math.max(lane.progressAt, startedAt) >= pushStallMs;
-    if (outpaced || late || stalled) return true;
-  }
-  return false;
-}
-
-/** Whether only safe blocks wait for a lane, for at least as long as they took to become safe. */
-function holdsUp(
-  { sending }: Lane,
-  { now, patienceMs }: { readonly now: number; readonly patienceMs: number },
-): boolean {
-  return sending.size > 0 &&
-    [...sending].every(({ flight: { safeAt }, startedAt }) =>
-      safeAt !== undefined &&
-      now - Math.max(safeAt, startedAt) >= Math.max(patienceMs, safeAt - startedAt)
-    );
+function withdrawAll({ sending }: Lane): void {
+  for (const copy of sending) copy.abort(workIsOver);
 }

@@ -3,6 +3,8 @@
 // holder again, which also renews the leases. Blocks with too few copies are then fetched and sent
 // again. Holders that were asked just now, or were just sent a file's only block, are not asked.
 //
+// Once a block has two copies or k+1 shards, slow nodes are left to repair (stragglers.ts).
+//
 // With a code, a leaf goes out as shards instead: each node gets the one at its own point.
 //
 // Invariant: settle() returns copies that live nodes confirmed just before.
@@ -11,32 +13,30 @@ import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { blockBytesMax, haveCidsMax } from "../../../shared/base/limits.ts";
 import { counted } from "../../../shared/base/words.ts";
+import type { NewBlock } from "../../../shared/blocks/block_store.ts";
 import { codecOf } from "../../../shared/blocks/cid.ts";
-import { holdersAwaited, holdersMinimum } from "../../../shared/replication/push_rule.ts";
 import {
-  copiesWorth,
-  holdersWanted,
-  isShardId,
-  needOf,
-  storedIdOf,
-} from "../../../shared/blocks/shard_id.ts";
+  holdersAwaited,
+  holdersMinimum,
+  holdersQuorum,
+} from "../../../shared/replication/push_rule.ts";
+import { holdersWanted, isShardId, needOf, storedIdOf } from "../../../shared/blocks/shard_id.ts";
+import { slotOfCid } from "../../../shared/ring/slot.ts";
 import { workIsOver } from "../../../shared/peer/wait.ts";
 import { forEachConcurrent, Semaphore } from "../../platform/work/semaphore.ts";
 import { untilAborted } from "../../platform/work/until_aborted.ts";
 import { CopyLedger } from "./copies.ts";
-import { type CopyCount, heldBy, type HoldersPorts, weakest } from "./holders.ts";
-import { pointOf, secondZoneTargets, targetsOf } from "./place.ts";
+import { type CopyCount, heldBy, type Holders, type HoldersPorts, weakest } from "./holders.ts";
+import { pointOf, secondZoneTargets, targetsOf, usableRemotes } from "./place.ts";
 import { PresentCopies } from "./present_copies.ts";
-import { type Flight, PushLanes } from "./push_lanes.ts";
+import { PushLanes } from "./push_lanes.ts";
 import { fetchBlock } from "./pull.ts";
 import { encodeShards } from "./shards/coder.ts";
-import { slowPatienceMs } from "./slow_nodes.ts";
+import { type Round, Stragglers } from "./stragglers.ts";
 import type { TransferShare } from "./transfer_shares.ts";
 
 const safeCopies = 2;
 const sweepMs = 250;
-/** A push of so few blocks is small: under 1 MiB in leaves of 256 KiB, and their root. */
-const smallRowsMax = 5;
 const haveTimeoutMs = 10_000;
 const wantTimeoutMs = 10_000;
 const retryPausesMs = [100, 400, 1_500] as const;
@@ -58,6 +58,8 @@ export interface SendOptions {
   readonly replicas: number;
   /** Above 1, leaves are stored as shards, of which so many give the leaf. */
   readonly need?: number | undefined;
+  /** Whether to wait for every holder, however slow, instead of only a quorum. */
+  readonly waitsForAll?: boolean | undefined;
   /** Ends all sending, as stop() does. */
   readonly signal?: AbortSignal | undefined;
   /** The memory that blocks may take while they are sent again. By default there is no limit. */
@@ -69,8 +71,10 @@ export interface SendOptions {
 /** One attempt to give a block its missing holders. */
 interface Attempt {
   readonly row: number;
-  readonly flight: Flight;
+  readonly block: NewBlock;
+  readonly round: Round;
   readonly targets: Iterator<NodeId>;
+  readonly tried: Set<NodeId>;
   /** Shards that are made and not sent yet, by their point. */
   readonly shards: Map<number, Uint8Array>;
 }
@@ -83,6 +87,7 @@ export class SentCopies {
   /** Aborts with the caller's signal, and with stop(). */
   readonly signal: AbortSignal = this.#end.signal;
   readonly #follow = () => this.fail(this.#options.signal?.reason);
+  readonly #stragglers: Stragglers;
   readonly #lanes: PushLanes;
   readonly #ledger: CopyLedger;
   readonly #present: PresentCopies;
@@ -90,7 +95,6 @@ export class SentCopies {
   readonly #sweeper: Promise<void>;
   /** When the first block began to go to nodes, if none had it before. */
   #firstSentAt = -Infinity;
-  #hasAll = false;
 
   constructor(ports: HoldersPorts, options: SendOptions) {
     this.#ports = ports;
@@ -98,9 +102,14 @@ export class SentCopies {
     // AbortSignal.any() would keep this push in memory until a full collection.
     if (options.signal?.aborted) this.#follow();
     options.signal?.addEventListener("abort", this.#follow);
-    this.#lanes = new PushLanes(ports);
+    const stragglers = this.#stragglers = new Stragglers(ports);
+    this.#lanes = new PushLanes(ports, stragglers);
     this.#ledger = new CopyLedger(options.replicas + (options.need ?? 1) + 1);
-    this.#present = new PresentCopies(ports, { signal: this.signal, replicas: options.replicas });
+    this.#present = new PresentCopies(ports, {
+      signal: this.signal,
+      replicas: options.replicas,
+      stragglers,
+    });
     this.#begunAt = ports.clock.now();
     this.#sweeper = this.#sweep();
   }
@@ -118,9 +127,19 @@ export class SentCopies {
     return row;
   }
 
-  /** No more blocks come. If they are few, they do not wait long for a slow node. */
-  noteLast(): void {
-    this.#hasAll = true;
+  /** Finds the holders of at most `haveCidsMax` blocks, and renews their leases. */
+  async findHolders(cids: readonly Cid[]): Promise<Holders> {
+    const { ring } = this.#ports;
+    const peers = [ring.self, ...usableRemotes(ring)];
+    const query = { cids, lease: true, timeoutMs: haveTimeoutMs, signal: this.signal };
+    const holdersAt = (at: number, held: ReadonlyMap<NodeId, readonly boolean[]>) =>
+      peers.filter((id) => held.get(id)?.[at]);
+    const responses = await this.#stragglers.gather(peers, {
+      ask: (peer) => heldBy(this.#ports, { ...query, peer }),
+      isQuorum: (held) =>
+        cids.every((cid, at) => holdersAt(at, held).length >= this.#quorum(needOf(cid))),
+    });
+    return cids.map((_, at) => holdersAt(at, responses));
   }
 
   /**
@@ -147,9 +166,12 @@ export class SentCopies {
     for (let attempt = 0;; attempt++) {
       const missing = holdersWanted(cid, replicas) - this.#ledger.countOf(row);
       const kind = codecOf(cid) === "raw" ? "leaf" : "inner";
-      const flight: Flight = { cid, bytes, kind, first: undefined };
-      const shards = this.#firstShards(row, { flight, missing });
-      const sending = { row, flight, shards, targets: targetsOf(ring, cid) };
+      const block: NewBlock = { cid, bytes, kind };
+      const round: Round = { startedAt: clock.now() };
+      const shards = this.#firstShards(row, { block, missing });
+      const targets = targetsOf(ring, cid);
+      const sending: Attempt = { row, block, round, shards, targets, tried: new Set() };
+      this.#checkQuorum(sending);
       const copies = Array.from({ length: missing }, () => this.#sendOne(sending));
       await Promise.allSettled(copies); // no copy may run on after an error
       const areFree = await Promise.all(copies);
@@ -161,7 +183,8 @@ export class SentCopies {
       if (have >= needed || signal.aborted) return isFree && !signal.aborted;
       const failure = this.#tooFew({ need, needed, have });
       const mayWait = failure.retriable && clock.now() < giveUpAt;
-      if (attempt >= retryPausesMs.length && !mayWait) throw failure;
+      const hasTimedOut = attempt > 0 && clock.now() - round.startedAt >= patienceMsMax;
+      if ((attempt >= retryPausesMs.length || hasTimedOut) && !mayWait) throw failure;
       await clock.sleep(retryPausesMs[attempt] ?? retryPausesMs[2], signal);
       this.#lanes.forgive();
     }
@@ -205,32 +228,53 @@ export class SentCopies {
    * @returns false when a node before it was given up, since its connection may keep the bytes
    */
   async #sendOne(attempt: Attempt): Promise<boolean> {
-    const { row, flight, targets } = attempt;
-    const { ring, clock, buffers } = this.#ports;
-    const isCoded = isShardId(flight.cid);
+    const { row, block, round, targets, tried } = attempt;
+    const { ring, buffers } = this.#ports;
+    const isCoded = isShardId(block.cid);
+    const isCandidate = (id: NodeId) => !tried.has(id) && this.#mayGet(id, row);
+    const isReplaceable = () => targetsOf(ring, block.cid).some(isCandidate);
     let isFree = true;
     while (!this.signal.aborted) {
-      const { done, value: id } = targets.next();
+      const { done, value: peer } = targets.next();
       if (done) break;
-      if (!this.#mayGet(id, row)) continue;
-      const shard = isCoded ? this.#shardAt(pointOf(ring, id), attempt) : undefined;
-      if (isCoded && shard === undefined) continue;
-      if (await this.#lanes.send(id, flight, shard)) {
-        if (shard !== undefined) buffers?.free(shard);
-        this.#ledger.confirm(row, id);
-        // In a pool of two, one copy is enough for an answer, but the second is worth a wait.
-        const copies = copiesWorth(flight.cid, this.#ledger.countOf(row));
-        if (copies >= safeCopies) flight.safeAt ??= clock.now();
-        break;
-      }
-      isFree = isCoded;
+      if (!isCandidate(peer)) continue;
+      tried.add(peer);
+      // This peer may have the block already, or be fetching it by repair.
+      if (round.quorum !== undefined && this.#isDeferredOwner(peer, block.cid)) break;
+      const bytes = isCoded ? this.#shardAt(pointOf(ring, peer), attempt) : block.bytes;
+      if (bytes === undefined) continue;
+      const onStored = () => {
+        if (isCoded) buffers?.free(bytes);
+        this.#ledger.confirm(row, peer);
+        this.#checkQuorum(attempt);
+      };
+      const copy = { peer, round, block: { ...block, bytes }, isReplaceable, onStored };
+      const outcome = await this.#lanes.send(copy);
+      if (outcome !== "stored") isFree = isCoded;
+      if (outcome !== "failed") break;
     }
     return isFree;
   }
 
+  #isDeferredOwner(peer: NodeId, cid: Cid): boolean {
+    if (!this.#stragglers.deferred.has(peer)) return false;
+    const place = { slot: slotOfCid(cid), replicas: holdersWanted(cid, this.#options.replicas) };
+    return this.#ports.ring.placement().isOwner(peer, place);
+  }
+
+  #checkQuorum({ row, round }: Attempt): void {
+    if (this.#ledger.countOf(row) < this.#quorum(this.#ledger.needAt(row))) return;
+    this.#stragglers.reachQuorum(round, this.#ledger.holdersOf(row));
+  }
+
+  #quorum(need: number): number {
+    const { replicas, waitsForAll } = this.#options;
+    return waitsForAll ? need + replicas - 1 : holdersQuorum({ need, replicas });
+  }
+
   /** So that no single machine has all copies of a new block. @returns as #sendOne() */
   #toSecondZone(attempt: Attempt): Promise<boolean> | boolean {
-    const { row, flight: { cid } } = attempt;
+    const { row, block: { cid } } = attempt;
     const { replicas } = this.#options;
     if (isShardId(cid) || replicas < safeCopies || this.#ledger.countOf(row) !== replicas) {
       return true;
@@ -247,29 +291,40 @@ export class SentCopies {
   /** The shards of the nodes that are tried first. Made together, they read the leaf only once. */
   #firstShards(
     row: number,
-    { flight, missing }: { readonly flight: Flight; readonly missing: number },
+    { block, missing }: { readonly block: NewBlock; readonly missing: number },
   ): Attempt["shards"] {
-    if (!isShardId(flight.cid) || missing <= 0) return new Map();
+    if (!isShardId(block.cid) || missing <= 0) return new Map();
     const { ring, buffers } = this.#ports;
-    const points = targetsOf(ring, flight.cid).filter((id) => this.#mayGet(id, row)).take(missing)
+    const points = targetsOf(ring, block.cid).filter((id) => this.#mayGet(id, row)).take(missing)
       .toArray().flatMap((id) => pointOf(ring, id) ?? []);
-    const shards = encodeShards({ id: flight.cid, leaf: flight.bytes }, { points, buffers });
+    const shards = encodeShards({ id: block.cid, leaf: block.bytes }, { points, buffers });
     return new Map(points.map((point, at) => [point, shards[at] as Uint8Array]));
   }
 
-  #shardAt(point: number | undefined, { flight, shards }: Attempt): Uint8Array | undefined {
+  #shardAt(point: number | undefined, { block, shards }: Attempt): Uint8Array | undefined {
     if (point === undefined) return undefined;
     const made = shards.get(point);
     shards.delete(point);
     const making = { points: [point], buffers: this.#ports.buffers };
-    return made ?? encodeShards({ id: flight.cid, leaf: flight.bytes }, making)[0];
+    return made ?? encodeShards({ id: block.cid, leaf: block.bytes }, making)[0];
   }
 
   /** Asks every claimed holder again, renews leases, and removes copies that are not there. */
   async #recount(): Promise<void> {
     const sentMs = this.#ports.clock.now() - this.#firstSentAt;
     if (this.#ledger.rows === 1 && sentMs >= 0 && sentMs < justSentMs) return;
-    await Promise.all(this.#ledger.peers.map((peer) => this.#recountAt(peer)));
+    const ledger = this.#ledger;
+    const peers = [...ledger.peers];
+    const counted = await this.#stragglers.gather(peers, {
+      ask: (peer) => this.#recountAt(peer).then(() => true),
+      isQuorum: (responses) =>
+        ledger.all().every((holders, row) =>
+          holders.filter((id) => responses.has(id)).length >= this.#quorum(ledger.needAt(row))
+        ),
+    });
+    for (const peer of peers.filter((id) => !counted.has(id))) {
+      for (let row = 0; row < ledger.rows; row++) ledger.revoke(row, peer);
+    }
   }
 
   async #recountAt(peer: NodeId): Promise<void> {
@@ -294,8 +349,16 @@ export class SentCopies {
   *#weakRows(): Generator<number> {
     const [copies, shards] = [this.#needed(1), this.#needed(this.#options.need ?? 1)];
     for (let row = 0; row < this.#ledger.rows; row++) {
-      if (this.#ledger.countOf(row) < (this.#ledger.needAt(row) > 1 ? shards : copies)) yield row;
+      if (this.#isWeak(row, this.#ledger.needAt(row) > 1 ? shards : copies)) yield row;
     }
+  }
+
+  /** Above the quorum, the copies that were left to repair count towards `needed`. */
+  #isWeak(row: number, needed: number): boolean {
+    const count = this.#ledger.countOf(row);
+    if (count >= needed) return false;
+    const deferred = [...this.#stragglers.deferred].filter((id) => !this.#ledger.has(row, id));
+    return count < this.#quorum(this.#ledger.needAt(row)) || count + deferred.length < needed;
   }
 
   /** Fetches and sends again all blocks with too few holders. */
@@ -307,7 +370,7 @@ export class SentCopies {
       this.signal.aborted || !share ? Infinity : share.windowBytes()
     );
     const sendAgain = async (row: number) => {
-      if (this.signal.aborted) return;
+      if (this.signal.aborted || !this.#isWeak(row, this.#needed(this.#ledger.needAt(row)))) return;
       const bytes = await fetch(this.#ledger.cidAt(row), this.#ledger.holdersOf(row));
       if (bytes !== undefined && await this.send(row, bytes)) this.#ports.buffers?.free(bytes);
     };
@@ -360,13 +423,11 @@ export class SentCopies {
   }
 
   async #sweep(): Promise<void> {
-    const { clock, slow } = this.#ports;
-    const { signal } = this;
-    const isSmall = () => this.#ledger.rows <= smallRowsMax;
-    while (!signal.aborted) {
-      const hurries = isSmall() && slow?.any(clock.now()) === true;
-      await clock.sleep(hurries ? slowPatienceMs : sweepMs, signal);
-      this.#lanes.sweep({ isSmall: this.#hasAll && isSmall() });
+    while (!this.signal.aborted) {
+      await this.#ports.clock.sleep(sweepMs, this.signal);
+      this.#lanes.sweep();
+      this.#stragglers.sweep();
     }
+    this.#lanes.stop();
   }
 }

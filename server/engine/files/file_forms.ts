@@ -131,7 +131,7 @@ export async function storeInForm(
     readonly signal?: AbortSignal | undefined;
   },
 ): Promise<void> {
-  const { need, least } = await linkContent(ports, { cid, ...to, signal });
+  const { need, least } = await linkContent(ports, { cid, ...to, signal, waitsForAll: true });
   if (isFormWhole(to, { need, least, members: ports.ring.placement().members.length })) return;
   const text = `Cannot convert to ${formWords(to)} now: too few online nodes have free space`;
   throw new SkyringError("too_few_copies", text, { retriable: true });

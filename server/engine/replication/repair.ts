@@ -21,6 +21,7 @@ import {
   repairWindowBlocks,
 } from "../../../shared/base/limits.ts";
 import { holdersWanted, isShardId, needOf, wholeCidOf } from "../../../shared/blocks/shard_id.ts";
+import type { ExchangeOptions } from "../../../shared/peer/block_exchange.ts";
 import { Budget } from "../../../shared/replication/budget.ts";
 import { busyRepairRate } from "../../../shared/replication/upkeep_rates.ts";
 import { fastestSource, rarestFirst, type Sourced } from "../../../shared/replication/plan.ts";
@@ -30,6 +31,7 @@ import { BlockFetcher } from "../blocks/block_fetcher.ts";
 import type { Activity } from "../files/activity.ts";
 import { type HoldersPorts, searchHolders } from "../blocks/holders.ts";
 import type { ExtraCopies } from "../blocks/extra_copies.ts";
+import type { IncomingCopies } from "../blocks/incoming_copies.ts";
 import { needsStandIn, pointOf } from "../blocks/place.ts";
 import { blockFor } from "../blocks/shards/shard_transfer.ts";
 import { heldForms, leafOfForms } from "./other_forms.ts";
@@ -45,6 +47,7 @@ export interface RepairOptions extends HoldersPorts {
   readonly workers: Pick<Workers, "start">;
   /** Bytes a second; Infinity for no limit. */
   readonly bytesPerSecond: number;
+  readonly incoming?: Pick<IncomingCopies, "settled">;
   /** Searches for a block that no member has. */
   readonly extra?: ExtraCopies;
   /** Whether this node reaches the council and is not paused. Otherwise repair waits. */
@@ -147,6 +150,7 @@ export class Repair {
     const { ring, store, activity, writable } = this.#options;
     const cids = blocks.map(({ cid }) => cid);
     const { holders, silent } = await searchHolders(this.#options, cids, { lease: false, signal });
+    await this.#options.incoming?.settled(signal);
     signal.throwIfAborted();
     this.#metSilence = silent.length > 0;
     const jobs: Job[] = [];
@@ -163,7 +167,8 @@ export class Repair {
     const places = new Semaphore(() => activity.busy ? repairFetchesBusyMax : repairFetchesMax);
     let room = true;
     const { extra: _tabs, ...members } = this.#options;
-    const fetcher = new BlockFetcher(members);
+    const pacing = new Map(jobs.map((job) => [job.block.cid, pacingOf(job)]));
+    const fetcher = new BlockFetcher(members, { repairOf: (id) => pacing.get(id) });
     const stop = () => void fetcher.stop();
     signal.addEventListener("abort", stop);
     try {
@@ -308,7 +313,8 @@ export class Repair {
   }
 
   /** Fetches one block. @returns false when the store is full */
-  async #fetch({ block, holders }: Job, signal: AbortSignal): Promise<boolean> {
+  async #fetch(job: Job, signal: AbortSignal): Promise<boolean> {
+    const { block, holders } = job;
     const { clock } = this.#options;
     const left = holders.filter((id) => this.#options.ring.isUsable(id));
     const bytes = block.bytes > 0 ? block.bytes : blockBytesMax / 4;
@@ -319,7 +325,7 @@ export class Repair {
         await clock.sleep(pauseMs, signal);
         continue;
       }
-      const got = await this.#want(source, block.cid, signal);
+      const got = await this.#want(source, job, signal);
       if (got !== undefined) {
         const hadRoom = await this.#keep(block, got);
         this.#options.buffers?.free(got);
@@ -353,11 +359,11 @@ export class Repair {
     });
   }
 
-  async #want(peer: NodeId, cid: Cid, signal: AbortSignal): Promise<Uint8Array | undefined> {
+  async #want(peer: NodeId, job: Job, signal: AbortSignal): Promise<Uint8Array | undefined> {
     this.#inFlight.set(peer, (this.#inFlight.get(peer) ?? 0) + 1);
     try {
-      const options = { timeoutMs: wantTimeoutMs, signal };
-      const outcome = await this.#options.exchange.want(peer, cid, options);
+      const options = { timeoutMs: wantTimeoutMs, signal, repair: pacingOf(job) };
+      const outcome = await this.#options.exchange.want(peer, job.block.cid, options);
       return outcome.ok ? outcome.bytes : undefined;
     } finally {
       const left = (this.#inFlight.get(peer) ?? 1) - 1;
@@ -400,4 +406,9 @@ export class Repair {
     const left = missing === 0 ? "none wanted" : `${missing} wanted`;
     return `${left}, ${counted(blocks, "block")} (${bytes} bytes) restored`;
   }
+}
+
+/** Repair yields to other traffic, unless a block is down to the last of three or more copies. */
+function pacingOf({ block, holders, need = 1 }: Job): ExchangeOptions["repair"] {
+  return holders.length <= need && block.replicas > 2 ? undefined : { bytes: block.bytes };
 }

@@ -10,7 +10,7 @@ import { createTimings } from "../../../server/apps/node/node_timings.ts";
 import { jobMigrations } from "../../../server/engine/admin/jobs.ts";
 import { BlockDriver } from "../../../server/engine/blocks/block_driver.ts";
 import { fetchBlock } from "../../../server/engine/blocks/pull.ts";
-import { SlowNodes } from "../../../server/engine/blocks/slow_nodes.ts";
+import { LaggingPeers } from "../../../shared/blocks/lagging_peers.ts";
 import { atOwnPoint } from "../../../server/engine/blocks/store/own_point.ts";
 import { createVerifiedStore } from "../../../server/engine/blocks/store/verified_store.ts";
 import { createTransferShares } from "../../../server/engine/blocks/transfer_shares.ts";
@@ -174,7 +174,7 @@ function blocksOf(
     exchange: new BlockDriver({ streams, store, group: "sim", public: false }),
     clock: systemClock,
     shares: createTransferShares(),
-    slow: new SlowNodes(),
+    lagging: new LaggingPeers(),
     onWrongShard: (holder: NodeId, id: Cid) => {
       world.note("wrong shard found", `${id} at ${holder}`);
       repair().check(holder, id).catch((error) => world.failed("check", error));

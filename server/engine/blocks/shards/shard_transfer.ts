@@ -102,7 +102,10 @@ export async function sendBlock(
 ): Promise<OfferOutcome> {
   const block = blockFor(ring, coded, to);
   if (block === undefined) return { ok: false, code: "refused" };
-  if (to !== ring.self) return await exchange.put(to, block, options);
+  if (to !== ring.self) {
+    const outcome = await untilAborted(exchange.put(to, block, options), options.signal);
+    return outcome ?? { ok: false, code: "timeout" };
+  }
   try {
     const { ok } = await store.put(block.cid, block.bytes, block.kind);
     return ok ? { ok } : { ok, code: "full" };

@@ -16,7 +16,6 @@ const limits: FetchLimits = {
   perPeerMax: 4,
   hedgesMax: 3,
   requestTimeoutMs: 5_000,
-  searchTimeoutMs: 3_000,
   patienceMs: 10_000,
   roundsMax: 2,
 };
@@ -121,7 +120,7 @@ class World {
     else if (manner === "away") end(delay, "unreachable");
     else if (manner === "often busy") end(delay, this.#prng.chance(0.7) ? "busy" : undefined);
     else if (manner === "dies" && this.now < 500) end(delay);
-    else this.#open.set(request, { peer, index, good: false });
+    else end(limits.requestTimeoutMs, "timeout");
   }
 }
 
@@ -216,4 +215,15 @@ Deno.test("new FetchPlan() asks a holder that rested while the first one was sil
     assert.deepEqual([first.kind, "peer" in first && first.peer], ["fetch", back]);
     return assert.ok(now < 6_000, `only after ${now} ms`);
   }
+});
+
+Deno.test("new FetchPlan() neither repeats nor abandons requests while their data arrives", () => {
+  const stalled = new Set<NodeId>();
+  const plan = new FetchPlan(limits, (peer) => stalled.has(peer) ? 1_000 : 0);
+  const holders = [slow, stuck].map((id) => ({ id, expectedMs: 20 }));
+  for (const index of [0, 1]) plan.step({ kind: "want", index, holders }, 0);
+  assert.deepEqual(plan.step({ kind: "tick" }, 120_000), []);
+  stalled.add(stuck);
+  const [hedge] = plan.step({ kind: "tick" }, plan.wakeAt() ?? 0);
+  assert.ok(hedge?.kind === "fetch" && hedge.peer === slow && hedge.index === 1);
 });

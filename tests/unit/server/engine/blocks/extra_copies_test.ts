@@ -166,7 +166,7 @@ Deno.test("get() waits for this node's own tabs no longer than for others", asyn
     }).search(new AbortController().signal);
     const startedAt = clock.now();
     assert.equal(await search.get("c" as Cid, []), bytes);
-    assert.equal(clock.now() - startedAt, 2 * tabWantMs);
+    assert.equal(clock.now() - startedAt, 6 * tabWantMs);
     assert.ok(given?.aborted, "nothing more is asked of them");
   });
 });

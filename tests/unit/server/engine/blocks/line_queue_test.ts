@@ -3,8 +3,9 @@ import { LineQueue } from "../../../../../server/engine/blocks/line_queue.ts";
 import { asNodeId } from "../../../../../shared/base/ids.ts";
 import { KiB, MiB } from "../../../../../shared/base/limits.ts";
 import type { Answer } from "../../../../../shared/peer/block_asker.ts";
+import { waitFor } from "../../../../../shared/peer/wait.ts";
 
-Deno.test("LineQueue starts blocks in turn, and never one that was given up", async () => {
+Deno.test("LineQueue starts blocks in turn, however long they wait, unless they are withdrawn", async () => {
   const queue = new LineQueue();
   const block = { peer: asNodeId("peer"), bytes: MiB, timeoutMs: 60_000, signal: undefined };
   const stored: Answer = { kind: "stored", outcome: "ok" };
@@ -20,29 +21,36 @@ Deno.test("LineQueue starts blocks in turn, and never one that was given up", as
   const late = queue.run({ ...block, timeoutMs: 1 }, move("late"));
   const last = queue.run(block, move("last"));
   caller.abort();
-  assert.deepEqual([await aborted, await late], [{ kind: "timeout" }, { kind: "timeout" }]);
+  assert.deepEqual(await aborted, { kind: "timeout" });
+  await waitFor(5);
   assert.deepEqual(started, ["first"]);
   first.resolve({ kind: "closed" });
-  assert.deepEqual([await running, await last], [{ kind: "closed" }, stored]);
-  assert.deepEqual(started, ["first", "last"]);
+  assert.deepEqual([await running, await late, await last], [{ kind: "closed" }, stored, stored]);
+  assert.deepEqual(started, ["first", "late", "last"]);
 });
 
-Deno.test("LineQueue lets no sender wait for all blocks of another one", async () => {
+Deno.test("LineQueue serves uploads in order, in bounded turns, and lets small blocks overtake", async () => {
   const queue = new LineQueue();
   const started: string[] = [];
-  const send = (name: string, sizes: readonly number[]) => {
-    const { signal } = new AbortController();
-    return sizes.map((bytes, index) =>
-      queue.run({ peer: asNodeId("peer"), bytes, timeoutMs: 60_000, signal }, () => {
-        started.push(`${name}${index}`);
+  const send = (name: string) => {
+    const upload = {};
+    return (bytes: number) =>
+      queue.run({ peer: asNodeId("peer"), bytes, timeoutMs: 60_000, upload }, () => {
+        started.push(name);
         return Promise.resolve({ kind: "stored", outcome: "ok" });
-      })
-    );
+      });
   };
-  await Promise.all([
-    ...send("a", [MiB, MiB, MiB, MiB, KiB]),
-    ...send("b", [MiB, MiB]),
-    ...send("key", [8 * KiB]),
-  ]);
-  assert.equal(started.join(" "), "a0 key0 a1 b0 a2 b1 a3 a4");
+  const [a, b] = [send("a"), send("b")];
+  const blocks = Array.from({ length: 10 }, () => [a(MiB), b(MiB)]).flat();
+  await Promise.all([...blocks, send("K")(8 * KiB)]);
+  assert.match(started.join(""), /^a{1,2}Ka{6,7}b{8}aabb$/);
+});
+
+Deno.test("LineQueue fails queued blocks when their peer stalls, but not when a caller cancels", async () => {
+  for (const [signal, kind] of [[undefined, "timeout"], [AbortSignal.abort(), "absent"]] as const) {
+    const queue = new LineQueue();
+    const block = { peer: asNodeId("peer"), bytes: MiB, timeoutMs: 0 };
+    void queue.run({ ...block, signal }, () => Promise.resolve({ kind: "timeout" }));
+    assert.deepEqual(await queue.run(block, () => Promise.resolve({ kind: "absent" })), { kind });
+  }
 });

@@ -5,6 +5,7 @@
 import { setImmediate } from "node:timers";
 import { asNodeId, type Cid, type NodeId } from "../../../../../shared/base/ids.ts";
 import type { BlockStore } from "../../../../../shared/blocks/block_store.ts";
+import { livePeerTimeouts } from "../../../../../shared/peer/block_deadline.ts";
 import { heldIn } from "../../../../../shared/peer/held_blocks.ts";
 import { withPoints } from "../../../../../shared/ring/points.ts";
 import { atOwnPoint } from "../../../../../server/engine/blocks/store/own_point.ts";
@@ -26,7 +27,7 @@ export type Manner =
   | "suspect" // unreachable, and not used until it answers or is declared dead
   | "unreachable" // unreachable, though still believed alive
   | "stalled" // answers nothing before the deadline
-  | "deaf" // answers nothing, ever, whatever the deadline and the signal
+  | "deaf" // alive with a hung disk: ignores the signal, and times out late
   | "lying" // serves other bytes than asked for
   | "slow" // takes a second for each block
   | "busy" // turns down two of three requests
@@ -173,7 +174,10 @@ function createExchange(nodes: ReadonlyMap<NodeId, TestNode>, clock: Clock): Blo
       await clock.sleep(options.timeoutMs, options.signal);
       return "timeout" as const;
     }
-    if (node.manner === "deaf") await new Promise<never>(() => {});
+    if (node.manner === "deaf") {
+      await clock.sleep(livePeerTimeouts * options.timeoutMs);
+      return "timeout" as const;
+    }
     if (node.manner === "slow") await clock.sleep(1_000, options.signal);
     if (node.manner === "busy" && turns++ % 3 !== 0) return "busy" as const;
     return undefined;
@@ -217,6 +221,7 @@ function createExchange(nodes: ReadonlyMap<NodeId, TestNode>, clock: Clock): Blo
       if (options.lease) await node.store.touch(cids);
       return { ok: true, held: cids.map((cid) => node.store.has(cid)) };
     },
+    stalledMs: (peer) => at(peer).manner === "stalled" ? 5_000 : undefined,
     rating: () => ({ bytesPerSecond: 0, latencyMs: 0, inFlight: 0 }),
   };
 }

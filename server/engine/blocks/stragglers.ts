@@ -1,0 +1,143 @@
+// Stops one write from waiting for peers that it does not need. Requests that go to several peers
+// together form a round. A write stops waiting for one of them in two cases:
+//
+//   deferred   the round has its quorum, and the peer's grace period has passed
+//   stalled    the peer's connection makes no progress, and another node can replace it
+//
+// A peer that the write depends on is awaited until the block exchange reports a failure.
+
+import type { NodeId } from "../../../shared/base/ids.ts";
+import { pauseMs, pushBehindMs, pushStallMs } from "../../../shared/base/limits.ts";
+import { LaggingPeers } from "../../../shared/blocks/lagging_peers.ts";
+import type { HoldersPorts } from "./holders.ts";
+
+/** Repair cannot complete the copies of a frozen peer, so one this quiet gets a stand-in. */
+const deferredStallMs = 1_000;
+
+/** Requests to several peers for the same blocks. */
+export interface Round {
+  readonly startedAt: number;
+  /** Set once enough peers have responded, with the longest round trip among them. */
+  quorum?: { readonly at: number; readonly roundTripMs: number };
+}
+
+/** One request of a round. */
+export interface RoundRequest {
+  readonly peer: NodeId;
+  readonly round: Round;
+  readonly isReplaceable: () => boolean;
+  /** Since when the peer has rejected this request as busy, which is not progress. */
+  busySince?: number;
+}
+
+type Abandoned = "deferred" | "stalled";
+
+interface Wait {
+  readonly request: RoundRequest;
+  readonly startedAt: number;
+  readonly abandon: (reason: Abandoned) => void;
+}
+
+/** The pending requests of one write. Call sweep() a few times a second. */
+export class Stragglers {
+  /** Peers that this write did not wait for. They fetch their missing blocks by repair. */
+  readonly deferred = new Set<NodeId>();
+  readonly #ports: HoldersPorts;
+  readonly #lagging: LaggingPeers;
+  readonly #waits = new Set<Wait>();
+  readonly #startedAt: number;
+  #stallMs = pushStallMs;
+  #sweptAt: number;
+  /** The end of this process's last pause. Earlier silence is not a peer's fault. */
+  #resumedAt = -Infinity;
+
+  constructor(ports: HoldersPorts) {
+    this.#ports = ports;
+    this.#lagging = ports.lagging ?? new LaggingPeers();
+    this.#startedAt = this.#sweptAt = ports.clock.now();
+  }
+
+  /** Resolves with the response, or with the reason for not waiting. @throws as `response` */
+  wait<T>(request: RoundRequest, response: Promise<T>): Promise<T | Abandoned> {
+    if (request.peer === this.#ports.ring.self) return response;
+    const { promise, resolve, reject } = Promise.withResolvers<T | Abandoned>();
+    const wait = { request, startedAt: this.#ports.clock.now(), abandon: resolve };
+    this.#waits.add(wait);
+    response.finally(() => this.#waits.delete(wait)).then(resolve, reject);
+    if (request.round.quorum !== undefined) this.#check(wait);
+    return promise;
+  }
+
+  /**
+   * Queries peers until `isQuorum` accepts their responses and the grace periods have passed.
+   * @returns the responses that arrived by then @throws as `ask`
+   */
+  async gather<T>(
+    peers: readonly NodeId[],
+    { ask, isQuorum }: {
+      readonly ask: (peer: NodeId) => Promise<T | undefined>;
+      readonly isQuorum: (responses: ReadonlyMap<NodeId, T>) => boolean;
+    },
+  ): Promise<ReadonlyMap<NodeId, T>> {
+    const round: Round = { startedAt: this.#ports.clock.now() };
+    const isReplaceable = () => round.quorum !== undefined;
+    const responses = new Map<NodeId, T>();
+    await Promise.all(peers.map(async (peer) => {
+      const response = await this.wait({ peer, round, isReplaceable }, ask(peer));
+      if (response === undefined || response === "deferred" || response === "stalled") return;
+      responses.set(peer, response);
+      if (round.quorum === undefined && isQuorum(responses)) {
+        this.reachQuorum(round, [...responses.keys()]);
+      }
+    }));
+    return responses;
+  }
+
+  /** Starts the grace periods of the round's other peers. Later calls have no effect. */
+  reachQuorum(round: Round, members: readonly NodeId[]): void {
+    if (round.quorum !== undefined) return;
+    const roundTripMs = Math.max(...members.map((id) => this.#roundTripMs(id)));
+    round.quorum = { at: this.#ports.clock.now(), roundTripMs };
+    for (const wait of this.#waits) {
+      if (wait.request.round === round && !members.includes(wait.request.peer)) this.#check(wait);
+    }
+  }
+
+  /** Records the speed of a copy that was sent before its round had a quorum. */
+  noteCopy({ peer, round }: RoundRequest, startedAt: number): void {
+    const confirmedAt = this.#ports.clock.now();
+    const [uploadStartedAt, quorumAt] = [this.#startedAt, round.quorum?.at ?? confirmedAt];
+    this.#lagging.confirmed(peer, { uploadStartedAt, startedAt, quorumAt, confirmedAt });
+    this.#stallMs = Math.min(pushStallMs, Math.max(pushBehindMs, 2 * (quorumAt - startedAt)));
+  }
+
+  sweep(): void {
+    const now = this.#ports.clock.now();
+    if (now - this.#sweptAt > pauseMs) this.#resumedAt = now;
+    this.#sweptAt = now;
+    for (const wait of this.#waits) this.#check(wait);
+  }
+
+  #check(wait: Wait): void {
+    const { peer, round: { quorum, startedAt }, isReplaceable, busySince } = wait.request;
+    const now = this.#ports.clock.now();
+    const graceMs = quorum === undefined ? Infinity : this.#lagging.graceMs(peer, {
+      quorumMs: quorum.at - startedAt,
+      roundTripMs: this.#roundTripMs(peer),
+      quorumRoundTripMs: quorum.roundTripMs,
+    });
+    const isOver = now - Math.max(quorum?.at ?? now, wait.startedAt, this.#resumedAt) >= graceMs;
+    const quietMs = this.#ports.exchange.stalledMs?.(peer) ?? now - wait.startedAt;
+    const stalledMs = Math.min(now - this.#resumedAt, Math.max(quietMs, now - (busySince ?? now)));
+    const isStalled = stalledMs >= (isOver ? deferredStallMs : this.#stallMs) && isReplaceable();
+    if (!isStalled && !isOver) return;
+    if (isOver && graceMs > 0) this.#lagging.missed(peer, now);
+    if (!isStalled) this.deferred.add(peer);
+    this.#waits.delete(wait);
+    wait.abandon(isStalled ? "stalled" : "deferred");
+  }
+
+  #roundTripMs(peer: NodeId): number {
+    return this.#ports.exchange.roundTripMs?.(peer) ?? 0;
+  }
+}

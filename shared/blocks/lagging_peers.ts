@@ -1,0 +1,61 @@
+// Decides how long a write that already has enough copies waits for one more peer. A peer that
+// usually keeps up is worth waiting for, because repair costs more than a direct copy. A peer that
+// is distant or consistently slow is not, or it would set the pace of every write.
+
+import type { NodeId } from "../base/ids.ts";
+
+const graceMsMin = 1_500;
+const graceMsMax = 10_000;
+/** Smaller differences between peers are scheduling noise. */
+const noiseMs = 15;
+/** A late copy adds one to a peer's score. A timely one subtracts `recovery`. */
+const score = { lagging: 4, max: 6, recovery: 2 } as const;
+
+/** One confirmed copy. All times are milliseconds of one clock. */
+export interface CopyTiming {
+  readonly uploadStartedAt: number;
+  readonly startedAt: number;
+  /** When the block had enough copies to be acknowledged. */
+  readonly quorumAt: number;
+  readonly confirmedAt: number;
+}
+
+/** What a node has learned from all its writes. No method throws. */
+export class LaggingPeers {
+  readonly #scores = new Map<NodeId, { readonly value: number; readonly at: number }>();
+
+  /**
+   * How long to wait for `peer` after a quorum has responded.
+   * @param quorumMs how long the quorum took. Peers that share a slow uplink differ by about this
+   * @param quorumRoundTripMs the longest round trip to a member of the quorum
+   */
+  graceMs(
+    peer: NodeId,
+    { quorumMs, roundTripMs, quorumRoundTripMs }: Readonly<
+      Record<"quorumMs" | "roundTripMs" | "quorumRoundTripMs", number>
+    >,
+  ): number {
+    const isDistant = roundTripMs > 2 * quorumRoundTripMs + noiseMs;
+    if (isDistant || (this.#scores.get(peer)?.value ?? 0) >= score.lagging) return 0;
+    return Math.min(graceMsMax, Math.max(graceMsMin, quorumMs));
+  }
+
+  /** Records how far a copy was behind its quorum, even if the write did not wait for it. */
+  confirmed(peer: NodeId, copy: CopyTiming): void {
+    const { uploadStartedAt, startedAt, quorumAt, confirmedAt } = copy;
+    const known = this.#scores.get(peer);
+    // One pause delays all concurrent copies, so they count as one sample.
+    if (known !== undefined && startedAt < known.at && known.at <= confirmedAt) return;
+    // In a long upload, the whole window queues at a peer that is only slightly slower.
+    const queuedMs = Math.min(graceMsMin, (quorumAt - uploadStartedAt) / 2);
+    const isLate = confirmedAt - quorumAt > Math.max(noiseMs, 2 * (quorumAt - startedAt), queuedMs);
+    const value = Math.min(score.max, (known?.value ?? 0) + (isLate ? 1 : -score.recovery));
+    if (value > 0) this.#scores.set(peer, { value, at: confirmedAt });
+    else this.#scores.delete(peer);
+  }
+
+  /** Records that a write waited for the peer's whole grace period in vain. */
+  missed(peer: NodeId, now: number): void {
+    this.#scores.set(peer, { value: score.lagging, at: now });
+  }
+}
