@@ -38,5 +38,17 @@ export const healthAnswer = answer(
       limitedBy: v.nullable(text),
     }),
     blocksShort: v.nullable(count),
+    zoneBacklog: v.optional(v.nullable(
+      v.object({ bytes, catchUpSeconds: v.nullable(count), isGrowing: v.boolean() }),
+    )),
   }),
+);
+
+/** A new limit on each node's repair bandwidth; null removes it. */
+export const repairLimitBody = v.object({ bytesPerSecond: v.nullable(bytes) });
+
+/** The pool's limit, and the responding node's --repair-rate. The lower one applies. */
+export const repairLimitAnswer = answer(
+  "RepairLimit",
+  v.object({ ...repairLimitBody.entries, nodeBytesPerSecond: v.nullable(bytes) }),
 );

@@ -348,6 +348,8 @@ export const gatewayAnswerBytesMax = 4 * MiB;
 /** Nodes that one download may try in a row without gaining a byte. */
 export const gatewayResumesMax = 8;
 
+/** The lowest limit on repair, in bytes per second: a large block then takes 16 s. */
+export const repairRateMin = 64 * KiB;
 /** Repair asks about this many blocks together, so that the rarest of many are fetched first. */
 export const repairWindowBlocks = 4_096;
 /** Blocks being fetched by repair, in all and from one peer: 8 MiB of leaves at most. */

@@ -10,6 +10,7 @@ import type { Hold } from "../undo/hold.ts";
 import type { Layout } from "./layout.ts";
 import type { NamedNode } from "./problem.ts";
 import type { Refusal } from "./readiness.ts";
+import type { BacklogTrend } from "./zone_backlog.ts";
 
 /** What the netmap says of a member, and what the member reports. */
 export interface MemberFacts extends
@@ -74,6 +75,7 @@ export interface PoolFacts {
   readonly jobs?: readonly PoolJob[];
   /** Renames of folders that have begun and not ended, with the job that ran each one last. */
   readonly renames?: readonly UnfinishedRename[];
+  readonly backlogTrend?: BacklogTrend;
   readonly hasFiles: boolean;
   /** Files with a block that this node has looked for and found nowhere. */
   readonly unreadableFiles: readonly string[];

@@ -18,12 +18,14 @@ import { nodeProblems, ownProblems, unreadyProblems } from "./node_problems.ts";
 import { type HealthReport, isCalmChange, type Problem, problem, problemCodes } from "./problem.ts";
 import { roomOf } from "./room.ts";
 import { surveyOf } from "./survey.ts";
+import { backlogProblems, zoneBacklogOf } from "./zone_backlog.ts";
 
 /** Judges a pool. */
 export function healthOf(facts: PoolFacts): HealthReport {
   const pool = surveyOf(facts);
   const room = roomOf(facts);
   const isKnown = facts.settled && facts.roster !== undefined;
+  const zoneBacklog = isKnown ? zoneBacklogOf(pool.copies?.zoneBacklog, facts.backlogTrend) : null;
   const design = isKnown
     ? [...designProblems(pool), ...codeZoneProblems(pool), ...singleRelays(pool)]
     : [];
@@ -31,6 +33,7 @@ export function healthOf(facts: PoolFacts): HealthReport {
   const found = !isKnown ? [starting(facts)] : [
     ...memberProblems(pool),
     ...copyProblems(pool),
+    ...backlogProblems(zoneBacklog),
     ...narrowProblems(pool),
     ...nodeProblems(pool, room),
     ...backupProblems(facts.backups ?? [], facts.now),
@@ -48,6 +51,7 @@ export function healthOf(facts: PoolFacts): HealthReport {
       .map(({ id, name }) => ({ id, name })),
     room,
     blocksShort: isKnown ? pool.copies?.short ?? null : null,
+    zoneBacklog,
   };
 }
 

@@ -31,6 +31,7 @@ export const problemKinds = {
   handover_stuck: { severity: "warning", title: "Handover stuck" },
   disk_full: { severity: "warning", title: "Disk full" },
   node_full: { severity: "warning", title: "Node full" },
+  zone_backlog_growing: { severity: "warning", title: "Zone falling behind" },
   copies_missing: { severity: "warning", title: "Copies missing" },
   code_too_wide: { severity: "warning", title: "Too few nodes for erasure code" },
   bad_blocks: { severity: "warning", title: "Damaged blocks" },
@@ -101,6 +102,14 @@ export interface Room {
   readonly limitedBy: string | null;
 }
 
+/** Data that would not yet survive the loss of a zone, although its placement is meant to. */
+export interface ZoneBacklog {
+  readonly bytes: number;
+  /** Null while the backlog is not shrinking. */
+  readonly catchUpSeconds: number | null;
+  readonly isGrowing: boolean;
+}
+
 /** The answer of /api/health. */
 export interface HealthReport {
   readonly status: HealthStatus;
@@ -115,6 +124,8 @@ export interface HealthReport {
   readonly room: Room;
   /** Blocks with too few copies; null while the members count. */
   readonly blocksShort: number | null;
+  /** Null while the members count, or one of them is offline. */
+  readonly zoneBacklog: ZoneBacklog | null;
 }
 
 /** A problem of this code. */

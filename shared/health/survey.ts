@@ -48,7 +48,10 @@ export function surveyOf(facts: PoolFacts): Survey {
   };
 }
 
-function copiesOf({ roster, members, hasFiles }: PoolFacts): PoolCopies | undefined {
+/** The sum of the members' counts; undefined while any of them is outdated. */
+export function copiesOf(
+  { roster, members, hasFiles }: Pick<PoolFacts, "roster" | "members" | "hasFiles">,
+): PoolCopies | undefined {
   if (roster === undefined) return undefined;
   const gone = members.filter(({ state }) => isGone(state)).map(({ id }) => id);
   const counts = members.filter(({ state }) => !isGone(state)).map(({ copies }) => copies);

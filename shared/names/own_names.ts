@@ -29,6 +29,9 @@ export const sharingFolder = `${accountFolder}sharing/` as const;
 /** The folder of the pool's address for notifications. */
 export const notifyFolder = `${ownFolders.secret}notify/` as const;
 
+/** The folder of the pool's limit on repair bandwidth. */
+export const repairFolder = `${ownFolders.records}repair/` as const;
+
 /** The folder of the records of links. */
 export const linkFolder = `${ownFolders.records}links/` as const;
 

@@ -6,6 +6,7 @@ import {
   notifyFolder,
   ownFolders,
   policyFolder,
+  repairFolder,
   sharingFolder,
   ssoFolder,
 } from "./own_names.ts";
@@ -30,6 +31,7 @@ export function subjectOfRecord(name: string, json: string | undefined): string 
   if (name.startsWith(ssoFolder)) return value["sso"] === null ? null : "the single sign-on";
   if (name.startsWith(sharingFolder)) return "the member sharing setting";
   if (name.startsWith(notifyFolder)) return "the notification address";
+  if (name.startsWith(repairFolder)) return "the repair limit";
   // A removed user or group keeps a record, so that nothing of it comes back.
   if (value["user"] === null || value["group"] === null) return null;
   const [folder, noun] = nouns.find(([one]) => name.startsWith(one)) ?? [];

@@ -31,6 +31,11 @@ export interface CopyCount {
   readonly narrow?: NarrowCount;
   /** Leaves among those without a copy that have k shards with the ones at foreign points. */
   readonly foreign?: number;
+  /**
+   * Bytes that still depend on a single zone. Omitted if no block is short, while a member is
+   * offline, and by releases up to 0.6.0.
+   */
+  readonly zoneBacklog?: number;
 }
 
 /** The counts of all members together. */
@@ -41,6 +46,8 @@ export interface PoolCopies {
   readonly ticks: Uint8Array;
   readonly narrow?: NarrowCount;
   readonly foreign?: number;
+  /** Undefined unless every member with short blocks has reported its part. */
+  readonly zoneBacklog?: number;
 }
 
 /** One counted block. `wanted` copies are as many as its files ask for and the members can hold. */
@@ -152,7 +159,12 @@ export function poolCopies(
       ticks[tick] = Math.min(ticks[tick] ?? 0, tickIn(count.ticks, tick));
     }
   }
-  return { blocks, short, ticks, ...narrow && { narrow }, ...foreign > 0 && { foreign } };
+  const pool = { blocks, short, ticks, ...narrow && { narrow }, ...foreign > 0 && { foreign } };
+  if (counts.some((count) => count?.short && count.zoneBacklog === undefined)) return pool;
+  return {
+    ...pool,
+    zoneBacklog: counts.reduce((sum, count) => sum + (count?.zoneBacklog ?? 0), 0),
+  };
 }
 
 /**

@@ -305,6 +305,7 @@ export const samples = {
       tabs: { count: 1, marks: [7] },
       copies: { ...copies, narrow: { blocks: 7, nodes: 8 } },
     },
+    "with a zone backlog": { ...profile, copies: { ...copies, zoneBacklog: 9 } },
     "about the disk": { ...profile, report: diskReport },
     "about the pool": { ...profile, report: poolReport },
     "about tabs": { ...profile, report: { tabs: [{ mark: 1, name: "Firefox", blocks: 2 }] } },

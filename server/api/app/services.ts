@@ -153,6 +153,8 @@ export interface Services {
   readonly health: PoolHealth;
   /** This node's own --notify. */
   readonly notifyUrl?: string | undefined;
+  /** This node's --repair-rate, in bytes per second. */
+  readonly repairRate?: number | undefined;
   readonly ring: () => RingSnapshot;
   /** The nodes in a node's finger table; null if it does not answer. */
   readonly fingers: (node: string) => Promise<readonly string[] | null>;

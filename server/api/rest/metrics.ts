@@ -26,6 +26,7 @@ export function routeMetrics(app: App, services: Services): void {
         ...statusFamilies(services.status()),
         nodesFamily(services),
         infoFamily(services),
+        roundTripFamily(services),
         readyFamily(services),
         ...healthFamilies(services.health.report()),
         ...connectionFamilies(services),
@@ -108,6 +109,17 @@ function infoFamily({ nodes }: Services): MetricFamily {
   return { name: "skyring_node_info", help, type: "gauge", samples };
 }
 
+function roundTripFamily({ nodes, status }: Services): MetricFamily {
+  const self = status().id;
+  const samples = nodes().flatMap(({ name, id, state, roundTripMs }) =>
+    id === self || state !== "alive" || roundTripMs === null
+      ? []
+      : [{ labels: { node: name, id: idEnding(id) }, value: roundTripMs / 1_000 }]
+  );
+  const help = "Round-trip time from this node to each other online node";
+  return { name: "skyring_peer_round_trip_seconds", help, type: "gauge", samples };
+}
+
 /** Connections by role. Tabs are also counted, since one tab may have two connections. */
 function connectionFamilies({ peers, tabs, relayedBytes }: Services): readonly MetricFamily[] {
   const open = peers();
@@ -161,7 +173,9 @@ function readyFamily(services: Services): MetricFamily {
 }
 
 /** Every code has a sample, so that a rule can tell "none" from "not known". */
-function healthFamilies({ status, problems, room }: HealthReport): readonly MetricFamily[] {
+function healthFamilies(
+  { status, problems, room, zoneBacklog }: HealthReport,
+): readonly MetricFamily[] {
   const kinds = problemCodes.map((code) => ({ code, severity: problemKinds[code].severity }));
   const samples = [...kinds, { code: "mass_change", severity: "info" }].map((labels) => ({
     labels,
@@ -174,9 +188,19 @@ function healthFamilies({ status, problems, room }: HealthReport): readonly Metr
     gauge("skyring_health_status", verdict, healthStatuses.indexOf(status)),
     { name: "skyring_problems", help: "Problems of the pool by code", type: "gauge", samples },
     gauge("skyring_room_bytes", "Free space for new files, in bytes", room.free),
+    gauge(
+      "skyring_zone_backlog_bytes",
+      "Data that is waiting to be copied to another zone",
+      zoneBacklog?.bytes,
+    ),
+    gauge(
+      "skyring_zone_catch_up_seconds",
+      "Estimated time until the zone backlog is empty",
+      zoneBacklog?.catchUpSeconds ?? undefined,
+    ),
   ];
 }
 
-function gauge(name: string, help: string, value: number): MetricFamily {
-  return { name, help, type: "gauge", samples: [{ value }] };
+function gauge(name: string, help: string, value: number | undefined): MetricFamily {
+  return { name, help, type: "gauge", samples: value === undefined ? [] : [{ value }] };
 }

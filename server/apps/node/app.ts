@@ -40,6 +40,7 @@ import { routeBackupReports } from "../../api/rest/backup_reports.ts";
 import { routeOwnRecords } from "../../api/rest/own_records.ts";
 import { routeBuckets } from "../../api/rest/buckets.ts";
 import { routePolicies } from "../../api/rest/policies.ts";
+import { routeRepair } from "../../api/rest/repair.ts";
 import { routeVoters } from "../../api/rest/voters.ts";
 import { routeAccess } from "../../api/rest/access.ts";
 import { routeToken } from "../../api/rest/token.ts";
@@ -87,6 +88,7 @@ function routesOver(services: Services): ReturnType<Routes> {
   routeCallers(app, services);
   routeBuckets(app, services);
   routePolicies(app, services);
+  routeRepair(app, services);
   routeVoters(app, services);
   routeToken(app, services);
   routeOwnRecords(app, services);

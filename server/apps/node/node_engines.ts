@@ -47,6 +47,7 @@ import { makeRing } from "./node_ring.ts";
 import type { ChordNode } from "../../engine/chord/chord_node.ts";
 import { makeCatalog, type NodeCatalog } from "./node_catalog.ts";
 import { makeBlocks, type NodeBlocks } from "./node_blocks.ts";
+import { followRepairLimit } from "../../engine/replication/repair_limit.ts";
 import type { EngineParts } from "./engine_parts.ts";
 import type { Accounts } from "../../engine/people/accounts.ts";
 import { makeAccounts } from "./node_accounts.ts";
@@ -226,6 +227,7 @@ async function makeRepair(
     keepMs: config.keepMs,
     keepVersionsMs: config.keepVersionsMs,
     bytesPerSecond: config.repairRate ?? Infinity,
+    poolBytesPerSecond: followRepairLimit(catalog),
     monotonic: () => performance.now(),
     channel: host.channel("repair", repairChannelLimits),
     checkMark,

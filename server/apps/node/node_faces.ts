@@ -166,6 +166,7 @@ function makeServices(options: NodeFacesOptions): Omit<Services, "operations" | 
     fileCount: () => view.fileCount(),
     health: options.health,
     notifyUrl: config.notify,
+    repairRate: config.repairRate,
     links: engines.links,
     crowds: makeCrowds(network),
     shareKey: () => network.shareKey(),

@@ -255,7 +255,7 @@ export function weakest(
 }
 
 /** The fewest zones without which fewer than `need` holders are left. For copies: all of them. */
-function zonesToLose(zones: readonly (string | undefined)[], need: number): number {
+export function zonesToLose(zones: readonly (string | undefined)[], need: number): number {
   const distinct = new Set(zones);
   if (need === 1) return distinct.size;
   const sizes = [...distinct].map((zone) => zones.filter((one) => one === zone).length)

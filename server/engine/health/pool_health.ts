@@ -16,6 +16,8 @@ import { healthOf } from "../../../shared/health/health.ts";
 import { type Layout, layoutOf } from "../../../shared/health/layout.ts";
 import type { HealthReport } from "../../../shared/health/problem.ts";
 import { freeRoomAfter, roomOf } from "../../../shared/health/room.ts";
+import { copiesOf } from "../../../shared/health/survey.ts";
+import { BacklogHistory } from "../../../shared/health/zone_backlog.ts";
 import { type NodeReport, reportedNodesMax } from "../../../shared/membership/node_report.ts";
 import { formText, nodesOfForm, parseForm } from "../../../shared/policies/form.ts";
 import type { PolicyTable } from "../../../shared/policies/policy.ts";
@@ -95,6 +97,7 @@ const waitingCodes = [
 export class HealthWatch implements PoolHealth {
   readonly #ports: PoolHealthPorts;
   readonly #layouts = new WeakMap<Roster, Map<number, Layout>>();
+  readonly #backlog = new BacklogHistory();
   #cutSince = new Map<NodeId, number>();
   #saveFrom = -Infinity;
   /** When each member was last seen not to be alive, by the time in which this process ran. */
@@ -181,6 +184,7 @@ export class HealthWatch implements PoolHealth {
     const { share, waitsFor } = netmap.undecided();
     return {
       ...this.#ports.own(),
+      backlogTrend: this.#backlog.trend,
       undecided: { share, waitsFor: waitsFor.map((id) => ({ id, name: netmap.nameOf(id) })) },
       now: this.#ports.now(),
       self: { id: netmap.self, name },
@@ -228,6 +232,10 @@ export class HealthWatch implements PoolHealth {
       netmap.aliveOthers().filter(isCut).map((id) => [id, this.#cutSince.get(id) ?? awake()]),
     );
     if (netmap.roster() === undefined) return { more: false, progress: "waiting for a pool" };
+    this.#backlog.sample(awake(), () => {
+      const pool = { roster: netmap.roster(), members: netmap.snapshot(), hasFiles: false };
+      return copiesOf(pool)?.zoneBacklog;
+    });
     const nodes = this.#knownNodes();
     if (awake() >= this.#saveFrom) {
       await file.save({ nodes, acceptance: this.#acceptance() }).catch((error) => {

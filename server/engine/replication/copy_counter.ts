@@ -18,7 +18,7 @@ import { placement } from "../../../shared/ring/placement.ts";
 import { placeTicks } from "../../../shared/ring/ring_ticks.ts";
 import type { Roster } from "../../../shared/ring/roster.ts";
 import { inRingOrder } from "../../../shared/ring/token.ts";
-import { heldBy, type HoldersPorts, type HoldersQuery } from "../blocks/holders.ts";
+import { heldBy, type HoldersPorts, type HoldersQuery, zonesToLose } from "../blocks/holders.ts";
 import type { SlotTally, Use } from "./references/reference_rows.ts";
 import type { References } from "./references/references.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
@@ -40,7 +40,7 @@ interface Counted extends Form {
   readonly use: Use;
   readonly slot: Slot;
   readonly owners: readonly NodeId[];
-  holders: number;
+  readonly holders: NodeId[];
 }
 
 const everyMs = 1_000;
@@ -225,7 +225,7 @@ export class CopyCounter {
     const counted = (use: Use, slot: Slot): Counted => {
       const form = { cid: use.cid, use, need: needOf(use.cid), replicas: use.replicas };
       const owners = placed.ownersOf(slot, widthOf(form));
-      return { ...form, slot, owners, holders: owners.filter((id) => whole.has(id)).length };
+      return { ...form, slot, owners, holders: owners.filter((id) => whole.has(id)) };
     };
     const tally = new CopyTally();
     const answering = members.filter(({ id }) => this.#answers(id)).length;
@@ -244,26 +244,31 @@ export class CopyCounter {
         tally.addHeld(form, { tick, holders, blocks, members: members.length });
       }
     }
+    let zoneBacklog = 0;
     for (const page of this.#pages(listed, counted)) {
       signal.throwIfAborted();
       // A member that has just started says a moment later that it lacks nothing.
       if (this.#isCalm()) return await this.#countCalm(basis);
       const unsure = ({ owners }: Counted) => owners.filter((id) => !whole.has(id));
       if (!await this.#ask(page, unsure, { signal })) return undefined;
-      const few = page.filter(({ holders, owners }) => holders < owners.length);
+      const few = page.filter(({ holders, owners }) => holders.length < owners.length);
       const others = ({ owners }: Counted) =>
         members.map(({ id }) => id).filter((id) => !owners.includes(id));
       if (!await this.#ask(few, others, { signal })) return undefined;
+      zoneBacklog += singleZoneBytes(few, members);
       tally.noteForeign(await this.#foreignIn(page, signal));
       for (const block of page) {
         const tick = ticks.tickOf[block.slot] ?? 0;
-        tally.addHeld(block, { tick, holders: block.holders, members: members.length });
-        const isBare = block.holders < block.need && this.#finding.length < bareMax;
+        tally.addHeld(block, { tick, holders: block.holders.length, members: members.length });
+        const isBare = block.holders.length < block.need && this.#finding.length < bareMax;
         if (isBare) this.#finding.push(block.use);
       }
       await clock.sleep(0, signal);
     }
-    return ring.isUsable(ring.self) ? tally.result(basis) : undefined;
+    if (!ring.isUsable(ring.self)) return undefined;
+    const count = tally.result(basis);
+    // Nobody knows which blocks an offline member has.
+    return count.short > 0 && answering === members.length ? { ...count, zoneBacklog } : count;
   }
 
   /** The blocks of these slots. An empty page only gives other work its turn. */
@@ -305,11 +310,11 @@ export class CopyCounter {
   async #foreignIn(page: readonly Counted[], signal: AbortSignal): Promise<number> {
     const { ring, references: { wanted } } = this.#options;
     const bare = page.filter(({ cid, need, holders }) => {
-      return need > 1 && holders < need && !wanted.isLost(cid);
-    }).map((leaf) => ({ ...leaf, holders: 0 }));
+      return need > 1 && holders.length < need && !wanted.isLost(cid);
+    }).map((leaf): Counted => ({ ...leaf, holders: [] }));
     const members = ring.placement().members.map(({ id }) => id);
     await this.#ask(bare, () => members, { anyPoint: true, signal });
-    return bare.filter(({ need, holders }) => holders >= need).length;
+    return bare.filter(({ need, holders }) => holders.length >= need).length;
   }
 
   /** Adds the copies of the peers of each block. @returns false if one did not answer */
@@ -335,10 +340,19 @@ export class CopyCounter {
       const cids = some.map(({ cid }) => cid);
       const held = await heldBy(this.#options, { ...query, peer, cids, lease: false });
       isWhole &&= held !== undefined;
-      some.forEach((block, index) => block.holders += held?.[index] === true ? 1 : 0);
+      some.forEach((block, index) => held?.[index] && block.holders.push(peer));
     });
     return isWhole;
   }
+}
+
+/** The content bytes that one zone's failure would lose now, but not once all owners have them. */
+function singleZoneBytes(blocks: readonly Counted[], members: Roster["members"]): number {
+  const zoneOf = new Map(members.map(({ id, zone }) => [id, zone]));
+  return blocks.reduce((sum, { holders, owners, need, use }) => {
+    const zonesOf = (ids: readonly NodeId[]) => zonesToLose(ids.map((id) => zoneOf.get(id)), need);
+    return zonesOf(holders) === 1 && zonesOf(owners) > 1 ? sum + use.bytes * need : sum;
+  }, 0);
 }
 
 function waiting(until: string): StepReport {

@@ -47,6 +47,8 @@ export interface RepairOptions extends HoldersPorts {
   readonly workers: Pick<Workers, "start">;
   /** Bytes a second; Infinity for no limit. */
   readonly bytesPerSecond: number;
+  /** The pool's current limit. The lower of the two applies. */
+  readonly poolBytesPerSecond?: () => number;
   readonly incoming?: Pick<IncomingCopies, "settled">;
   /** Searches for a block that no member has. */
   readonly extra?: ExtraCopies;
@@ -90,7 +92,9 @@ export class Repair {
   constructor(options: RepairOptions) {
     this.#options = options;
     this.#budget = new Budget({
-      bytesPerSecond: options.bytesPerSecond,
+      get bytesPerSecond() {
+        return Math.min(options.bytesPerSecond, options.poolBytesPerSecond?.() ?? Infinity);
+      },
       get busyBytesPerSecond() {
         return busyRepairRate(options.store.use().capacityBytes);
       },

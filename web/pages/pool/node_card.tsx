@@ -20,7 +20,7 @@ import {
 } from "./node_sign.ts";
 import { Ago, Glyph, Picture } from "../base/picture.tsx";
 import type { PoolView } from "../base/pool_view.ts";
-import { counted, percent, sizeOf, whole } from "../base/words.ts";
+import { counted, percent, roundTrip, sizeOf, whole } from "../base/words.ts";
 
 interface NodeView {
   readonly node: NodeSnapshot;
@@ -58,11 +58,13 @@ export function NodeCard({ node, view }: NodeView) {
 }
 
 /** What people would look for in a row of equal cards, such as the next node to upgrade. */
-function differences({ node, view: { nodes } }: NodeView): string[] {
+function differences({ node, view: { nodes, status } }: NodeView): string[] {
   const isUsual = nodes.every(({ zone }) => zone === node.zone || zone === "");
   const tabs = node.state === "alive" ? node.tabs?.count ?? 0 : 0;
+  const isMeasured = node.state === "alive" && node.id !== status.id && node.roundTripMs !== null;
   return [
     ...(isUsual ? [] : [`zone ${node.zone}`]),
+    ...(isMeasured ? [`round trip ${roundTrip(node.roundTripMs)}`] : []),
     ...(node.version === "" ? [] : [`version ${node.version}`]),
     ...(tabs === 0 ? [] : [`${counted(tabs, "tab")} connected`]),
   ];

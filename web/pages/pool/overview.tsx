@@ -1,6 +1,7 @@
 // The overview: the health of the pool in one sentence, the ring, and the facts behind it. Polls
 // keep all of it up to date.
 
+import { describeBacklog } from "../../../shared/health/zone_backlog.ts";
 import { formWords } from "../../../shared/policies/form.ts";
 import type { PolicyPlan } from "../../../shared/policies/plan.ts";
 import type { NamedTab } from "../../../shared/membership/node_report.ts";
@@ -328,6 +329,7 @@ function RepairFact({ view }: { readonly view: PoolView }) {
   const isShort = (view.ring?.copies?.short ?? 0) > 0;
   const isWaiting = isShort && !view.nodes.every((node) => answers(node, view));
   const isFull = isShort && view.health.room.free === 0;
+  const { zoneBacklog } = view.health;
   const left = isFull
     ? "no space"
     : wanted > 0 && copiesPerSecond > 0
@@ -362,6 +364,7 @@ function RepairFact({ view }: { readonly view: PoolView }) {
           ? "The nodes are looking for missing copies."
           : "Every online node has all its blocks."} This node: {now}.
       </p>
+      {zoneBacklog && zoneBacklog.bytes > 0 && <p>{describeBacklog(zoneBacklog)}</p>}
       {taken.length > 1 && (
         <Picture svg={spark([taken, given], { label: `Traffic of this node: ${now}` })} />
       )}

@@ -1,5 +1,6 @@
-// The settings of the whole pool: where it posts its problems, and its admin token.
+// The settings of the whole pool: where it posts its problems, its repair limit and its admin token.
 
+import { formatRate } from "../../../shared/base/units.ts";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
 import { CopyField, Section } from "../base/picture.tsx";
@@ -8,6 +9,8 @@ import { listed } from "../base/words.ts";
 interface SettingsView {
   /** The hosts of the pool's address, and of this node's --notify. The rest may be a secret. */
   readonly notify: { readonly pool: string | undefined; readonly own: string | undefined };
+  /** The pool's repair limit and this node's --repair-rate, in bytes per second. */
+  readonly repair: { readonly pool: number | null; readonly own: number | undefined };
   /** A token that is not in use yet, if the visitor has asked for one. */
   readonly newToken: string | null;
   /** After a change of the token: the nodes that have not confirmed it. */
@@ -35,6 +38,7 @@ export function SettingsPage({ view, frame }: PageProps<SettingsView>) {
         told={unconfirmed === null ? outcome.told : changedWords(unconfirmed)}
       />
       <Notifications {...view.notify} node={frame.node.name} />
+      <RepairLimit {...view.repair} node={frame.node.name} />
       <Section id="token" title="Admin token">
         <p class="block-end">
           The admin token grants full access. Creating a new one revokes the earlier tokens on all
@@ -91,6 +95,40 @@ function Notifications({ pool, own, node }: SettingsView["notify"] & { readonly 
       )}
     </Section>
   );
+}
+
+function RepairLimit({ pool, own, node }: SettingsView["repair"] & { readonly node: string }) {
+  return (
+    <Section id="repair" title="Repair limit">
+      <p class="block-end">
+        Repair slows down by itself when it delays other traffic between sites. {pool === null
+          ? "You can also set a fixed limit."
+          : <b>Each node is also limited to {describeRate(pool)}.</b>}
+      </p>
+      {own !== undefined && (
+        <p class="block-end">
+          {node} was started with a limit of {describeRate(own)}. The lower limit applies.
+        </p>
+      )}
+      <form method="post" action="/ui/settings/repair" class="tools">
+        <label class="field grow">
+          <span>Download rate per node</span>
+          <input class="input" name="rate" placeholder="5Mbit/s" autocomplete="off" required />
+        </label>
+        <button type="submit" class="btn">Set the limit</button>
+      </form>
+      {pool !== null && (
+        <form method="post" action="/ui/settings/repair" class="acts">
+          <button type="submit" class="btn" name="rate" value="">Remove the limit</button>
+        </form>
+      )}
+    </Section>
+  );
+}
+
+/** Includes Mbit/s, the unit in which internet connections are sold. */
+function describeRate(bytesPerSecond: number): string {
+  return `${formatRate(bytesPerSecond)} (${Number((bytesPerSecond / 125_000).toFixed(1))} Mbit/s)`;
 }
 
 /** The token is shown before it holds, so that a lost answer locks nobody out. */

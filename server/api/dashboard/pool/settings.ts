@@ -1,14 +1,17 @@
-// The page of the pool's settings, and its forms: the address for notifications, and a new token.
+// The page of the pool's settings, and its forms: notifications, the repair limit and the token.
 
 import { messageOf, SkyringError } from "../../../../shared/base/errors.ts";
+import { parseRate, rateDoubt } from "../../../../shared/base/units.ts";
 import { SettingsPage } from "../../../../web/pages/pool/settings.tsx";
 import { poolNotifyUrl, setPoolNotifyUrl } from "../../../engine/health/notify_address.ts";
 import { postTest } from "../../../engine/health/webhook.ts";
 import { withAudit } from "../../../engine/people/pending_commands.ts";
+import { readRepairLimit } from "../../../engine/replication/repair_limit.ts";
 import { randomSecret } from "../../../platform/disk/secret_file.ts";
 import { visitedOrigin } from "../../app/gateway_word.ts";
 import type { App } from "../../app/routes.ts";
 import { sessionCookie } from "../../http/session.ts";
+import { changeRepairLimit } from "../../rest/repair.ts";
 import { checkedToken, tokenFormPath } from "../../rest/token.ts";
 import { fieldOf, formPage } from "../base/form_page.ts";
 import type { Ui } from "../base/page_routes.ts";
@@ -17,6 +20,8 @@ const path = "/ui/settings";
 const done = {
   saved: "The address was saved. Send a test message to check that it works.",
   removed: "The address was removed.",
+  limited: "The repair limit was saved.",
+  unlimited: "The repair limit was removed.",
   tested: "The test message was delivered.",
 };
 
@@ -31,7 +36,8 @@ export function routeSettingsPage(app: App, ui: Ui): void {
     async render({ frame, outcome, secret }) {
       const notify = { pool: hostOf(await poolNotifyUrl(own)), own: hostOf(notifyUrl) };
       const { newToken = null, unconfirmed = null } = secret ?? {};
-      return SettingsPage({ view: { notify, newToken, unconfirmed, outcome }, frame });
+      const repair = { pool: await readRepairLimit(own), own: services.repairRate };
+      return SettingsPage({ view: { notify, repair, newToken, unconfirmed, outcome }, frame });
     },
   });
   page.form(`${path}/notify`, async (asked) => {
@@ -59,6 +65,11 @@ export function routeSettingsPage(app: App, ui: Ui): void {
     }
     return `${path}?done=tested`;
   });
+  page.form(`${path}/repair`, async (asked) => {
+    const limit = parseLimit(fieldOf(asked, "rate"));
+    await changeRepairLimit(services, limit);
+    return `${path}?done=${limit === null ? "unlimited" : "limited"}`;
+  });
   page.form(`${path}/token`, (asked) => page.show(asked, { newToken: randomSecret() }));
   page.form(tokenFormPath, async (asked) => {
     const token = checkedToken(fieldOf(asked, "token"), config);
@@ -70,6 +81,14 @@ export function routeSettingsPage(app: App, ui: Ui): void {
     }
     return answer;
   });
+}
+
+/** Returns bytes per second, or null for an empty field. @throws {SkyringError} bad_setting */
+function parseLimit(text: string): number | null {
+  const rate = text.trim() === "" ? null : parseRate(text);
+  if (rate !== undefined) return rate;
+  const advice = rateDoubt(text) ?? "expected a rate such as 5Mbit/s or 10MB/s";
+  throw new SkyringError("bad_setting", `Cannot use that repair limit: ${advice}`);
 }
 
 function hostOf(url: string | undefined): string | undefined {

@@ -20,7 +20,9 @@ export function named(name: string) {
 /** Changes to the pool. `count` is the count of copies; null while the members count. */
 export type Changes = Partial<PoolFacts> & {
   readonly of?: Readonly<Record<string, Partial<MemberFacts>>>;
-  readonly count?: Pick<CopyCount, "blocks" | "short" | "narrow" | "foreign"> | null;
+  readonly count?:
+    | Pick<CopyCount, "zoneBacklog" | "blocks" | "short" | "narrow" | "foreign">
+    | null;
 };
 
 /** The same pool with a policy for a folder, or for the pool itself. */

@@ -1,0 +1,48 @@
+// A node in another zone catches up under a repair limit that changes while it runs.
+
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { KiB, MiB } from "../../shared/base/limits.ts";
+import { until } from "../e2e/until.ts";
+import { inProcess, LocalPool } from "./local_pool.ts";
+
+Deno.test({
+  name: "the zone backlog is shown while repair is limited, and clears once the limit is removed",
+  ...inProcess,
+  async fn() {
+    await using pool = await LocalPool.start({ nodes: 2 });
+    const [office, home] = [pool.node(0), await pool.add(["--zone=home"])];
+    await pool.formed();
+    const text = async (path: string, init?: RequestInit) =>
+      (await office.fetch(path, init)).text();
+    const submit = (rate: string) =>
+      text("/ui/settings/repair", { method: "POST", body: new URLSearchParams({ rate }) });
+    const backlog = async () => (await office.json("/api/health")).zoneBacklog?.bytes;
+
+    assert.match(await submit("5Mb"), /bits or bytes/);
+    assert.match(await submit("1kB/s"), /the minimum is/);
+    await submit("64KiB/s");
+    await until("the limit at every node", async () => {
+      return (await home.json("/api/repair/limit")).bytesPerSecond === 64 * KiB;
+    });
+    await home.stop();
+    // At the limit, this takes over six minutes.
+    await office.json("/api/files/film", { method: "PUT", body: randomBytes(24 * MiB) });
+    await home.start();
+    const bytes = await until("a backlog", async () => await backlog() > 16 * MiB && backlog());
+    assert.ok(bytes <= 24 * MiB);
+    await until("the overview", async () => /MB is waiting to be copied/.test(await text("/ui")));
+    await until("the metrics", async () => {
+      const metrics = await text("/metrics");
+      return /^skyring_zone_backlog_bytes [1-9]/m.test(metrics) &&
+        /^skyring_peer_round_trip_seconds\{/m.test(metrics);
+    });
+
+    await office.json("/api/repair/limit", {
+      method: "PUT",
+      headers: { "content-type": "application/json" },
+      body: JSON.stringify({ bytesPerSecond: null }),
+    });
+    await until("an empty backlog", async () => await backlog() === 0);
+  },
+});
