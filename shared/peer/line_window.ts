@@ -21,6 +21,8 @@ const slowAnswerMs = windowMs / 2;
 /** Peers share the line to their relay. One that does not answer holds the others up so long. */
 const overdueMs = 2_000;
 const measureEveryMs = 10_000;
+/** Each measurement leaves the connection idle for one round trip. */
+const measureEveryRoundTrips = 200;
 /** Fewer bytes tell nothing about a line: providers let short bursts through at any speed. */
 const measuredBytesMin = 256 * KiB;
 
@@ -48,18 +50,27 @@ export class LineWindow {
   #quickestMs = 0;
   #emptyAt = 0;
   #isSlow = false;
+  readonly #roundTripMs: () => number;
+
+  /** @param roundTripMs returns the connection's round trip without queueing */
+  constructor(roundTripMs: () => number = () => 0) {
+    this.#roundTripMs = roundTripMs;
+  }
 
   /** How long a block must wait; 0 if it may start. Ask again after each end(). */
   waitMs(block: Pick<Transfer, "peer" | "bytes">, now: number): number {
     const waitMs = this.#untilRoomMs(block, now);
-    if (!this.#isSlow || now - this.#emptyAt < measureEveryMs) return waitMs;
+    const everyMs = Math.max(measureEveryMs, measureEveryRoundTrips * this.#roundTripMs());
+    if (!this.#isSlow || now - this.#emptyAt < everyMs) return waitMs;
     const newest = [...this.#transfers].at(-1);
     return Math.max(waitMs, newest === undefined ? 0 : newest.startedAt + overdueMs - now);
   }
 
   #untilRoomMs({ peer, bytes }: Pick<Transfer, "peer" | "bytes">, now: number): number {
     const [oldest] = this.#transfers;
-    const coveredMs = Math.max(windowMs, this.#quickestMs + leadMs);
+    // TCP enlarges its own window only while it has more data than it may send.
+    const aheadMs = leadMs + 3 * this.#roundTripMs();
+    const coveredMs = Math.max(windowMs, this.#quickestMs + aheadMs);
     const window = Math.max(blockBytesMax, this.#bytesPerMs * coveredMs);
     if (oldest === undefined || this.#bytes + bytes <= window) return 0;
     const others = [...this.#transfers];
@@ -67,7 +78,7 @@ export class LineWindow {
       ? Infinity
       : (others.at(-1) ?? oldest).startedAt + overdueMs - now;
     // Only the oldest is taken for sent without an answer, so a line that stalls gets no more.
-    const excess = this.#bytes - Math.max(window - bytes, this.#bytesPerMs * leadMs);
+    const excess = this.#bytes - Math.max(window - bytes, this.#bytesPerMs * aheadMs);
     const untilSent = excess > oldest.bytes || this.#bytesPerMs === 0
       ? Infinity
       : Math.max(oldest.startedAt, this.#arrivedAt) + excess / this.#bytesPerMs - now;

@@ -249,7 +249,9 @@ export class BlockDriver implements BlockExchange, TabExchange {
     const move = () => this.#withLink(block, use);
     const hop = this.#tabs.has(peer) ? undefined : this.#options.streams.firstHop?.(peer);
     if (hop === undefined) return move();
-    const line = this.#lines.get(hop) ?? { up: new LineQueue(), down: new LineQueue() };
+    const roundTripMs = () => this.roundTripMs(hop) ?? 0;
+    const line = this.#lines.get(hop) ??
+      { up: new LineQueue(roundTripMs), down: new LineQueue(roundTripMs) };
     this.#lines.set(hop, line);
     // The link opens first, so that its handshake does not count as a slow connection.
     const queue = block.bytes === undefined ? line.down : line.up;

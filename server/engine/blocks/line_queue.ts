@@ -36,7 +36,7 @@ interface Waiter {
 
 /** The blocks of one direction of a connection. */
 export class LineQueue {
-  readonly #window = new LineWindow();
+  readonly #window: LineWindow;
   readonly #waiting = new Set<Waiter>();
   /** The size of recently received blocks, as an estimate for the next one. */
   #likelyBytes = blockBytesMax / 2;
@@ -47,6 +47,10 @@ export class LineQueue {
   #virtualNow = 0;
   readonly #answeredAt = new Map<NodeId, number>();
   #timer: ReturnType<typeof setTimeout> | undefined;
+
+  constructor(roundTripMs?: () => number) {
+    this.#window = new LineWindow(roundTripMs);
+  }
 
   /** Calls `move` in the block's turn. Never rejects. */
   async run(block: QueuedBlock, move: () => Promise<Answer>): Promise<Answer> {

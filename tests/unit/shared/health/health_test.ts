@@ -171,6 +171,14 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
     "pool_full node_full node_full",
     "No file can be saved: attic and desk are full.",
   ],
+  [
+    {
+      ...desk(wants, { count: { ...short, zoneBacklog: 5e9 } }),
+      backlogTrend: { shrinkBytesPerSecond: 0, isGrowing: true },
+    },
+    "zone_backlog_growing copies_missing",
+    "5.00 GB is waiting to be copied to another zone, and this backlog keeps growing.",
+  ],
   [desk(wants, { count: short }), "copies_missing", "10 blocks have too few copies."],
   [crowded(three, { used: 1e6, diskCapacity: 2e9 }), "", "Every block has 3 copies."],
   [
