@@ -1,4 +1,4 @@
-// The settings of the whole pool: where it posts its problems, its repair limit and its admin token.
+// The settings of the whole pool: notifications, the repair limit and the admin token.
 
 import { formatRate } from "../../../shared/base/units.ts";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
