@@ -193,7 +193,8 @@ export function createFixture(
   const [{ ports }, logged] = [pool, [] as string[]];
   const log = logInto(logged);
   const end = createRequestEnd(log);
-  const own = services.own ?? new OwnRecords(createPool({ ...ports, isOwn: true }));
+  const own = services.own ??
+    new OwnRecords(createPool({ ...ports, isOwn: true }), { catalog: ports.catalog });
   const accounts = services.accounts ??
     testAccounts({ own, catalog: ports.catalog, now: ports.now });
   pool.useAccounts(accounts);

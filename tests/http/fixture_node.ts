@@ -11,7 +11,11 @@ import { fixtureJobs } from "./fixture_undo.ts";
 type Parts = Partial<Parameters<typeof fixtureJobs>[1]> & { pool: Pool; pageSize?: number };
 
 export function fixtureNode(ports: Parameters<typeof fixtureJobs>[0], parts: Parts) {
-  const { pool, own = new OwnRecords(createPool({ ...ports, isOwn: true })), pageSize = 2 } = parts;
+  const {
+    pool,
+    own = new OwnRecords(createPool({ ...ports, isOwn: true }), { catalog: ports.catalog }),
+    pageSize = 2,
+  } = parts;
   const accounts = testAccounts({ own, catalog: ports.catalog, now: ports.now });
   const portsOf = (caller: Caller) => ({
     caller,

@@ -35,7 +35,7 @@ async function withFailing(error: Error, use: (served: Served) => Promise<void>)
           hosts: { loopback: false, allowHosts: [], token: "t" },
           isInStep: () => true,
           hasMajority: () => true,
-          own: new OwnRecords(pool),
+          own: new OwnRecords(pool, pool.ports),
           pool,
           now: () => now,
           poolKeys: () => [],

@@ -55,7 +55,7 @@ export async function withS3Server(
   const files = pool.ports;
   const poolKey = new Uint8Array(32).fill(1);
   const state: S3Server["state"] = { isInStep: true, poolKeys: [poolKey], holders: [] };
-  const own = new OwnRecords(createPool({ ...files, isOwn: true }));
+  const own = new OwnRecords(createPool({ ...files, isOwn: true }), files);
   const accounts = testAccounts({
     own,
     catalog: files.catalog,

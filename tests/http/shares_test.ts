@@ -151,7 +151,10 @@ Deno.test("a new link removes expired records and lists, also when another node 
     );
     return Promise.resolve({ ...seen, items });
   };
-  const fixture = createFixture({}, { pool, own: new OwnRecords({ ...files, entries }) });
+  const fixture = createFixture({}, {
+    pool,
+    own: new OwnRecords({ ...files, entries }, pool.ports),
+  });
   for (let turn = 0; turn < 2; turn++) {
     const { url } = await (await share(fixture, { names: ["a", "b"], expires: now + 60_000 }))
       .json();
@@ -165,7 +168,7 @@ Deno.test("a pool that is full still creates a plain link", async () => {
   const files = createPool({ ...pool.ports, isOwn: true });
   await pool.push(ReadableStream.from([new Uint8Array(1)]), { name: "a" });
   const push = () => Promise.reject(new SkyringError("full", "Cannot store file"));
-  const fixture = createFixture({}, { pool, own: new OwnRecords({ ...files, push }) });
+  const fixture = createFixture({}, { pool, own: new OwnRecords({ ...files, push }, pool.ports) });
   const { url } = await (await share(fixture, { name: "a", expires: now + 60_000 })).json();
   assert.equal((await fixture.askAsStranger(url)).status, 200);
 });

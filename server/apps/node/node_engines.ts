@@ -128,7 +128,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     timings: options.timings,
   };
   const wholePool = createPool({ ...files, isOwn: true });
-  const own: OwnRecords = new OwnRecords(wholePool, { spread: named.spread, useFeature });
+  const own: OwnRecords = new OwnRecords(wholePool, { ...named, useFeature });
   const accounts: Accounts = makeAccounts(options, { ...named, own });
   const pool = createPool({ ...files, ...accessRules(accounts) });
   const isWritable = () => network.consensus.status().member && named.sync.synced;

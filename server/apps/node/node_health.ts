@@ -8,7 +8,7 @@ import { Notifier } from "../../engine/health/notifier.ts";
 import { poolNotifyUrl } from "../../engine/health/notify_address.ts";
 import { followJobs } from "../../engine/bulk/job_records.ts";
 import { followUnfinishedRenames } from "../../engine/folders/unfinished_renames.ts";
-import { followRecords } from "../../engine/own/followed_records.ts";
+import { sortedById } from "../../engine/own/record_index.ts";
 import { HealthWatch, type PoolHealth } from "../../engine/health/pool_health.ts";
 import { postNotice } from "../../engine/health/webhook.ts";
 import { copiesKnown } from "../../api/rest/copies_known.ts";
@@ -34,9 +34,9 @@ export function makeHealth(parts: HealthParts): NodeHealth {
   const { config, seat, log, network, engines, view, workers } = parts;
   const { netmap, report } = network;
   let settled = false;
-  const backups = followRecords(engines.catalog, backupRecords);
+  const backups = () => sortedById(engines.own.localIndex(backupRecords).all());
   const jobs = followJobs(engines.catalog);
-  const renames = followUnfinishedRenames({ catalog: engines.catalog, now: Date.now });
+  const renames = followUnfinishedRenames(engines);
   const watch = new HealthWatch({
     netmap,
     workers,

@@ -11,7 +11,7 @@
 import { randomBytes } from "node:crypto";
 import * as v from "valibot";
 import { checkedLabel, makerShape, randomKey } from "./credentials.ts";
-import { asGrant, checkedGrants } from "../../../shared/people/key_grants.ts";
+import { asGrant, checkedGrants, folderOfGrant } from "../../../shared/people/key_grants.ts";
 import {
   type Caller,
   expiryWithin,
@@ -38,6 +38,7 @@ import {
 } from "./derived_keys.ts";
 import { chosenKeys, openSecret, sealSecret } from "./stored_keys.ts";
 import { restoredSecrets } from "./restored_secrets.ts";
+import { sortedById } from "../own/record_index.ts";
 
 /** All about a key but its secret. */
 export interface KeyFacts extends AccessRights {
@@ -70,7 +71,9 @@ const madeKeys = {
     maker: v.optional(makerShape),
   }),
   isUrgent: true,
+  keysOf: (_value: unknown, id: string): string[] => foldersOfKey(rightsOf(id) ?? allRights),
 };
+const chosenKeysByFolder = { ...chosenKeys, keysOf: foldersOfKey };
 const revokedKeys = { folder: ownFolders.revoked, shape: v.object({}), isUrgent: true };
 const allRights: AccessRights = {
   buckets: undefined,
@@ -197,6 +200,22 @@ export async function listKeys(
   return { items, next, stale: made.stale || chosen?.stale === true };
 }
 
+/** The working keys with a grant on a folder, above it or below it. @throws as Pool.entries() */
+export async function keysNear(ports: KeyPorts, folder: string): Promise<MadeKey[]> {
+  const keys: MadeKey[] = [];
+  for (
+    const index of [await ports.own.index(madeKeys), await ports.own.index(chosenKeysByFolder)]
+  ) {
+    for (
+      const { id, madeAt } of sortedById<unknown>([...index.above(folder), ...index.below(folder)])
+    ) {
+      const key = await workingKey(ports, id);
+      if (key !== undefined) keys.push({ id, madeAt, ...key.facts });
+    }
+  }
+  return keys;
+}
+
 /** A key that works now; undefined when it is unknown, expired or revoked. It needs no quorum. */
 export async function liveKey(ports: KeyPorts, id: string): Promise<LiveKey | undefined> {
   const key = await workingKey(ports, id);
@@ -215,10 +234,14 @@ export async function liveKey(ports: KeyPorts, id: string): Promise<LiveKey | un
 }
 
 /** The rights of a key in one form, however they are stored. */
-export function grantsOfKey({ buckets, mayWrite, grants }: AccessRights): Grant[] {
+export function grantsOfKey({ buckets, mayWrite, grants }: Partial<AccessRights>): Grant[] {
   const folders = buckets?.map((bucket) => `${bucket}/`) ?? [""];
   return grants?.map(asGrant) ??
     folders.map((folder) => ({ folder, access: mayWrite ? "write" : "read" }));
+}
+
+function foldersOfKey(rights: Partial<AccessRights>): string[] {
+  return grantsOfKey(rights).map(folderOfGrant);
 }
 
 interface FoundKey {

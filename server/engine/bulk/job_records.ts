@@ -7,8 +7,13 @@ import { joined, utf8Of } from "../../../shared/base/bytes.ts";
 import { undefinedIf } from "../../../shared/base/errors.ts";
 import { jobFolder } from "../../../shared/names/own_names.ts";
 import { openIfThere } from "../files/pool_reads.ts";
-import { type FollowedCatalog, followRecords } from "../own/followed_records.ts";
-import type { OwnKind, OwnRecord, OwnRecords } from "../own/own_records.ts";
+import {
+  type FollowedCatalog,
+  type OwnRecord,
+  RecordIndex,
+  sortedById,
+} from "../own/record_index.ts";
+import type { OwnKind, OwnRecords } from "../own/own_records.ts";
 
 const recordShape = v.object({
   kind: v.string(),
@@ -46,8 +51,9 @@ const inlineBytesMax = 16 * 1024;
 
 /** Returns the unfinished jobs of all nodes, as this node's catalog has them. */
 export function followJobs(catalog: FollowedCatalog): () => PoolJob[] {
-  const known = followRecords(catalog, records);
-  return () => known().flatMap(({ id, value }) => value.ended ? [] : [{ ...value, id }]);
+  const index = new RecordIndex(catalog, records);
+  return () =>
+    sortedById(index.all()).flatMap(({ id, value }) => value.ended ? [] : [{ ...value, id }]);
 }
 
 /** The store of job records. Its methods throw as those of OwnRecords. */

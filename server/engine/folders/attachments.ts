@@ -10,25 +10,23 @@ import { policyRecords } from "../../../shared/policies/policy.ts";
 import { folderOfGrant, grantsOfUserKey } from "../../../shared/people/key_grants.ts";
 import { type Grant, prefixAt } from "../../../shared/people/rights.ts";
 import { rightsOf } from "../auth/derived_keys.ts";
-import { grantsOfKey, type KeyPorts, listKeys } from "../auth/access_keys.ts";
-import { requireWhole } from "../files/pool_reads.ts";
-import { expiryOfId } from "../links/link_grant.ts";
-import {
-  folderOfLink,
-  type LinkEngine,
-  type LinkRecord,
-  linkRecords,
-  makerOfLink,
-} from "../links/link_records.ts";
-import { callerOfKey, callerOfMaker, type Directory } from "../people/directory.ts";
+import { grantsOfKey, type KeyPorts, keysNear } from "../auth/access_keys.ts";
+import { type LinkEngine, linkRecords } from "../links/link_records.ts";
+import { callerOfKey, type Directory } from "../people/directory.ts";
 import type { PeoplePorts } from "../people/user_changes.ts";
+import { FolderLinks } from "./folder_links.ts";
 
 /** A node's records, and who asks. `pool` applies the caller's rights. */
 export interface FolderPorts extends PeoplePorts, Pick<KeyPorts, "rootKey"> {
   readonly links: Pick<LinkEngine, "useFeature">;
 }
 
-const keysAtOnce = 500;
+interface AttachmentQuery {
+  readonly folder: string;
+  readonly isSure: boolean;
+  /** Selects the links in the folder, for a caller that does not need them all. */
+  readonly selectLinks?: (links: FolderLinks) => Iterable<Attachment>;
+}
 
 /**
  * All attachments of a folder, of those below it and of those above it, the outermost first. The
@@ -37,11 +35,11 @@ const keysAtOnce = 500;
  */
 export async function attachmentsOf(
   ports: FolderPorts,
-  { folder, isSure }: { readonly folder: string; readonly isSure: boolean },
+  { folder, isSure, selectLinks = (links) => links.within(folder) }: AttachmentQuery,
 ): Promise<Attachment[]> {
   const { own, accounts, now } = ports;
-  // This list brings the whole catalog up to date, so it comes first.
-  const links = await Array.fromAsync(own.all(linkRecords, { fresh: isSure }));
+  // This brings the whole catalog up to date, so it comes first.
+  const index = await own.index(linkRecords, { fresh: isSure });
   const directory = await accounts.directory();
   const bucket = topOf(folder);
   const settings = bucket === "" ? undefined : await own.peek(bucketRecords, bucket);
@@ -49,12 +47,14 @@ export async function attachmentsOf(
   const publicAt = settings?.value.accessChangedAt ??
     (settings && await own.files.peek(bucketRecords.folder + bucket))?.modifiedAt;
   const policies = await Array.fromAsync(own.all(policyRecords));
+  const links = new FolderLinks(index, { directory, now: now() });
+  const selected = new Map(
+    [...links.above(folder), ...selectLinks(links)].map((link) => [link.id, link]),
+  );
   const all: Attachment[] = [
     ...ofPeople(directory, { folder, now: now() }),
-    ...await accessKeys(ports, { folder, isSure }),
-    ...links.flatMap(({ id, value }) =>
-      expiryOfId(id) > now() ? ofLink({ ...value, id }, { directory, now: now() }) : []
-    ),
+    ...await accessKeys(ports, folder),
+    ...[...selected.values()].sort((one, other) => one.id < other.id ? -1 : 1),
     ...settingAttachments(settings?.value ?? {}, bucket)
       .map((item) => item.id === "public" ? { ...item, showsSince: publicAt } : item),
     ...policies.filter(({ value }) => !value.isUnset).map(({ value }): Attachment => ({
@@ -81,26 +81,30 @@ function* ofPeople(
   { folder: asked, now }: { readonly folder: string; readonly now: number },
 ): Generator<Attachment> {
   const { users, groups } = directory;
+  const isNear = (folder: string): boolean => folder.startsWith(asked) || asked.startsWith(folder);
   for (const { name, stored, caller } of users.values()) {
     const user = { id: name, users: [name] };
-    yield { ...user, kind: "own-folder", folder: `${name}/`, text: `home folder of ${name}` };
+    if (isNear(`${name}/`)) {
+      yield { ...user, kind: "own-folder", folder: `${name}/`, text: `home folder of ${name}` };
+    }
     for (const { folder, access, isShared } of stored.grants) {
       // The right on one's own folder is a part of it, and does not end by itself.
-      if (folder === `${name}/`) continue;
+      if (folder === `${name}/` || !isNear(folder)) continue;
       const isHeir = caller.inherited?.includes(folder) === true;
       const text = `user ${name} may ${access}${isHeir ? " as its owner" : ""}`;
       yield { ...user, kind: "user-right", folder, access, isShared, text };
     }
     for (const key of stored.keys) {
       const { id, label } = key;
-      if (callerOfKey(directory, { id, now }) === undefined) continue;
       const grants = grantsOfUserKey(key).filter(({ folder }) => folder !== "");
+      if (grants.length === 0 || callerOfKey(directory, { id, now }) === undefined) continue;
       for (const place of placesOf(grants, { holder: `key "${label}" of ${name}`, asked })) {
         yield { ...user, kind: "user-key", id, ...place };
       }
     }
   }
   for (const [id, group] of groups) {
+    if (!group.grants.some(({ folder }) => isNear(folder))) continue;
     const members = [...users.values()].filter(({ stored }) => stored.groups.includes(group.id))
       .map(({ name }) => name);
     for (const { folder, access, isShared } of group.grants) {
@@ -127,48 +131,10 @@ function placesOf(
     });
 }
 
-async function accessKeys(
-  ports: FolderPorts,
-  { folder: asked, isSure }: { readonly folder: string; readonly isSure: boolean },
-): Promise<Attachment[]> {
-  const found: Attachment[] = [];
-  // Only a list without a cursor asks the other nodes.
-  let after: string | null | undefined = isSure ? undefined : "";
-  while (after !== null) {
-    const page = await listKeys(keyPortsFor(ports), { after, limit: keysAtOnce });
-    if (isSure) requireWhole(page);
-    for (const { id, ...rights } of page.items) {
-      const kind = rightsOf(id) === undefined ? "stored-key" : "derived-key";
-      const places = placesOf(grantsOfKey(rights), { holder: `access key ${id}`, asked });
-      found.push(...places.map((place): Attachment => ({ kind, id, ...place })));
-    }
-    after = page.next;
-  }
-  return found;
-}
-
-function ofLink(
-  link: LinkRecord & { readonly id: string },
-  { directory, now }: { readonly directory: Directory; readonly now: number },
-): Attachment[] {
-  const { id, kind } = link;
-  const maker = makerOfLink(link);
-  const isMakerGone = maker !== undefined && callerOfMaker(directory, { maker, now }) === undefined;
-  if (link.endedAt !== undefined || isMakerGone) return [];
-  const name = `link ${id}${maker === undefined ? "" : ` of ${maker.name}`}`;
-  const common = { id, users: maker === undefined ? [] : [maker.name] };
-  if (kind !== "files") {
-    const text = `${name} ${kind === "upload" ? "accepts uploads" : "shows the folder"}`;
-    const showsSince = kind === "upload" ? undefined : link.movedAt ?? link.createdAt;
-    return [{ ...common, kind: "link", folder: link.folder, text, showsSince }];
-  }
-  const folder = folderOfLink(link);
-  const what = link.files === 1 ? link.name : `${link.files} files`;
-  return [{
-    ...common,
-    kind: "file-link",
-    folder,
-    picks: link.names,
-    text: `${name} shows ${what}`,
-  }];
+async function accessKeys(ports: FolderPorts, asked: string): Promise<Attachment[]> {
+  return (await keysNear(keyPortsFor(ports), asked)).flatMap(({ id, ...rights }) => {
+    const kind = rightsOf(id) === undefined ? "stored-key" : "derived-key";
+    const places = placesOf(grantsOfKey(rights), { holder: `access key ${id}`, asked });
+    return places.map((place): Attachment => ({ kind, id, ...place }));
+  });
 }

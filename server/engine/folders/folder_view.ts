@@ -20,18 +20,30 @@ import { readLinkList } from "../links/open_link.ts";
 import { assertMay } from "../people/guarded_pool.ts";
 import { attachmentsOf, type FolderPorts } from "./attachments.ts";
 import { otherNamesOf, presentName } from "./rename_records.ts";
+import type { FolderLinks } from "./folder_links.ts";
 
 /** A list of files must appear even if the nodes that store the lists of links are offline. */
 const listsMsMax = 2_000;
 const listsAtOnce = 8;
 
-/** The attachments of a folder that the caller may know, as this node has them. */
+/**
+ * The attachments of a folder that the caller may know, as this node has them. It omits the links
+ * in the folder beyond `linksMax`.
+ */
 export async function knownAttachments(
   ports: FolderPorts,
   folder: string,
+  { linksMax = Infinity }: { readonly linksMax?: number } = {},
 ): Promise<Pick<FolderView, "attached" | "hasHidden"> & { readonly mayEndSome: boolean }> {
   const { caller } = ports;
-  const all = await attachmentsOf(ports, { folder, isSure: false });
+  function* selectLinks(links: FolderLinks): Generator<Attachment> {
+    let known = 0;
+    for (const link of links.within(folder)) {
+      if (isKnownTo(caller, link) && ++known > linksMax) return;
+      yield link;
+    }
+  }
+  const all = await attachmentsOf(ports, { folder, isSure: false, selectLinks });
   const isHidden = attachedWithin(all, folder).some((item) => !isKnownTo(caller, item));
   return {
     attached: all.filter((item) => isKnownTo(caller, item))
@@ -52,7 +64,16 @@ export async function attachmentsOfRows(
     readonly files: readonly string[];
   },
 ): Promise<Attachment[]> {
-  const all = await attachmentsOf(ports, { folder, isSure: false });
+  const isShown = (link: Attachment): boolean =>
+    link.folder.startsWith(folder) && isKnownTo(ports.caller, link);
+  function* selectLinks(links: FolderLinks): Generator<Attachment> {
+    for (const name of [folder, ...folders, ...files]) yield* links.to(name);
+    // A row only says whether anything inside it is shared, so one link is enough.
+    for (const name of folders) yield* links.into(name).filter(isShown).take(1);
+    const parents = files.map((name) => name.slice(0, name.lastIndexOf("/") + 1));
+    for (const parent of new Set([folder, ...parents])) yield* links.truncated(parent);
+  }
+  const all = await attachmentsOf(ports, { folder, isSure: false, selectLinks });
   // That has the settings of one bucket only, and at the top each folder is a bucket.
   for (const bucket of folder === "" ? folders.map(topOf) : []) {
     const settings = await ports.own.peek(bucketRecords, bucket);

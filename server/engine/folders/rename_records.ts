@@ -16,7 +16,7 @@ import type { Pool } from "../files/pool.ts";
 import type { RenameRules } from "../files/past_files.ts";
 import type { Catalog } from "../names/catalog.ts";
 import type { OwnRecords } from "../own/own_records.ts";
-import { parseOwnRecord } from "../own/followed_records.ts";
+import { parseOwnRecord, sortedById } from "../own/record_index.ts";
 
 const shape = v.object({
   from: v.string(),
@@ -45,6 +45,7 @@ export const renameRecords = {
   folder: renameFolder,
   shape,
   isUrgent: true,
+  keysOf: ({ from, to }: RenameRecord): string[] => [from, to],
 } as const;
 
 /** A computer that syncs a folder may be switched off for months. */
@@ -107,7 +108,7 @@ export class KnownRenames implements RenameRules {
     if (this.#known?.cleared === cleared) return this.#known;
     const [changes, since] = [this.#changes, now() - Math.max(keepVersionsMs, tombstoneAgeMs)];
     const moves: (FolderMove & { readonly isPending: boolean })[] = [];
-    for await (const { value } of own().all(renameRecords)) {
+    for (const { value } of (await own().index(renameRecords)).all()) {
       const { from, trashMovedUntil = 0, forgottenUntil = 0 } = value;
       if (forgottenUntil > Math.max(since, 0)) {
         moves.push({ from, to: nowhere, movedAt: forgottenUntil, isPending: false });
@@ -196,10 +197,11 @@ export async function otherNamesOf(
   folder: string,
 ): Promise<OtherName[]> {
   const names: OtherName[] = [];
-  for await (const { value } of own.all(renameRecords, { fresh: true })) {
+  const index = await own.index(renameRecords, { fresh: true });
+  for (const { value } of sortedById([...index.above(folder), ...index.at(folder)])) {
     const { from, to, targetHeld, movedAt, job } = value;
     const isNew = folder.startsWith(from);
-    if (targetHeld === "files" || !isNew && !folder.startsWith(to)) continue;
+    if (targetHeld === "files") continue;
     // The folder marks are exact, but a member may not be allowed to read both.
     const isUnfinished = may(caller, "read", from) && may(caller, "read", to)
       ? await isMoveUnfinished(pool, { from, to })

@@ -12,6 +12,7 @@ import {
 import type { Caller } from "../../../shared/people/rights.ts";
 import { attachmentsOf, type FolderPorts } from "./attachments.ts";
 import { someObstacles } from "./folder_renames.ts";
+import type { FolderLinks } from "./folder_links.ts";
 
 /** The warning about an attachment that would open restored files. */
 export const appliesWords = "the restored files would be exposed";
@@ -20,6 +21,7 @@ export const appliesWords = "the restored files would be exposed";
 export class RestoreAccess {
   readonly #ports: FolderPorts;
   readonly #attachments = new Map<string, Promise<readonly Attachment[]>>();
+  #last: { readonly folder: string; readonly attached: Promise<Attachment[]> } | undefined;
 
   constructor(ports: FolderPorts) {
     this.#ports = ports;
@@ -38,7 +40,13 @@ export class RestoreAccess {
   async obstacles(name: string, leftAt: number): Promise<string[]> {
     if (name.endsWith("/")) return [];
     const composed = name.normalize("NFC");
-    return (await this.around(name))
+    const parent = composed.slice(0, composed.lastIndexOf("/") + 1);
+    if (this.#last?.folder !== parent) {
+      const selectLinks = (links: FolderLinks): Iterable<Attachment> => links.to(parent);
+      const attached = attachmentsOf(this.#ports, { folder: parent, isSure: false, selectLinks });
+      this.#last = { folder: parent, attached };
+    }
+    return (await this.#last.attached)
       .filter(({ folder, showsSince = 0 }) => showsSince > leftAt && composed.startsWith(folder))
       .map((item) => warningAbout(item, { caller: this.#ports.caller, effect: appliesWords }));
   }

@@ -5,29 +5,39 @@ import { decodeEntry } from "../../../shared/files/file_entry.ts";
 import { moveHeader } from "../../../shared/files/file_labels.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
 import type { Catalog } from "../names/catalog.ts";
-import { type FollowedCatalog, followRecords } from "../own/followed_records.ts";
+import type { OwnRecords } from "../own/own_records.ts";
 import { renameRecords } from "./rename_records.ts";
+import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
 
-/** The markers of a rename are written after its record, and reach every node within this time. */
-const markedWithinMs = 600_000;
-
-/** Returns the unfinished renames. It reads the markers of an old, finished one only once. */
+/** Returns the unfinished renames. Only the first call looks at the finished ones too. */
 export function followUnfinishedRenames(
-  { catalog, now }: {
-    readonly catalog: FollowedCatalog & Pick<Catalog, "get">;
-    readonly now: () => number;
+  { catalog, own }: {
+    readonly catalog: Pick<Catalog, "get" | "onChange">;
+    readonly own: OwnRecords;
   },
 ): () => UnfinishedRename[] {
-  const records = followRecords(catalog, renameRecords);
-  const finished = new WeakSet<UnfinishedRename>();
-  const moveIdOf = (folder: string): string | undefined =>
-    decodeEntry(catalog.get(fileKey(folder))?.value).current?.headers?.[moveHeader];
-  return () =>
-    records().map(({ value }) => value).filter((rename) => {
-      if (finished.has(rename)) return false;
-      const id = moveIdOf(rename.from);
-      if (id !== undefined && id === moveIdOf(rename.to)) return true;
-      if (now() - rename.begunAt > markedWithinMs) finished.add(rename);
-      return false;
-    });
+  const index = own.localIndex(renameRecords);
+  const moveIdIn = (entry: CatalogEntry | undefined): string | undefined =>
+    decodeEntry(entry?.value).current?.headers?.[moveHeader];
+  const moveIdOf = (folder: string): string | undefined => moveIdIn(catalog.get(fileKey(folder)));
+  /** The folders whose markers may belong to a move. */
+  let marked: Set<string> | undefined;
+  catalog.onChange((changes) => {
+    for (const { entry } of changes) {
+      const { kind, name } = entry.key;
+      if (kind === "file" && name.endsWith("/") && moveIdIn(entry) !== undefined) marked?.add(name);
+    }
+  });
+  return () => {
+    marked ??= new Set(index.all().map(({ value }) => value.from));
+    const unfinished: UnfinishedRename[] = [];
+    for (const folder of marked) {
+      const id = moveIdOf(folder);
+      if (id === undefined) marked.delete(folder);
+      for (const { value } of id === undefined ? [] : index.at(folder)) {
+        if (value.from === folder && id === moveIdOf(value.to)) unfinished.push(value);
+      }
+    }
+    return unfinished;
+  };
 }

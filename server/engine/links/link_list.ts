@@ -7,6 +7,7 @@ import type { OwnPage } from "../own/own_records.ts";
 import { expiryOfId, isUnlisted, linkIdIn, linkPath } from "./link_grant.ts";
 import {
   folderOfLink,
+  linkKeys,
   type LinkPorts,
   type LinkRecord,
   linkRecords,
@@ -14,6 +15,8 @@ import {
   makerOfLink,
 } from "./link_records.ts";
 import { dropUnfinished } from "./link_uploads.ts";
+import { topOf } from "../../../shared/folders/attachment.ts";
+import { type OwnRecord, sortedById } from "../own/record_index.ts";
 
 /** A link as its maker sees it. */
 export interface ListedLink extends Omit<LinkRecord, "password"> {
@@ -46,19 +49,27 @@ export async function listLinks(
     readonly limit: number;
   },
 ): Promise<Omit<OwnPage<never>, "items"> & { readonly items: readonly ListedLink[] }> {
+  const stale = after === undefined && !await ports.own.refresh();
+  const index = await ports.own.index(linkRecords);
+  const owned = [`${caller.name}/`, ...caller.inherited ?? []].map((folder) => `${topOf(folder)}/`);
+  const keys = caller.role === "admin"
+    ? [linkKeys.all]
+    : [caller.id, ...owned].map((revoker) => linkKeys.revoker + revoker);
   const items: ListedLink[] = [];
-  let [next, stale]: [string | null | undefined, boolean] = [after, false];
-  while (next !== null && items.length < limit) {
-    const asked = { after: next, limit: limit - items.length };
-    const page: OwnPage<LinkRecord> = await ports.own.list(linkRecords, asked);
-    const listed = await Promise.all(page.items.map((record) => listedLink(ports, record)));
-    const links = listed.filter((link) =>
-      link.endedAt === undefined && link.expiresAt > ports.now() && mayRevoke(link, { caller })
+  let last = after?.slice(linkRecords.folder.length) ?? "";
+  const isListed = ({ id, value }: OwnRecord<LinkRecord>): boolean =>
+    id !== last && expiryOfId(id) > ports.now() && mayRevoke(value, { caller });
+  while (items.length < limit) {
+    const wanted = limit - items.length;
+    const found = sortedById(
+      keys.flatMap((key) => [...index.at(key, last).filter(isListed).take(wanted + 1)]),
     );
+    const links = await Promise.all(found.slice(0, wanted).map((one) => listedLink(ports, one)));
     items.push(...(await working(ports, links)).map((link) => shownTo(caller, link)));
-    [next, stale] = [page.next, stale || page.stale];
+    if (found.length <= wanted) return { items, next: null, stale };
+    last = links.at(-1)?.id ?? last;
   }
-  return { items, next: next ?? null, stale };
+  return { items, next: linkRecords.folder + last, stale };
 }
 
 /** One link that has not ended. @throws {SkyringError} not_found */

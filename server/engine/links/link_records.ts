@@ -9,6 +9,7 @@ import { linkFolder, ownFolders } from "../../../shared/names/own_names.ts";
 import type { Pool } from "../files/pool.ts";
 import type { OwnRecords } from "../own/own_records.ts";
 import type { FindContents } from "./kept_contents.ts";
+import { topOf } from "../../../shared/folders/attachment.ts";
 
 /** A record names at most this many of the picked files and folders. */
 export const linkNamesMax = 3;
@@ -68,7 +69,37 @@ export function folderOfLink(
 }
 
 /** The records, by the ids of their links. */
-export const linkRecords = { folder: linkFolder, shape } as const;
+export const linkRecords = { folder: linkFolder, shape, keysOf } as const;
+
+/** The prefixes of the keys under which a link is indexed until it is revoked. */
+export const linkKeys = {
+  /** Followed by the folder of a folder link or an upload link. */
+  folder: "folder/",
+  /** Followed by the folder that contains the files of any other link. */
+  files: "files/",
+  /** The same, if the record may not name all that was picked. */
+  truncated: "truncated/",
+  /** Followed by a picked file or folder. */
+  pick: "pick/",
+  /** Followed by the id of the link's creator, or by a top folder whose owner may revoke it. */
+  revoker: "revoker/",
+  /** The complete key of every link. */
+  all: "all",
+} as const;
+
+function keysOf(link: LinkRecord): string[] {
+  const { kind, names, topFolders = [], maker, endedAt } = link;
+  if (endedAt !== undefined) return [];
+  const folder = folderOfLink(link);
+  const tops = [folder, ...names, ...topFolders].map((name) => `${topOf(name)}/`);
+  const revokers = [...tops, ...maker ? [maker.id] : []].map((one) => linkKeys.revoker + one);
+  const places = kind !== "files" ? [linkKeys.folder + folder] : [
+    linkKeys.files + folder,
+    ...names.map((name) => linkKeys.pick + name),
+    ...names.length >= linkNamesMax ? [linkKeys.truncated + folder] : [],
+  ];
+  return [linkKeys.all, ...revokers, ...places];
+}
 
 /** The lists behind links to several files. Their ids begin with the expiry, too. */
 export const linkLists = { folder: ownFolders.shares, shape: v.object({}) } as const;

@@ -10,13 +10,20 @@ import { nothing, utf8Of } from "../../../shared/base/bytes.ts";
 import { hasCode, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { allowed, checkOldName } from "../../../shared/base/name.ts";
 import { RecentMap } from "../../../shared/base/recent_map.ts";
-import { filePages, openIfThere, requireCurrent } from "../files/pool_reads.ts";
+import { openIfThere, requireCurrent, requireWhole } from "../files/pool_reads.ts";
 import { dateOf } from "../../../shared/files/file_attributes.ts";
-import { type ownFolders, valueHeader } from "../../../shared/names/own_names.ts";
+import { ownFolder, type ownFolders, valueHeader } from "../../../shared/names/own_names.ts";
 import { featuresOfOwnRecord } from "../../../shared/files/record_features.ts";
 import type { EntryQuery, HeaderEdit, KnownFile, Pool } from "../files/pool.ts";
 import { FolderFacts } from "./folder_facts.ts";
 import { type OwnFiles, ownFilesOf } from "./own_files.ts";
+import {
+  type FollowedCatalog,
+  type IndexedKind,
+  type OwnRecord,
+  RecordIndex,
+  sortedById,
+} from "./record_index.ts";
 
 /** Every catalog has every value. */
 const valueBytesMax = 64 * 1024;
@@ -26,20 +33,12 @@ const parsedCharactersMax = 2 ** 20;
 type Fields = Readonly<Record<string, unknown>>;
 
 /** A kind of records. Its folder decides whether it is secret. */
-export interface OwnKind<Value extends Fields> {
+export interface OwnKind<Value extends Fields> extends IndexedKind<Value> {
   readonly folder: `${typeof ownFolders[keyof typeof ownFolders]}${string}`;
-  readonly shape: v.GenericSchema<unknown, Value>;
   /** Requests peek at it. So a change ends only when every member that answers has it. */
   readonly isUrgent?: boolean;
   /** It gives access. So its delete leaves a marker that never expires, which stops a restore. */
   readonly endsForGood?: boolean;
-}
-
-export interface OwnRecord<Value> {
-  readonly id: string;
-  readonly value: Value;
-  /** When it was made, in ms since the epoch. */
-  readonly madeAt: number;
 }
 
 export interface OwnPage<Value> {
@@ -51,6 +50,7 @@ export interface OwnPage<Value> {
 
 /** What the store needs of a node that is part of a pool. */
 export interface OwnPorts {
+  readonly catalog: FollowedCatalog;
   /** Gives the record of a name to the catalogs of the other members. */
   readonly spread?: (name: string) => Promise<void>;
   readonly useFeature?: (name: string, signal: AbortSignal) => Promise<void>;
@@ -64,13 +64,14 @@ export class OwnRecords {
   readonly facts: FolderFacts;
 
   readonly #ports: OwnPorts;
+  readonly #indexes = new Map<object, RecordIndex<Fields>>();
   readonly #parsed = new RecentMap<
     string,
     { readonly json: string; readonly shape: unknown; readonly value: Fields }
   >(parsedCharactersMax);
 
   /** @param pool a pool that reaches every name. It is not exposed. */
-  constructor(pool: Pool, ports: OwnPorts = {}) {
+  constructor(pool: Pool, ports: OwnPorts) {
     this.files = ownFilesOf(pool);
     this.facts = new FolderFacts(pool);
     this.#ports = ports;
@@ -116,14 +117,42 @@ export class OwnRecords {
     return { items: records, next, stale };
   }
 
-  /** All records as this node knows them. With `fresh`, it first asks the others for changes. */
+  /** All records of index(), in the order of their ids. Callers must not modify them. */
   async *all<Value extends Fields>(
     kind: OwnKind<Value>,
-    { fresh = false }: Pick<EntryQuery, "fresh"> = {},
+    options: Pick<EntryQuery, "fresh"> = {},
   ): AsyncGenerator<OwnRecord<Value>> {
-    for await (const page of filePages(this.files, { prefix: kind.folder, fresh })) {
-      for (const info of page) yield recordOf(kind, info);
-    }
+    yield* sortedById((await this.index(kind, options)).all());
+  }
+
+  /**
+   * The records of a kind as this node knows them. With `fresh`, it first asks the other nodes for
+   * changes. The records stay in memory, so use list() for a kind that grows without limit.
+   */
+  async index<Value extends Fields>(
+    kind: OwnKind<Value>,
+    { fresh = false }: Pick<EntryQuery, "fresh"> = {},
+  ): Promise<RecordIndex<Value>> {
+    if (fresh) requireWhole({ stale: !await this.refresh() });
+    else await this.files.peek(kind.folder); // This waits until the node can serve reads.
+    const index = this.localIndex(kind);
+    const id = index.findUnreadable();
+    if (id !== undefined) throw unreadable(kind.folder + id);
+    return index;
+  }
+
+  /** The same index without any waiting or checks, for readers such as the health report. */
+  localIndex<Value extends Fields>(kind: OwnKind<Value>): RecordIndex<Value> {
+    const index = this.#indexes.get(kind) ?? new RecordIndex(this.#ports.catalog, kind);
+    this.#indexes.set(kind, index);
+    return index as RecordIndex<Value>;
+  }
+
+  /**
+   * Fetches the other nodes' latest changes to all records. Returns false if some may be missing.
+   */
+  async refresh(): Promise<boolean> {
+    return !(await this.files.entries({ prefix: ownFolder, limit: 0, fresh: true })).stale;
   }
 
   /**
@@ -157,7 +186,10 @@ export class OwnRecords {
   }
 
   /** The same for a value that change() is about to store. @throws as change() */
-  prepareForValue({ folder }: Omit<OwnKind<Fields>, "shape">, value: Fields): Promise<void> {
+  prepareForValue(
+    { folder }: Omit<OwnKind<Fields>, "shape" | "keysOf">,
+    value: Fields,
+  ): Promise<void> {
     return this.prepareFor(folder, { [valueHeader]: JSON.stringify(value) });
   }
 
@@ -188,13 +220,16 @@ export class OwnRecords {
   }
 
   /** Deletes a record, which may be gone already. It does not go to the trash. */
-  async remove(kind: Omit<OwnKind<Fields>, "shape">, id: string): Promise<void> {
+  async remove(kind: Omit<OwnKind<Fields>, "shape" | "keysOf">, id: string): Promise<void> {
     const removal = { isOwn: true, isForGood: kind.endsForGood };
     await undefinedIf("not_found", this.files.remove(kind.folder + id, removal));
     await this.#changed(kind, id);
   }
 
-  async #changed({ folder, isUrgent }: Omit<OwnKind<Fields>, "shape">, id: string): Promise<void> {
+  async #changed(
+    { folder, isUrgent }: Omit<OwnKind<Fields>, "shape" | "keysOf">,
+    id: string,
+  ): Promise<void> {
     if (isUrgent) await this.#ports.spread?.(folder + id);
   }
 }
@@ -211,7 +246,11 @@ function valueIn<Value extends Fields>(
   const json = v.safeParse(v.pipe(v.string(), v.parseJson()), headers?.[valueHeader] ?? "{}");
   const read = v.safeParse(shape, json.output);
   if (json.success && read.success) return { stored: json.output as Fields, value: read.output };
-  throw new SkyringError(
+  throw unreadable(name);
+}
+
+function unreadable(name: string): SkyringError {
+  return new SkyringError(
     "corrupt",
     `Cannot read internal record ${name}: it has an unknown format`,
   );

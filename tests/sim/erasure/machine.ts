@@ -149,7 +149,9 @@ async function enginesOf(world: World, parts: Parts): Promise<Engines> {
     assertWritable: () => undefined,
     assertReadable: () => Promise.resolve(),
   };
-  const own: OwnRecords = new OwnRecords(createPool({ ...files, isOwn: true }));
+  const own: OwnRecords = new OwnRecords(createPool({ ...files, isOwn: true }), {
+    catalog: files.catalog,
+  });
   const [pool, converter] = [createPool(files), new Converter(files)];
   const engines = { netmap, catalog, blocks, repair, pool, own, policies, converter };
   return { ...engines, workers, killed, state, catchUp };

@@ -10,7 +10,7 @@ import { Table } from "../base/table.tsx";
 import { capital, counted, listed, type People } from "../base/words.ts";
 
 /** A folder with thousands of links must not slow its page down. `skyring stat` has all. */
-const rowsMax = 50;
+export const attachedRowsMax = 50;
 const hiddenText = "This folder has other permissions or settings that only admins can see.";
 
 /** In one line, who besides the visitor and the admins reaches a whole folder. */
@@ -71,7 +71,7 @@ export function AttachedSection(
           look="attached"
           columns={["What", "On"]}
         >
-          {rows.slice(0, rowsMax).map((item) => (
+          {rows.slice(0, attachedRowsMax).map((item) => (
             <tr>
               <td>{capital(item.text)}</td>
               <td>
@@ -83,8 +83,10 @@ export function AttachedSection(
           ))}
         </Table>
       )}
-      {rows.length > rowsMax && (
-        <p class="caption">And {counted(rows.length - rowsMax, "other")}.</p>
+      {rows.length > attachedRowsMax && (
+        <p class="caption">
+          Only the first {attachedRowsMax} are shown. <code>skyring stat</code> lists them all.
+        </p>
       )}
       {hasHidden && <p class="caption">{hiddenText}</p>}
       <div class="tools block-s">
@@ -117,8 +119,10 @@ export function AttachmentList({ items }: { readonly items: AttachedView["attach
 export function Lines({ lines }: { readonly lines: readonly string[] }) {
   return (
     <ul class="lines">
-      {lines.slice(0, rowsMax).map((line) => <li>{capital(line)}</li>)}
-      {lines.length > rowsMax && <li>And {counted(lines.length - rowsMax, "other")}</li>}
+      {lines.slice(0, attachedRowsMax).map((line) => <li>{capital(line)}</li>)}
+      {lines.length > attachedRowsMax && (
+        <li>And {counted(lines.length - attachedRowsMax, "other")}</li>
+      )}
     </ul>
   );
 }

@@ -34,7 +34,7 @@ export interface SharingView extends FormOutcome, Pick<Sharing, "users" | "group
 }
 
 /** A folder may have thousands of links. The page "Links" has all. */
-const rowsMax = 200;
+export const accessRowsMax = 200;
 
 /** The whole page. */
 export function SharingPage({ view, frame }: PageProps<SharingView>) {
@@ -61,13 +61,16 @@ export function SharingPage({ view, frame }: PageProps<SharingView>) {
             look="table-stack table-pairs"
             columns={["Who", "Where", ["End", "sr"]]}
           >
-            {ways.slice(0, rowsMax).map((way) => (
+            {ways.slice(0, accessRowsMax).map((way) => (
               <Row way={way} view={view} user={frame.user?.name} />
             ))}
           </Table>
         )}
-        {ways.length > rowsMax && (
-          <p class="caption">And {counted(ways.length - rowsMax, "other")}.</p>
+        {ways.length > accessRowsMax && (
+          <p class="caption">
+            Only the first {accessRowsMax} are shown. Open a subfolder, or see{" "}
+            <a href="/ui/links">Links</a>.
+          </p>
         )}
       </Section>
       <p class="block-s">

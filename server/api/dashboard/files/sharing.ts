@@ -18,7 +18,11 @@ import { compareNames, type FolderRow, sumOfLevel } from "../../../../shared/nam
 import { baseOf } from "../../../../web/pages/base/words.ts";
 import { sharingHref } from "../../../../web/pages/files/share_mark.tsx";
 import { SharedPage, type SharedView } from "../../../../web/pages/files/shared_folders.tsx";
-import { SharingPage, type SharingView } from "../../../../web/pages/files/sharing.tsx";
+import {
+  accessRowsMax,
+  SharingPage,
+  type SharingView,
+} from "../../../../web/pages/files/sharing.tsx";
 import type { Pool } from "../../../engine/files/pool.ts";
 import { knownAttachments } from "../../../engine/folders/folder_view.ts";
 import { endLink } from "../../../engine/links/link_list.ts";
@@ -113,7 +117,7 @@ async function sharingView(
   const { caller } = services;
   if (!sees(caller, folder)) assertMay(caller, "read", folder);
   const { isOn: membersShare, users, groups } = await viewSharing(services);
-  const { attached } = await knownAttachments(services, folder);
+  const { attached } = await knownAttachments(services, folder, { linksMax: accessRowsMax + 1 });
   const ways = attached.filter((item) => opensFolder(item) || item.kind === "file-link").map(
     (item) => {
       const isOfCaller = item.user !== undefined && item.user === caller.name;

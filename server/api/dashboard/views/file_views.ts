@@ -33,6 +33,7 @@ import type { Views } from "./pool_views.ts";
 import { keptRowsMax } from "../../../../web/pages/files/kept_versions.tsx";
 import { previewKind } from "../../http/previews.ts";
 import { rowOf } from "../../rest/kept_versions.ts";
+import { attachedRowsMax } from "../../../../web/pages/files/attachments.tsx";
 
 /** Blocks in one part of the map: 512 MiB in leaves of 256 KiB. */
 const windowBlocks = 2_000;
@@ -211,7 +212,9 @@ async function attachedView(
   { request, prefix, level }: Pick<FilesView, "prefix" | "level"> & { readonly request: Request },
 ): Promise<FilesView["attached"]> {
   if (isPoll(request) || level === null || !prefix.endsWith("/")) return null;
-  const { mayEndSome, ...known } = await knownAttachments(services, prefix.normalize("NFC"));
+  const { mayEndSome, ...known } = await knownAttachments(services, prefix.normalize("NFC"), {
+    linksMax: attachedRowsMax + 1,
+  });
   return { ...known, mayDetach: mayEndSome && level.files === 0 };
 }
 

@@ -54,7 +54,9 @@ export function createPoolPorts(
   const steps = [...catalogMigrations.steps, changeLogMigrations.additions ?? ""];
   const database = memoryDatabase({ ...catalogMigrations, steps });
   const catalog = new Catalog({ database, tombstoneAgeMs: 30 * 86_400_000, now });
-  const own = () => new OwnRecords(createPool({ ...ports, isOwn: true }));
+  let records: OwnRecords | undefined;
+  const own = () =>
+    records ??= new OwnRecords(createPool({ ...ports, isOwn: true }), { catalog: ports.catalog });
   const buckets = createBucketRules({
     catalog,
     own,

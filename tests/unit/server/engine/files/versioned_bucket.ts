@@ -30,7 +30,7 @@ export function withBucket(settings: BucketSettings, use: (bucket: Bucket) => Pr
   const clock = { time: Date.now() };
   return withPoolPorts(() => clock.time, async (ports) => {
     const pool = createPool(ports);
-    const own = new OwnRecords(createPool({ ...ports, isOwn: true }));
+    const own = new OwnRecords(createPool({ ...ports, isOwn: true }), { catalog: ports.catalog });
     const set = (next: BucketSettings) =>
       own.change(bucketRecords, { id: "box", edit: () => next });
     await set(settings);

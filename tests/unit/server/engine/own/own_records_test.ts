@@ -13,6 +13,8 @@ import { restoreRecord } from "../../../../../server/engine/rescue/own_restore.t
 import { filesWith } from "../../../../../server/engine/replication/losses.ts";
 import { createPoolRecords } from "../../../../../server/engine/rescue/pool_records.ts";
 import { createPoolPorts, withPoolPorts } from "../files/real_pool.ts";
+import { sortedById } from "../../../../../server/engine/own/record_index.ts";
+import { createPrng } from "../../../../../shared/base/prng.ts";
 
 const unused = () => Promise.reject(new Error("not used by this test"));
 
@@ -46,7 +48,7 @@ Deno.test("neither the cursors of a backup nor the list of damaged files name a 
 Deno.test("OwnRecords stores no secret before the feature is on, and peek() follows a change", () =>
   withPoolPorts(Date.now, async (ports) => {
     const useFeature = (name: string) => Promise.reject(new Error(`cannot switch on ${name}`));
-    const own = new OwnRecords(createPool({ ...ports, isOwn: true }), { useFeature });
+    const own = new OwnRecords(createPool({ ...ports, isOwn: true }), { ...ports, useFeature });
     const shape = v.object({ count: v.number() });
     const secret = { folder: ownFolders.secret, shape };
     await assert.rejects(own.change(secret, { id: "a", edit: () => ({ count: 1 }) }), /on secrets/);
@@ -65,12 +67,13 @@ Deno.test("restoreRecord() stores no secret while a node would serve it", () =>
     for (const name of names) await files.push(new Blob([]).stream(), { name });
     const useFeature = (name: string) => Promise.reject(new Error(`a node lacks ${name}`));
     const backup = {
-      own: new OwnRecords(files, { useFeature }),
+      own: new OwnRecords(files, { ...ports, useFeature }),
       poolKeys: () => [new Uint8Array(32)],
     };
     const { items: [plain, sealed] } = await saveRecords(backup, { cursor: undefined, limit: 9 });
-    const next = createPool({ ...createPoolPorts(Date.now), isOwn: true });
-    const target = { ...backup, own: new OwnRecords(next, { useFeature }) };
+    const nextPorts = createPoolPorts(Date.now);
+    const next = createPool({ ...nextPorts, isOwn: true });
+    const target = { ...backup, own: new OwnRecords(next, { ...nextPorts, useFeature }) };
     assert.ok(plain !== undefined && sealed !== undefined);
     assert.equal((await restoreRecord(target, plain)).outcome, "added");
     await assert.rejects(restoreRecord(target, sealed), /a node lacks secrets/);
@@ -82,7 +85,7 @@ Deno.test("restoreRecord() switches on what a link or a user needs, and nothing 
     const files = createPool({ ...ports, isOwn: true });
     const used: string[] = [];
     const useFeature = (name: string) => Promise.resolve(void used.push(name));
-    const own = new OwnRecords(files, { useFeature });
+    const own = new OwnRecords(files, { ...ports, useFeature });
     const backup = { own, poolKeys: () => [new Uint8Array(32)] };
     const cases = [
       [linkFolder, { kind: "files" }, []],
@@ -103,5 +106,35 @@ Deno.test("restoreRecord() switches on what a link or a user needs, and nothing 
       for (const saved of items) await restoreRecord(backup, saved);
       assert.deepEqual(used, features);
       await own.remove(kind, "a");
+    }
+  }));
+
+Deno.test("an index finds the same records as a scan, after random changes and a reset", () =>
+  withPoolPorts(Date.now, async (ports) => {
+    const own = new OwnRecords(createPool({ ...ports, isOwn: true }), ports);
+    const shape = v.object({ keys: v.array(v.string()) });
+    const kind = {
+      folder: ownFolders.records,
+      shape,
+      keysOf: ({ keys }: { keys: string[] }) => keys,
+    };
+    const [index, prng] = [await own.index(kind), createPrng(1)];
+    const folders = ["", "a/", "a/b/", "a/b/c/", "ab/", "b/", "\u{1F600}/", "\uFB01/"];
+    for (let step = 0; step < 200; step++) {
+      const [id = "", ...rest] = prng.shuffle([..."abcdefgh"]);
+      const [asked = "", ...others] = prng.shuffle(folders);
+      if (step === 100) await ports.catalog.clear();
+      if (rest[0] === "a") await own.remove(kind, id);
+      else await own.change(kind, { id, edit: () => ({ keys: others.slice(0, step % 4) }) });
+      const { items } = await own.list(kind, { limit: 100 });
+      const scan = (test: (key: string) => boolean) =>
+        items.filter(({ value }) => value.keys.some(test));
+      assert.deepEqual(sortedById(index.all()), items);
+      assert.deepEqual([...index.at(asked)], scan((key) => key === asked));
+      assert.deepEqual(sortedById(index.below(asked)), scan((key) => key.startsWith(asked)));
+      assert.deepEqual(
+        sortedById(index.above(asked)),
+        scan((key) => key !== asked && asked.startsWith(key)),
+      );
     }
   }));

@@ -37,7 +37,10 @@ function policyPoolOver(single: Ports, clock: { time: number }) {
   const blocks = createTestPool({ nodes: 6, coded: true, clock: systemClock });
   const known = knownPolicies({ catalog: single.catalog, useFeature: () => Promise.resolve() });
   const files = { ...single, ...blocks.ports(0), replicas: 3, policies: known };
-  const [pool, own] = [createPool(files), new OwnRecords(createPool({ ...files, isOwn: true }))];
+  const [pool, own] = [
+    createPool(files),
+    new OwnRecords(createPool({ ...files, isOwn: true }), { catalog: files.catalog }),
+  ];
   const jobs = new Map<string, { snapshot: JobSnapshot; readonly params: JobParams }>();
   const abort = new AbortController();
   /** The test gets the turn whenever a job waits. */

@@ -20,7 +20,7 @@ export function undoPool({ tickMs = 1 } = {}) {
   let time = Date.UTC(2026, 0, 1);
   const ports = { ...createPoolPorts(() => time += tickMs), keepVersionsMs: 30 * dayMs };
   const pool = createPool(ports);
-  const own = new OwnRecords(createPool({ ...ports, isOwn: true }));
+  const own = new OwnRecords(createPool({ ...ports, isOwn: true }), { catalog: ports.catalog });
   const { undoFor, operations } = fixtureNode(ports, { pool, own });
   const undo = undoFor(tokenHolder);
   const { signal } = new AbortController();

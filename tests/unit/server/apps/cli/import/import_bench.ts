@@ -17,7 +17,7 @@ export interface Store {
 /** Runs a test on an empty pool. */
 export function withStore(use: (store: Store) => Promise<void>, forge?: Forge): Promise<void> {
   return withPoolPorts(Date.now, (ports) => {
-    const own = new OwnRecords(createPool({ ...ports, isOwn: true }));
+    const own = new OwnRecords(createPool({ ...ports, isOwn: true }), { catalog: ports.catalog });
     const services = { pool: createPool(ports), own, buckets: ports.buckets, now: Date.now };
     const answer = createS3Face({
       ...services,
