@@ -56,7 +56,10 @@ const prefixLengthMax = 1_024;
  */
 export function checkedGrants(wishes: readonly KeyGrant[]): v.InferOutput<typeof keyGrantShape>[] {
   if (wishes.length === 0 || wishes.length > grantsMax) {
-    throw new SkyringError("bad_setting", `Cannot use grants: expected 1 to ${grantsMax}`);
+    throw new SkyringError(
+      "bad_setting",
+      `Cannot use grants: expected 1 to ${grantsMax}; use shorter prefixes or several keys`,
+    );
   }
   return wishes.map((wish) => {
     const name = wish.prefix.replace(/^\//, "").normalize("NFC");

@@ -7,7 +7,13 @@ import { utf8Of } from "../../../shared/base/bytes.ts";
 import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { attachedWithin, topOf } from "../../../shared/folders/attachment.ts";
 import { folderOfRight } from "../../../shared/people/account_forms.ts";
-import { type Caller, owns, sees, whyNotShare } from "../../../shared/people/rights.ts";
+import {
+  type Caller,
+  owns,
+  sees,
+  tokenHolder,
+  whyNotShare,
+} from "../../../shared/people/rights.ts";
 import { releaseAccess } from "./attachment_changes.ts";
 import { attachmentsOf, type FolderPorts } from "./attachments.ts";
 import { type OtherName, otherNamesOf, presentName } from "./rename_records.ts";
@@ -31,6 +37,7 @@ import {
   assertAdmin,
   editUser,
   type GrantChange,
+  grantsMax,
   makeFolders,
   type PeoplePorts,
   requireUser,
@@ -122,7 +129,14 @@ export async function changeRight(
     if (items.length === 0) throw refusal("not_found", "there is no such folder");
   }
   const holder: Holder = { kind: user === undefined ? "group" : "user", name };
-  const grants = await grantsOf(ports, holder);
+  let grants = await grantsOf(ports, holder);
+  if (access !== "none" && owns(caller, folder)) {
+    grants = await evictDeletedShares(ports, {
+      holder,
+      grants,
+      added: { folder, access, isShared: true },
+    });
+  }
   const others = await otherNamesOf(ports, folder);
   const edit = (known: Grants): Grants => {
     assertAllowed(known.find((grant) => grant.folder === folder));
@@ -131,7 +145,11 @@ export async function changeRight(
       { folder, access, isShared: owns(caller, folder) },
     ]);
     if (next.length <= known.length || !owns(caller, folder) || hasRoom(next)) return next;
-    throw refusal("too_large", `too many folders are shared with ${name} already`);
+    throw refusal(
+      "too_large",
+      `too many folders are shared with ${name} already. Revoke one of those shares, ` +
+        "remove a deleted shared folder from the trash, or share a parent folder instead",
+    );
   };
   // Throws before the first write if the change is not allowed.
   const next = edit(grants);
@@ -171,6 +189,34 @@ export async function withOtherNames<Change extends Pick<UserChange, "grants">>(
   }
   // The admin's own entries come last, so they take precedence.
   return { ...change, grants: [...added, ...change.grants] };
+}
+
+/**
+ * Makes room for a share, if needed, by revoking the holder's oldest shares of folders that have no
+ * files, trash or versions. Until then they are kept, so that a recreated folder stays shared.
+ * @returns the holder's remaining permissions
+ */
+async function evictDeletedShares(
+  ports: FolderPorts,
+  { holder, grants, added }: {
+    readonly holder: Holder;
+    readonly grants: Grants;
+    readonly added: Grants[number];
+  },
+): Promise<Grants> {
+  if (grants.some(({ folder }) => folder === added.folder)) return grants;
+  let kept = grants;
+  for (const share of grants.filter(({ isShared }) => isShared)) {
+    if (kept.length < grantsMax && hasRoom([...kept, added])) break;
+    const { folder } = share;
+    if (!await ports.own.facts.isPurged(folder)) continue;
+    const edit = (known: Grants): Grants =>
+      known.filter((grant) => grant.folder !== folder || !grant.isShared);
+    // The share may be a colleague's, so the pool revokes it rather than the caller.
+    await revoke({ ...ports, caller: tokenHolder }, { holder, folder, edit, revoked: [share] });
+    kept = edit(kept);
+  }
+  return kept;
 }
 
 /** The other names of a folder whose permissions change with its own, during a rename. */

@@ -346,7 +346,7 @@ function lackOfRoom(
   if (files + unfinished.length >= filesMax) {
     return refusal(
       "too_large",
-      `this link has reached its limit of ${formatCount(filesMax, "file")}`,
+      `this link has reached its limit of ${formatCount(filesMax, "file")}; ask for a new link`,
     );
   }
   if (more > left) {

@@ -53,7 +53,8 @@ export async function filesUnder(
 
 function assertAtMost(count: number, limit: number): void {
   if (count <= limit) return;
-  const text = `Cannot select all these files at once: there are more than ${limit}`;
+  const text = `Cannot select all these files at once: there are more than ${limit}. ` +
+    "Select fewer files or a subfolder";
   throw new SkyringError("too_large", text, { data: { limit } });
 }
 

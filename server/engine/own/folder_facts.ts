@@ -75,6 +75,15 @@ export class FolderFacts {
     return bytes;
   }
 
+  /** Whether it is certain that nothing in the folder exists or can be restored. */
+  async isPurged(folder: string): Promise<boolean> {
+    const isUnused = async (): Promise<boolean> =>
+      !(await this.usageOf(folder)).exists && await this.lastDeletedAt(folder) === undefined;
+    // Only a folder that looks unused is worth asking the other nodes about.
+    return await isUnused() && !await this.hasVersions(folder, { isSure: true }) &&
+      await isUnused();
+  }
+
   /** The bytes that replacing a file frees; undefined if it is absent or its version is kept. */
   async bytesFreedByReplacing(name: string): Promise<number | undefined> {
     const file = await this.#pool.peek(name);

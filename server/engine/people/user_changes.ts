@@ -32,7 +32,7 @@ export interface PeoplePorts {
 export type GrantChange = NonNullable<UserChange["grants"]>[number];
 
 /** All rights of a user or group must fit into one record. */
-const grantsMax = 100;
+export const grantsMax = 100;
 
 /** Refuses everybody but admins. @throws {SkyringError} forbidden */
 export function assertAdmin({ role, mayWrite }: Caller, access: Grant["access"] = "write"): void {
@@ -96,7 +96,8 @@ export function withGrants(
   if (next.size > grantsMax && next.size > grants.length) {
     throw new SkyringError(
       "too_large",
-      `Cannot grant permissions on more than ${grantsMax} folders`,
+      `Cannot grant permissions on more than ${grantsMax} folders: revoke some, grant access to ` +
+        "a parent folder instead, or use another group",
     );
   }
   return [...next.values()];

@@ -82,10 +82,11 @@ export async function makeUserKey(
       edit(user) {
         const others = keptKeys(user, directory, ports).filter((other) => other.id !== id);
         if (others.length < keysMax) return { ...user, keys: [...others, key] };
-        throw new SkyringError(
-          "too_large",
-          `Cannot create a key: ${name} already has ${keysMax} keys`,
-        );
+        // Expired keys stay listed, so that people can see why one fails, until space is needed.
+        const working = others.filter(({ expiresAt = Infinity }) => expiresAt > now());
+        if (working.length < keysMax) return { ...user, keys: [...working, key] };
+        const text = `Cannot create a key: ${name} already has ${keysMax} keys. Revoke one first`;
+        throw new SkyringError("too_large", text, { data: { limit: keysMax } });
       },
     }));
   const isFolder = ({ folder, isPattern }: Grant) => !isPattern && folder.endsWith("/");

@@ -163,7 +163,8 @@ async function planFor(
   const after = new Map(before).set(folder, policy);
   if (after.size > Math.max(before.size, policiesMax)) {
     const text =
-      `Cannot set another policy: the pool has reached its limit of ${policiesMax} policies`;
+      `Cannot set another policy: the pool has reached its limit of ${policiesMax} policies. ` +
+      "Unset one, or set the policy on a parent folder";
     throw new SkyringError("conflict", text, { data: { limit: policiesMax } });
   }
   const formIn = (table: PolicyTable) => formOf(policyFor(table, folder) ?? usual);

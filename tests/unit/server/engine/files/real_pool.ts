@@ -29,6 +29,7 @@ import { tokenHolder } from "../../../../../shared/people/rights.ts";
 import type { Purger } from "../../../../../server/engine/bulk/purges.ts";
 import { Holds } from "../../../../../server/engine/undo/holds.ts";
 import { ChangeLog, changeLogMigrations } from "../../../../../server/engine/names/change_log.ts";
+import { cacheStatements } from "../../../../../server/platform/disk/sqlite_statement.ts";
 
 type Ports = PoolPorts & {
   readonly activity: Activity;
@@ -99,14 +100,14 @@ export function createPoolPorts(
 export function memoryDatabase({ steps }: Migrations = catalogMigrations): Database {
   const sqlite = new DatabaseSync(":memory:");
   for (const step of steps) sqlite.exec(step);
+  const prepare = cacheStatements(sqlite);
   const bound = (params: readonly SqlValue[]) =>
     params.map((value) => Number.isSafeInteger(value) ? BigInt(value as number) : value);
   const used: Pick<Database, "read" | "readOne" | "write"> = {
-    read: <Row>(sql: string, ...params: SqlValue[]) =>
-      sqlite.prepare(sql).all(...bound(params)) as Row[],
+    read: <Row>(sql: string, ...params: SqlValue[]) => prepare(sql).all(...bound(params)) as Row[],
     readOne: <Row>(sql: string, ...params: SqlValue[]) => used.read<Row>(sql, ...params)[0],
     write(statements) {
-      for (const { sql, params } of statements) sqlite.prepare(sql).run(...bound(params));
+      for (const { sql, params } of statements) prepare(sql).run(...bound(params));
       return Promise.resolve();
     },
   };
