@@ -6,7 +6,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { repairRateMin } from "../../../shared/base/limits.ts";
 import { formatRate } from "../../../shared/base/units.ts";
 import { repairFolder } from "../../../shared/names/own_names.ts";
-import { type FollowedCatalog, followRecords } from "../own/followed_records.ts";
+import { type FollowedCatalog, RecordIndex } from "../own/record_index.ts";
 import type { OwnRecords } from "../own/own_records.ts";
 
 const records = {
@@ -23,8 +23,8 @@ export async function readRepairLimit(own: OwnRecords): Promise<number | null> {
 
 /** Returns a function that gives the current limit without waiting; Infinity if there is none. */
 export function followRepairLimit(catalog: FollowedCatalog): () => number {
-  const known = followRecords(catalog, records);
-  return () => known().find((record) => record.id === id)?.value.bytesPerSecond ?? Infinity;
+  const index = new RecordIndex(catalog, records);
+  return () => index.all().find((record) => record.id === id)?.value.bytesPerSecond ?? Infinity;
 }
 
 /** Sets the limit, or removes it with null. @throws {SkyringError} bad_setting; as OwnRecords */
