@@ -18,6 +18,17 @@ import { jobAnswer } from "./job_answers.ts";
 /** The process answers, or the node is ready. */
 export const okAnswer = answer("Ok", v.object({ ok: v.boolean() }));
 
+/** The state of a node's file index. */
+export const fileIndexAnswer = answer(
+  "FileIndex",
+  v.object({
+    state: v.picklist(["ready", "building", "checking", "failed"]),
+    problem: v.optional(
+      v.pipe(text, v.description("Why it failed, or what the last check repaired")),
+    ),
+  }),
+);
+
 const node = {
   id: text,
   name: text,

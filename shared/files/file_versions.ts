@@ -53,6 +53,17 @@ function withoutName(file: FileRecord): FileRecord {
   return { ...file, ...labelsOfContent(file), ...renamed };
 }
 
+/** The file that the trash shows for a tombstone, given its visible, unexpired versions. */
+export function deletedVersionOf(
+  { gone }: FileEntry,
+  versions: readonly ExpiringVersion[],
+): { readonly file: ExpiringVersion; readonly deletedAt: number } | undefined {
+  const [first] = versions;
+  // An older version that was deleted by its ID comes first, and is not the deleted file.
+  return first &&
+    { file: versions.find(({ cid }) => cid === gone?.cid) ?? first, deletedAt: first.replacedAt };
+}
+
 /** The earlier versions whose end frees space: those that no object version keeps as well. */
 export function spareVersions({ expiring, objectVersions }: FileEntry): readonly ExpiringVersion[] {
   if (objectVersions.length === 0) return expiring;

@@ -34,6 +34,19 @@ export function visibleVersions(
   });
 }
 
+/**
+ * Whether visibleVersions() hides nothing below a prefix. That is so if the caller may read an
+ * enclosing folder whose name was never vacated by a rename.
+ */
+export function seesAllVersions(
+  prefix: string,
+  { lineage, mayRead }: Pick<Place, "lineage"> & { readonly mayRead: MayRead },
+): boolean {
+  const folders = [...prefix.matchAll(/\//g)].map(({ index }) => prefix.slice(0, index + 1));
+  const outermost = ["", ...folders].find((folder) => mayRead(folder));
+  return outermost !== undefined && lineage.pathOf(outermost, 0).length === 0;
+}
+
 /** The rename that moved a version's folder away; undefined if the folder has its name again. */
 export function moveAfter(
   entry: FileEntry,

@@ -6,6 +6,7 @@
 import { isOwnName, ownFolders } from "../names/own_names.ts";
 import { type FileEntry, historyOf } from "./file_entry.ts";
 import type { FileRecord } from "./file_record.ts";
+import { spareVersions } from "./file_versions.ts";
 
 /** The top folder of a name, without its slash; undefined for a name outside of folders. */
 export function topFolderOf(name: string): string | undefined {
@@ -19,6 +20,12 @@ export function quotaFolderOf(name: string): string | undefined {
     return topFolderOf(name.slice(ownFolders.uploads.length));
   }
   return isOwnName(name) ? undefined : topFolderOf(name);
+}
+
+/** The prefix under which a name's bytes are totaled: its top folder, or that folder's uploads. */
+export function quotaPrefixOf(name: string): string | undefined {
+  const folder = quotaFolderOf(name);
+  return folder && `${isOwnName(name) ? ownFolders.uploads : ""}${folder}/`;
 }
 
 /** The bytes that no longer count once a file is replaced or deleted. */
@@ -49,10 +56,15 @@ export function roomForWrite(
 /**
  * What an entry adds to its folder's sum. A renamed file has two names for a while, and with
  * versioning for good. Such versions are in `renamed`, and each of their contents counts once.
+ * `spareBytes` are those of earlier versions and the trash, which have a separate limit.
  */
 export function countedIn(
   entry: FileEntry,
-): { readonly bytes: number; readonly renamed: readonly FileRecord[] } {
+): {
+  readonly bytes: number;
+  readonly spareBytes: number;
+  readonly renamed: readonly FileRecord[];
+} {
   let bytes = 0;
   const renamed: FileRecord[] = [];
   for (const item of historyOf(entry)) {
@@ -60,5 +72,6 @@ export function countedIn(
     else if (item.kind === "file" && item.isRenamed) renamed.push(item);
     else if (item.kind === "file") bytes += item.size;
   }
-  return { bytes, renamed };
+  const spareBytes = spareVersions(entry).reduce((sum, { size }) => sum + size, 0);
+  return { bytes, spareBytes, renamed };
 }

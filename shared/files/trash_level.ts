@@ -23,43 +23,57 @@ export interface TrashRow<File> {
   readonly file: File | undefined;
 }
 
-/**
- * The rows directly below a folder, or with `words` all files whose names have them. A folder with
- * one deleted file is shown as that file. @returns the last deleted first
- */
+/** A folder of the trash, or a search in it. */
+export interface TrashPlace {
+  readonly folder: string;
+  readonly words: readonly string[];
+  /** The visitor's own folder. Its contents are listed, or it would seem to be deleted itself. */
+  readonly home?: string | undefined;
+}
+
+/** The file or subfolder under which a trash page lists a name. */
+export function trashRowName(name: string, { folder, words, home = "" }: TrashPlace): string {
+  const start = Math.max(folder.length, name.startsWith(home) ? home.length : 0);
+  const slash = words.length > 0 ? -1 : name.indexOf("/", start);
+  return slash < 0 ? name : name.slice(0, slash + 1);
+}
+
+/** Adds up rows into at most one. A folder with one deleted file is shown as that file. */
+export function joinTrashRows<File extends Deleted>(
+  name: string,
+  rows: readonly TrashRow<File>[],
+): TrashRow<File>[] {
+  const file = rows.length === 1 ? rows[0]?.file : undefined;
+  return rows.length === 0 ? [] : [{
+    name: file?.name ?? name,
+    files: rows.reduce((sum, { files }) => sum + files, 0),
+    bytes: rows.reduce((sum, { bytes }) => sum + bytes, 0),
+    deletedAt: rows.reduce((last, { deletedAt }) => Math.max(last, deletedAt), 0),
+    deletedBy: new Set(rows.flatMap(({ deletedBy }) => [...deletedBy])),
+    file,
+  }];
+}
+
+/** The rows directly below a folder, or all files that match a search; last deleted first. */
 export function trashRows<File extends Deleted>(
   files: readonly File[],
-  { folder, words, home = "" }: {
-    readonly folder: string;
-    readonly words: readonly string[];
-    /** The visitor's own folder. Its contents are listed, or it would seem to be deleted itself. */
-    readonly home?: string | undefined;
-  },
+  place: TrashPlace,
 ): TrashRow<File>[] {
-  const folded = words.map(foldName);
-  const isFound = ({ name }: File) =>
-    folded.length === 0 ||
-    !name.endsWith("/") && folded.every((word) => foldName(name).includes(word));
-  const rowNameOf = ({ name }: File) => {
-    const start = Math.max(folder.length, name.startsWith(home) ? home.length : 0);
-    const slash = words.length > 0 ? -1 : name.indexOf("/", start);
-    return slash < 0 ? name : name.slice(0, slash + 1);
-  };
-  const groups = Map.groupBy(
-    files.filter((file) => file.name !== folder && file.name !== home && isFound(file)),
-    rowNameOf,
-  );
-  return [...groups].map(([name, all]): TrashRow<File> => {
-    const file = all.length === 1 && !all[0]?.name.endsWith("/") ? all[0] : undefined;
-    return {
-      name: file?.name ?? name,
-      files: all.filter((one) => !one.name.endsWith("/")).length,
-      bytes: all.reduce((sum, { size }) => sum + size, 0),
-      deletedAt: all.reduce((last, { deletedAt }) => Math.max(last, deletedAt), 0),
-      deletedBy: new Set(all.flatMap(({ deletedBy }) => deletedBy ?? [])),
-      file,
-    };
-  }).sort((one, other) => other.deletedAt - one.deletedAt || (one.name < other.name ? -1 : 1));
+  const folded = place.words.map(foldName);
+  const isListed = ({ name }: File) =>
+    folded.length === 0
+      ? name !== place.folder && name !== place.home
+      : !name.endsWith("/") && folded.every((word) => foldName(name).includes(word));
+  const rows = files.filter(isListed).map((file): TrashRow<File> => ({
+    name: file.name,
+    bytes: file.size,
+    deletedAt: file.deletedAt,
+    deletedBy: new Set(file.deletedBy === undefined ? [] : [file.deletedBy]),
+    ...file.name.endsWith("/") ? { files: 0, file: undefined } : { files: 1, file },
+  }));
+  return [...Map.groupBy(rows, ({ name }) => trashRowName(name, place))]
+    .flatMap(([name, parts]) => joinTrashRows(name, parts))
+    .sort((one, other) => other.deletedAt - one.deletedAt || (one.name < other.name ? -1 : 1));
 }
 
 /** Some of the deleted files below a prefix. By default it is all of them. */

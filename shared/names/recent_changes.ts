@@ -19,18 +19,16 @@ export interface RecentChange {
   readonly at: number;
 }
 
-const hourMs = 3_600_000;
-const changesMax = 100;
-const namedMax = 3;
+/** Files are grouped by the clock hour in which they changed. */
+export const hourMs = 3_600_000;
+/** The changes on a page. */
+export const changesMax = 100;
+/** The files that one change lists by name. */
+export const namedMax = 3;
 
 /** Collects files in any order. */
 export class RecentChanges {
-  readonly #changes: Map<string, RecentChange>;
-
-  /** Continues from an earlier result, if one is given. */
-  constructor(earlier: readonly RecentChange[] = []) {
-    this.#changes = new Map(earlier.map((change) => [changeKey(change), change]));
-  }
+  readonly #changes = new Map<string, RecentChange>();
 
   add(file: FileChange): void {
     const { name, at, by } = file;
@@ -39,15 +37,6 @@ export class RecentChanges {
     const { files = 0, latest = [], at: last = at } = this.#changes.get(key) ?? {};
     const named = newestFirst([...latest, file]).slice(0, namedMax);
     this.#changes.set(key, { folder, by, files: files + 1, latest: named, at: Math.max(at, last) });
-  }
-
-  /** Removes a file that was counted earlier. */
-  remove({ name, at, by }: FileChange): void {
-    const key = changeKey({ folder: name.slice(0, name.lastIndexOf("/") + 1), by, at });
-    const change = this.#changes.get(key);
-    if (change === undefined || change.files === 1) return void this.#changes.delete(key);
-    const latest = change.latest.filter((file) => file.name !== name);
-    this.#changes.set(key, { ...change, files: change.files - 1, latest });
   }
 
   result(): RecentChange[] {

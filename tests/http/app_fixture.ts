@@ -278,6 +278,7 @@ function wholePoolServices(
       isOffline: () => true,
       readPeer: () => Promise.reject(new SkyringError("unreachable", "Cannot dial: no network")),
     }),
+    fileIndex: ports.catalog.index,
     links: { useFeature: () => Promise.resolve(), findContents, openContent: pool.openCid },
   };
 }

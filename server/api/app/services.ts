@@ -41,6 +41,7 @@ import type { Caller } from "../../../shared/people/rights.ts";
 import type { Buckets } from "../../engine/buckets/bucket_rules.ts";
 import type { UndoFor } from "../../engine/undo/undo.ts";
 import type { ChangeFeed } from "../../engine/changes/change_feed.ts";
+import type { FileIndex } from "../../engine/file_index/file_index.ts";
 
 /** One page of a list whose cursor is the last item's own key. */
 export interface Page<Item> {
@@ -147,6 +148,7 @@ export interface Services {
   readonly events: EventHub;
   readonly history: PoolHistory;
   readonly thumbnails: Pick<Thumbnails, "of">;
+  readonly fileIndex: Pick<FileIndex, "status" | "check" | "rebuild">;
   readonly status: () => StatusSnapshot;
   readonly nodes: () => readonly NodeSnapshot[];
   readonly ready: () => Ready;

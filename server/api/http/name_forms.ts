@@ -33,11 +33,15 @@ export function inEitherForm(pool: Pool): Pool {
       if (page.items.length > 0 || composed === query.prefix) return page;
       return await pool.list({ ...query, prefix: composed });
     },
-    async level(folder) {
-      const level = await pool.level(folder);
+    async level(folder, query) {
+      const level = await pool.level(folder, query);
       const composed = folder.normalize("NFC");
-      const isEmpty = level.folders.length + level.files.length === 0;
-      return isEmpty && composed !== folder ? await pool.level(composed) : level;
+      const isEmpty = level.folderCount + level.fileCount === 0;
+      return isEmpty && composed !== folder ? await pool.level(composed, query) : level;
+    },
+    async totals(folder) {
+      const [row, composed] = [await pool.totals(folder), folder.normalize("NFC")];
+      return row.files === 0 && composed !== folder ? await pool.totals(composed) : row;
     },
     async find(names) {
       const found = await pool.find(names);

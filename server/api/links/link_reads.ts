@@ -3,7 +3,7 @@
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { encodeName } from "../../../shared/base/name.ts";
-import { compareNames, sortLevel } from "../../../shared/names/folder_level.ts";
+import { compareNames } from "../../../shared/names/folder_level.ts";
 import { isAlbum } from "../../../web/pages/files/file_kind.ts";
 import { lookOf } from "../../../web/pages/files/file_list.tsx";
 import { SharedListPage, type SharedRow, SharePage } from "../../../web/pages/files/share_page.tsx";
@@ -121,15 +121,14 @@ async function answerFolder(visit: LinkVisit, top: string): Promise<Response> {
   );
   const view = { title, above: foldersAbove(visit), isWhole: next === null && after === undefined };
   // Entries come in the order of bytes, so a folder of several pages is sorted as a whole.
-  const level = view.isWhole || after !== undefined ? undefined : await pool.level(folder);
-  if (level?.isWhole) {
+  if (!view.isWhole && after === undefined) {
     const asked = new URL(request.url).searchParams.get("from") ?? "0";
     const from = queryInteger(asked, { name: "from", min: 0, max: 2 ** 31 });
-    const { folders, files } = sortLevel(level, "name");
-    const [all, to] = [[...folders, ...files], from + sortedRows];
-    const links = all.slice(from, to)
+    const [level, to] = [await pool.level(folder, { from, limit: sortedRows }), from + sortedRows];
+    const links = [...level.folders, ...level.files]
       .map((one) => "prefix" in one ? rowOf(one.prefix, null) : rowOf(one.name, one.size));
-    return listPage(visit, { ...view, links, next: to < all.length ? `?from=${to}` : null });
+    const next = to < level.folderCount + level.fileCount ? `?from=${to}` : null;
+    if (level.isWhole) return listPage(visit, { ...view, links, next });
   }
   const links = items
     .map((one) =>

@@ -29,8 +29,11 @@ export function routeTrash(app: App, services: Services): void {
     query: { prefix: text, ...pageQuery },
     gives: deletedListAnswer,
     handle: async ({ req }) => {
-      const { items, next } = await pool.deleted({ ...trashPage(req.raw), fresh: true });
-      return jsonResponse({ items: items.map(undo.withPurgeState), next: wireCursor(next) });
+      const query = { ...trashPage(req.raw), fresh: true };
+      const { items, next, stale = false } = await pool.deleted(query);
+      return jsonResponse({ items: items.map(undo.withPurgeState), next: wireCursor(next) }, {
+        headers: staleHeader({ stale }),
+      });
     },
   });
   route(app, "POST /api/trash", {

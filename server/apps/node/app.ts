@@ -31,6 +31,7 @@ import { routeUploads } from "../../api/rest/uploads.ts";
 import { routeParts } from "../../api/rest/parts.ts";
 import { routeImports } from "../../api/rest/imports.ts";
 import { routeKeptVersions } from "../../api/rest/kept_versions.ts";
+import { routeFileIndex } from "../../api/rest/file_index.ts";
 import { routeTrash } from "../../api/rest/trash.ts";
 import { routeUndo } from "../../api/rest/undo.ts";
 import { routeBackup } from "../../api/rest/backup.ts";
@@ -72,6 +73,7 @@ function routesOver(services: Services): ReturnType<Routes> {
   routeMoves(app, services);
   routeCopy(app, services);
   routeFolders(app, services);
+  routeFileIndex(app, services);
   routeTrash(app, services);
   routeUndo(app, services);
   routeKeptVersions(app, services);

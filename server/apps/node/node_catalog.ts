@@ -28,6 +28,8 @@ import type { EngineParts } from "./engine_parts.ts";
 import { CatalogRecovery } from "../../engine/names/catalog_recovery.ts";
 import type { RecordKey } from "../../../shared/consensus/value.ts";
 import { unlessStalled } from "../../platform/net/timing_driver.ts";
+import { type IndexFile, indexFileName } from "../../engine/file_index/file_index.ts";
+import { cutoffsOf } from "../../engine/files/past_files.ts";
 
 const catalogChannel = {
   messageBytesMax: recordMessageBytesMax,
@@ -59,8 +61,13 @@ export interface NodeCatalog {
 export async function makeCatalog(options: EngineParts): Promise<NodeCatalog> {
   const { disk: { database }, network: { host, votes, netmap, reach }, log } = options;
   const summaryFile = new SummaryFile({ folder: options.seat.lock.folder, ...options.disk.runs });
+  const indexFile: IndexFile = {
+    path: `${options.seat.lock.folder}/${indexFileName}`,
+    cutoffs: () => cutoffsOf({ now: Date.now, keepVersionsMs: options.config.keepVersionsMs }),
+    onError: (error) => log.warn("file_index_failed", { error }),
+  };
   // The brake must count before it takes the lower number of names for the usual one.
-  const saved = { summaryFile, onRowsDiffer: options.disk.brake.countNames };
+  const saved = { summaryFile, indexFile, onRowsDiffer: options.disk.brake.countNames };
   const catalog = await Catalog.open({ database, tombstoneAgeMs, now: Date.now, ...saved });
   const channel = host.channel("catalog", catalogChannel);
   const read = async (key: RecordKey) => {

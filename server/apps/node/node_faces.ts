@@ -123,6 +123,7 @@ function makeServices(options: NodeFacesOptions): Omit<Services, "operations" | 
     events,
     codes: options.codes,
     history: options.history,
+    fileIndex: options.engines.catalog.index,
     thumbnails: options.thumbnails,
     now: Date.now,
     prove: createProver(() => [options.tokens.own, ...options.tokens.others]),

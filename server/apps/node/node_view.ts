@@ -27,7 +27,6 @@ import {
   refusalOf,
   writeRefusalOf,
 } from "../../../shared/health/readiness.ts";
-import { ownFolder } from "../../../shared/names/own_names.ts";
 
 export interface NodeViewOptions {
   readonly name: string;
@@ -138,8 +137,7 @@ export function createNodeView(options: NodeViewOptions): NodeView {
     profile,
     ready,
     refusal,
-    fileCount: () =>
-      options.catalog.count("file") - options.catalog.bodyBytes("file", ownFolder).count,
+    fileCount: () => options.catalog.userFiles,
     writable,
     maintains,
     nodes,

@@ -25,6 +25,7 @@ const entries = [
   "server/platform/disk/reader_worker.ts",
   "server/platform/disk/direct_worker.ts",
   "server/engine/thumbnails/thumbnail_worker.ts",
+  "server/engine/file_index/index_worker.ts",
   "server/api/s3/sum_worker.ts",
   "server/apps/cli/local/leaf_worker.ts",
 ];
@@ -35,6 +36,7 @@ const changes = [
   [/"\.\/reader_worker\.ts"/g, '"./platform/disk/reader_worker.js"'],
   [/"\.\/direct_worker\.ts"/g, '"./platform/disk/direct_worker.js"'],
   [/"\.\/thumbnail_worker\.ts"/g, '"./engine/thumbnails/thumbnail_worker.js"'],
+  [/"\.\/index_worker\.ts"/g, '"./engine/file_index/index_worker.js"'],
   [/"\.\/sum_worker\.ts"/g, '"./api/s3/sum_worker.js"'],
   [/"\.\/leaf_worker\.ts"/g, '"./apps/cli/local/leaf_worker.js"'],
   [/"\.\.\/\.\.\/\.\.\/built\/tab_bundle\.json"/g, '"./tab_bundle.json"'],

@@ -12,7 +12,7 @@ import { bytesFreedBy, quotaFolderOf, roomForWrite } from "../../../shared/files
 import { isOwnName } from "../../../shared/names/own_names.ts";
 import type { QuotaRules, QuotaWrite, Reservation } from "../files/new_versions.ts";
 import type { Catalog } from "../names/catalog.ts";
-import type { BucketUsage, Usage } from "./bucket_usage.ts";
+import type { BucketUsage } from "./bucket_usage.ts";
 
 interface QuotaPorts {
   readonly catalog: Pick<Catalog, "get">;
@@ -72,10 +72,10 @@ export class Quotas implements QuotaRules {
     };
     const resize = async (bytes: number): Promise<void> => {
       for (let waitedMs = 0;; waitedMs += askEveryMs) {
+        const freed = await this.#freedBy(write, limited);
         const usage = await this.#ports.usage.of(folder);
         const left = limited.quota - usage.bytes;
         const others = (this.#arriving.get(folder) ?? 0) - held;
-        const freed = this.#freedBy(write, { ...limited, usage });
         const adds = isPart ? bytes : Math.max(0, bytes - freed);
         if (adds <= held) return;
         const room = roomForWrite({ left: left - others, freed, isPart });
@@ -132,11 +132,14 @@ export class Quotas implements QuotaRules {
     }
   }
 
-  #freedBy(write: QuotaWrite, { settings, usage }: Limited & { readonly usage: Usage }): number {
-    // A content that two names share after a rename counts until both are replaced.
-    const files = write.replaced().filter(({ cid, isRenamed }) =>
-      !(isRenamed && cid !== undefined && (usage.renamed.get(cid) ?? 0) > 1)
-    );
+  async #freedBy(write: QuotaWrite, { folder, settings }: Limited): Promise<number> {
+    const files = [];
+    for (const file of write.replaced()) {
+      // A content that two names share after a rename counts until both are replaced.
+      const isShared = file.isRenamed && file.cid !== undefined &&
+        await this.#ports.usage.isSharedByRename(folder, file.cid);
+      if (!isShared) files.push(file);
+    }
     const isResent = write.isPart && isOwnName(write.name);
     const resent = isResent && this.#ports.catalog.get(fileKey(write.name))?.value;
     const part = resent ? decodeCurrent(resent.body)?.size ?? 0 : 0;

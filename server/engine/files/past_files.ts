@@ -11,13 +11,16 @@ import type { ExpiringVersion } from "../../../shared/files/file_record.ts";
 import type { FolderMove, Lineage, MayRead } from "../../../shared/files/lineage.ts";
 import { labelsOfContent } from "../../../shared/files/file_labels.ts";
 import { visibleVersions } from "../../../shared/files/moved_trash.ts";
-import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
 import { hiddenFrom } from "../../../shared/names/own_names.ts";
 import type { Catalog } from "../names/catalog.ts";
 import type { FreshCatalog } from "../names/fresh_page.ts";
 import { type FileRecordsPorts, readRecord } from "./file_records.ts";
 import type { Clock } from "../../platform/work/clock.ts";
-import type { DeletedFile, PastVersions, Pool, TrashCursor, TrashPage } from "./pool.ts";
+import type { DeletedFile, PastVersions, Pool, TrashPage } from "./pool.ts";
+import { deletedVersionOf } from "../../../shared/files/file_versions.ts";
+import type { Cutoffs } from "../file_index/index_writer.ts";
+import type { FoundRecord } from "../file_index/trash_queries.ts";
+import type { DeletedPage } from "../names/catalog_table.ts";
 
 /** What the pool knows about the renames of folders (engine/folders/rename_records.ts). */
 export interface RenameRules {
@@ -29,7 +32,7 @@ export interface RenameRules {
 }
 
 export interface PastFilesPorts extends FileRecordsPorts {
-  readonly catalog: Pick<Catalog, "deleted">;
+  readonly catalog: Pick<Catalog, "deleted" | "index">;
   readonly freshCatalog: FreshCatalog;
   readonly holds: HoldRules;
   readonly renames: RenameRules;
@@ -49,8 +52,8 @@ export function createPastFiles(
     /** As TrashMoves. */
     readonly trashMoves: Record<"follow" | "tryToFollow", (prefix: string) => Promise<void>>;
   },
-): Pick<Pool, "versions" | "deleted" | "trashSize" | "followRenames" | "giveUp"> {
-  const { clock, now, trashMoves } = ports;
+): Pick<Pool, "versions" | "deleted" | "followRenames" | "giveUp"> {
+  const { now, trashMoves } = ports;
   return {
     async versions(name, mayRead): Promise<PastVersions> {
       await ports.assertReadable();
@@ -69,28 +72,14 @@ export function createPastFiles(
     async deleted(query): Promise<TrashPage> {
       await ports.assertReadable();
       if (query.fresh && query.after === undefined) {
-        await ports.freshCatalog();
+        const stale = !await ports.freshCatalog();
         await trashMoves.tryToFollow(query.prefix ?? "");
+        if (stale) return { ...await listTrash(ports, query), stale };
       }
       return await listTrash(ports, query);
     },
 
     followRenames: (folder) => trashMoves.follow(folder),
-
-    async trashSize(prefix, mayRead) {
-      await ports.assertReadable();
-      await trashMoves.tryToFollow(prefix);
-      let size = { files: 0, bytes: 0 };
-      let after: TrashCursor | null | undefined;
-      while (after !== null) {
-        const page = await listTrash(ports, { prefix, limit: pageFiles, after, mayRead });
-        const bytes = page.items.reduce((sum, file) => sum + file.size, size.bytes);
-        size = { files: size.files + page.items.length, bytes };
-        after = page.next;
-        await clock.sleep(0);
-      }
-      return size;
-    },
 
     async giveUp(name, replacedUntil, keeps = [], { onlyOf, overridesHold } = {}) {
       const heldSince = await ports.holds.check(name);
@@ -125,17 +114,17 @@ export async function versionsFor(
 }
 
 /** A fresh page ends at one of its files, since clients get its cursor, which contains a name. */
-async function listTrash(
+export async function listTrash(
   ports: PastFilesPorts,
   { prefix = "", after, limit, fresh = false, mayRead }: Parameters<Pool["deleted"]>[0],
 ): Promise<TrashPage> {
-  const range = { prefix, afterMs: ports.now() - ports.keepVersionsMs, hidden: hiddenFrom(prefix) };
   const items: DeletedFile[] = [];
   for (let scanned = limit;; scanned = pageFiles) {
-    const entries = ports.catalog.deleted("file", { ...range, after, limit: scanned });
-    for (const entry of entries) {
-      after = [entry.value.stamp[0], entry.key.name];
-      const file = await deletedFileOf(ports, entry, mayRead);
+    const entries = await readTombstones(ports, { prefix, after, limit: scanned });
+    for (const { name, stamp, body } of entries) {
+      after = [stamp, name];
+      const entry = decodeEntry({ body, deleted: true, stamp: [stamp, 0] });
+      const file = await deletedFileOf(ports, { name, entry, mayRead });
       if (file !== undefined && items.push(file) === limit) return { items, next: after };
     }
     if (entries.length < scanned || after === undefined) return { items, next: null };
@@ -144,20 +133,43 @@ async function listTrash(
   }
 }
 
-/** undefined if the file was moved or purged. */
-async function deletedFileOf(
+/** Restores and purges need complete pages, so the catalog answers while the index is partial. */
+function readTombstones(
   ports: PastFilesPorts,
-  { key: { name }, value }: CatalogEntry,
-  mayRead: MayRead | undefined,
+  page: Pick<DeletedPage, "prefix" | "after" | "limit">,
+): Promise<readonly FoundRecord[]> {
+  const [{ catalog }, cutoffs] = [ports, cutoffsOf(ports)];
+  return catalog.index.read([page.prefix], async (call, isWhole) => {
+    if (isWhole) {
+      return (await Promise.all([call("expire", cutoffs), call("readTombstones", page)]))[1];
+    }
+    const range = { ...page, afterMs: cutoffs.live, hidden: hiddenFrom(page.prefix) };
+    return catalog.deleted("file", range)
+      .map(({ key: { name }, value: { stamp: [stamp], body } }) => ({ name, stamp, body }));
+  });
+}
+
+/** The times up to which replaced and deleted versions have expired by now. */
+export function cutoffsOf(
+  { now, keepVersionsMs }: Pick<PastFilesPorts, "now" | "keepVersionsMs">,
+): Cutoffs {
+  return { live: now() - keepVersionsMs, trash: now() - Math.min(keepVersionsMs, tombstoneAgeMs) };
+}
+
+/** A tombstone as the trash shows it; undefined if its file was moved or purged, or has expired. */
+export async function deletedFileOf(
+  ports: PastFilesPorts,
+  { name, entry, mayRead }: {
+    readonly name: string;
+    readonly entry: FileEntry;
+    readonly mayRead?: MayRead | undefined;
+  },
 ): Promise<DeletedFile | undefined> {
-  const entry = decodeEntry(value);
-  const all = (await versionsFor(ports, { name, entry, mayRead }))
+  const kept = (await versionsFor(ports, { name, entry, mayRead }))
     .filter((one) => keptUntil(ports, one, true) > ports.now());
-  const [first] = all;
-  if (first === undefined) return undefined;
-  // An older version that was deleted by its id comes first, and is not the deleted file.
-  const file = all.find(({ cid }) => cid === entry.gone?.cid) ?? first;
-  const deletedAt = first.replacedAt;
+  const found = deletedVersionOf(entry, kept);
+  if (found === undefined) return undefined;
+  const { file, deletedAt } = found;
   return { ...shown(file), name, deletedAt, keptUntil: keptUntil(ports, file, true) };
 }
 

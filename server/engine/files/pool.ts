@@ -8,13 +8,15 @@ import type { GivenBlock } from "../blocks/store_blocks.ts";
 import type { FileAttributes } from "../../../shared/files/file_attributes.ts";
 import type { FileEntry } from "../../../shared/files/file_entry.ts";
 import type { MayRead } from "../../../shared/files/lineage.ts";
-import type { FolderLevel } from "../../../shared/names/folder_level.ts";
 import type {
   ExpiringVersion,
   FileLabels,
   FileRecord,
   VersionLock,
 } from "../../../shared/files/file_record.ts";
+import type { IndexedReads } from "./indexed_reads.ts";
+import type { TrashPlace, TrashRow, TrashSelection } from "../../../shared/files/trash_level.ts";
+import type { RecentChange } from "../../../shared/names/recent_changes.ts";
 
 export interface FileInfo extends FileAttributes, VersionLock {
   readonly name: string;
@@ -228,8 +230,42 @@ export interface DeletedFile extends EarlierVersion {
 export type TrashCursor = readonly [deletedMs: number, name: string];
 
 export interface TrashPage {
+  /** True if a node did not respond, so that its latest deletions may be missing. */
+  readonly stale?: boolean;
   readonly items: readonly DeletedFile[];
   readonly next: TrashCursor | null;
+}
+
+/** Without `mayRead`, a caller sees every deleted file. */
+export interface Viewer {
+  readonly mayRead?: MayRead | undefined;
+}
+
+/** Which page of the trash to read. */
+export interface TrashLevelQuery extends TrashPlace, Viewer {
+  readonly from: number;
+  readonly limit: number;
+}
+
+/** One page of the trash, last deleted first. */
+export interface TrashLevel {
+  readonly rows: readonly TrashRow<DeletedFile>[];
+  /** The rows on all pages. */
+  readonly rowCount: number;
+  /** Why rows may be missing. */
+  readonly gap: "indexing" | "stale" | "too many results" | undefined;
+}
+
+/** A part of Pool. Where a method takes several prefixes, none may contain another. */
+export interface TrashViews {
+  /** How many files the trash has below a prefix, and the bytes of their contents. */
+  trashSize(
+    prefix: string,
+    options?: Viewer & Pick<TrashSelection, "by" | "since">,
+  ): Promise<{ readonly files: number; readonly bytes: number }>;
+  /** The deleted files below some prefixes, grouped for the page of a folder above them. */
+  trashLevel(prefixes: readonly string[], query: TrashLevelQuery): Promise<TrashLevel>;
+  recentDeletions(prefixes: readonly string[], viewer?: Viewer): Promise<readonly RecentChange[]>;
 }
 
 /** One leaf in a file's block map. */
@@ -348,7 +384,7 @@ export interface PurgeRights {
 }
 
 /** All methods throw SkyringError. */
-export interface Pool {
+export interface Pool extends IndexedReads, TrashViews {
   push(body: AsyncIterable<Uint8Array>, options: PushOptions): Promise<PushResult>;
   /** Stores blocks that come with their CIDs. adopt() can then name the files in them. */
   storeBlocks(
@@ -451,8 +487,6 @@ export interface Pool {
   ): Promise<{ readonly items: readonly KnownFile[]; readonly stale: boolean }>;
   /** A file as this node's catalog has it now, mostly from memory. No other node is asked. */
   peek(name: string): Promise<KnownFile | undefined>;
-  /** The folders and files directly below a folder, which ends with a slash or is "". */
-  level(folder: string): Promise<FolderLevel>;
   /** Lists records alone, as object stores do: no copy is counted. */
   entries(query: EntryQuery): Promise<EntryPage>;
   /** Earlier versions of a file, also of a deleted one. restore() brings them back. */
@@ -468,11 +502,6 @@ export interface Pool {
       readonly mayRead?: MayRead | undefined;
     },
   ): Promise<TrashPage>;
-  /** How many files the trash has below a prefix, and the bytes of their contents. */
-  trashSize(
-    prefix: string,
-    mayRead?: MayRead,
-  ): Promise<{ readonly files: number; readonly bytes: number }>;
   /** Brings the trash of renamed folders to their new names, if any is left to move there. */
   followRenames(folder: string): Promise<void>;
   /**

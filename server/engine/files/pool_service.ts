@@ -26,7 +26,8 @@ import { type AccessRules, type Claim, createFileRemoval } from "./file_removal.
 import { createFileLists } from "./file_lists.ts";
 import type { FreshCatalog } from "../names/fresh_page.ts";
 import type { ChangePorts, OpenFile, Pool } from "./pool.ts";
-import { createFolderLevels } from "./folder_levels.ts";
+import { createIndexedReads } from "./indexed_reads.ts";
+import { createTrashViews } from "./trash_views.ts";
 import { createPastFiles, type PastFilesPorts } from "./past_files.ts";
 import { fetchBlock, type OpenDag, openDag, type PullPorts } from "../blocks/pull.ts";
 import { storeBlocks } from "../blocks/store_blocks.ts";
@@ -88,7 +89,7 @@ export function createPool(given: PoolPorts): Pool {
     return { info, earlier, ...contentOf(ports, { file, startedAt }) };
   };
 
-  const pastFiles = createPastFiles(ports);
+  const pastFiles = { ...createPastFiles(ports), ...createTrashViews(ports) };
   const lists = createFileLists(ports);
   const writes = createFileWrites(ports, { open });
 
@@ -152,7 +153,7 @@ export function createPool(given: PoolPorts): Pool {
       ...createVersionChanges(ports),
     },
 
-    ...createFolderLevels(ports),
+    ...createIndexedReads(ports),
 
     ...pastFiles,
 

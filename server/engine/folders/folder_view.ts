@@ -143,11 +143,9 @@ export async function viewFolder(ports: FolderPorts, folder: string): Promise<Fo
     const text = `Cannot find folder ${folder}: it has no files`;
     throw new SkyringError("not_found", text, { data: { name: folder } });
   }
-  const { folders, files, isWhole } = await pool.level(folder);
-  const parts = [...folders, ...files.map(({ size }) => ({ files: 1, bytes: size }))];
-  const sum = (of: "files" | "bytes") => parts.reduce((all, part) => all + part[of], 0);
+  const { files, bytes, isPartial } = await pool.totals(folder);
   const unfinishedRename = await findUnfinishedRename(ports, folder);
-  const size = { files: sum("files"), bytes: sum("bytes"), isWhole };
+  const size = { files, bytes, isWhole: !isPartial };
   return { name: folder, ...size, ...known, ...unfinishedRename && { unfinishedRename } };
 }
 

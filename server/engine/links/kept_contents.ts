@@ -2,24 +2,21 @@
 // trash. A link to fixed versions works only while there is one. Blocks tell nothing about that,
 // since they outlive their files by a day or more.
 //
-// Mostly the link knows the name. After a rename, and for links of 0.1.0, the whole catalog is
-// read, and the result is remembered.
+// Mostly the link knows the name. After a rename, and for links of 0.1.0, the file index finds
+// it. That first needs the latest changes of all nodes, so the result is remembered.
 
-import { Buffer } from "node:buffer";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { RecentMap } from "../../../shared/base/recent_map.ts";
-import { hasVersions } from "../../../shared/consensus/value.ts";
 import { decodeEntry, historyOf } from "../../../shared/files/file_entry.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
 import { isOwnRecord } from "../../../shared/names/own_names.ts";
-import { systemClock } from "../../platform/work/clock.ts";
 import type { KeptVersions } from "../files/pool.ts";
 import { versionPages } from "../files/version_lists.ts";
 import type { Catalog } from "../names/catalog.ts";
 import type { FreshCatalog } from "../names/fresh_page.ts";
-import { lastPart } from "./picked_files.ts";
-import { scanCatalog } from "../names/catalog_scan.ts";
+import { pagedVersionsKey } from "../file_index/record_facts.ts";
+import { recordsByContent } from "../files/indexed_reads.ts";
 
 /** A content behind a link. */
 export interface SoughtContent {
@@ -38,7 +35,7 @@ export type FindContents = <Sought extends SoughtContent>(
 ) => Promise<readonly Sought[]>;
 
 interface ContentPorts {
-  readonly catalog: Pick<Catalog, "getAny" | "page" | "cleared" | "rebuilding">;
+  readonly catalog: Pick<Catalog, "getAny" | "index" | "rebuilding">;
   readonly freshCatalog: FreshCatalog;
   readonly assertReadable: () => Promise<void>;
   readonly kept: Pick<KeptVersions, "list">;
@@ -47,9 +44,8 @@ interface ContentPorts {
 }
 
 const rememberedMax = 50_000;
-/** A search without a result is not repeated for so long, or for so many times its duration. */
-const missMsMin = 5_000;
-const missFactor = 20;
+/** A search without a result is not repeated for this long. */
+const missMs = 5_000;
 
 /** Creates the search. A node needs one. */
 export function createFindContents(ports: ContentPorts): FindContents {
@@ -68,13 +64,16 @@ export function createFindContents(ports: ContentPorts): FindContents {
     const isFresh = await ports.freshCatalog();
     const open: SoughtContent[] = [];
     for (const one of sought) if (await isKept(one) === undefined) open.push(one);
-    const startedAt = ports.now();
-    const found = await namesOf(ports, open);
+    const found = new Map<SoughtContent, string>();
+    for (const one of open) {
+      const name = await findName(ports, one);
+      if (name !== undefined) found.set(one, name);
+    }
     if (found.size < open.length && ports.catalog.rebuilding) {
       const text = "Cannot open link now: this node is still reading the list of files";
       throw new SkyringError("not_ready", text, { retriable: true });
     }
-    const waitMs = Math.max(isFresh ? missMsMin : 1_000, missFactor * (ports.now() - startedAt));
+    const waitMs = isFresh ? missMs : 1_000;
     for (const one of open) known.set(keyOf(one), found.get(one) ?? ports.now() + waitMs);
   };
   /** One search at a time, so that many visits of one link cost one. */
@@ -111,28 +110,12 @@ async function keeps(
   return false;
 }
 
-/** Reads all records of files. CIDs are text in them, so only few need to be decoded. */
-async function namesOf(
-  ports: ContentPorts,
-  sought: readonly SoughtContent[],
-): Promise<Map<SoughtContent, string>> {
-  const found = new Map<SoughtContent, string>();
-  const byCid = Map.groupBy(sought, ({ cid }): string => cid);
-  const byName = Map.groupBy(sought, ({ name }) => lastPart(name));
-  if (sought.length === 0) return found;
-  const scanned = { catalog: ports.catalog, clock: systemClock };
-  for await (const page of scanCatalog(scanned, { kind: "file" })) {
-    for (const { key, value: { body } } of page) {
-      const text = Buffer.from(body.buffer, body.byteOffset, body.length).toString("latin1");
-      const named = (text.match(/baf[ky][a-z2-7]{55}/g) ?? []).map((cid) => byCid.get(cid) ?? []);
-      // The old versions of a bucket lie in pages, outside of the record.
-      if (hasVersions(body)) named.push(byName.get(lastPart(key.name)) ?? []);
-      for (const one of named.flat()) {
-        if (found.has(one) || !await keeps(ports, { ...one, name: key.name })) continue;
-        found.set(one, key.name);
-      }
+async function findName(ports: ContentPorts, sought: SoughtContent): Promise<string | undefined> {
+  // Older object versions are stored outside their record, so the index lacks their CIDs.
+  for (const key of [sought.cid, pagedVersionsKey(sought.name)]) {
+    for await (const { name } of recordsByContent(ports.catalog.index, { prefixes: [""], key })) {
+      if (await keeps(ports, { ...sought, name })) return name;
     }
-    if (found.size === sought.length) break;
   }
-  return found;
+  return undefined;
 }

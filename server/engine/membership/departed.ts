@@ -23,6 +23,8 @@ const emptied = [
   "references.db-wal",
   "references.db-shm",
   "references.db",
+  "index.db-wal",
+  "index.db",
   "blocks",
   "identity",
   "snapshots",

@@ -59,6 +59,9 @@ import type { Database } from "../../platform/disk/database.ts";
 import { CatalogJournal, type JournalPage } from "./catalog_journal.ts";
 import { type Merge, MergeQueue } from "./merge_queue.ts";
 import type { SummaryFile } from "./summary_file.ts";
+import { isOwnName, ownFolder } from "../../../shared/names/own_names.ts";
+import { FileIndex, type IndexFile } from "../file_index/file_index.ts";
+import { indexedRecord, indexSourceOf } from "./index_source.ts";
 
 /** An entry that became part of the catalog, with its mark. */
 export interface CatalogChange {
@@ -74,6 +77,8 @@ export interface CatalogOptions {
   readonly now: () => number;
   /** Without it, each start reads all rows. */
   readonly summaryFile?: SummaryFile;
+  /** Without it, the file index is built in memory when it is first used. */
+  readonly indexFile?: IndexFile;
   /** Called when audit() finds that the rows differ, before the counts follow them. */
   readonly onRowsDiffer?: () => Promise<void> | void;
 }
@@ -86,12 +91,15 @@ const cachedBytesMax = 16 * 2 ** 20;
 
 /** The catalog of this node. Methods throw as Database.read() and write() do. */
 export class Catalog implements CatalogView {
+  /** Folder totals, search and other lookups that the order of names cannot answer. */
+  readonly index: FileIndex;
   readonly #options: CatalogOptions;
   readonly #rows: CatalogRows;
   #summary = new CatalogSummary();
   readonly #queue = new MergeQueue((merges) => this.#merge(this.#entriesOf(merges)));
   /** Ranges of a saved summary that audit() has not compared yet. */
   #unaudited = 0;
+  #ownFiles = 0;
   #cleared = 0;
   #era = 0;
   #journal = new CatalogJournal();
@@ -107,6 +115,13 @@ export class Catalog implements CatalogView {
     this.#options = options;
     this.#rows = new CatalogRows(options.database);
     this.#known = new TableFilter(keyPages(options.database));
+    const source = indexSourceOf({
+      rows: this.#rows,
+      database: options.database,
+      fingerprint: () => this.fingerprint({ depth: 0, index: 0 }),
+      betweenMerges: (read) => this.betweenMerges(read),
+    });
+    this.index = new FileIndex(source, options.indexFile);
   }
 
   /** Opens the catalog, with the summary of the last run if there is one. @throws as its reads */
@@ -117,6 +132,8 @@ export class Catalog implements CatalogView {
     catalog.#summary = saved ?? await readSummary(database);
     catalog.#unaudited = saved === undefined ? 0 : treeFanout ** auditDepth;
     await catalog.#saveIfDue();
+    catalog.#ownFiles = catalog.bodyBytes("file", ownFolder).count;
+    catalog.index.start();
     return catalog;
   }
 
@@ -136,12 +153,15 @@ export class Catalog implements CatalogView {
       this.#options.summaryFile?.drop();
       this.#summary = await readSummary(this.#options.database);
       this.#unaudited = 0;
+      this.#ownFiles = this.bodyBytes("file", ownFolder).count;
+      this.index.invalidate();
     });
   }
 
   /** Saves the summary for the next start, when all merges have ended. @throws system errors */
   async close(): Promise<void> {
     await this.#queue.settled();
+    await this.index.close();
     await this.#queue.inTurn(async () => {
       await this.#rows.save();
       if (this.isSaved) await this.#options.summaryFile?.close(this.#summary);
@@ -257,6 +277,11 @@ export class Catalog implements CatalogView {
     return this.#summary.live(kind);
   }
 
+  /** Live files and folder markers, without the pool's internal records. */
+  get userFiles(): number {
+    return this.count("file") - this.#ownFiles;
+  }
+
   fingerprint(range: TreeRange) {
     return this.#summary.tree.at(range);
   }
@@ -361,6 +386,8 @@ export class Catalog implements CatalogView {
       this.#cleared++;
       this.#summary = new CatalogSummary();
       this.#journal = new CatalogJournal();
+      this.#ownFiles = 0;
+      this.index.rebuild();
     });
   }
 
@@ -377,6 +404,7 @@ export class Catalog implements CatalogView {
       await this.#commit(rows, () => this.#options.database.write(marks.map(dropEntry)));
       this.#cache.clear();
       for (const row of rows) this.#summary.apply(row);
+      this.index.record(marks.flatMap(({ kind, name }) => kind === "file" ? name : []));
       return marks.length;
     });
   }
@@ -395,6 +423,12 @@ export class Catalog implements CatalogView {
     for (const { entry } of changes) this.#keep(registerKey(entry.key), entry);
     for (const row of rows) this.#summary.apply(row);
     this.#journal.add(changes.map(({ entry }) => entry.key));
+    const files = changes.filter(({ entry }) => entry.key.kind === "file");
+    for (const { entry, before } of files) {
+      if (!isOwnName(entry.key.name)) continue;
+      this.#ownFiles += Number(!entry.value.deleted) - Number(before?.value.deleted === false);
+    }
+    this.index.record(files.map(({ entry, mark }) => indexedRecord(entry, mark)));
     for (const listener of this.#listeners) listener(changes);
     return changes;
   }

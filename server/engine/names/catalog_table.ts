@@ -421,9 +421,9 @@ export function dropEntry(mark: EntryMark): Statement {
 export function readOldTombstones(
   database: Database,
   { beforeMs, limit }: { beforeMs: number; limit: number },
-): EntryMark[] {
-  return database.read<EntryMark>(
-    `SELECT point, id FROM catalog
+): (EntryMark & RecordKey)[] {
+  return database.read(
+    `SELECT point, id, kind, name FROM catalog
        WHERE deleted = 1 AND stamp_ms < ? AND NOT (${hasVersions}) LIMIT ?`,
     beforeMs,
     limit,

@@ -1,6 +1,5 @@
-// Finds files by the beginning of their names, and by words in them. Names have an index of their
-// own, and a search reads some thousand at a time, so that other work can run in between. All of
-// 100,000 names take 0.11 s. A request ends after a bounded number of names, and `next` says where
+// Finds files by prefix, and by words in their names. The file index answers searches for words.
+// While it is being built, a request scans a limited number of names instead, and `next` says where
 // to continue.
 
 import { setImmediate as turn } from "node:timers/promises";
@@ -10,6 +9,8 @@ import { fileKey } from "../../../shared/files/file_record.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import type { Catalog } from "./catalog.ts";
 import type { LevelRow, NamePage } from "./catalog_table.ts";
+import { trees } from "../file_index/index_tables.ts";
+import { searchWords } from "../file_index/word_search.ts";
 
 /** Records that a list reads or decodes in one turn: a thousand would delay all else by 10 ms. */
 export const namesInTurn = 200;
@@ -40,7 +41,7 @@ export function listedNames(
 
 /** A page of live files in byte order of their names; `next` is null at the end. @throws never */
 export async function findNames(
-  catalog: Pick<Catalog, "level" | "namesOnly" | "get">,
+  catalog: Pick<Catalog, "level" | "namesOnly" | "get" | "index">,
   { prefix, words, after, limit, hidden, skips = () => false }:
     & NameQuery
     & Pick<NamePage, "hidden">
@@ -60,6 +61,19 @@ export async function findNames(
     const shown = entries.slice(0, limit);
     return { entries: shown, next: entries.length > limit ? shown.at(-1)?.name ?? null : null };
   }
+  const indexed = await catalog.index.read([prefix], async (call, isWhole) => {
+    if (!isWhole) return undefined;
+    const search = { table: "names", tree: trees.live, prefix, words: folded } as const;
+    const entries: ListedName[] = [];
+    for (let last = after;;) {
+      const wanted = limit - entries.length;
+      const names = await searchWords(call, { ...search, after: last, limit: wanted });
+      entries.push(...(await call("readFiles", names)).filter((entry) => !skips(entry)));
+      last = names[wanted - 1];
+      if (last === undefined || entries.length === limit) return { entries, next: last ?? null };
+    }
+  });
+  if (indexed !== undefined) return indexed;
   const found: ListedName[] = [];
   let last = after;
   for (let looked = 0; looked < searchNamesMax; looked += searchNamesAtOnce) {

@@ -6,11 +6,13 @@
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import {
-  type FolderLevel,
+  addToFolder,
   type FolderRow,
-  sumOfLevel,
+  type LevelPage,
+  type LevelQuery,
+  sortLevel,
+  totalOf,
 } from "../../../shared/names/folder_level.ts";
-import { newestFirst, type RecentChange } from "../../../shared/names/recent_changes.ts";
 import { allowedBelow, type Caller, compareAsListed, may } from "../../../shared/people/rights.ts";
 import type {
   DeletedFile,
@@ -20,20 +22,25 @@ import type {
   KeptVersions,
   Pool,
   TrashPage,
+  TrashViews,
   VersionList,
   VersionQuery,
 } from "../files/pool.ts";
+import type { IndexedReads } from "../files/indexed_reads.ts";
+import { entryPages } from "../files/pool_reads.ts";
 
 /** Methods of Pool; `keptList` is KeptVersions.list(). */
 export type GuardedLists =
-  & Pick<Pool, "list" | "entries" | "level" | "deleted" | "trashSize">
+  & Pick<Pool, "list" | "entries" | "deleted">
+  & IndexedReads
+  & TrashViews
   & { readonly keptList: KeptVersions["list"] };
 
 /** The lists of the names with which a caller may do an action. They also throw `forbidden`. */
 export function guardedLists(pool: Pool, caller: Caller, action: "list" | "read"): GuardedLists {
   const below = async (prefix: string): Promise<readonly string[]> => {
     const hasPattern = !prefix.includes("/") && caller.grants.some(({ isPattern }) => isPattern);
-    const topFolders = hasPattern ? (await pool.level("")).folders.map((row) => row.prefix) : [];
+    const topFolders = hasPattern ? await topFoldersOf(pool) : [];
     const folders = allowedBelow(caller, { action, prefix, topFolders });
     if (folders.length > 0 || prefix === "") return folders;
     const text = `Cannot list ${prefix}: you have no access there`;
@@ -55,17 +62,48 @@ export function guardedLists(pool: Pool, caller: Caller, action: "list" | "read"
       const folders = await below(query.prefix);
       return await versions(pool, query, query.isExact ? [] : folders);
     },
-    level: async (folder) =>
-      await (lists(folder) ? pool.level(folder) : level(pool, folder, await below(folder))),
     async deleted(query) {
       const { prefix = "" } = query;
       return await (lists(prefix) ? pool.deleted(query) : trash(pool, query, await below(prefix)));
     },
-    async trashSize(prefix) {
-      const sizes = await Promise.all((await below(prefix)).map((one) => pool.trashSize(one)));
-      const sum = (of: "files" | "bytes") => sizes.reduce((all, size) => all + size[of], 0);
-      return { files: sum("files"), bytes: sum("bytes") };
+    ...guardedIndex(pool, { below, lists }),
+  };
+}
+
+async function topFoldersOf(pool: Pool): Promise<string[]> {
+  const pages = await Array.fromAsync(entryPages(pool, { prefix: "", delimiter: "/" }));
+  return pages.flat().flatMap((entry) => entry.kind === "prefix" ? entry.prefix : []);
+}
+
+function guardedIndex(pool: Pool, { below, lists }: {
+  readonly below: (prefix: string) => Promise<readonly string[]>;
+  readonly lists: (name: string) => boolean;
+}): IndexedReads & TrashViews {
+  const allowed = async (prefixes: readonly string[]): Promise<string[]> =>
+    (await Promise.all(prefixes.map(below))).flat();
+  return {
+    async level(prefix, query) {
+      if (lists(prefix)) return await pool.level(prefix, query);
+      return await level(pool, { ...query, above: prefix }, await below(prefix));
     },
+    totals: async (prefix) => await sumOf(pool, prefix, await below(prefix)),
+    recent: async (prefixes, kind) => await pool.recent(await allowed(prefixes), kind),
+    findFolders: async (prefixes, query) => await pool.findFolders(await allowed(prefixes), query),
+    async adjacentPictures(name) {
+      const isListed = lists(name.replace(/[^/]*$/, ""));
+      return isListed
+        ? await pool.adjacentPictures(name)
+        : { previous: undefined, next: undefined };
+    },
+    async *filesByContent(prefixes, key) {
+      yield* pool.filesByContent(await allowed(prefixes), key);
+    },
+    async trashSize(prefix, options) {
+      const folders = await below(prefix);
+      return totalOf(await Promise.all(folders.map((one) => pool.trashSize(one, options))));
+    },
+    trashLevel: async (prefixes, query) => await pool.trashLevel(await allowed(prefixes), query),
+    recentDeletions: async (prefixes) => await pool.recentDeletions(await allowed(prefixes)),
   };
 }
 
@@ -167,39 +205,36 @@ async function versions(
   return { items, next: { name: last.version.name, versionId: last.version.versionId }, stale };
 }
 
-async function level(pool: Pool, above: string, folders: readonly string[]): Promise<FolderLevel> {
-  const rows = new Map<string, FolderRow>();
-  const files: FolderLevel["files"][number][] = [];
-  const recent: RecentChange[] = [];
-  let isWhole = true;
-  for (const folder of folders) {
-    const prefix = folder.slice(0, folder.indexOf("/", above.length) + 1);
-    const inner = await levelAt(pool, folder);
-    isWhole &&= inner.isWhole;
-    recent.push(...inner.recent);
-    if (prefix === "") {
-      for (const row of inner.folders) rows.set(row.prefix, row);
-      files.push(...inner.files);
-      continue;
-    }
-    const [mark] = (await pool.entries({ prefix: folder, limit: 1 })).items;
-    const changedAt = mark?.kind === "file" ? mark.info.modifiedAt : 0;
-    rows.set(
-      prefix,
-      sumOfLevel(inner, rows.get(prefix) ?? { prefix, files: 0, bytes: 0, changedAt }),
-    );
-  }
-  return { folders: [...rows.values()], files, isWhole, recent: newestFirst(recent) };
+async function sumOf(pool: Pool, prefix: string, parts: readonly string[]): Promise<FolderRow> {
+  const totals = await Promise.all(parts.map((part) => pool.totals(part)));
+  return totals.reduce(addToFolder, { prefix, files: 0, bytes: 0, changedAt: 0 });
 }
 
-/** The rows that begin with a prefix. That of a key may end within a name. */
-async function levelAt(pool: Pool, prefix: string): Promise<FolderLevel> {
-  const { folders, files, isWhole, recent } = await pool.level(prefix.replace(/[^/]*$/, ""));
+async function level(
+  pool: Pool,
+  { above, order = "name", from = 0, limit }: LevelQuery & { readonly above: string },
+  granted: readonly string[],
+): Promise<LevelPage> {
+  const byRow = Map.groupBy(granted, (one) => one.slice(0, one.indexOf("/", above.length) + 1));
+  // A key's prefix can end inside a name of this level, and then matches several rows.
+  const pages = await Promise.all(
+    (byRow.get("") ?? []).map((prefix) => pool.level(prefix, { order, limit: from + limit })),
+  );
+  byRow.delete("");
+  const rows = await Promise.all([...byRow].map(([prefix, parts]) => sumOf(pool, prefix, parts)));
+  const { folders, files, isWhole } = sortLevel({
+    folders: [...rows, ...pages.flatMap((page) => page.folders)],
+    files: pages.flatMap((page) => page.files),
+    isWhole: pages.every((page) => page.isWhole) && !rows.some((row) => row.isPartial),
+  }, order);
+  const folderCount = pages.reduce((sum, page) => sum + page.folderCount, rows.length);
   return {
-    folders: folders.filter((row) => row.prefix.startsWith(prefix)),
-    files: files.filter(({ name }) => name.startsWith(prefix)),
+    folders: folders.slice(from, from + limit),
+    files: files.slice(Math.max(0, from - folderCount), Math.max(0, from + limit - folderCount)),
     isWhole,
-    recent: recent.filter(({ folder }) => folder.startsWith(prefix)),
+    folderCount,
+    fileCount: pages.reduce((sum, page) => sum + page.fileCount, 0),
+    total: totalOf([...rows, ...pages.map((page) => page.total)]),
   };
 }
 
@@ -211,13 +246,16 @@ async function trash(
 ): Promise<TrashPage> {
   const items: DeletedFile[] = [];
   let next: TrashPage["next"] = null;
+  let stale = false;
   for (const { folder: prefix } of foldersAfter(folders, { prefix: "", after: after?.[1] })) {
     const goesOn = after?.[1].startsWith(prefix) ? { after } : {};
     const page = await pool.deleted({ prefix, limit: limit - items.length, fresh, ...goesOn });
     items.push(...page.items);
+    stale ||= page.stale === true;
     // A full page always has a cursor.
     next = page.next;
     if (next !== null) break;
   }
-  return { items: items.sort((one, other) => other.deletedAt - one.deletedAt), next };
+  items.sort((one, other) => other.deletedAt - one.deletedAt);
+  return { items, next, ...stale && { stale } };
 }

@@ -48,9 +48,9 @@ export function guardedPool(whole: Pool, caller: Caller): Guarded {
   const pool = signed(whole, caller);
   if (caller.role === "admin") return { pool, content: undefined };
   const lists = guardedLists(pool, caller, "list");
-  const { entries } = guardedLists(pool, caller, "read");
-  const content = new ReadableContent({ entries, block: pool.block });
-  const reads = guardedReads({ ...pool, ...lists }, { caller, content });
+  const { filesByContent } = guardedLists(pool, caller, "read");
+  const content = new ReadableContent({ filesByContent, block: pool.block });
+  const reads = guardedReads({ ...pool, ...lists, filesByContent }, { caller, content });
   const changes = guardedChanges(pool, { caller, content, reads });
   const kept = { ...guardedVersions(pool.kept, caller), list: lists.keptList };
   return { pool: { ...reads, ...changes, kept }, content };
@@ -115,7 +115,9 @@ function signed(pool: Pool, caller: Caller): Pool {
     ...pool,
     versions: (name) => pool.versions(name, mayRead),
     deleted: (query) => pool.deleted({ ...query, mayRead }),
-    trashSize: (prefix) => pool.trashSize(prefix, mayRead),
+    trashSize: (prefix, options) => pool.trashSize(prefix, { ...options, mayRead }),
+    trashLevel: (prefixes, query) => pool.trashLevel(prefixes, { ...query, mayRead }),
+    recentDeletions: (prefixes) => pool.recentDeletions(prefixes, { mayRead }),
     push: (body, options) => pool.push(body, sign(options)),
     copy: (source, options) => pool.copy(source, sign(options)),
     rename: (from, options) => pool.rename(from, sign(options)),
@@ -174,7 +176,14 @@ function guardedReads(pool: Pool, { caller, content }: Guard): Reads {
       return page;
     },
     level: pool.level,
+    totals: pool.totals,
+    recent: pool.recent,
+    findFolders: pool.findFolders,
+    adjacentPictures: pool.adjacentPictures,
+    filesByContent: pool.filesByContent,
     trashSize: pool.trashSize,
+    trashLevel: pool.trashLevel,
+    recentDeletions: pool.recentDeletions,
     followRenames: pool.followRenames,
     async openCid(cid, signal, check) {
       await content.require(cid);

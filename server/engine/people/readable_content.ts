@@ -3,29 +3,28 @@
 // as content that the pool does not have.
 //
 // Mostly a CID comes from an answer that this member got a moment ago, and those are remembered.
-// For all others, their folders are searched. So a download can go on at another node.
+// All others are looked up in the file index, so a download can continue on another node.
 
-import { setImmediate as turn } from "node:timers/promises";
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { RecentMap } from "../../../shared/base/recent_map.ts";
 import { codecOf, isCid, parseCidBytes } from "../../../shared/blocks/cid.ts";
 import { readDagNode } from "../../../shared/blocks/dag_node.ts";
-import { linksMaxOf } from "../../../shared/blocks/file_layout.ts";
 import { blocksOf } from "../blocks/dag_blocks.ts";
-import { filePages } from "../files/pool_reads.ts";
-import type { KnownFile, Pool } from "../files/pool.ts";
+import type { Pool } from "../files/pool.ts";
+import type { FileRecord } from "../../../shared/files/file_record.ts";
+import { deepFilesKey } from "../file_index/record_facts.ts";
 
 /** A few pages of a list, or the links of a few inner blocks. */
 const rememberedMax = 4_096;
 
 /** The content of one member. */
 export class ReadableContent {
-  readonly #pool: Pick<Pool, "entries" | "block">;
+  readonly #pool: Pick<Pool, "filesByContent" | "block">;
   readonly #known = new RecentMap<Cid, true>(rememberedMax);
 
-  /** @param pool has the member's `entries`, and the `block` of the whole pool */
-  constructor(pool: Pick<Pool, "entries" | "block">) {
+  /** @param pool has the member's `filesByContent`, and the `block` of the whole pool */
+  constructor(pool: Pick<Pool, "filesByContent" | "block">) {
     this.#pool = pool;
   }
 
@@ -42,18 +41,18 @@ export class ReadableContent {
     return this.#known.get(cid) === true;
   }
 
-  /** Those of the CIDs that the member may have. @throws as Pool.entries() */
+  /** Those of the CIDs that the member may have. @throws as Pool */
   async among(cids: readonly Cid[]): Promise<ReadonlySet<Cid>> {
     const missing = new Set(cids.filter((cid) => !this.knows(cid)));
     const found = (cid: Cid) => missing.delete(cid) && this.#known.set(cid, true);
-    const wantsInner = [...missing].some((cid) => codecOf(cid) === "dag-pb");
-    for await (const page of missing.size > 0 ? filePages(this.#pool, { prefix: "" }) : []) {
-      for (const file of page) {
-        found(file.cid);
-        if (wantsInner && missing.size > 0) (await this.#innerOf(file)).forEach(found);
-      }
-      if (missing.size === 0) break;
-      await turn();
+    await Promise.all([...missing].map(async (cid) => {
+      for await (const _ of this.#pool.filesByContent([""], cid)) return found(cid);
+      return false;
+    }));
+    const wantsInner = () => [...missing].some((cid) => codecOf(cid) === "dag-pb");
+    for await (const file of wantsInner() ? this.#pool.filesByContent([""], deepFilesKey) : []) {
+      (await this.#innerOf(file)).forEach(found);
+      if (!wantsInner()) break;
     }
     return new Set(cids.filter((cid) => !missing.has(cid)));
   }
@@ -81,9 +80,8 @@ export class ReadableContent {
   }
 
   /** The inner blocks of a file that has more of them than its root. */
-  async #innerOf({ cid: root, size, blocks, chunkBytes }: KnownFile): Promise<readonly Cid[]> {
+  async #innerOf({ cid: root, size }: FileRecord): Promise<readonly Cid[]> {
     const inner: Cid[] = [];
-    if (blocks <= linksMaxOf(chunkBytes)) return inner;
     try {
       for await (const { cid } of blocksOf({ root, size }, (cid) => this.#pool.block(cid))) {
         if (codecOf(cid) === "dag-pb") inner.push(cid);

@@ -1,9 +1,10 @@
 // Counts what somebody would see of a folder's past if it were shared with them.
 
 import { decodeEntry } from "../../../shared/files/file_entry.ts";
-import { visibleVersions } from "../../../shared/files/moved_trash.ts";
+import { seesAllVersions, visibleVersions } from "../../../shared/files/moved_trash.ts";
 import { scanCatalog } from "../names/catalog_scan.ts";
 import type { PastPorts } from "./past_folder.ts";
+import { cutoffsOf } from "../files/past_files.ts";
 
 /** The past of a folder in figures. */
 export interface PastSize {
@@ -29,23 +30,27 @@ export async function countPast(
   await ports.pool.deleted({ prefix: folder, limit: 1, fresh: true });
   const [lineage, since] = [await ports.renames.lineage(), ports.now() - ports.keepVersionsMs];
   const mayRead = (name: string) => name.startsWith(folder);
-  const size = { versions: 0, deleted: 0, hasKeptVersions: false };
-  let names = 0;
   // Retained versions stay under a folder's former names, and its past shows them.
-  for (const prefix of new Set(lineage.formerPrefixes(folder).map(({ former }) => former))) {
-    for await (const page of scanCatalog(ports, { kind: "file", prefix, signal })) {
-      for (const { key: { name }, value } of page) {
-        const entry = decodeEntry(value);
-        size.hasKeptVersions ||= entry.objectVersions.length > 0;
-        if (prefix !== folder) continue;
-        const { length } = visibleVersions(entry, { name, lineage, mayRead })
-          .filter(({ replacedAt }) => replacedAt > since);
-        const deleted = value.deleted ? Math.min(1, length) : 0;
-        size.deleted += deleted;
-        size.versions += length - deleted;
-      }
-      if ((names += page.length) > namesMax) return { ...size, isWhole: false };
+  const prefixes = [...new Set(lineage.formerPrefixes(folder).map(({ former }) => former))];
+  const indexed = await ports.catalog.index.read(prefixes, async (call, isWhole) => {
+    await call("expire", cutoffsOf(ports));
+    const sizes = await Promise.all(prefixes.map((prefix) => call("readPastSize", prefix)));
+    const hasKeptVersions = sizes.some((one) => one.hasKeptVersions);
+    return { ...await call("readPastSize", folder), hasKeptVersions, isWhole };
+  });
+  if (seesAllVersions(folder, { lineage, mayRead })) return indexed;
+  // The index also counts the versions of an earlier folder with this name, which a share hides.
+  const size = { ...indexed, versions: 0, deleted: 0 };
+  let names = 0;
+  for await (const page of scanCatalog(ports, { kind: "file", prefix: folder, signal })) {
+    for (const { key: { name }, value } of page) {
+      const { length } = visibleVersions(decodeEntry(value), { name, lineage, mayRead })
+        .filter(({ replacedAt }) => replacedAt > since);
+      const deleted = value.deleted ? Math.min(1, length) : 0;
+      size.deleted += deleted;
+      size.versions += length - deleted;
     }
+    if ((names += page.length) > namesMax) return { ...size, isWhole: false };
   }
-  return { ...size, isWhole: true };
+  return size;
 }

@@ -11,7 +11,7 @@ import { isHeld } from "../../../shared/files/held_versions.ts";
 import { mayPurge, type PurgeState } from "../../../shared/files/purge_rights.ts";
 import { topFolderOf } from "../../../shared/files/quota.ts";
 import { isOwnName, ownNameRefused } from "../../../shared/names/own_names.ts";
-import { allowedBelow, type Caller, may } from "../../../shared/people/rights.ts";
+import { allowedBelow, type Caller, may, sees } from "../../../shared/people/rights.ts";
 import { type Hold, holdWords, utcText, whyNotAccept } from "../../../shared/undo/hold.ts";
 import { changeSettings } from "../buckets/settings.ts";
 import type { BulkJobs } from "../bulk/bulk_jobs.ts";
@@ -73,6 +73,8 @@ export interface AcceptOptions {
 export interface Undo {
   /** The held changes in folders that the caller may read as a whole. */
   holds(): readonly Hold[];
+  /** For each held top folder that the caller sees, the time from which versions are held. */
+  heldSince(): ReadonlyMap<string, number>;
   /** Accepts changes in a top folder, releases their versions and logs that. @returns them */
   accept(folder: string, options: AcceptOptions): Promise<readonly Hold[]>;
   /** Adds what stands in the way of purging a deleted file. */
@@ -117,6 +119,13 @@ export function createUndo(options: UndoOptions): UndoFor {
   jobs.register(jobKind, (run) => runUndo(options, run));
   return (caller, onOpen) => ({
     holds: () => holds.all().filter(({ folder }) => may(caller, "list", folder)),
+    heldSince: () =>
+      new Map(
+        holds.all().flatMap(({ folder }) => {
+          const since = sees(caller, folder) ? holds.since(folder) : undefined;
+          return since === undefined ? [] : [[folder, since] as const];
+        }),
+      ),
     accept: (folder, which) => accept(options, caller, { folder, ...which }),
     withPurgeState: (file) => ({
       ...file,

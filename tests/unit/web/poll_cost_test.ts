@@ -68,7 +68,6 @@ const info = {
   stale: false,
 };
 
-/** As the pool gives it: in order of bytes, and the same one until a file changes. */
 const level: FolderLevel = {
   folders: Array.from({ length: 30 }, (_, index) => ({
     prefix: `backup/2026-11-${index}/`,
@@ -117,7 +116,14 @@ function fixture() {
         Array.from({ length: 48 }, (_, at) =>
           file % 4 === 0 && (at * 7 + file) % 11 < 3 ? 2 : 3)),
     });
-  made.pool.level = () => Promise.resolve(level);
+  made.pool.level = (_, { limit }) =>
+    Promise.resolve({
+      ...level,
+      files: level.files.slice(0, limit - level.folders.length),
+      folderCount: level.folders.length,
+      fileCount: level.files.length,
+      total: { files: 5_000, bytes: 1e9 },
+    });
   made.pool.versions = () =>
     Promise.resolve({ cid: info.cid, writtenAt: now, items: [], stale: false });
   made.pool.blocks = (_, { after, limit }) =>

@@ -99,7 +99,7 @@ Deno.test("a folder is made empty, is named like its parent's row, moves, and go
   const page = async (path: string) => await (await fixture.ask(path)).text();
   assert.match(await page("/ui/files?prefix=a%2Fnew%2F"), /<h1>new<.*folder is empty\./s);
   assert.match(await page("/ui/files?prefix=a%2F"), /<h1>a<.*1 file.*>new<.*0 files/s);
-  assert.match(await page("/ui/files?q=new"), /No results for/);
+  assert.match(await page("/ui/files?q=new"), /1 result for/);
   assert.equal((await order(fixture, "folder", [], { name: "../b" })).status, 422);
   await order(fixture, "move", ["a/new/"], { into: "", as: "old" });
   assert.deepEqual(namesOf(fixture), ["a/1", "old/"]);

@@ -152,7 +152,8 @@ Deno.test("a folder has at least the copies of the pool's weakest block", async 
     room: 1,
     copiesKnown: true,
     writable: true,
-    level: { folders: [folder], rows: 1, files: 2, bytes: 5, isWhole: true },
+    folders: [folder],
+    level: { rows: 1, files: 2, bytes: 5, isWhole: true },
   };
   const shown = async (copies: FilesView["copies"]) =>
     String(await FilesPart({ view: { ...base, copies } }));

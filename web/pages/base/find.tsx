@@ -4,13 +4,16 @@
 
 import { formatSize } from "../../../shared/base/units.ts";
 import type { FileRow } from "./pool_view.ts";
-import { fileHref } from "./words.ts";
+import { fileHref, indexingWords } from "./words.ts";
 
-/** What was found. Pages and nodes as address and name. */
+/** What was found. Pages, nodes and folders as address and name. */
 export interface FoundView {
   readonly query: string;
   readonly places: readonly (readonly [href: string, name: string])[];
   readonly files: readonly FileRow[];
+  readonly isIndexing?: boolean;
+  /** The search page, if it may have more results. */
+  readonly allHref?: string | undefined;
 }
 
 /** The box, closed at first. */
@@ -38,8 +41,8 @@ export function FindBox() {
 }
 
 /** The list under the field. */
-export function FoundPart({ query, places, files }: FoundView) {
-  if (query !== "" && places.length + files.length === 0) {
+export function FoundPart({ query, places, files, isIndexing, allHref }: FoundView) {
+  if (query !== "" && places.length + files.length === 0 && !isIndexing && !allHref) {
     return <li class="soft">No names contain these words.</li>;
   }
   return (
@@ -54,6 +57,12 @@ export function FoundPart({ query, places, files }: FoundView) {
           <a href={fileHref(name)}>{name}</a> <span class="soft">{formatSize(size)}</span>
         </li>
       ))}
+      {allHref && (
+        <li>
+          <a href={allHref}>All results…</a>
+        </li>
+      )}
+      {isIndexing && <li class="soft">{indexingWords}</li>}
     </>
   );
 }

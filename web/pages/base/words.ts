@@ -83,3 +83,6 @@ export type People = ReadonlyMap<string, string>;
 export function authorText(by: string | undefined, people: People): string {
   return by === undefined ? "" : people.get(by) ?? (by.startsWith("key ") ? "a program" : by);
 }
+
+/** Shown with every result that comes from an incomplete file index. */
+export const indexingWords = "This node is still indexing its files, so some may not be shown yet.";

@@ -76,7 +76,7 @@ export function folderTitle(folder: string, home: string | undefined): string {
 
 /** The table. */
 export function FileTable({ view }: { readonly view: FilesView }) {
-  const { items, level } = view;
+  const { items } = view;
   const largest = Math.max(1, ...items.map(({ size }) => size));
   const ofBlocks: Column[] = [["Copies", "copy-cell"], ["Pieces", "hide-s"]];
   return (
@@ -94,7 +94,7 @@ export function FileTable({ view }: { readonly view: FilesView }) {
         ["Contents and actions", "sr"],
       ]}
     >
-      {level?.folders.map((folder) => <Folder folder={folder} view={view} />)}
+      {view.folders.map((folder) => <Folder folder={folder} view={view} />)}
       {items.map((file, index) => (
         <Row file={file} view={view}>
           {view.home === undefined && (
@@ -112,7 +112,7 @@ export function FileGrid({ view }: { readonly view: FilesView }) {
   const shownFrom = level === null ? 0 : view.prefix.lastIndexOf("/") + 1;
   return (
     <PhotoGrid>
-      {level?.folders.map(({ prefix }) => (
+      {view.folders.map(({ prefix }) => (
         <Tile
           id={`tile-${prefix}`}
           name={prefix.slice(shownFrom)}
@@ -256,7 +256,7 @@ function MenuLink({ name, view }: { readonly name: string; readonly view: FilesV
 function Folder({ folder, view }: { readonly folder: FolderRow; readonly view: FilesView }) {
   const { prefix, files, bytes, changedAt, by, isPartial } = folder;
   const least = isPartial ? "≥ " : "";
-  const name = prefix.slice(view.prefix.lastIndexOf("/") + 1, -1);
+  const name = prefix.slice(view.level === null ? 0 : view.prefix.lastIndexOf("/") + 1, -1);
   return (
     <tr id={`row-${prefix}`} draggable="true">
       <Pick name={prefix} />

@@ -25,11 +25,11 @@ import { FormResult } from "../base/outcome.tsx";
 import { Notice, Refusal } from "../base/picture.tsx";
 import { RenameForm } from "./row_menu.tsx";
 import type { ShareLink } from "../base/file_view.ts";
-import { type AttachedView, type FilesView } from "./files_view.ts";
 import { LinkDays, ShareAddress } from "./share_box.tsx";
 import { Sheet } from "../base/sheet.tsx";
-import { capital, counted, folderOf } from "../base/words.ts";
+import { capital, counted, folderOf, indexingWords } from "../base/words.ts";
 import { replicasDefault } from "../../../shared/base/limits.ts";
+import { type AttachedView, type FilesView, pageRows } from "./files_view.ts";
 
 /** The result of the action that led to the list. */
 export interface ActionResult {
@@ -250,7 +250,12 @@ export function FilesPart({ view }: { readonly view: FilesView }) {
     <>
       {view.holds.map((hold) => <HoldNotice hold={hold} />)}
       {view.jobs.map((job) => <FileJobNotice folder={folderOf(view.prefix)} job={job} />)}
-      {items.length + (view.level?.rows ?? 0) === 0
+      {view.isIndexing && (
+        <Notice sign="joining">
+          <p role="status">{indexingWords}</p>
+        </Notice>
+      )}
+      {items.length + (view.level?.rows ?? view.folders.length) === 0
         ? <NoFiles view={view} />
         : <FileList view={view} />}
     </>
@@ -289,7 +294,7 @@ function Places({ view }: { readonly view: FilesView }) {
       </>
     );
   }
-  const to = from + level.folders.length + view.items.length;
+  const to = from + view.folders.length + view.items.length;
   const hrefOf = (place: number) => filesHref({ prefix, order, look, from: String(place) });
   return <Pager from={from} to={to} total={level.rows} hrefOf={hrefOf} />;
 }
@@ -308,9 +313,13 @@ function filesSentence(view: FilesView): string {
   const { items, level, prefix, query, next, cursor } = view;
   if (level === null) {
     const some = next === null && cursor === null ? "" : " on this page";
-    return `${counted(items.length, "result")}${some} for “${query}”.`;
+    const { length } = view.folders;
+    const cut = length < pageRows
+      ? ""
+      : ` Only the first ${length} folders are listed; add a word.`;
+    return `${counted(items.length + length, "result")}${some} for “${query}”.${cut}`;
   }
-  const many = `${level.isWhole ? "" : "more than "}${counted(level.files, "file")}`;
+  const many = `${level.isWhole ? "" : "at least "}${counted(level.files, "file")}`;
   const size = formatSize(level.bytes);
   return prefix === folderOf(prefix)
     ? `${capital(many)}, ${size}.`

@@ -13,14 +13,12 @@ export const pageRows = 100;
 
 /** One level of folders, of which a page is shown. */
 export interface LevelView {
-  /** The folders on this page. */
-  readonly folders: readonly FolderRow[];
   /** Folders and files of the whole level. */
   readonly rows: number;
   /** All files below, also in folders, and their bytes. */
   readonly files: number;
   readonly bytes: number;
-  /** False when there are too many files to count them all. */
+  /** False if these figures may be too low. */
   readonly isWhole: boolean;
 }
 
@@ -37,6 +35,10 @@ export interface FilesView extends ListView<FileRow> {
   readonly pieces: readonly (readonly number[])[];
   /** What is directly below `prefix`; null in a search. */
   readonly level: LevelView | null;
+  /** The folders on this page. A search lists them on its first page. */
+  readonly folders: readonly FolderRow[];
+  /** Whether rows may be missing because the file index is being built. */
+  readonly isIndexing: boolean;
   readonly order: LevelOrder;
   readonly look: FilesLook;
   readonly isGrid: boolean;

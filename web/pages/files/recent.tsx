@@ -4,7 +4,15 @@ import type { RecentChange } from "../../../shared/names/recent_changes.ts";
 import { visitorName } from "../../../shared/people/account_forms.ts";
 import { Head, LivePage, type PageProps } from "../base/frame.tsx";
 import { When } from "../base/picture.tsx";
-import { authorText, baseOf, capital, counted, fileHref, type People } from "../base/words.ts";
+import {
+  authorText,
+  baseOf,
+  capital,
+  counted,
+  fileHref,
+  indexingWords,
+  type People,
+} from "../base/words.ts";
 import { filesHref } from "./file_list.tsx";
 import { Icon } from "./photo_grid.tsx";
 
@@ -14,7 +22,7 @@ export interface RecentView {
   readonly now: number;
   /** The newest first. */
   readonly changes: readonly Change[];
-  /** False if there are too many files to look at all of them. */
+  /** False while the file index is being built. */
   readonly isWhole: boolean;
   readonly user: string | undefined;
   readonly home: string | undefined;
@@ -33,11 +41,11 @@ export function RecentPage({ view, frame }: PageProps<RecentView>) {
 /** The part that a poll replaces. */
 export function RecentPart({ view }: { readonly view: RecentView }) {
   const { changes, isWhole, now } = view;
-  const says = changes.length === 0
+  const says = !isWhole
+    ? indexingWords
+    : changes.length === 0
     ? "Nothing has been stored yet. What you and others add or change appears here."
-    : isWhole
-    ? "Recent uploads and deletions in all folders that you can access."
-    : "There are too many files to scan, so some changes may be missing.";
+    : "Recent uploads and deletions in all folders that you can access.";
   return (
     <>
       <Head title="Recent" says={says} />

@@ -10,7 +10,7 @@ import { audienceOf, ShareMark } from "./share_mark.tsx";
 import { Icon } from "./photo_grid.tsx";
 import { Page, pageOfName, type PageProps } from "../base/frame.tsx";
 import { Notice, Refusal } from "../base/picture.tsx";
-import { baseOf, capital, counted, listed } from "../base/words.ts";
+import { baseOf, capital, counted, indexingWords, listed } from "../base/words.ts";
 
 /** A selection. A pick that ends with a slash is a folder. */
 interface Selection {
@@ -27,6 +27,10 @@ export interface PickerView extends Selection, Pick<FilesView, "shares" | "peopl
   readonly above: readonly string[];
   /** The writable folders in it. */
   readonly below: readonly string[];
+  /** The offsets of the adjacent pages of subfolders, if there are any. */
+  readonly previous?: number | undefined;
+  readonly next?: number | undefined;
+  readonly isIndexing?: boolean;
   /** What lets people into the open folder, as far as the visitor may know it. */
   readonly access: RowShares["own"];
   /** Whether it is outside a member's own folder, so that `access` may be incomplete. */
@@ -78,6 +82,12 @@ function Picker({ view, home }: { readonly view: PickerView; readonly home: stri
     const swap = { "hx-select": "#picker", "hx-target": "#picker", "hx-swap": "outerHTML" };
     return { formaction: address, "hx-post": address, ...swap };
   };
+  const pageButton = (from: number | undefined, label: string) =>
+    from !== undefined && (
+      <li>
+        <button type="submit" {...stepTo({ open, from: String(from) })}>{label}</button>
+      </li>
+    );
   const button = (folder: string, children: Child) => (
     <button type="submit" {...stepTo({ open: folder })}>{children}</button>
   );
@@ -92,6 +102,7 @@ function Picker({ view, home }: { readonly view: PickerView; readonly home: stri
         <h2 tabindex={-1} autofocus>{folderTitle(open, home)}</h2>
       </div>
       <ul class="picker-list">
+        {pageButton(view.previous, "Previous folders…")}
         {below.map((folder) => (
           <li>
             {button(
@@ -104,6 +115,8 @@ function Picker({ view, home }: { readonly view: PickerView; readonly home: stri
             )}
           </li>
         ))}
+        {pageButton(view.next, "More folders…")}
+        {view.isIndexing && <li class="quiet">{indexingWords}</li>}
         {below.length === 0 && <li class="quiet">No folders here.</li>}
       </ul>
       <Audience view={view} />

@@ -10,11 +10,24 @@ import { Notice, When } from "../base/picture.tsx";
 import type { DeletedRow } from "../base/pool_view.ts";
 import { Confirm, Sheet } from "../base/sheet.tsx";
 import { Table } from "../base/table.tsx";
-import { authorText, counted, exactTime, folderOf, sinceText, whole } from "../base/words.ts";
+import {
+  authorText,
+  counted,
+  exactTime,
+  folderOf,
+  indexingWords,
+  sinceText,
+} from "../base/words.ts";
 import { Lines } from "./attachments.tsx";
 import { Box, filesHref, folderTitle, Pager, pickForm } from "./file_list.tsx";
 import type { FilesView } from "./files_view.ts";
 import { Icon } from "./photo_grid.tsx";
+
+const gapWords = {
+  indexing: indexingWords,
+  stale: "A node did not respond, so the latest deletions may be missing.",
+  "too many results": "More files match than can be listed. Add a word, or search in a folder.",
+} as const;
 
 export interface TrashView extends Pick<FilesView, "now" | "query" | "from" | "home" | "people"> {
   /** Only names that begin with it are shown; "" shows all. */
@@ -22,11 +35,11 @@ export interface TrashView extends Pick<FilesView, "now" | "query" | "from" | "h
   /** The rows of this page, and the number of those on all pages. */
   readonly rows: readonly TrashRow<DeletedRow>[];
   readonly rowCount: number;
-  /** How many files the rows are made of, if the trash has too many to read them all. */
-  readonly scanned: number | null;
+  /** Why rows may be missing. */
+  readonly gap?: keyof typeof gapWords | undefined;
   /** All deleted files with this prefix; bytes of their contents. */
   readonly total: { readonly files: number; readonly bytes: number };
-  /** Of the files that were read: those that the visitor may not purge, and other held ones. */
+  /** The files that the visitor may not purge, and the number of other files under a hold. */
   readonly foreign: TrashView["total"];
   readonly held: number;
   /** Whether the visitor may restore a file, or some files of a folder. */
@@ -70,7 +83,7 @@ export function TrashPage({ view, frame }: PageProps<TrashView>) {
         ? (
           <div class="empty">
             <h1>{prefix === "" ? "The trash is empty." : "This folder has no deleted files."}</h1>
-            <p>Deleted files stay here until they expire.</p>
+            <p>{view.gap ? gapWords[view.gap] : "Deleted files stay here until they expire."}</p>
             <a class="btn" href={filesHref({ prefix: prefix || home || "" })}>Back to the files</a>
           </div>
         )
@@ -130,7 +143,7 @@ function purgeNotes({ held, foreign: { files } }: TrashView): string {
 }
 
 function Contents({ view }: { readonly view: TrashView }) {
-  const { prefix, query: q, total, rows, rowCount, from, scanned, mayChange } = view;
+  const { prefix, query: q, total, rows, rowCount, from, gap, mayChange } = view;
   const state = view.mayRestoreAll ? "can be restored" : "in the trash";
   return (
     <>
@@ -138,9 +151,7 @@ function Contents({ view }: { readonly view: TrashView }) {
         title={q === ""
           ? `${counted(total.files, "deleted file")} ${state}, ${formatSize(total.bytes)}.`
           : `${counted(rowCount, "result")} for “${q}” in the trash.`}
-        says={scanned === null
-          ? undefined
-          : `Only ${whole(scanned)} of the deleted files are listed. Open a folder to see more.`}
+        says={gap && gapWords[gap]}
       >
         {q === "" && mayChange && (
           <form class="acts" method="post" action="/ui/trash/restore">

@@ -55,7 +55,7 @@ export async function frameFor({ services, views }: Ui, request: Request): Promi
   const frame = views.frame(request);
   if (!frame.user?.isMember) return frame;
   const countUploads = async () =>
-    await countUnseenUploads(services, (await services.pool.level("")).recent);
+    await countUnseenUploads(services, (await services.pool.recent([""], "link uploads")).items);
   const [shares, recent = 0] = await Promise.all([
     unlessRefused(unseenShares(services)),
     within(unlessRefused(countUploads()), countMsMax),

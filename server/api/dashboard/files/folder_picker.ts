@@ -4,7 +4,6 @@ import { isRefusal } from "../../../../shared/base/errors.ts";
 import { allowed, checkName } from "../../../../shared/base/name.ts";
 import { parentOf } from "../../../../shared/folders/attachment.ts";
 import { isShare, sharesOfRows } from "../../../../shared/folders/row_shares.ts";
-import { sortLevel } from "../../../../shared/names/folder_level.ts";
 import { allowedBelow, homeOf, may } from "../../../../shared/people/rights.ts";
 import { folderOf } from "../../../../web/pages/base/words.ts";
 import type { PickerView } from "../../../../web/pages/files/transfer.tsx";
@@ -12,6 +11,9 @@ import { keepFolder } from "../../../engine/files/folder_marks.ts";
 import { attachmentsOfRows } from "../../../engine/folders/folder_view.ts";
 import type { Services } from "../../app/services.ts";
 import { visitorOf } from "../views/file_views.ts";
+import { queryInteger } from "../../http/requests.ts";
+
+const pageFolders = 200;
 
 /** The picker's next view. The query of `request` names the step. */
 export async function pickerView(
@@ -39,8 +41,10 @@ export async function pickerView(
     }
   }
   const home = homeOf(caller);
-  const folders = isWritable(open)
-    ? sortLevel(await pool.level(open), "name").folders.map(({ prefix }) => prefix)
+  const from = queryInteger(query.get("from") ?? "0", { name: "from", min: 0, max: 2 ** 31 });
+  const level = isWritable(open) ? await pool.level(open, { from, limit: pageFolders }) : undefined;
+  const folders = level
+    ? level.folders.map(({ prefix }) => prefix)
     : allowedBelow(caller, { action: "create", prefix: "" }).filter((name) => name.endsWith("/"))
       .toSorted((one, other) => Number(other === home) - Number(one === home));
   const above: string[] = [];
@@ -63,6 +67,9 @@ export async function pickerView(
     open,
     above: above.filter((name) => name === "" || isWritable(name)),
     below: folders.filter((name) => !picked.has(name)),
+    previous: from > 0 ? Math.max(0, from - pageFolders) : undefined,
+    next: from + pageFolders < (level?.folderCount ?? 0) ? from + pageFolders : undefined,
+    isIndexing: level?.isWhole === false,
     isTarget: isWritable(open) && !isThere,
     mayCreate: isWritable(open),
     refusal,

@@ -25,6 +25,10 @@ import { copyName } from "../../../../web/pages/files/file_sheets.tsx";
 import { pickerView } from "./folder_picker.ts";
 import { askToConfirm, runOrShowJob } from "./jobs.ts";
 import { offeredFiles, revertingOperation, undoOfDeletion, undoOfMove } from "./undo_offers.ts";
+import { entryPages } from "../../../engine/files/pool_reads.ts";
+
+/** A job stores the names of its selection. */
+const selectedMax = 50_000;
 
 /** The names of a folder in which all is selected come back from the folder picker. */
 export const picksBytesMax = 8 * 1_024 * 1_024;
@@ -108,9 +112,16 @@ async function upload(ui: Ui, request: Request): Promise<Response> {
 async function picksOf(fields: URLSearchParams, pool: Pool): Promise<string[]> {
   const all = fields.get("all");
   if (all === null) return [...new Set(fields.getAll("pick"))];
-  const { folders, files, isWhole } = await pool.level(all);
-  if (!isWhole) throw new SkyringError("too_large", "Cannot select all: there are too many files");
-  return [...folders.map(({ prefix }) => prefix), ...files.map(({ name }) => name)];
+  const picks: string[] = [];
+  for await (const items of entryPages(pool, { prefix: all, delimiter: "/" })) {
+    const names = items.map((item) => item.kind === "file" ? item.info.name : item.prefix);
+    // Selecting the folder's own marker would select the folder itself.
+    if (picks.push(...names.filter((name) => name !== folderOf(all))) > selectedMax) {
+      const text = `Cannot select more than ${counted(selectedMax, "item")}: select their folder`;
+      throw new SkyringError("too_large", text);
+    }
+  }
+  return picks;
 }
 
 interface Order {

@@ -14,7 +14,7 @@ import {
   sees,
   whyNotShare,
 } from "../../../../shared/people/rights.ts";
-import { compareNames, type FolderRow, sumOfLevel } from "../../../../shared/names/folder_level.ts";
+import { compareNames } from "../../../../shared/names/folder_level.ts";
 import { baseOf } from "../../../../web/pages/base/words.ts";
 import { sharingHref } from "../../../../web/pages/files/share_mark.tsx";
 import { SharedPage, type SharedView } from "../../../../web/pages/files/shared_folders.tsx";
@@ -23,7 +23,6 @@ import {
   SharingPage,
   type SharingView,
 } from "../../../../web/pages/files/sharing.tsx";
-import type { Pool } from "../../../engine/files/pool.ts";
 import { knownAttachments } from "../../../engine/folders/folder_view.ts";
 import { endLink } from "../../../engine/links/link_list.ts";
 import { assertMay } from "../../../engine/people/guarded_pool.ts";
@@ -157,19 +156,11 @@ async function sharedView(services: Services): Promise<Omit<SharedView, "told" |
   const folders: SharedView["folders"][number][] = [];
   for (const prefix of sharedFolders(caller)) {
     folders.push({
-      ...await sumOf(pool, prefix),
+      ...await pool.totals(prefix),
       access: may(caller, "write", prefix) ? "write" : "read",
       owner: owns(caller, prefix) ? caller.name : users.get(topOf(prefix))?.name,
     });
   }
   folders.sort((one, other) => compareNames(baseOf(one.prefix), baseOf(other.prefix)));
   return { now: services.now(), folders, unseen, people: (await visitorOf(services)).people };
-}
-
-async function sumOf(pool: Pool, prefix: string): Promise<FolderRow> {
-  const level = await pool.level(prefix);
-  return {
-    ...sumOfLevel(level, { prefix, files: 0, bytes: 0, changedAt: 0 }),
-    ...!level.isWhole && { isPartial: true },
-  };
 }

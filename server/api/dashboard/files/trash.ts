@@ -2,7 +2,6 @@
 // files. They work without script.
 
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
-import { trashRows } from "../../../../shared/files/trash_level.ts";
 import { pageRows } from "../../../../web/pages/files/files_view.ts";
 import { replicasMax } from "../../../../shared/base/limits.ts";
 import { heldWords } from "../../../../shared/undo/hold.ts";
@@ -21,13 +20,10 @@ import { nameIn, readForm } from "../../app/form_fields.ts";
 import { page, type Ui } from "../base/page_routes.ts";
 import type { Services } from "../../app/services.ts";
 import { wordsOf } from "../../rest/file_views.ts";
-import { readTrash } from "../../../engine/bulk/trash_pages.ts";
 import { visitorOf } from "../views/file_views.ts";
 import { picksBytesMax } from "./picked.ts";
 import { askToConfirm, runOrShowJob } from "./jobs.ts";
-
-/** Reading so many takes about a second. A folder of the trash has this limit for itself. */
-const scannedMax = 50_000;
+import { trashTotals } from "../views/trash_totals.ts";
 
 interface TrashForm {
   readonly isRestore: boolean;
@@ -80,31 +76,23 @@ async function trashView(services: Services, url: string): Promise<TrashView> {
   const query = new URL(url).searchParams;
   const prefix = (query.get("prefix") ?? "").normalize("NFC");
   const words = wordsOf(url, "q");
-  const { files, isWhole } = await readTrash(services.pool, { prefix, limit: scannedMax });
+  const { caller, pool } = services;
   const visitor = await visitorOf(services);
-  const rows = trashRows(files, { folder: folderOf(prefix), words, home: visitor.home });
+  const place = { folder: folderOf(prefix), words, home: visitor.home, limit: pageRows };
   const asked = queryInteger(query.get("from") ?? "0", { name: "from", min: 0, max: 2 ** 31 });
-  const from = asked < rows.length ? asked : 0;
-  const states = files.map(services.undoFor(services.caller).withPurgeState);
-  const foreign = states.filter(({ isForeign }) => isForeign);
-  const { caller } = services;
+  const level = await pool.trashLevel([prefix], { ...place, from: asked });
+  const from = asked < level.rowCount ? asked : 0;
   const mayRestore = (name: string) =>
     may(caller, "create", name) ||
     name.endsWith("/") && allowedBelow(caller, { action: "create", prefix: name }).length > 0;
   return {
     mayRestore,
-    mayRestoreAll: files.every(({ name }) => mayRestore(name)),
-    mayChange: files.some(({ name }) => mayRestore(name) || may(caller, "delete", name)),
-    held: states.filter(({ isHeld, isForeign }) => isHeld && !isForeign).length,
-    foreign: { files: foreign.length, bytes: foreign.reduce((sum, { size }) => sum + size, 0) },
+    ...from === asked ? level : await pool.trashLevel([prefix], { ...place, from }),
+    ...await trashTotals(services, prefix),
     now: services.now(),
     prefix,
     query: words.join(" "),
-    rows: rows.slice(from, from + pageRows),
     from,
-    rowCount: rows.length,
-    scanned: isWhole ? null : files.length,
-    total: await services.pool.trashSize(prefix),
     told: null,
     ...visitor,
   };

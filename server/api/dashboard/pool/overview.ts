@@ -14,8 +14,10 @@ import { type App, openTo, route } from "../../app/routes.ts";
 import { wordsOf } from "../../rest/file_views.ts";
 import { text } from "../../../../shared/api/fields.ts";
 import { page, part, routeLive, type Ui } from "../base/page_routes.ts";
+import { filesHref } from "../../../../web/pages/files/file_list.tsx";
 
 const foundFilesMax = 12;
+const foundFoldersMax = 5;
 
 /** Adds the pages and their live parts. */
 export function routeOverview(app: App, ui: Ui): void {
@@ -49,7 +51,7 @@ export function routeOverview(app: App, ui: Ui): void {
   routeListPages(app, ui);
 }
 
-/** Pages, nodes and files whose names have all words of the question. */
+/** Pages, nodes, folders and files whose names have all words of the question. */
 async function found({ services, views }: Ui, request: Request): Promise<FoundView> {
   const words = wordsOf(request.url, "q");
   const query = words.join(" ");
@@ -68,7 +70,17 @@ async function found({ services, views }: Ui, request: Request): Promise<FoundVi
     counted: false,
   });
   const found = files.items.filter(({ name }) => !name.endsWith("/")); // the others mark folders
-  return { query, places: places.slice(0, foundFilesMax), files: found };
+  const folders = await services.pool.findFolders([""], { words, limit: foundFoldersMax });
+  const opened = folders.items.map(({ prefix }) => [filesHref({ prefix }), prefix] as const);
+  return {
+    query,
+    places: [...places.slice(0, foundFilesMax), ...opened],
+    files: found,
+    isIndexing: !folders.isWhole,
+    allHref: files.next !== null || opened.length === foundFoldersMax
+      ? filesHref({ q: query })
+      : undefined,
+  };
 }
 
 function routeListPages(app: App, ui: Ui): void {

@@ -4,7 +4,6 @@
 
 import { joined } from "../../../../shared/base/bytes.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
-import { sortLevel } from "../../../../shared/names/folder_level.ts";
 import { isShownPicture } from "../../../../web/pages/files/file_kind.ts";
 import type { ContentView } from "../../../../web/pages/base/file_view.ts";
 import type { FileInfo, Pool } from "../../../engine/files/pool.ts";
@@ -42,16 +41,7 @@ async function ifSoon(part: Promise<ContentView>): Promise<ContentView> {
 }
 
 async function partsOf({ name, size }: FileInfo, pool: Pool): Promise<ContentView> {
-  if (isShownPicture({ name, size })) {
-    const level = await pool.level(name.slice(0, name.lastIndexOf("/") + 1));
-    const { files } = sortLevel(level, "name");
-    const at = files.findIndex((each) => each.name === name);
-    if (at < 0) return {};
-    return {
-      previous: files.slice(0, at).findLast(isShownPicture)?.name,
-      next: files.slice(at + 1).find(isShownPicture)?.name,
-    };
-  }
+  if (isShownPicture({ name, size })) return await pool.adjacentPictures(name);
   if (!mayBeText(name)) return {};
   const bytes = await readStart(await pool.open(name));
   const text = decodeStored(bytes, { isStart: size > bytes.length })?.text.replace(/^\ufeff/, "");

@@ -6,7 +6,7 @@ import { type Hold, isAlarm, whyNotAccept } from "../../../../shared/undo/hold.t
 import type { ShownHold } from "../../../../web/pages/files/times.tsx";
 import { type Caller, homeOf, may } from "../../../../shared/people/rights.ts";
 import type { ContentView, FileView, ShareLink } from "../../../../web/pages/base/file_view.ts";
-import { type LevelOrder, sortLevel } from "../../../../shared/names/folder_level.ts";
+import type { LevelOrder } from "../../../../shared/names/folder_level.ts";
 import { lookOf, orderOf } from "../../../../web/pages/files/file_list.tsx";
 import {
   type FilesLook,
@@ -23,7 +23,7 @@ import type { FileInfo, Pool } from "../../../engine/files/pool.ts";
 import { attachmentsOfRows, knownAttachments } from "../../../engine/folders/folder_view.ts";
 import { allInOrder } from "../../../platform/work/all_in_order.ts";
 import { contentView } from "./content.ts";
-import { isAlbum, isFinderFile } from "../../../../web/pages/files/file_kind.ts";
+import { isAlbum } from "../../../../web/pages/files/file_kind.ts";
 import { wordsCharactersMax, wordsOf } from "../../rest/file_views.ts";
 import { encodeCursor, pageOf, queryInteger } from "../../http/requests.ts";
 import type { Services } from "../../app/services.ts";
@@ -41,6 +41,8 @@ const pageBlocks = 1_000;
 /** Counting all copies of a large file asks every node for each block, so it is done rarely. */
 const wholeKeptMs = 30_000;
 const keptMax = 16;
+/** A sample from the middle of a folder is the most typical, but skipping rows takes time. */
+const sampleOffsetMax = 1_000;
 
 export interface FileViews {
   list(request: Request): Promise<FilesView>;
@@ -94,9 +96,9 @@ export function createFileViews(services: Services, views: Views): FileViews {
       const order = orderOf(asked.get("order"));
       const from = queryInteger(asked.get("from") ?? "0", { name: "from", min: 0, max: 2 ** 31 });
       const look = lookOf(asked.get("look"));
-      const { level, page, isGrid } = query === ""
+      const { level, page, folders, isGrid } = query === ""
         ? await levelPage(pool, { prefix, order, from, look })
-        : { level: null, page: await foundPage(pool, request, prefix), isGrid: look === "grid" };
+        : { level: null, ...await foundPage(pool, request, prefix), isGrid: look === "grid" };
       const quotaLeft = may(caller, "write", folder) ? await roomInQuota(services, folder) : 0;
       const seen = views.pool();
       const copies = freshCopies(seen);
@@ -110,10 +112,12 @@ export function createFileViews(services: Services, views: Views): FileViews {
         isGrid,
         from,
         level,
+        folders: folders.items,
+        isIndexing: !folders.isWhole,
         cursor: asked.get("cursor"),
         items: page.items,
         pieces: page.pieces ?? [],
-        shares: await sharesOf(request, { folder, level, items: page.items }),
+        shares: await sharesOf(request, { folder, folders: folders.items, items: page.items }),
         user: caller.name,
         holds: holdsAt(services, prefix),
         jobs: services.nodeActions.jobsOf(caller),
@@ -196,9 +200,11 @@ function createShareReader(services: Services) {
   const recent = createSharedAnswers<Attachment[]>(services.now);
   return async (
     request: Request,
-    { folder, level, items }: Pick<FilesView, "level" | "items"> & { readonly folder: string },
+    { folder, folders: rows, items }: Pick<FilesView, "folders" | "items"> & {
+      readonly folder: string;
+    },
   ): Promise<FilesView["shares"]> => {
-    const folders = level?.folders.map(({ prefix }) => prefix) ?? [];
+    const folders = rows.map(({ prefix }) => prefix);
     const files = items.map(({ name }) => name);
     const read = () => attachmentsOfRows(services, { folder, folders, files });
     const key = JSON.stringify([folder, folders[0], files[0]]);
@@ -215,7 +221,7 @@ async function attachedView(
   const { mayEndSome, ...known } = await knownAttachments(services, prefix.normalize("NFC"), {
     linksMax: attachedRowsMax + 1,
   });
-  return { ...known, mayDetach: mayEndSome && level.files === 0 };
+  return { ...known, mayDetach: mayEndSome && level.isWhole && level.files === 0 };
 }
 
 /** The bytes that the quota of a folder's top folder still takes. */
@@ -225,13 +231,16 @@ async function roomInQuota({ buckets }: Services, folder: string): Promise<numbe
 }
 
 async function foundPage(pool: Pool, { url }: Request, prefix: string) {
-  const page = await pool.list({ prefix, words: wordsOf(url, "q"), pieces: true, ...pageOf(url) });
-  const isFile = page.items.map(({ name }) => !name.endsWith("/")); // the others mark folders
-  return {
-    ...page,
-    items: page.items.filter((_, index) => isFile[index]),
-    pieces: (page.pieces ?? []).filter((_, index) => isFile[index]),
+  const [words, place] = [wordsOf(url, "q"), pageOf(url)];
+  const found = await pool.list({ prefix, words, pieces: true, ...place });
+  const isFile = found.items.map(({ name }) => !name.endsWith("/")); // the others mark folders
+  const page = {
+    ...found,
+    items: found.items.filter((_, index) => isFile[index]),
+    pieces: (found.pieces ?? []).filter((_, index) => isFile[index]),
   };
+  const scope = place.after === undefined ? [prefix] : [];
+  return { page, folders: await pool.findFolders(scope, { words, limit: pageRows }) };
 }
 
 /** One page of a level: folders first, then files, whose copies are counted. */
@@ -244,24 +253,25 @@ async function levelPage(
     readonly from: number;
   },
 ) {
-  const all = await pool.level(prefix);
-  const whole = { ...all, files: all.files.filter((file) => !isFinderFile(file)) };
-  const { folders, files, isWhole } = sortLevel(whole, order);
-  const shown = folders.slice(from, from + pageRows);
-  const start = Math.max(0, from - folders.length);
-  const names = files.slice(start, start + pageRows - shown.length).map(({ name }) => name);
-  const isGrid = look === "" ? isAlbum(whole.files, folders.length) : look === "grid";
+  const { folders, files, folderCount, fileCount, total, isWhole } = await pool.level(prefix, {
+    order,
+    from,
+    limit: pageRows,
+  });
+  const names = files.map(({ name }) => name);
+  // The same sample decides for every page and order, so that the layout does not switch.
+  const looksLikeAlbum = async (): Promise<boolean> => {
+    const start = folderCount + Math.min(sampleOffsetMax, Math.max(0, fileCount - pageRows) >> 1);
+    const sample = files.length === fileCount
+      ? files
+      : (await pool.level(prefix, { from: start, limit: pageRows })).files;
+    return isAlbum(sample, folderCount * sample.length / fileCount);
+  };
+  const isGrid = look === "" ? await looksLikeAlbum() : look === "grid";
   const counting = isGrid ? { counted: false } : { pieces: true };
   const page = await pool.list({ names, prefix, after: undefined, limit: pageRows, ...counting });
-  const level: LevelView = {
-    folders: shown,
-    rows: folders.length + files.length,
-    isWhole,
-    files: files.length + folders.reduce((sum, folder) => sum + folder.files, 0),
-    bytes: [...files.map(({ size }) => size), ...folders.map(({ bytes }) => bytes)]
-      .reduce((sum, bytes) => sum + bytes, 0),
-  };
-  return { level, page, isGrid };
+  const level: LevelView = { rows: folderCount + fileCount, isWhole, ...total };
+  return { level, page, folders: { items: folders, isWhole }, isGrid };
 }
 
 async function readWindow(pool: Pool, name: string, from: number): Promise<PieceRow[]> {

@@ -21,6 +21,7 @@ import { type ExitCode, exitCodes } from "../base/cli_failure.ts";
 import type { Command, Verb } from "../base/command.ts";
 import { awaitHealth, type Health } from "./health_verb.ts";
 import { tableLines } from "../base/terminal.ts";
+import { aboutIndex } from "./index_finding.ts";
 
 interface Examined {
   readonly findings: readonly Finding[];
@@ -35,9 +36,14 @@ const member = fieldsOf(nodeAnswer, ["id", "name", "state", "version", "http", "
 /** The verb `doctor`. */
 export const doctorVerb: Verb = {
   group: "This computer",
-  usage: "doctor",
+  usage: "doctor [--check-index | --rebuild-index]",
   help: "checks this machine and the pool, and suggests fixes",
-  examples: ["doctor"],
+  examples: ["doctor", "doctor --check-index"],
+  flags: { "check-index": "switch", "rebuild-index": "switch" },
+  flagHelp: {
+    "--check-index": "compares the node's file index with its catalog, and repairs it",
+    "--rebuild-index": "rebuilds the node's file index; the node keeps serving requests",
+  },
   run: doctor,
 };
 
@@ -76,6 +82,7 @@ async function aboutNode(command: Command): Promise<Examined> {
     { what: "node", state: "good", found },
     clock,
     ...await examinePool(report, { members: items }),
+    ...await aboutIndex(command),
   ];
   return { findings, health: report };
 }

@@ -103,7 +103,8 @@ export function memoryDatabase({ steps }: Migrations = catalogMigrations): Datab
   const prepare = cacheStatements(sqlite);
   const bound = (params: readonly SqlValue[]) =>
     params.map((value) => Number.isSafeInteger(value) ? BigInt(value as number) : value);
-  const used: Pick<Database, "read" | "readOne" | "write"> = {
+  const used: Pick<Database, "read" | "readOne" | "write" | "whenCached"> = {
+    whenCached: (reads) => reads(),
     read: <Row>(sql: string, ...params: SqlValue[]) => prepare(sql).all(...bound(params)) as Row[],
     readOne: <Row>(sql: string, ...params: SqlValue[]) => used.read<Row>(sql, ...params)[0],
     write(statements) {

@@ -5,6 +5,10 @@ import { searchNamesMax } from "../../../../../shared/base/limits.ts";
 import { findNames } from "../../../../../server/engine/names/name_search.ts";
 
 const value = { stamp: [0, 0], body: new Uint8Array() };
+/** These tests cover the scan that answers while the file index is being built. */
+const index = {
+  read: (_: unknown, query: (call: unknown, isWhole: boolean) => unknown) => query(null, false),
+};
 
 /** A catalog that has only names, sorted like the table. */
 function shelf(names: readonly string[]) {
@@ -15,6 +19,7 @@ function shelf(names: readonly string[]) {
     sorted.filter((name) => name.startsWith(prefix) && (after === undefined || name > after))
       .slice(0, limit);
   return {
+    index,
     looked: () => looked,
     level: (_kind: unknown, query: Parameters<typeof page>[0]) => page(query).map(entry),
     namesOnly: (_kind: unknown, query: Parameters<typeof page>[0]) => {
@@ -71,6 +76,7 @@ Deno.test("findNames() ends after a bounded number of names and goes on from the
       const from = after === undefined ? 0 : Number(after) - 1e6 + 1;
       return names.slice(from, from + limit);
     },
+    index,
     get: () => ({ value }),
   } as unknown as Parameters<typeof findNames>[0];
   const query = { prefix: "", words: [String(1e6 + searchNamesMax + 7)], limit: 10 };

@@ -1,0 +1,55 @@
+// How much of the trash a visitor can see, restore and purge. Permissions, ownership and holds all
+// apply to whole prefixes, so each figure is a sum of a few folder totals.
+
+import { undefinedIf } from "../../../../shared/base/errors.ts";
+import { purgeLimitOf } from "../../../../shared/files/purge_rights.ts";
+import type { TrashSelection } from "../../../../shared/files/trash_level.ts";
+import { totalOf } from "../../../../shared/names/folder_level.ts";
+import { type Action, allowedBelow, homeOf, may } from "../../../../shared/people/rights.ts";
+import type { TrashView } from "../../../../web/pages/files/trash.tsx";
+import type { Services } from "../../app/services.ts";
+
+type Total = TrashView["total"];
+
+/** The figures of the trash below a prefix. @throws as Pool.trashSize() */
+export async function trashTotals(
+  { pool, caller, undoFor }: Services,
+  prefix: string,
+): Promise<Pick<TrashView, "total" | "foreign" | "held" | "mayRestoreAll" | "mayChange">> {
+  const total = await pool.trashSize(prefix);
+  const sizeOf = async (folder: string, selection: TrashSelection = {}): Promise<Total> =>
+    await undefinedIf("forbidden", pool.trashSize(folder, selection)) ?? totalOf([]);
+  const sum = async (folders: readonly string[], read: (folder: string) => Promise<Total>) =>
+    totalOf(await Promise.all(folders.map((folder) => read(folder))));
+  const allowed = (action: Action, below: string): string[] =>
+    allowedBelow(caller, { action, prefix: below }).filter((one) => may(caller, action, one));
+  const owned = [homeOf(caller) ?? [], caller.inherited ?? []].flat();
+  const purgeable = (below: string, since?: number): Promise<Total> =>
+    sum(allowed("delete", below), async (folder) => {
+      const by = purgeLimitOf(caller, folder);
+      // In their own folders, users may also purge what others deleted.
+      const ofOthers = await sum(
+        owned.filter((home) => by !== undefined && home.startsWith(folder)),
+        async (home) => subtract(await sizeOf(home, { since }), await sizeOf(home, { by, since })),
+      );
+      return totalOf([await sizeOf(folder, { by, since }), ofOthers]);
+    });
+  const held = await Promise.all([...undoFor(caller).heldSince()].map(([folder, since]) => {
+    if (prefix.startsWith(folder)) return purgeable(prefix, since);
+    return folder.startsWith(prefix) ? purgeable(folder, since) : totalOf([]);
+  }));
+  const restorable = (await sum(allowed("create", prefix), sizeOf)).files;
+  return {
+    total,
+    foreign: subtract(total, await purgeable(prefix)),
+    held: totalOf(held).files,
+    mayRestoreAll: restorable >= total.files,
+    mayChange: restorable > 0 || (await sum(allowed("delete", prefix), sizeOf)).files > 0,
+  };
+}
+
+/** The totals are read one after another, so concurrent deletions can make a part the larger. */
+function subtract(whole: Total, part: Total): Total {
+  const rest = (of: keyof Total) => Math.max(0, whole[of] - part[of]);
+  return { files: rest("files"), bytes: rest("bytes") };
+}

@@ -1,0 +1,39 @@
+// The part of `doctor` that reports, checks or rebuilds a node's file index.
+
+import { allFieldsOf } from "../../../../shared/api/fields.ts";
+import { fileIndexAnswer } from "../../../../shared/api/node_answers.ts";
+import { undefinedIf } from "../../../../shared/base/errors.ts";
+import type { Finding } from "../../../../shared/health/finding.ts";
+import { waitFor } from "../../../../shared/peer/wait.ts";
+import { readShape } from "../../../../web/client/answer_shape.ts";
+import type { Command } from "../base/command.ts";
+
+const what = "file index";
+const pollMs = 250;
+
+/** Waits for a requested check or rebuild. @throws {SkyringError} as the client */
+export async function aboutIndex({ client, args: { flags } }: Command): Promise<Finding[]> {
+  const ask = async (method: string, path = "") =>
+    readShape(allFieldsOf(fileIndexAnswer), await client.json(method, `/api/index${path}`));
+  const action = ["rebuild", "check"].find((name) => flags.has(`${name}-index`));
+  let status = await undefinedIf("not_found", action ? ask("POST", `/${action}`) : ask("GET"));
+  if (status === undefined) {
+    const found = "this node's release has no file index";
+    return action ? [{ what, state: "bad", found, todo: "upgrade the node" }] : [];
+  }
+  while (action && (status.state === "building" || status.state === "checking")) {
+    await waitFor(pollMs);
+    status = await ask("GET");
+  }
+  const { state, problem } = status;
+  if (state === "failed") {
+    const todo = "check the node's disk and free space, then run `skyring doctor --rebuild-index`";
+    return [{ what, state: "bad", found: problem ?? state, todo }];
+  }
+  if (state === "building") {
+    return [{ what, state: "warning", found: "being built; the dashboard may omit some files" }];
+  }
+  if (action && problem) return [{ what, state: "warning", found: `repaired: ${problem}` }];
+  const found = action === "check" ? "matches the catalog" : action ? "rebuilt" : state;
+  return [{ what, state: "good", found }];
+}

@@ -1,0 +1,302 @@
+// The file index: folder totals, sort orders, recent changes, the trash, search and CID lookups,
+// derived from the catalog. It has its own SQLite file and thread, so neither its writes nor its
+// cold reads delay a consensus commit or the main thread.
+//
+//   catalog commit -> record() -> batch -> worker: open transaction -> commit with the fingerprint
+//
+// Invariants: a query first sends all recorded changes, so it sees exactly the catalog's state. The
+// file is trusted at startup only if its fingerprint equals the catalog's. Otherwise, as after a
+// crash or a run of an earlier release, it is compared with the catalog (index_build.ts).
+
+import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
+import { MiB } from "../../../shared/base/limits.ts";
+import { IndexBuild, type IndexCall, type IndexSource } from "./index_build.ts";
+import { type IndexFault, IndexStore } from "./index_store.ts";
+import { IndexThread } from "./index_thread.ts";
+import type { Cutoffs, IndexChange } from "./index_writer.ts";
+
+/** The name of the index in a data folder. */
+export const indexFileName = "index.db";
+
+export interface IndexFile {
+  readonly path: string;
+  /** Lets versions expire in the background, so that no query finds a large backlog. */
+  readonly cutoffs: () => Cutoffs;
+  readonly onError: (message: string) => void;
+}
+
+export interface IndexStatus {
+  readonly state: "ready" | "building" | "checking" | "failed";
+  /** Why the index has failed, or what the last check found and repaired. */
+  readonly problem?: string;
+}
+
+/** The time between opening the file and its next failure. */
+interface Session {
+  opened: Promise<void>;
+  /** Undefined if the file matched the catalog when it was opened. */
+  build: IndexBuild | undefined;
+}
+
+const batchChanges = 1_000;
+const commitDelayMs = 5_000;
+/** If the worker falls further behind, changes are dropped and recovered by a comparison. */
+const backlogBytesMax = 16 * MiB;
+const changeOverheadBytes = 400;
+/** A request that accepts partial results waits for this much of a build: about half a second. */
+const awaitedPagesMax = 10;
+/** After this many failures within `retryMs`, requests fail without reopening the file. */
+const attemptsMax = 3;
+const retryMs = 30_000;
+
+/** The index of one catalog. Asynchronous methods throw {SkyringError} unavailable, stopped. */
+export class FileIndex {
+  readonly #source: IndexSource;
+  readonly #file: IndexFile | undefined;
+  readonly #store: IndexStore | IndexThread;
+  #session: Session | undefined;
+  /** Before a session, the catalog state to which `#pending` applies; undefined if unknown. */
+  #baseline: string | undefined;
+  readonly #pending: IndexChange[] = [];
+  #backlogBytes = 0;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  #fault: IndexFault | undefined;
+  #failures: { readonly at: number; readonly message: string }[] = [];
+  #checking: Promise<void> | undefined;
+  #finding: string | undefined;
+  #isClosed = false;
+  #generation = 0;
+
+  /** Without a file, the index is built in this thread's memory on first use. */
+  constructor(source: IndexSource, file?: IndexFile) {
+    this.#source = source;
+    this.#file = file;
+    this.#store = file ? new IndexThread() : new IndexStore();
+  }
+
+  /** Changes whenever results may change without a call to the catalog's listeners. */
+  get generation(): number {
+    return this.#generation;
+  }
+
+  /** Call once the catalog is open, before its first change. */
+  start(): void {
+    if (this.#file) this.#baseline = this.#source.fingerprint();
+    this.#scheduleCommit();
+  }
+
+  /** Takes the file changes of a catalog commit, even if there are none. Never throws. */
+  record(changes: readonly IndexChange[]): void {
+    this.#scheduleCommit();
+    if (this.#isClosed || this.#session === undefined && this.#baseline === undefined) return;
+    if (this.#backlogBytes > backlogBytesMax) return this.invalidate();
+    this.#backlogBytes += bytesOf(changes);
+    // The catalog does not tell its listeners about expired tombstones.
+    if (changes.some((change) => typeof change === "string")) this.#generation++;
+    for (const change of changes) this.#pending.push(change);
+    if (this.#pending.length >= batchChanges) this.#flush(this.#session ?? this.#open());
+  }
+
+  /** Starts a new comparison, because the catalog has changed in unreported ways. Never throws. */
+  invalidate(): void {
+    this.#generation++;
+    this.#baseline = undefined;
+    this.#backlogBytes -= bytesOf(this.#pending.splice(0));
+    if (this.#session) this.#session.build = this.#newBuild(this.#session);
+    this.#scheduleCommit();
+  }
+
+  /** Runs queries that accept partial results. `isWhole` is false if names may be missing. */
+  read<Result>(
+    prefixes: readonly string[],
+    query: (call: IndexCall, isWhole: boolean) => Promise<Result>,
+  ): Promise<Result> {
+    return this.#query({ prefixes, pagesMax: awaitedPagesMax }, query);
+  }
+
+  /** Runs queries once the index is complete below the prefixes, however long that takes. */
+  readComplete<Result>(
+    prefixes: readonly string[],
+    query: (call: IndexCall) => Promise<Result>,
+  ): Promise<Result> {
+    return this.#query({ prefixes, pagesMax: Infinity }, query);
+  }
+
+  /** Indexes one name per child of a folder, so that a partial listing shows every child. */
+  async addChildren(prefix: string): Promise<void> {
+    const names = await this.#source.children(prefix);
+    await this.#source.betweenMerges(() => this.record(this.#source.records(names)));
+  }
+
+  /** Never rejects. */
+  async status(): Promise<IndexStatus> {
+    if (this.#checking) return { state: "checking" };
+    try {
+      const isWhole = await this.read([""], (_, isWhole) => Promise.resolve(isWhole));
+      const state = isWhole ? "ready" : "building";
+      return { state, ...this.#finding !== undefined && { problem: this.#finding } };
+    } catch (error) {
+      return { state: "failed", problem: messageOf(error) };
+    }
+  }
+
+  /** Compares everything with the catalog and repairs it. Never rejects; see status(). */
+  check(): Promise<void> {
+    this.#finding = undefined;
+    return this.#checking ??= this.readComplete([""], async (call) => {
+      const comparison = new IndexBuild(this.#source, call);
+      await comparison.cover("");
+      const inconsistency = await call("findInconsistency", undefined);
+      if (inconsistency !== undefined) this.rebuild();
+      this.#generation++;
+      const differs = comparison.corrected > 0 ? "some names were outdated" : undefined;
+      this.#finding ??= inconsistency ?? differs;
+    }).catch((error) => void (this.#finding = messageOf(error)))
+      .finally(() => this.#checking = undefined);
+  }
+
+  /** Deletes the file, and builds it again in the background. Never throws. */
+  rebuild(): void {
+    [this.#session, this.#fault, this.#finding] = [undefined, "damaged", undefined];
+    this.#failures = [];
+    this.invalidate();
+  }
+
+  /** Commits and stops the worker. Never rejects. */
+  async close(): Promise<void> {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    clearTimeout(this.#timer);
+    // Without this commit, the next start would have to compare all names.
+    const hasChanged =
+      (this.#baseline ?? this.#source.fingerprint()) !== this.#source.fingerprint();
+    const session = this.#session ?? (hasChanged ? this.#open() : undefined);
+    if (session) {
+      await this.#commit(session).then(() => this.#callIn(session)("close", undefined))
+        .catch(alreadyReported);
+    }
+    this.#session = undefined;
+    this.#store.close();
+  }
+
+  async #query<Result>(
+    { prefixes, pagesMax }: { readonly prefixes: readonly string[]; readonly pagesMax: number },
+    query: (call: IndexCall, isWhole: boolean) => Promise<Result>,
+  ): Promise<Result> {
+    while (true) {
+      const session = this.#currentSession();
+      try {
+        await session.opened;
+        const { build } = session;
+        let isWhole = true;
+        if (build?.isDone === false) {
+          for (const prefix of prefixes) isWhole &&= await build.cover(prefix, pagesMax);
+        }
+        const isCurrent = build === session.build;
+        if (!isCurrent && pagesMax === Infinity) continue;
+        return await query(this.#callIn(session), isWhole && isCurrent);
+      } catch (error) {
+        if (session === this.#session) throw error;
+      }
+    }
+  }
+
+  #currentSession(): Session {
+    if (this.#isClosed) {
+      throw new SkyringError("stopped", "Cannot list files: the node is stopping");
+    }
+    if (this.#session) return this.#session;
+    this.#failures = this.#failures.filter(({ at }) => performance.now() - at < retryMs);
+    const failure = this.#failures[attemptsMax - 1];
+    if (failure !== undefined) throw unavailable(failure.message);
+    return this.#open();
+  }
+
+  #open(): Session {
+    const session: Session = this.#session = { opened: Promise.resolve(), build: undefined };
+    const [call, baseline] = [this.#callIn(session), this.#baseline];
+    const build = session.build = this.#newBuild(session);
+    const pending = this.#pending.splice(0);
+    session.opened = call("open", { path: this.#file?.path, fault: this.#fault }).then((saved) => {
+      if (saved === baseline && session.build === build) session.build = undefined;
+      else this.#scheduleCommit(0);
+    });
+    session.opened.catch(alreadyReported);
+    if (this.#file) call("expire", this.#file.cutoffs()).catch(alreadyReported);
+    for (const change of pending) this.#pending.push(change);
+    [this.#baseline, this.#fault] = [undefined, undefined];
+    return session;
+  }
+
+  #newBuild(session: Session): IndexBuild {
+    return new IndexBuild(this.#source, this.#callIn(session));
+  }
+
+  #callIn(session: Session): IndexCall {
+    return async (operation, argument) => {
+      if (session !== this.#session) throw unavailable("it was closed");
+      this.#flush(session);
+      const reply = await this.#store.handle([operation, argument]);
+      if ("result" in reply) return reply.result as never;
+      if (reply.fault !== "query" && session === this.#session) {
+        this.#file?.onError(reply.message);
+        this.#failures.push({ at: performance.now(), message: reply.message });
+        [this.#session, this.#fault] = [undefined, reply.fault];
+        if (this.#checking) this.#finding = reply.message;
+        this.invalidate();
+      }
+      throw unavailable(reply.message);
+    };
+  }
+
+  #flush(session: Session): void {
+    if (this.#pending.length === 0) return;
+    const changes = this.#pending.splice(0);
+    const bytes = bytesOf(changes);
+    this.#callIn(session)("apply", changes).catch(alreadyReported)
+      .finally(() => this.#backlogBytes -= bytes);
+  }
+
+  /** An idle node sets no timer, so its disk can sleep. */
+  #scheduleCommit(delayMs = commitDelayMs): void {
+    if (!this.#file || this.#isClosed || this.#timer !== undefined && delayMs > 0) return;
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(async () => {
+      this.#timer = undefined;
+      if (!await this.#commitAndBuild().catch(() => false)) this.#scheduleCommit();
+    }, delayMs);
+    Deno.unrefTimer(Number(this.#timer));
+  }
+
+  /** @returns whether the file now matches the catalog */
+  async #commitAndBuild(): Promise<boolean> {
+    const session = this.#currentSession();
+    const isSaved = await this.#commit(session);
+    const { build } = session;
+    // A failed build continues after the next commit.
+    build?.runWhile(() => build === session.build && !this.#isClosed).catch(alreadyReported);
+    return isSaved;
+  }
+
+  async #commit(session: Session): Promise<boolean> {
+    await session.opened;
+    const call = this.#callIn(session);
+    if (this.#file) await call("expire", this.#file.cutoffs());
+    const isComplete = session.build?.isDone ?? true;
+    return await call("commit", isComplete ? this.#source.fingerprint() : null) && isComplete;
+  }
+}
+
+function bytesOf(changes: readonly IndexChange[]): number {
+  const sizeOf = (change: IndexChange) =>
+    (typeof change === "string" ? change : change.body).length;
+  return changes.reduce((sum, change) => sum + sizeOf(change) + changeOverheadBytes, 0);
+}
+
+function unavailable(reason: string): SkyringError {
+  const text = `Cannot use this node's file index: ${reason}`;
+  return new SkyringError("unavailable", text, { retriable: true });
+}
+
+/** A failed operation has logged its error and scheduled the recovery before it rejects. */
+function alreadyReported(): void {}

@@ -1,0 +1,105 @@
+// Brings the index up to date with the catalog, a page at a time. Pages whose version marks match
+// are skipped, so one procedure serves a first build, recovery after a crash, and a check.
+//
+// Live changes reach the index throughout, so a range that was compared once stays correct. A
+// request can therefore have its own prefix compared ahead of the rest.
+
+import { RecentMap } from "../../../shared/base/recent_map.ts";
+import type { IndexOperations, NameRange } from "./index_store.ts";
+import { prefixRange } from "./index_tables.ts";
+import type { IndexedRecord } from "./record_facts.ts";
+
+/** Runs an operation after all earlier changes. @throws {SkyringError} unavailable, internal */
+export type IndexCall = <Name extends keyof IndexOperations>(
+  operation: Name,
+  argument: Parameters<IndexOperations[Name]>[0],
+) => Promise<ReturnType<IndexOperations[Name]>>;
+
+/** The catalog as the index reads it. Each `last` is undefined on the final page. */
+export interface IndexSource {
+  /** Identifies the state after the last reported change. */
+  fingerprint(): string;
+  /** The concatenated marks of a range's first page; undefined if they cannot be read cheaply. */
+  marks(range: NameRange): Promise<{ marks: string; last: string | undefined } | undefined>;
+  page(prefix: string, after?: string): { records: IndexedRecord[]; last: string | undefined };
+  /** The first name below each of a folder's first children. */
+  children(prefix: string): Promise<string[]>;
+  records(names: readonly string[]): IndexedRecord[];
+  /** Runs a read that sees exactly the changes that have been reported. */
+  betweenMerges<Result>(read: () => Result): Promise<Result>;
+}
+
+interface Pass {
+  after: string | undefined;
+  isDone: boolean;
+  /** The work done so far, in rewritten pages. */
+  effort: number;
+  running?: Promise<void> | undefined;
+}
+
+const matchingPageEffort = 0.1;
+const passesMax = 1_000;
+
+/** One comparison of an index with its catalog. Methods throw as the source and the index do. */
+export class IndexBuild {
+  readonly #source: IndexSource;
+  readonly #call: IndexCall;
+  readonly #all: Pass = { after: undefined, isDone: false, effort: 0 };
+  readonly #ahead = new RecentMap<string, Pass>(passesMax);
+  /** How many names were missing, outdated or surplus. */
+  corrected = 0;
+
+  constructor(source: IndexSource, call: IndexCall) {
+    this.#source = source;
+    this.#call = call;
+  }
+
+  get isDone(): boolean {
+    return this.#all.isDone;
+  }
+
+  /** Compares a prefix, with about `pagesMax` pages of work. @returns whether it is complete */
+  async cover(prefix: string, pagesMax = Infinity): Promise<boolean> {
+    const pass = prefix === ""
+      ? this.#all
+      : this.#ahead.get(prefix) ?? { after: undefined, isDone: false, effort: 0 };
+    this.#ahead.set(prefix, pass);
+    while (!pass.isDone && !this.isDone) {
+      if (pass.effort >= pagesMax) return false;
+      await this.#step(prefix, pass);
+    }
+    return true;
+  }
+
+  /** Compares all names, for as long as the result is needed. */
+  async runWhile(isNeeded: () => boolean): Promise<void> {
+    while (!this.isDone && isNeeded()) await this.#step("", this.#all);
+  }
+
+  #step(prefix: string, pass: Pass): Promise<void> {
+    return pass.running ??= this.#comparePage(prefix, pass).finally(() => pass.running = undefined);
+  }
+
+  async #comparePage(prefix: string, pass: Pass): Promise<void> {
+    // Names never contain NUL, so this suffix gives the next possible name.
+    const rangeTo = (last: string | undefined): NameRange => ({
+      from: pass.after === undefined ? prefix : `${pass.after}\x01`,
+      to: last === undefined ? prefixRange(prefix)[1] : `${last}\x01`,
+    });
+    const advance = (last: string | undefined, effort: number): void => {
+      [pass.after, pass.isDone, pass.effort] = [last, last === undefined, pass.effort + effort];
+    };
+    const expected = await this.#source.marks(rangeTo(undefined));
+    if (expected && expected.marks === await this.#call("readMarks", rangeTo(expected.last))) {
+      return advance(expected.last, matchingPageEffort);
+    }
+    // The reply is awaited outside, so that catalog writes never wait for the index.
+    const { last, replaced } = await this.#source.betweenMerges(() => {
+      const { records, last } = this.#source.page(prefix, pass.after);
+      return { last, replaced: this.#call("replaceRange", { ...rangeTo(last), records }) };
+    });
+    const corrected = await replaced;
+    this.corrected += corrected;
+    advance(last, 1);
+  }
+}

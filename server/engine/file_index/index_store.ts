@@ -1,0 +1,167 @@
+// An open index file and the operations on it. Changes stay in one open transaction until commit(),
+// so queries see them at once, while a page that changes often is written only once per commit.
+//
+// Invariant: after a failed write or damage, every operation fails until the next open(). Otherwise
+// a request that was already queued could read or commit an index that has missed a change.
+
+import { rmSync } from "node:fs";
+import { dirname } from "node:path";
+import { diskReserveBytes } from "../../../shared/base/disk_limits.ts";
+import { KiB, MiB } from "../../../shared/base/limits.ts";
+import { freeBytes } from "../../platform/disk/disk_space.ts";
+import { inMemoryBytesMax } from "../../platform/disk/memory_tables.ts";
+import { failureOf, isFailedWrite } from "../../platform/disk/sqlite_failure.ts";
+import { folderQueries } from "./folder_queries.ts";
+import { findInconsistency } from "./index_check.ts";
+import { IndexTables } from "./index_tables.ts";
+import { type Cutoffs, type IndexChange, IndexWriter } from "./index_writer.ts";
+import { nameQueries } from "./name_queries.ts";
+import type { IndexedRecord } from "./record_facts.ts";
+import { trashQueries } from "./trash_queries.ts";
+
+/** The names from `from` up to, but excluding, `to`. */
+export interface NameRange {
+  readonly from: string;
+  readonly to: string;
+}
+
+/** Why an operation failed. Only `query` leaves the index usable. */
+export type IndexFault = "query" | "full" | "damaged";
+
+const queries = { ...folderQueries, ...trashQueries, ...nameQueries, findInconsistency, readMarks };
+
+type Command = "open" | "apply" | "replaceRange" | "expire" | "commit" | "close";
+
+/** Every operation, as a function of its one argument. */
+export type IndexOperations =
+  & Pick<IndexStore, Command>
+  & {
+    [Name in keyof typeof queries]: (
+      argument: Parameters<typeof queries[Name]>[1],
+    ) => ReturnType<typeof queries[Name]>;
+  };
+export type IndexRequest = readonly [operation: keyof IndexOperations, argument: unknown];
+export type IndexReply =
+  | { readonly result: unknown }
+  | { readonly fault: IndexFault; readonly message: string };
+
+/** Large enough for the `contents` table of a million files, which is written in random order. */
+const cacheBytes = 24 * MiB;
+/** Free space does not reveal a full disk quota, so commits pause this long after a refusal. */
+const fullPauseMs = 600_000;
+
+/** The index as its worker thread sees it. */
+export class IndexStore {
+  #state: { readonly tables: IndexTables; readonly writer: IndexWriter } | undefined;
+  #path: string | undefined;
+  #pausedUntil = 0;
+
+  /** Runs one operation. Never throws. */
+  handle([operation, argument]: IndexRequest): IndexReply {
+    const query = Reflect.get(queries, operation);
+    try {
+      if (query) return { result: query(this.#opened().tables, argument) };
+      return { result: this[operation as Command](argument as never) };
+    } catch (thrown) {
+      const { kind, message } = failureOf(thrown);
+      if (query && this.#state && kind === "statement") return { fault: "query", message };
+      this.close();
+      return { fault: isFull(thrown) ? "full" : "damaged", message };
+    }
+  }
+
+  /**
+   * Opens the file, after deleting it if the last fault was damage. Without a path, or without
+   * space for a new file, the index is in memory. @returns the fingerprint of the last commit
+   */
+  open({ path, fault }: {
+    readonly path: string | undefined;
+    readonly fault: IndexFault | undefined;
+  }): string | null {
+    this.close();
+    this.#path = path;
+    if (fault === "full") this.#pausedUntil = performance.now() + fullPauseMs;
+    if (fault === "damaged" && path !== undefined) {
+      for (const file of [`${path}-wal`, path]) rmSync(file, { force: true });
+    }
+    let tables: IndexTables;
+    try {
+      tables = new IndexTables(path ?? ":memory:");
+    } catch (thrown) {
+      // Damage was just deleted, so a failure now means that no file can be created.
+      if (!isFull(thrown) && fault !== "damaged") throw thrown;
+      [tables, this.#path] = [new IndexTables(":memory:"), undefined];
+      tables.exec(`PRAGMA max_page_count = ${inMemoryBytesMax / (4 * KiB)}`);
+    }
+    this.#state = { tables, writer: new IndexWriter(tables) };
+    this.#adaptToFreeSpace();
+    return tables.get<{ fingerprint: string | null }>("SELECT * FROM state")?.fingerprint ?? null;
+  }
+
+  apply(changes: readonly IndexChange[]): number {
+    return this.#opened().writer.apply(changes);
+  }
+
+  /** Makes these the only records in a range. @returns how many names changed */
+  replaceRange(
+    { from, to, records }: NameRange & { readonly records: readonly IndexedRecord[] },
+  ): number {
+    const sql = `SELECT name FROM names WHERE name >= ? AND name < ?
+      AND name NOT IN (SELECT value FROM json_each(?)) LIMIT 1000`;
+    const kept = JSON.stringify(records.map(({ name }) => name));
+    for (let removed = 0;;) {
+      const surplus = this.#opened().tables.all<{ name: string }>(sql, from, to, kept);
+      if (surplus.length === 0) return removed + this.apply(records);
+      removed += this.apply(surplus.map(({ name }) => name));
+    }
+  }
+
+  expire(cutoffs: Cutoffs): void {
+    this.#opened().writer.expire(cutoffs);
+  }
+
+  /**
+   * Saves all changes, unless the disk is nearly full. @returns whether it did
+   * @param fingerprint the state of the catalog that the index equals; null during a build
+   */
+  commit(fingerprint: string | null): boolean {
+    const { tables } = this.#opened();
+    if (!this.#adaptToFreeSpace()) return false;
+    tables.run("UPDATE state SET fingerprint = ?1 WHERE fingerprint IS NOT ?1", fingerprint);
+    tables.exec("COMMIT; BEGIN");
+    return true;
+  }
+
+  close(): void {
+    this.#state?.tables.close();
+    this.#state = undefined;
+  }
+
+  /**
+   * The last free space is reserved for deletions, so on a full disk changes stay in a larger
+   * cache. @returns whether the index may write
+   */
+  #adaptToFreeSpace(): boolean {
+    const mayWrite = this.#path === undefined || performance.now() >= this.#pausedUntil &&
+        freeBytes(dirname(this.#path)) > diskReserveBytes + 2 * cacheBytes;
+    const bytes = mayWrite ? cacheBytes : inMemoryBytesMax;
+    this.#opened().tables.exec(`PRAGMA cache_size = ${-bytes / KiB}`);
+    return mayWrite;
+  }
+
+  #opened(): { readonly tables: IndexTables; readonly writer: IndexWriter } {
+    if (this.#state === undefined) throw new Error("the index is closed");
+    return this.#state;
+  }
+}
+
+/** The concatenated marks of a range, in name order. */
+function readMarks(tables: IndexTables, { from, to }: NameRange): string {
+  const sql = `SELECT group_concat(mark, '') AS marks
+    FROM (SELECT mark FROM names WHERE name >= ? AND name < ? ORDER BY name)`;
+  return tables.get<{ marks: string | null }>(sql, from, to)?.marks ?? "";
+}
+
+function isFull(thrown: unknown): boolean {
+  return failureOf(thrown).kind === "full" || isFailedWrite(thrown);
+}

@@ -1,0 +1,134 @@
+// Index queries that find names by words or by content, and read quota usage.
+
+import { foldName } from "../../../shared/base/name.ts";
+import { hiddenFrom } from "../../../shared/names/own_names.ts";
+import { folderPart, type IndexTables, prefixRange, type Tree } from "./index_tables.ts";
+import { contentHash, type IndexedRecord } from "./record_facts.ts";
+
+/** A search for the names whose paths contain all the words, ignoring case and accents. */
+export interface WordQuery {
+  readonly table: "names" | "folders";
+  readonly tree: Tree;
+  readonly prefix: string;
+  readonly words: readonly string[];
+  readonly after?: string | undefined;
+}
+
+/** The matches among a limited number of rows, and where to continue; undefined at the end. */
+export interface SearchSlice<Cursor> {
+  readonly names: string[];
+  readonly next: Cursor | undefined;
+}
+
+/** More trigrams rarely exclude further names, and each one costs an index lookup. */
+const trigramsMax = 24;
+
+/** The queries of this file, by their operation names. */
+export const nameQueries = {
+  scanNames,
+  matchNames,
+  readFiles,
+  readByContent,
+  readUsage,
+  isSharedByRename,
+};
+
+/** Searches the next `rows` names in byte order. */
+function scanNames(
+  tables: IndexTables,
+  query: WordQuery & { readonly rows: number },
+): SearchSlice<string> {
+  const { table, tree, prefix, after = "", rows } = query;
+  const [from, to] = prefixRange(prefix);
+  // SQLite rules out most names much faster than JavaScript, but folds only ASCII. Wildcards in the
+  // word merely let more names through.
+  const [longest] = query.words.map(foldName).sort((one, other) => other.length - one.length);
+  const mayMatch = "tree = ?5 AND (name LIKE ?6 OR length(name) < octet_length(name))";
+  const sql = `SELECT json_group_array(name) FILTER (WHERE ${mayMatch}) AS names, count(*) AS count,
+    max(name) AS last FROM (SELECT name, tree FROM ${table} INDEXED BY ${table}_path
+      WHERE name >= max(?1, ?3) AND name < ?2 AND name <> ?3 ORDER BY name LIMIT ?4)`;
+  return sliceOf(tables.get(sql, from, to, after, rows, tree, `%${longest}%`), query);
+}
+
+/**
+ * Searches the next `rows` candidates of the trigram index, which are not in name order.
+ * @returns undefined if all words are too short to have a trigram
+ */
+function matchNames(
+  tables: IndexTables,
+  query: WordQuery & {
+    readonly rows: number;
+    readonly afterId: number;
+    /** Set once the caller has enough matches that sort before this name. */
+    readonly before: string | undefined;
+  },
+): SearchSlice<number> | undefined {
+  const { table, tree, prefix, words, after = "", afterId, rows } = query;
+  const trigrams = words.flatMap((word) => [...foldName(word).matchAll(/(?=(\P{C}{3}))/gu)])
+    .map(([, trigram = ""]) => `"${trigram.replaceAll('"', '""')}"`);
+  if (trigrams.length === 0) return undefined;
+  const step = Math.ceil(trigrams.length / trigramsMax);
+  const match = trigrams.filter((_, at) => at % step === 0).join(" ");
+  const sql = `SELECT json_group_array(name)
+      FILTER (WHERE tree = ? AND name >= ? AND name < ? AND name > ?) AS names,
+      count(*) AS count, max(id) AS last
+    FROM ${table} WHERE id IN (
+      SELECT rowid FROM ${table}_text WHERE ${table}_text MATCH ? AND rowid > ? LIMIT ?)`;
+  const to = query.before ?? prefixRange(prefix)[1];
+  return sliceOf(tables.get(sql, tree, prefix, to, after, match, afterId, rows), query);
+}
+
+function sliceOf<Cursor>(
+  row: { readonly names: string; readonly count: number; readonly last: Cursor } | undefined,
+  { table, prefix, words, rows }: WordQuery & { readonly rows: number },
+): SearchSlice<Cursor> {
+  const [folded, hidden] = [words.map(foldName), hiddenFrom(prefix)];
+  const names = (JSON.parse(row?.names ?? "[]") as string[]).filter((name) => {
+    const path = foldName(name);
+    if (!folded.every((word) => path.includes(word)) || name.startsWith(hidden)) return false;
+    // A word must end in a folder's own name, or every subfolder of a match would match too.
+    const start = table === "folders" ? folderPart(path.slice(0, -1)).length : 0;
+    return folded.some((word) => path.includes(word, start - word.length + 1));
+  });
+  return { names, next: row?.count === rows ? row.last : undefined };
+}
+
+/** The records of those names that are live files. */
+function readFiles(
+  tables: IndexTables,
+  names: readonly string[],
+): { readonly name: string; readonly changedAt: number; readonly body: Uint8Array }[] {
+  const sql = "SELECT name, stamp AS changedAt, body FROM names WHERE name = ? AND deleted = 0";
+  return names.flatMap((name) => tables.all(sql, name));
+}
+
+/** A page of the records below some prefixes that may reference a root CID or other lookup key. */
+function readByContent(tables: IndexTables, { key, prefixes, afterId }: {
+  readonly key: string;
+  readonly prefixes: readonly string[];
+  readonly afterId: number;
+}): (Omit<IndexedRecord, "mark"> & { readonly id: number })[] {
+  const sql = `SELECT id, name, stamp, deleted, body FROM contents CROSS JOIN names ON id = file
+    WHERE hash = ? AND file > ?
+      AND EXISTS (SELECT 1 FROM json_each(?) WHERE substr(name, 1, length(value)) = value)
+    ORDER BY file LIMIT 100`;
+  return tables.all(sql, contentHash(key), afterId, JSON.stringify(prefixes));
+}
+
+/** The bytes below a quota's prefix: those that count, and those of versions and the trash. */
+function readUsage(
+  tables: IndexTables,
+  prefix: string,
+): { readonly bytes: number; readonly spareBytes: number } {
+  const sql = "SELECT bytes, spare AS spareBytes FROM usage WHERE prefix = ?";
+  return { bytes: 0, spareBytes: 0, ...tables.get<object>(sql, prefix) };
+}
+
+/** Whether several renamed versions below a quota's prefix have this content. */
+function isSharedByRename(
+  tables: IndexTables,
+  { prefix, cid }: { readonly prefix: string; readonly cid: string },
+): boolean {
+  const sql = "SELECT 1 FROM renamed WHERE prefix = ? AND cid = ? AND count > 1";
+  return tables.get(sql, prefix, cid) !== undefined;
+}

@@ -1,0 +1,100 @@
+// What one file record contributes to the index. The index removes a record by deriving the same
+// facts again and subtracting them, so they must depend only on the arguments.
+
+import { linksMaxOf } from "../../../shared/blocks/file_layout.ts";
+import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts";
+import { deletedVersionOf } from "../../../shared/files/file_versions.ts";
+import { isFinderFile } from "../../../web/pages/files/file_kind.ts";
+import { folderPart, kinds, type Tree, trees } from "./index_tables.ts";
+
+/** A file record as the index stores it. */
+export interface IndexedRecord {
+  readonly name: string;
+  /** Identifies the record's version, for comparisons with the catalog. */
+  readonly mark: string;
+  readonly stamp: number;
+  readonly deleted: number;
+  readonly body: Uint8Array;
+}
+
+/** How a name appears in a folder tree. */
+export interface TreeItem {
+  readonly tree: Tree;
+  readonly kind: number;
+  readonly size: number;
+  readonly changed: number;
+  /** Null for folder markers, which "Recent" omits. */
+  readonly stored: number | null;
+  readonly author: string;
+  /** The number of earlier versions that have not expired. */
+  readonly versions: number;
+}
+
+export interface RecordFacts {
+  readonly entry: FileEntry;
+  readonly item: TreeItem | undefined;
+  /** The facts apply to every cutoff from `lastExpired` up to, but excluding, `nextExpiring`. */
+  readonly lastExpired: number | null;
+  readonly nextExpiring: number | null;
+  readonly contentHashes: ReadonlySet<number>;
+}
+
+/** The lookup key of all files that have inner blocks below their root. */
+export const deepFilesKey = "deep";
+
+/** The lookup key of files with this base name whose older versions are outside their record. */
+export function pagedVersionsKey(name: string): string {
+  return `paged/${name.slice(folderPart(name).length)}`;
+}
+
+/** A short hash (FNV-1a) keeps the randomly accessed table small. Callers verify each match. */
+export function contentHash(key: string): number {
+  let hash = 0x811c9dc5;
+  for (let at = 0; at < key.length; at++) hash = Math.imul(hash ^ key.charCodeAt(at), 0x01000193);
+  return hash;
+}
+
+/** Derives the facts of a record. Versions replaced at or before `cutoff` have expired. */
+export function factsOf(record: IndexedRecord, cutoff: number): RecordFacts {
+  const { name, stamp, deleted, body } = record;
+  const entry = decodeEntry({ body, deleted: deleted === 1, stamp: [stamp, 0] });
+  const { current, expiring, objectVersions } = entry;
+  const keys: string[] = expiring.map(({ cid }) => cid);
+  if (current) keys.push(current.cid);
+  if (current && current.blocks > linksMaxOf(current.chunkBytes)) keys.push(deepFilesKey);
+  for (const item of objectVersions) {
+    if (item.kind !== "marker") keys.push(item.kind === "file" ? item.cid : pagedVersionsKey(name));
+  }
+  const times = expiring.map(({ replacedAt }) => replacedAt).sort((one, other) => one - other);
+  return {
+    entry,
+    item: treeItemOf(record, { entry, cutoff }),
+    lastExpired: times.findLast((time) => time <= cutoff) ?? null,
+    nextExpiring: times.find((time) => time > cutoff) ?? null,
+    contentHashes: new Set(keys.map(contentHash)),
+  };
+}
+
+function treeItemOf(
+  { name, stamp, deleted }: IndexedRecord,
+  { entry, cutoff }: { readonly entry: FileEntry; readonly cutoff: number },
+): TreeItem | undefined {
+  const isMarker = name.endsWith("/");
+  const kept = entry.expiring.filter(({ replacedAt }) => replacedAt > cutoff);
+  if (entry.current !== undefined) {
+    const { size, mtime: changed = stamp, writtenAt = stamp, by: author = "" } = entry.current;
+    const kind = isMarker ? kinds.marker : isFinderFile({ name }) ? kinds.finder : kinds.file;
+    const stored = isMarker ? null : writtenAt;
+    return { tree: trees.live, kind, size, changed, stored, author, versions: kept.length };
+  }
+  const found = deleted === 1 ? deletedVersionOf(entry, kept) : undefined;
+  return found && {
+    tree: trees.trash,
+    kind: isMarker ? kinds.marker : kinds.file,
+    size: found.file.size,
+    changed: found.deletedAt,
+    stored: isMarker ? null : found.deletedAt,
+    author: found.file.deletedBy ?? "",
+    versions: kept.length - 1,
+  };
+}

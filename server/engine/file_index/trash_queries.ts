@@ -1,0 +1,131 @@
+// Index queries for deleted files and earlier versions. They ignore permissions.
+
+import type { TrashRow, TrashSelection } from "../../../shared/files/trash_level.ts";
+import { hiddenFrom } from "../../../shared/names/own_names.ts";
+import {
+  folderPart,
+  type IndexTables,
+  kinds,
+  prefixRange,
+  type StoredFolder,
+  trees,
+} from "./index_tables.ts";
+import type { IndexedRecord } from "./record_facts.ts";
+
+/** The record of a name, without the fields that only the index needs. */
+export type FoundRecord = Pick<IndexedRecord, "name" | "stamp" | "body">;
+
+type DatedName = Pick<TrashRow<never>, "name" | "deletedAt">;
+
+const byName = `names INDEXED BY names_trash
+  WHERE tree = ${trees.trash} AND name >= ? AND name < ? AND NOT (name >= ? AND name < ?)`;
+
+function visibleRange(prefix: string): string[] {
+  return [...prefixRange(prefix), ...prefixRange(hiddenFrom(prefix))];
+}
+
+/** The queries of this file, by their operation names. */
+export const trashQueries = {
+  readTombstones,
+  readTrashSize,
+  readTrashChildren,
+  readDeletionTimes,
+  readTrashRow,
+  readPastSize,
+};
+
+/** The tombstones in the trash below a prefix, newest first. */
+function readTombstones(tables: IndexTables, { prefix, after, limit }: {
+  readonly prefix: string;
+  readonly after?: readonly [stamp: number, name: string] | undefined;
+  readonly limit: number;
+}): FoundRecord[] {
+  const [stamp, name] = after ?? [Number.MAX_SAFE_INTEGER, ""];
+  const [time, rows, params] = prefix === folderPart(prefix)
+    ? [
+      "trash.stamp",
+      "trash CROSS JOIN names ON id = file WHERE folder = ?",
+      [tables.folder(trees.trash, prefix)?.id ?? -1],
+    ]
+    : ["stamp", byName, visibleRange(prefix)];
+  const sql = `SELECT name, ${time} AS stamp, body FROM ${rows}
+    AND ${time} <= ? AND (${time} < ? OR name < ?) ORDER BY ${time} DESC, name DESC LIMIT ?`;
+  return tables.all(sql, ...params, stamp, stamp, name, limit);
+}
+
+/** The number and size of the deleted files and folder markers below a prefix. */
+function readTrashSize(
+  tables: IndexTables,
+  { prefix, by, since }: Pick<TrashSelection, "by" | "since"> & { readonly prefix: string },
+): { readonly files: number; readonly bytes: number } {
+  const [count, rows, params] = prefix === folderPart(prefix) && since === undefined
+    ? ["names", "deleters WHERE folder = ?", [tables.folder(trees.trash, prefix)?.id ?? -1]]
+    : ["1", `${byName} AND changed >= ?`, [...visibleRange(prefix), since ?? 0]];
+  const sql = `SELECT total(${count}) AS files, total(size) AS bytes FROM ${rows}
+    AND author = ifnull(?, author)`;
+  return { files: 0, bytes: 0, ...tables.get<object>(sql, ...params, by ?? null) };
+}
+
+/** The most recently deleted children of a folder, and the number of the others. */
+function readTrashChildren(tables: IndexTables, { folder, except, limit }: {
+  readonly folder: string;
+  /** A subfolder to leave out. */
+  readonly except: string | undefined;
+  readonly limit: number;
+}): { readonly rows: DatedName[]; readonly omitted: number } {
+  const row = tables.folder(trees.trash, folder);
+  if (row === undefined) return { rows: [], omitted: 0 };
+  const sql = `SELECT name, changed AS deletedAt FROM (
+    SELECT name, changed, sort FROM folders WHERE parent = ?1 AND name <> ?3 UNION ALL
+    SELECT name, changed, sort FROM names WHERE parent = ?1 AND kind = ${kinds.file}
+    ORDER BY changed DESC, sort LIMIT ?2)`;
+  const rows = tables.all<DatedName>(sql, row.id, limit, except ?? "");
+  const excepted = except !== undefined && tables.folder(trees.trash, except) ? 1 : 0;
+  return { rows, omitted: row.child_files + row.child_folders - excepted - rows.length };
+}
+
+/** When each of these files was deleted. Folder markers are left out. */
+function readDeletionTimes(tables: IndexTables, names: readonly string[]): DatedName[] {
+  const sql = `SELECT name, changed AS deletedAt FROM names
+    WHERE name = ? AND tree = ${trees.trash} AND kind = ${kinds.file}`;
+  return names.flatMap((name) => tables.all(sql, name));
+}
+
+/** The trash row of a file or folder. A folder with one deleted file includes its record. */
+function readTrashRow(tables: IndexTables, name: string): TrashRow<FoundRecord> | undefined {
+  if (!name.endsWith("/")) return fileRow(tables, name);
+  const folder = tables.folder(trees.trash, name);
+  if (folder === undefined) return undefined;
+  const { id, files, size: bytes, changed: deletedAt } = folder;
+  const sql = "SELECT author FROM deleters WHERE folder = ? AND author <> ''";
+  const deletedBy = new Set(tables.all<{ author: string }>(sql, id).map(({ author }) => author));
+  const isSingle = folder.names === 1 && files === 1;
+  const [file] = isSingle ? readTombstones(tables, { prefix: name, limit: 1 }) : [];
+  return { name, files, bytes, deletedAt, deletedBy, file };
+}
+
+function fileRow(tables: IndexTables, name: string): TrashRow<FoundRecord> | undefined {
+  const row = tables.get<FoundRecord & Pick<StoredFolder, "size" | "changed" | "author">>(
+    `SELECT name, stamp, body, size, changed, author FROM names
+       WHERE name = ? AND tree = ${trees.trash}`,
+    name,
+  );
+  if (row === undefined) return undefined;
+  const { size: bytes, changed: deletedAt, author, ...file } = row;
+  return { name, files: 1, bytes, deletedAt, deletedBy: new Set(author ? [author] : []), file };
+}
+
+/** Counts a folder's earlier versions and deleted files, and looks for S3 object versions. */
+function readPastSize(
+  tables: IndexTables,
+  folder: string,
+): { readonly versions: number; readonly deleted: number; readonly hasKeptVersions: boolean } {
+  const [live, trash] = [tables.folder(trees.live, folder), tables.folder(trees.trash, folder)];
+  const sql = `SELECT 1 FROM names INDEXED BY names_versioned
+    WHERE versioned = 1 AND name >= ? AND name < ? LIMIT 1`;
+  return {
+    versions: (live?.versions ?? 0) + (trash?.versions ?? 0),
+    deleted: trash?.names ?? 0,
+    hasKeptVersions: tables.get(sql, ...prefixRange(folder)) !== undefined,
+  };
+}

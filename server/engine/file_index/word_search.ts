@@ -1,0 +1,32 @@
+// Finds the first names, in byte order, that contain some words. Two methods take turns, and the
+// first to finish wins. The trigram index is fast for rare words, but returns names unordered and
+// so must be read to the end. A scan in name order is fast for common words and small folders.
+
+import { compareAsListed } from "../../../shared/people/rights.ts";
+import type { IndexCall } from "./index_build.ts";
+import type { WordQuery } from "./name_queries.ts";
+
+/** Rows per turn. The upper limit keeps other queries from waiting more than a few milliseconds. */
+const [rowsMin, rowsMax] = [250, 8_000];
+
+/** Up to `limit` matches. Fewer means that there are no more. @throws as `call` */
+export async function searchWords(
+  call: IndexCall,
+  { limit, ...query }: WordQuery & { readonly limit: number },
+): Promise<string[]> {
+  const [scanned, matched]: [string[], string[]] = [[], []];
+  let [after, afterId] = [query.after, 0];
+  for (let rows = rowsMin;; rows = Math.min(2 * rows, rowsMax)) {
+    const scan = await call("scanNames", { ...query, after, rows });
+    if (scanned.push(...scan.names) >= limit || scan.next === undefined) {
+      return scanned.slice(0, limit);
+    }
+    after = scan.next;
+    const match = await call("matchNames", { ...query, afterId, rows, before: matched[limit - 1] });
+    if (match === undefined) continue;
+    matched.push(...match.names);
+    matched.sort(compareAsListed).splice(limit);
+    if (match.next === undefined) return matched;
+    afterId = match.next;
+  }
+}

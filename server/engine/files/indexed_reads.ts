@@ -1,0 +1,102 @@
+// The pool's reads that the file index answers. They use only this node's catalog.
+
+import type { Cid } from "../../../shared/base/ids.ts";
+import { decodeCurrent } from "../../../shared/files/file_entry.ts";
+import type { FileRecord } from "../../../shared/files/file_record.ts";
+import type { FolderRow, LevelPage, LevelQuery } from "../../../shared/names/folder_level.ts";
+import type { RecentChange } from "../../../shared/names/recent_changes.ts";
+import type { FileIndex } from "../file_index/file_index.ts";
+import { folderPart, trees } from "../file_index/index_tables.ts";
+import { deepFilesKey, type IndexedRecord } from "../file_index/record_facts.ts";
+import { searchWords } from "../file_index/word_search.ts";
+import { isOwnName } from "../../../shared/names/own_names.ts";
+
+/** Results that say whether they are complete. They are partial while the index is being built. */
+export interface IndexedList<Item> {
+  readonly items: readonly Item[];
+  readonly isWhole: boolean;
+}
+
+/** A part of Pool. Where a method takes several prefixes, none may contain another. */
+export interface IndexedReads {
+  /** A sorted page of the folders and files directly below a prefix, without Finder's files. */
+  level(prefix: string, query: LevelQuery): Promise<LevelPage>;
+  /** The totals of everything below a prefix. */
+  totals(prefix: string): Promise<FolderRow>;
+  /** The newest uploads, or those among them that came through upload links. */
+  recent(
+    prefixes: readonly string[],
+    kind: "uploads" | "link uploads",
+  ): Promise<IndexedList<RecentChange>>;
+  /** The first folders whose paths contain all the words, at least one in their own name. */
+  findFolders(
+    prefixes: readonly string[],
+    query: { readonly words: readonly string[]; readonly limit: number },
+  ): Promise<IndexedList<FolderRow>>;
+  /** The nearest pictures before and after a file in its folder. */
+  adjacentPictures(name: string): Promise<Record<"previous" | "next", string | undefined>>;
+  /** The current files with a root CID, or all that have inner blocks below their root. */
+  filesByContent(
+    prefixes: readonly string[],
+    key: Cid | typeof deepFilesKey,
+  ): AsyncIterable<FileRecord>;
+}
+
+/** Creates the reads. They throw as Pool. */
+export function createIndexedReads({ catalog: { index }, assertReadable }: {
+  readonly catalog: { readonly index: FileIndex };
+  readonly assertReadable: () => Promise<void>;
+}): IndexedReads {
+  const read: FileIndex["read"] = async (prefixes, query) => {
+    await assertReadable();
+    return await index.read(prefixes, query);
+  };
+  return {
+    level: (prefix, query) =>
+      read([prefix], async (call, isWhole) => {
+        if (!isWhole) await index.addChildren(prefix);
+        const level = await call("readLevel", { ...query, prefix });
+        return { ...level, folders: level.folders.map((row) => marked(row, isWhole)), isWhole };
+      }),
+    totals: (prefix) =>
+      read([prefix], async (call, isWhole) => marked(await call("readTotals", prefix), isWhole)),
+    recent: (prefixes, kind) =>
+      read(prefixes, async (call, isWhole) => (
+        { items: await call("readRecent", { prefixes, kind }), isWhole }
+      )),
+    findFolders: (prefixes, query) =>
+      read(prefixes, async (call, isWhole) => {
+        const search = { ...query, table: "folders", tree: trees.live } as const;
+        const found = prefixes.map((prefix) => searchWords(call, { ...search, prefix }));
+        const names = (await Promise.all(found)).flat().slice(0, query.limit);
+        const rows = await Promise.all(names.map((name) => call("readTotals", name)));
+        return { items: rows.map((row) => marked(row, isWhole)), isWhole };
+      }),
+    adjacentPictures: (name) =>
+      read([folderPart(name)], (call) => call("readAdjacentPictures", name)),
+    async *filesByContent(prefixes, key) {
+      await assertReadable();
+      for await (const { name, deleted, body } of recordsByContent(index, { prefixes, key })) {
+        const file = deleted || isOwnName(name) ? undefined : decodeCurrent(body);
+        if (file !== undefined && (key === deepFilesKey || file.cid === key)) yield file;
+      }
+    },
+  };
+}
+
+/** Every record that references a root CID or other lookup key, and rarely one that does not. */
+export async function* recordsByContent(
+  index: FileIndex,
+  query: { readonly prefixes: readonly string[]; readonly key: string },
+): AsyncGenerator<Omit<IndexedRecord, "mark">> {
+  const pageAfter = (afterId: number) =>
+    index.readComplete(query.prefixes, (call) => call("readByContent", { ...query, afterId }));
+  for (let page = await pageAfter(0); page.length > 0;) {
+    yield* page;
+    page = await pageAfter(page.at(-1)?.id ?? 0);
+  }
+}
+
+function marked(row: FolderRow, isWhole: boolean): FolderRow {
+  return isWhole ? row : { ...row, isPartial: true };
+}

@@ -1,0 +1,69 @@
+// Presents the catalog's file records to the file index.
+
+import { toHex } from "../../../shared/base/hash.ts";
+import { fileKey } from "../../../shared/files/file_record.ts";
+import { type CatalogEntry, type EntryMark, markOf } from "../../../shared/names/catalog_entry.ts";
+import { isSecretName } from "../../../shared/names/own_names.ts";
+import type { Database } from "../../platform/disk/database.ts";
+import type { IndexSource } from "../file_index/index_build.ts";
+import type { IndexedRecord } from "../file_index/record_facts.ts";
+import type { CatalogRows } from "./catalog_rows.ts";
+import type { Fingerprint } from "../../../shared/names/fingerprint_tree.ts";
+
+/** A mark only has to distinguish the versions of one name. */
+const markBytes = 6;
+const pageRows = 500;
+const selectMarks = `SELECT lower(group_concat(hex(substr(id, 1, ${markBytes})), '')) AS marks,
+  max(name) AS last FROM (SELECT id, name FROM catalog
+    WHERE kind = 'file' AND name >= ? AND name < ? ORDER BY name LIMIT ${pageRows})`;
+
+/** Converts an entry for the index. Secret records lose their body, so no query can find them. */
+export function indexedRecord(entry: CatalogEntry, mark: EntryMark = markOf(entry)): IndexedRecord {
+  const { key: { name }, value: { stamp: [stamp], deleted, body } } = entry;
+  // Sending a view to a worker would copy its entire buffer.
+  const isView = body.length < body.buffer.byteLength;
+  return {
+    name,
+    mark: toHex(mark.id.subarray(0, markBytes)),
+    stamp,
+    deleted: Number(deleted),
+    body: isSecretName(name) ? new Uint8Array() : isView ? new Uint8Array(body) : body,
+  };
+}
+
+/** The reads from which an index is built. */
+export function indexSourceOf({ rows, database, fingerprint, betweenMerges }: {
+  readonly rows: CatalogRows;
+  readonly database: Database;
+  readonly fingerprint: () => Fingerprint;
+  readonly betweenMerges: IndexSource["betweenMerges"];
+}): IndexSource {
+  return {
+    fingerprint() {
+      const { count, sum } = fingerprint();
+      return `${count}/${toHex(sum)}`;
+    },
+    async marks({ from, to }) {
+      if (!rows.isSaved) return undefined;
+      type Row = { marks: string | null; last: string };
+      const row = await database.whenCached(() => database.readOne<Row>(selectMarks, from, to));
+      const marks = row?.marks ?? "";
+      return { marks, last: marks.length < 2 * markBytes * pageRows ? undefined : row?.last };
+    },
+    page(prefix, after) {
+      // The prefix itself can be a name, such as a folder's marker.
+      const first = after === undefined ? rows.entry(fileKey(prefix)) : undefined;
+      const page = rows.after({ after: fileKey(after ?? prefix), limit: pageRows })
+        .filter(({ key }) => key.kind === "file" && key.name.startsWith(prefix));
+      const records = [first ?? [], page].flat().map((entry) => indexedRecord(entry));
+      return { records, last: page[pageRows - 1]?.key.name };
+    },
+    async children(prefix) {
+      const page = { prefix, after: undefined, delimiter: "/", limit: pageRows };
+      return (await database.whenCached(() => rows.level("file", page))).map(({ name }) => name);
+    },
+    records: (names) =>
+      names.flatMap((name) => rows.entry(fileKey(name)) ?? []).map((one) => indexedRecord(one)),
+    betweenMerges,
+  };
+}
