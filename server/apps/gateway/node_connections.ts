@@ -31,6 +31,8 @@ export interface NodeConnection {
 export class NodeConnections {
   /** The value of a Host header. */
   readonly host: string;
+  /** When any connection last received data or drained its send buffer, by performance.now(). */
+  progressAt = 0;
   readonly #base: string;
   /** The one that has been idle for longest is first. */
   readonly #idle: NodeConnection[] = [];
@@ -80,6 +82,9 @@ export class NodeConnections {
     };
     socket.once("connect", () => connection.user?.reached());
     socket.on("data", (bytes: Buffer) => connection.user ? connection.user.take(bytes) : end());
+    for (const event of ["data", "drain"]) {
+      socket.on(event, () => this.progressAt = performance.now());
+    }
     socket.on("error", end);
     socket.on("end", () => end());
     socket.on("close", () => end(new Error("it closed the connection")));

@@ -36,7 +36,9 @@ import { nodeAnswer } from "../../../shared/api/node_answers.ts";
 import { fieldsOf, listOf } from "../../../shared/api/fields.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import type { Log } from "../../platform/work/log.ts";
+import { within } from "../../platform/work/until_aborted.ts";
 import { NodeConnections } from "./node_connections.ts";
+import { PollDeadline } from "./poll_deadline.ts";
 
 /** One node as the gateway sees it. */
 export interface KnownNode {
@@ -54,6 +56,7 @@ export interface KnownNode {
   readonly quiet: AbortSignal;
   /** Aborts when it has not answered for a while; replaced when it answers again. */
   readonly gone: AbortSignal;
+  readonly deadline: Pick<PollDeadline, "allowanceMs">;
   /** Connections that wait for the next request. */
   readonly connections: NodeConnections;
 }
@@ -74,6 +77,13 @@ interface Entry {
   state: string | undefined;
   active: number;
   failures: number;
+  readonly deadline: PollDeadline;
+  /**
+   * A distant node whose polls time out, but which is not yet gone. It is used as a last resort.
+   */
+  isLate: boolean;
+  /** The poll in progress. That of a distant node can span several rounds. */
+  polling: Promise<void> | undefined;
   silence: AbortController;
   leaving: AbortController;
   readonly quiet: AbortSignal;
@@ -99,6 +109,8 @@ export interface NodeSetOptions {
   readonly token: string;
   readonly tokenSource?: TokenSource | undefined;
   readonly log: Log;
+  /** For tests, which emulate distant nodes on loopback. */
+  readonly mayLoopbackBeDistant?: boolean;
   /** Shorter, for tests. */
   readonly waits?: { readonly pollMs: number; readonly timeoutMs: number };
 }
@@ -179,6 +191,7 @@ export class NodeSet {
       entry.connections.stop();
     }
     await this.#polling;
+    await Promise.all(this.#entries.values().map(({ polling }) => polling));
   }
 
   /** Asks every node now. @throws never */
@@ -191,9 +204,11 @@ export class NodeSet {
 
   /** The node for a request; undefined when no node is left that answers. @throws never */
   choose(choice: Choice): KnownNode | undefined {
-    const left = [...this.#entries.values()].filter((entry) =>
-      !choice.except.has(entry) && entry.answers && entry.state !== "left"
+    const untried = [...this.#entries.values()].filter((entry) =>
+      !choice.except.has(entry) && entry.state !== "left"
     );
+    const prompt = untried.filter(({ answers }) => answers);
+    const left = prompt.length > 0 ? prompt : untried.filter(({ isLate }) => isLate);
     const usable = left.filter(({ ready, state }) => ready && state !== "dead");
     // Nodes that are not ready can still read, and they explain why they refuse writes.
     const candidates = usable.length > 0 ? usable : left;
@@ -218,7 +233,7 @@ export class NodeSet {
   /** A connection to the node failed. It gets no requests until it answers a poll. */
   failed(node: KnownNode): void {
     const entry = this.#entries.get(node.base);
-    if (entry !== undefined) entry.answers = false;
+    if (entry !== undefined) entry.answers = entry.isLate = false;
   }
 
   /** Whether an origin belongs to a node that answers. */
@@ -235,9 +250,14 @@ export class NodeSet {
     return this.all().some(({ answers, ready, state }) => answers && ready && state !== "dead");
   }
 
+  get #lanTimeoutMs(): number {
+    return this.#options.waits?.timeoutMs ?? gatewayPollTimeoutMs;
+  }
+
   #add(base: string, given: boolean): void {
     if (this.#entries.has(base) || this.#entries.size >= gatewayNodesMax) return;
     const weight = toHex(sha256Text(`${this.#options.self} ${base}`));
+    const isLocal = isLoopback(new URL(base).hostname) && !this.#options.mayLoopbackBeDistant;
     const entry: Entry = {
       weight,
       base,
@@ -247,6 +267,9 @@ export class NodeSet {
       state: undefined,
       active: 0,
       failures: 0,
+      deadline: new PollDeadline(this.#lanTimeoutMs, { isLocal }),
+      isLate: false,
+      polling: undefined,
       trusted: given && this.#options.trustGiven,
       proof: "none",
       isDoubted: false,
@@ -319,15 +342,28 @@ export class NodeSet {
 
   async #challenge(base: string) {
     const challenge = { text: newChallenge(), host: new URL(base).host };
-    const response = await this.#fetch(`${base}/ready`, { [challengeHeader]: challenge.text });
+    const allowanceMs = this.#entries.get(base)?.deadline.allowanceMs;
+    const headers = { [challengeHeader]: challenge.text };
+    const response = await this.#fetch(`${base}/ready`, headers, allowanceMs);
     await response.body?.cancel();
     return { challenge, headers: response.headers, status: response.status };
   }
 
+  /** Polls a node, but waits only the LAN timeout, so a distant node delays no other's polls. */
   async #ask(entry: Entry): Promise<void> {
+    entry.polling ??= this.#pollNode(entry).finally(() => entry.polling = undefined);
+    await (entry.deadline.allowanceMs > 0
+      ? within(entry.polling, this.#lanTimeoutMs)
+      : entry.polling);
+  }
+
+  async #pollNode(entry: Entry): Promise<void> {
+    const sentAt = performance.now();
     try {
       const answer = await this.#challenge(entry.base);
+      entry.deadline.noteResponse({ sentAt, now: performance.now() });
       entry.answers = await this.#believes(entry, answer);
+      entry.isLate = false;
       entry.ready = answer.status === 200;
       if (!entry.answers) return;
       entry.failures = 0;
@@ -338,8 +374,15 @@ export class NodeSet {
       // Nobody listens while a node starts. Any other failure may need the operator.
       const isNews = entry.answers || (entry.failures === 0 && failure.data["refused"] === false);
       if (isNews) this.#log("gateway_node_silent", entry, failure);
+      const isTimeout = error instanceof DOMException && error.name === "TimeoutError";
+      if (isTimeout) entry.deadline.noteTimeout();
+      const mayBeQueued = isTimeout && entry.deadline.isDistant;
+      // Transfers that fill a slow connection can starve the polls, but prove that the node is
+      // alive.
+      if (!mayBeQueued || entry.connections.progressAt < sentAt) entry.failures += 1;
+      entry.isLate = mayBeQueued && (entry.answers || entry.isLate) &&
+        entry.failures < gatewayGonePolls;
       entry.answers = false;
-      entry.failures += 1;
       if (entry.failures >= gatewayGonePolls) this.#giveUp(entry);
     }
   }
@@ -394,13 +437,13 @@ export class NodeSet {
     }
   }
 
-  async #fetch(url: string, headers: Record<string, string> = {}): Promise<Response> {
+  async #fetch(url: string, headers: Record<string, string>, allowanceMs = 0): Promise<Response> {
     return await fetch(url, {
       headers,
       redirect: "error",
       signal: AbortSignal.any([
         this.#stopping.signal,
-        AbortSignal.timeout(this.#options.waits?.timeoutMs ?? gatewayPollTimeoutMs),
+        AbortSignal.timeout(this.#lanTimeoutMs + allowanceMs),
       ]),
     });
   }

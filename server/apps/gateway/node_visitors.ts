@@ -81,7 +81,7 @@ async function askAny(
     }
     tried.add(node);
     try {
-      return await askOne(question, { base: node.base, token: nodes.token });
+      return await askOne(question, { node, token: nodes.token });
     } catch (error) {
       if (error instanceof SkyringError) throw error;
       cause = error;
@@ -91,14 +91,15 @@ async function askAny(
 
 async function askOne(
   question: Question,
-  { base, token }: { readonly base: string; readonly token: string },
+  { node: { base, deadline }, token }: { readonly node: KnownNode; readonly token: string },
 ): Promise<Answer> {
+  const lanMs = question.login || question.logout ? waitMs.login : waitMs.other;
   const response = await fetch(`${base}/api/callers`, {
     method: "POST",
     headers: { authorization: `Bearer ${token}`, "content-type": "application/json" },
     body: JSON.stringify(question),
     redirect: "manual",
-    signal: AbortSignal.timeout(question.login || question.logout ? waitMs.login : waitMs.other),
+    signal: AbortSignal.timeout(lanMs + deadline.allowanceMs),
   });
   const body: unknown = await response.json();
   // A node that does not know accounts is in a pool that has none.

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { createServer, request as ask } from "node:http";
 import { type KnownNode, NodeSet } from "../../../../../server/apps/gateway/node_set.ts";
+import { waitFor } from "../../../../../shared/peer/wait.ts";
 import { until } from "../../../../e2e/until.ts";
 import { createProver, newChallenge } from "../../../../../server/api/http/token_proof.ts";
 import { fixtureProve } from "../../../../http/app_fixture.ts";
@@ -11,7 +12,7 @@ import { type FakeNode, type FakeOptions, startFake } from "./fake_node.ts";
 async function withNodes(
   fakes: readonly FakeOptions[],
   use: (set: NodeSet, nodes: readonly FakeNode[]) => Promise<void>,
-  more: { readonly trustGiven?: boolean } = {},
+  more: { readonly trustGiven?: boolean; readonly mayLoopbackBeDistant?: boolean } = {},
 ): Promise<void> {
   // The first proof takes longer than the short timeouts here.
   await fixtureProve({ text: newChallenge(), host: "" });
@@ -200,4 +201,19 @@ Deno.test("NodeSet uses no node with another token, and trusts names that the us
     await set.poll();
     assert.equal(chosen(set), undefined, "what has proved the token once must go on doing so");
   }, { trustGiven: true });
+});
+
+Deno.test("NodeSet keeps using its only distant node when a queue delays the polls", async () => {
+  let delayMs = 30;
+  await withNodes([{ before: ({ signal }) => waitFor(delayMs, signal) }], async (set) => {
+    await allAnswer(set);
+    const node = chosen(set) ?? assert.fail("no node");
+    const { gone } = node;
+    delayMs = 60_000;
+    await until("a missed poll", () => !node.answers, { everyMs: 5 });
+    delayMs = 1_200;
+    assert.equal(chosen(set), node);
+    await until("a response that takes longer than a LAN allows", () => node.answers);
+    assert.ok(!gone.aborted);
+  }, { mayLoopbackBeDistant: true });
 });

@@ -1,0 +1,46 @@
+// How long a gateway waits for one node to respond to a poll.
+//
+// A node on the LAN gets a fixed time, so a frozen one is noticed quickly. A distant node's polls
+// share a router queue with the transfers. Its deadline follows the measured round trip and doubles
+// after each timeout, as TCP's does, because a queue can fill faster than it can be measured.
+
+import { RoundTripEstimator } from "../../../shared/base/round_trip.ts";
+
+/** A poll may need a TCP handshake, a TLS handshake, the request and one retransmission. */
+const roundTripsPerPoll = 4;
+const deadlineMsMax = 30_000;
+
+/** The deadline for one node. Times are in milliseconds of a monotonic clock. */
+export class PollDeadline {
+  readonly #lanMs: number;
+  readonly #isLocal: boolean;
+  readonly #roundTrip = new RoundTripEstimator();
+  #timeouts = 0;
+
+  /** `isLocal` means that the node is on this machine, where slow responses indicate load. */
+  constructor(lanMs: number, { isLocal = false }: { readonly isLocal?: boolean } = {}) {
+    this.#isLocal = isLocal;
+    this.#lanMs = lanMs;
+  }
+
+  /** True until the node has responded as fast as one on a LAN. */
+  get isDistant(): boolean {
+    return !this.#isLocal && (this.#roundTrip.current?.isDistant ?? true);
+  }
+
+  /** The time to add to a deadline that suits a LAN. */
+  get allowanceMs(): number {
+    if (!this.isDistant) return 0;
+    const usualMs = this.#lanMs + roundTripsPerPoll * (this.#roundTrip.current?.timeoutMs ?? 0);
+    return Math.min(deadlineMsMax, Math.ceil(usualMs) * 2 ** this.#timeouts) - this.#lanMs;
+  }
+
+  noteResponse({ sentAt, now }: { readonly sentAt: number; readonly now: number }): void {
+    this.#roundTrip.add({ sampleMs: now - sentAt, now });
+    this.#timeouts = 0;
+  }
+
+  noteTimeout(): void {
+    this.#timeouts++;
+  }
+}
