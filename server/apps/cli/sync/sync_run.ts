@@ -313,7 +313,8 @@ async function carryOutAll(
     for (const [, some] of [...Map.groupBy(sized, ({ turn }) => turn)].sort(([a], [b]) => a - b)) {
       // A folder is deleted after the folders in it.
       const ordered = some[0]?.deed.startsWith("delete") ? some.toReversed() : some;
-      const failed = await transferEach(ordered, { work, signal, isAlone: false });
+      const isBatched = ({ deed }: Step) => deed === "push";
+      const failed = await transferEach(ordered, { work, signal, isAlone: false, isBatched });
       const gone = failed.find(({ error }) => error instanceof ReaderGone);
       if (gone !== undefined) throw gone.error;
     }

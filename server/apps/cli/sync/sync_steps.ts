@@ -203,7 +203,8 @@ async function push(round: Round, name: string): Promise<string> {
   let keptBytes = 0;
   const onKept = (bytes: number) => void (keptBytes = bytes);
   const counting = { progress, onKept, onUnsent: () => onKept(local.size) };
-  const file = await send(command, { task, encrypt: undefined, onlyIf, ...counting }).catch(
+  const upload = { task, encrypt: undefined, onlyIf, isBatched: true };
+  const file = await send(command, { ...upload, ...counting }).catch(
     (error) => {
       throw infoAt(found.path) === undefined ? changedMeanwhile(found.path) : error;
     },
