@@ -5,11 +5,12 @@
 
 import { SkyringError } from "../../shared/base/errors.ts";
 import { toHex } from "../../shared/base/hash.ts";
-import { MiB } from "../../shared/base/limits.ts";
+import { KiB, MiB } from "../../shared/base/limits.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { errorOfAnswer, isProxyFailure, unreachable } from "./answer_error.ts";
+import { labelRequest, probeOfResponse } from "./pending_probe.ts";
 import { type QuietWatch, startWatch } from "./quiet_watch.ts";
-import { BodyFailure, type Progress, sendBody, type SentBody } from "./sent_body.ts";
+import { BodyFailure, bytesIn, type Progress, sendBody, type SentBody } from "./sent_body.ts";
 import { cutMsMin } from "./upload_window.ts";
 
 /** How long a node may be silent before the next one is asked, in milliseconds. */
@@ -198,13 +199,16 @@ interface Failure {
 
 async function askOne(base: string, request: Request): Promise<WholeAnswer | Failure> {
   const quietMs = request.quietMs ?? (isRead(request) ? readQuietMs : request.body && writeQuietMs);
-  const watch = startWatch(quietMs, request.signal);
+  const label = labelRequest(base);
+  const headers = { ...request.headers, ...label.headers };
+  const watch = startWatch(quietMs, request.signal, label.isPending);
   const startedAt = performance.now();
   try {
-    const response = await send(base, request, watch);
+    const response = await send(base, { ...request, headers }, watch);
     if (response.ok) {
-      const bytes = request.isWhole ? await response.arrayBuffer() : new ArrayBuffer();
-      return { response, bytes: new Uint8Array(bytes) };
+      if (request.isWhole) return { response, bytes: await readBody(response, watch) };
+      probeOfResponse.set(response, label.isPending);
+      return { response, bytes: new Uint8Array() };
     }
     const error = errorOfAnswer(response.status, await response.text());
     const after = response.headers.get("retry-after");
@@ -221,6 +225,14 @@ async function askOne(base: string, request: Request): Promise<WholeAnswer | Fai
   } finally {
     watch.end();
   }
+}
+
+/** Reads a whole body. Each piece counts as progress, so a slow connection does not time out. */
+async function readBody(response: Response, watch: QuietWatch): Promise<Uint8Array> {
+  // Streams are slower than arrayBuffer(), which matters for many small responses.
+  const isSmall = Number(response.headers.get("content-length") ?? Infinity) <= 16 * KiB;
+  if (isSmall || response.body === null) return new Uint8Array(await response.arrayBuffer());
+  return await bytesIn(response.body, watch.touch);
 }
 
 function send(base: string, request: Request, watch: QuietWatch): Promise<Response> {

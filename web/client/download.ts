@@ -5,6 +5,7 @@ import { hasCode, SkyringError } from "../../shared/base/errors.ts";
 import type { Cid } from "../../shared/base/ids.ts";
 import { unreachable } from "./answer_error.ts";
 import type { CallOptions, Connection } from "./connection.ts";
+import { probeOfResponse } from "./pending_probe.ts";
 import { readSoon } from "./quiet_watch.ts";
 import type { Progress } from "./sent_body.ts";
 
@@ -109,9 +110,10 @@ async function* bytesOf(
 ): AsyncGenerator<Uint8Array, unknown> {
   const reader = response.body?.getReader();
   if (reader === undefined) return undefined;
+  const isPending = probeOfResponse.get(response);
   try {
     for (;;) {
-      const read = await readSoon(reader, { signal, quietMs });
+      const read = await readSoon(reader, { signal, quietMs, isPending });
       if (read.done) return undefined;
       if (read.value.length > left) {
         throw new SkyringError("bad_message", "Cannot read the file: the node sent too many bytes");

@@ -2,6 +2,11 @@
 // so without a limit its client would wait for ever.
 
 import { SkyringError } from "../../shared/base/errors.ts";
+import type { PendingProbe } from "./pending_probe.ts";
+
+const probeEveryMs = 15_000;
+/** Bounds the wait for a node that confirms a request but never completes it. */
+const pendingMsMax = 30 * 60_000;
 
 /** A signal that aborts after a time without progress, or with the caller's own signal. */
 export interface QuietWatch {
@@ -12,21 +17,42 @@ export interface QuietWatch {
   end(): void;
 }
 
-/** Starts a watch. `quietMs` is undefined where any time is fine. @throws never */
+/**
+ * Starts a watch. Without `quietMs`, it never times out. During a long silence it calls
+ * `isPending`, and a node's confirmation restarts the timeout. @throws never
+ */
 export function startWatch(
   quietMs: number | undefined,
   caller: AbortSignal | undefined,
+  isPending?: PendingProbe,
 ): QuietWatch {
   const own = new AbortController();
   let timer: ReturnType<typeof setTimeout> | undefined;
-  const touch = () => {
+  let probe: AbortController | undefined;
+  let isEnded = false;
+  const cancel = () => {
     clearTimeout(timer);
-    if (quietMs === undefined || own.signal.aborted) return;
-    timer = setTimeout(() => {
+    probe?.abort();
+  };
+  const restart = (probesLeft: number) => {
+    cancel();
+    if (quietMs === undefined || own.signal.aborted || isEnded) return;
+    const expire = () => {
       const message = `Timed out: the node sent nothing for ${quietMs / 1_000} seconds`;
       own.abort(new SkyringError("timeout", message, { retriable: true }));
-    }, quietMs);
+    };
+    const wait = (leftMs: number) => {
+      const mayProbe = isPending !== undefined && probesLeft > 0 && leftMs > probeEveryMs;
+      timer = !mayProbe ? setTimeout(expire, leftMs) : setTimeout(async () => {
+        cancel();
+        const { signal } = probe = new AbortController();
+        wait(leftMs - probeEveryMs);
+        if (await isPending(signal) && !signal.aborted) restart(probesLeft - 1);
+      }, probeEveryMs);
+    };
+    wait(quietMs);
   };
+  const touch = () => restart(pendingMsMax / probeEveryMs);
   const leave = () => own.abort(caller?.reason);
   if (caller?.aborted) leave();
   caller?.addEventListener("abort", leave);
@@ -35,7 +61,8 @@ export function startWatch(
     signal: own.signal,
     touch,
     end: () => {
-      clearTimeout(timer);
+      isEnded = true;
+      cancel();
       caller?.removeEventListener("abort", leave);
     },
   };
@@ -44,12 +71,13 @@ export function startWatch(
 /** One read that fails when the node is silent for `quietMs`. @throws as the stream, or timeout */
 export async function readSoon(
   reader: ReadableStreamDefaultReader<Uint8Array>,
-  { signal, quietMs }: {
+  { signal, quietMs, isPending }: {
     readonly signal: AbortSignal | undefined;
     readonly quietMs: number;
+    readonly isPending?: PendingProbe | undefined;
   },
 ): Promise<ReadableStreamReadResult<Uint8Array>> {
-  const watch = startWatch(quietMs, signal);
+  const watch = startWatch(quietMs, signal, isPending);
   const { promise: quiet, reject } = promiseOf();
   const fail = () => reject(watch.signal.reason);
   watch.signal.addEventListener("abort", fail);

@@ -137,11 +137,15 @@ function slicesOf(bytes: Uint8Array): ReadableStream<Uint8Array> {
 }
 
 /** All bytes of a stream. A Response would do the same, but browsers then hide the error. */
-export async function bytesIn(stream: ReadableStream<Uint8Array>): Promise<Uint8Array> {
+export async function bytesIn(
+  stream: ReadableStream<Uint8Array>,
+  onPiece?: () => void,
+): Promise<Uint8Array> {
   const pieces: Uint8Array[] = [];
   const reader = stream.getReader();
   for (let read = await reader.read(); !read.done; read = await reader.read()) {
     pieces.push(read.value);
+    onPiece?.();
   }
   return joined(pieces);
 }

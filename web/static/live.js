@@ -103,12 +103,17 @@
     document.body.classList.add("is-cut");
     showAge();
   }
+  /** The duration of the last health check. An upload can delay it by seconds in a router queue. */
+  let checkMs = 0;
   /** Asks a silent node for a sign of life, so that a dead page is grey within four seconds. */
   async function checkAnswer() {
     if (document.hidden || asking || Date.now() - answeredAt < 2_000) return;
     asking = true;
+    const startedAt = Date.now();
+    const late = setTimeout(failed, 1_500 + 2 * checkMs);
     try {
-      const answer = await fetch("/health", { signal: AbortSignal.timeout(1_500) });
+      const answer = await fetch("/health", { signal: AbortSignal.timeout(10_000) });
+      checkMs = Date.now() - startedAt;
       if (!answer.ok) failed();
       // What is old turns current with its next swap. Other pages have nothing to wait for.
       else if (live() === null || document.getElementById("cut")?.hidden !== false) answered();
@@ -116,6 +121,7 @@
     } catch {
       failed();
     } finally {
+      clearTimeout(late);
       asking = false;
     }
   }

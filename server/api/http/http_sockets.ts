@@ -4,6 +4,7 @@
 
 import type { Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
+import { requestIdHeader } from "../../../shared/api/pending_request.ts";
 import { connectionsMax as peerConnectionsMax } from "../../../shared/base/connection_limits.ts";
 import { httpConnectionsMax } from "../../../shared/base/limits.ts";
 import { Places } from "../../../shared/base/places.ts";
@@ -26,9 +27,16 @@ export interface HttpSocket extends Connection {
   end(answer: ServerResponse): void;
   /** Whether a request waits for its answer, or for the rest of it. */
   isAnswered(): boolean;
+  /** Whether its request with this client-chosen ID waits for the server, not for the client. */
+  isWorkingOn(requestId: string): boolean;
   /** The socket has closed or becomes a WebSocket, which the limits of libp2p count. */
   release(): void;
   close(): void;
+}
+
+/** All connections of a server. */
+interface HttpSockets extends Pick<HttpSocket, "isWorkingOn"> {
+  connectionOf(socket: Socket): HttpSocket;
 }
 
 /** Manages all sockets of `node`, and finds what it knows of one. @throws never */
@@ -40,7 +48,7 @@ export function keepSockets(
     /** For tests. */
     readonly connectionsMax?: number;
   },
-): (socket: Socket) => HttpSocket {
+): HttpSockets {
   const { log, encrypted, connectionsMax = httpConnectionsMax } = options;
   const places = new Places<HttpSocket>(connectionsMax);
   const known = new WeakMap<Socket, HttpSocket>();
@@ -60,6 +68,10 @@ export function keepSockets(
         if (answers.size === 0) places.setBusy(own, false);
       },
       isAnswered: () => answers.size > 0,
+      isWorkingOn: (requestId) =>
+        answers.values().some(({ req, writableLength }) =>
+          req.headers[requestIdHeader] === requestId && writableLength === 0
+        ),
       trust: () => places.trust(own),
       release: () => places.leave(own),
       close: () => socket.destroy(),
@@ -94,7 +106,10 @@ export function keepSockets(
     log.warn("http_no_place", { closed: victim.remoteAddress, for: key });
     victim.close();
   });
-  return (socket) => known.get(socket) ?? keep(socket);
+  return {
+    connectionOf: (socket) => known.get(socket) ?? keep(socket),
+    isWorkingOn: (requestId) => open.values().some((each) => each.isWorkingOn(requestId)),
+  };
 }
 
 function addressOf({ remoteAddress, remotePort }: Socket): string {

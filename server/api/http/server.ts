@@ -9,6 +9,7 @@
 import { createServer, type IncomingMessage, type Server } from "node:http";
 import { createServer as createTlsServer, type Server as TlsServer } from "node:https";
 import type { AddressInfo, Socket } from "node:net";
+import { pendingHeader } from "../../../shared/api/pending_request.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import {
   httpHeaderBytesMax,
@@ -98,7 +99,7 @@ export function createHttpServer(handler: FetchHandler, options: HttpServerOptio
   skipLateHeaderChecks(node);
   certificate?.onRenewed((pair) => (node as TlsServer).setSecureContext(pair));
   node.once("listening", () => certificate && node.once("close", certificate.follow()));
-  const connectionOf = keepSockets(node, { log, encrypted, ...limits });
+  const { connectionOf, isWorkingOn } = keepSockets(node, { log, encrypted, ...limits });
   const { idleMs = httpIdleTimeoutMs } = limits;
   node.setTimeout(
     idleMs,
@@ -108,7 +109,11 @@ export function createHttpServer(handler: FetchHandler, options: HttpServerOptio
   const end = createRequestEnd(log);
   const given = { log, end, s3, version, encrypted, onWritten, connectionOf, isStopping };
   const serve = createListener(handler, { ...given, ...limits });
-  node.on("request", (incoming, outgoing) => serve(incoming, outgoing));
+  node.on("request", (incoming, outgoing) => {
+    const probed = incoming.url === "/health" && incoming.headers[pendingHeader];
+    if (probed && isWorkingOn(String(probed))) outgoing.setHeader(pendingHeader, "true");
+    serve(incoming, outgoing);
+  });
   node.on("checkContinue", (incoming, outgoing) => serve(incoming, outgoing, true));
   node.on("clientError", (error, duplex) => {
     const socket = duplex as Socket;

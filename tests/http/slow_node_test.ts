@@ -1,0 +1,42 @@
+// The client library waits for a node that is working on its request, but not for a lost request.
+
+import assert from "node:assert/strict";
+import { createHttpServer } from "../../server/api/http/server.ts";
+import { connect } from "../../web/client/connection.ts";
+import { labelRequest } from "../../web/client/pending_probe.ts";
+import { readSoon } from "../../web/client/quiet_watch.ts";
+import { bodyOf } from "../../web/client/sent_body.ts";
+import { unreadLog } from "./test_logs.ts";
+
+/** Makes the client's timers of 15 seconds or more 40 times shorter. */
+function shortenLongTimers(): Disposable {
+  const real = globalThis.setTimeout;
+  const setTimeout = (run: () => void, ms = 0, ...args: []) =>
+    real(run, ms >= 15_000 ? ms / 40 : ms, ...args);
+  Object.assign(globalThis, { setTimeout });
+  return { [Symbol.dispose]: () => void (globalThis.setTimeout = real) };
+}
+
+Deno.test("a silent request continues for as long as the node confirms it", async () => {
+  using _timers = shortenLongTimers();
+  const probed = Promise.withResolvers<void>();
+  let probes = 0;
+  const server = createHttpServer(async (request) => {
+    // Nine probes, 15 seconds apart, outlast the 120-second timeout of an upload.
+    if (request.method === "PUT") await Promise.all([request.text(), probed.promise]);
+    else if (++probes === 9) probed.resolve();
+    return new Response("{}");
+  }, { host: "127.0.0.1", port: 0, log: unreadLog });
+  const base = `http://127.0.0.1:${await server.start()}`;
+  try {
+    const { isPending } = labelRequest(base);
+    const upload = connect([base], {}).askJson("PUT", "/a", { body: bodyOf("text") });
+    assert.deepEqual((await upload).value, {});
+    const neverSent = new ReadableStream<Uint8Array>().getReader();
+    await assert.rejects(readSoon(neverSent, { signal: undefined, quietMs: 30_000, isPending }), {
+      code: "timeout",
+    });
+  } finally {
+    await server.stop();
+  }
+});

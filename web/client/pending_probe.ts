@@ -1,0 +1,36 @@
+// Asks a node whether it is still working on a request (shared/api/pending_request.ts).
+
+import { pendingHeader, requestIdHeader } from "../../shared/api/pending_request.ts";
+
+/** Resolves with true if the node is still working on the request. @throws never */
+export type PendingProbe = (signal: AbortSignal) => Promise<boolean>;
+
+/** The probe of each response, for the code that reads its body. */
+export const probeOfResponse: WeakMap<Response, PendingProbe> = new WeakMap();
+
+/** Creates the headers that label one request to the node at `base`, and the probe for it. */
+export function labelRequest(
+  base: string,
+): { readonly headers: Readonly<Record<string, string>>; readonly isPending: PendingProbe } {
+  const pageOrigin: unknown = Reflect.get(globalThis, "origin");
+  // A node's CORS policy would reject the extra header.
+  if (pageOrigin !== undefined && pageOrigin !== new URL(base).origin) {
+    return { headers: {}, isPending: () => Promise.resolve(false) };
+  }
+  const id = Math.random().toString(36).slice(2);
+  const isPending: PendingProbe = async (signal) => {
+    try {
+      const rules = { redirect: "error", cache: "no-store" } as const;
+      const response = await fetch(`${base}/health`, {
+        ...rules,
+        headers: { [pendingHeader]: id },
+        signal,
+      });
+      await response.arrayBuffer();
+      return response.headers.has(pendingHeader);
+    } catch {
+      return false;
+    }
+  };
+  return { headers: { [requestIdHeader]: id }, isPending };
+}
