@@ -42,13 +42,13 @@ Deno.test("the idle timeout waits for a slow handler, then closes the idle conne
 Deno.test("headers and bodies that arrive while the server is blocked are not late", async () => {
   await using server = await serve(
     async (request) => new Response(`got ${await request.text()}`),
-    { headersMs: 300, bodyWindowMs: 300 },
+    { headersMs: 1_500, bodyWindowMs: 300 },
   );
   const client = await rawSocket(server.port);
   const head = uploadHead(5);
   client.write(head.slice(0, 10));
   await sleep(20);
-  blockEventLoop(900);
+  blockEventLoop(2_000);
   setTimeout(() => client.write(head.slice(10)));
   assert.match(await client.until(/HTTP/), /100 Continue/);
   blockEventLoop(900);
@@ -95,4 +95,17 @@ Deno.test("a waiting AWS CLI upload is kept alive in bounded memory", async () =
     large.until(/intact/),
   ]);
   for (const { socket } of [aws, other, large]) socket.destroy();
+});
+
+Deno.test("a large piece is written in slices, so the idle timeout sees a slow reader", async () => {
+  const body = randomBytes(16 * MiB + 1);
+  const headers = { "content-length": String(body.length) };
+  await using server = await serve(() => Promise.resolve(new Response(body, { headers })), {
+    writeBytesMax: MiB / 8,
+  });
+  let unsentBytes = () => 0;
+  server.node.once("connection", (socket) => unsentBytes = () => socket.writableLength);
+  const response = await fetch(`http://127.0.0.1:${server.port}/`);
+  assert.ok(await standingStill("the download", () => unsentBytes()) <= MiB / 4);
+  assert.ok(body.equals(await response.bytes()));
 });

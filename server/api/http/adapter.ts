@@ -15,7 +15,9 @@ import {
   httpIdleTimeoutMs,
   httpLingerBytesMax,
   httpLingerMs,
+  KiB,
 } from "../../../shared/base/limits.ts";
+import { isLoopback } from "../../platform/net/loopback.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { bodyChunks, type Chunks } from "./body_chunks.ts";
 import { compressResponse, shouldCompress } from "./compression.ts";
@@ -32,6 +34,11 @@ import { UploadKeepalive } from "./upload_keepalive.ts";
 
 /** With cached blocks and a fast client nothing waits. After this time, other work may run. */
 const turnMs = 10;
+/**
+ * The inactivity timeout sees only completed writes, so a whole block in one write would make a
+ * slow download look stalled. Clients on loopback get whole blocks, which is faster.
+ */
+const remoteWriteBytesMax = 128 * KiB;
 
 /** Answers one request. If it throws, the answer is `internal`. */
 export type FetchHandler = (request: Request, connection: Connection) => Promise<Response>;
@@ -53,6 +60,8 @@ export interface ListenerOptions {
   readonly bodyWindowMs?: number;
   /** The interval of upload_keepalive.ts; for tests. */
   readonly keepaliveMs?: number;
+  /** Limits the size of each write to any client; for tests. */
+  readonly writeBytesMax?: number;
 }
 
 interface Listener extends ListenerOptions {
@@ -182,7 +191,7 @@ const keepAlive = `timeout=${httpIdleTimeoutMs / 2_000}`;
 async function send(
   response: Response,
   exchange: Exchange,
-  { log, version, onWritten, isStopping }: Listener,
+  { log, version, onWritten, isStopping, writeBytesMax }: Listener,
 ): Promise<void> {
   const { incoming, outgoing } = exchange;
   if (outgoing.destroyed) {
@@ -205,7 +214,11 @@ async function send(
     const pieces = piecesOf(response);
     if (pieces === null && !closes) return void outgoing.end();
     if (pieces === null || incoming.method === "HEAD") await pieces?.return?.();
-    else await pump(pieces, { outgoing, onWritten, length });
+    else {
+      const isLocal = isLoopback(exchange.connection.remoteAddress);
+      const sliceBytes = writeBytesMax ?? (isLocal ? Infinity : remoteWriteBytesMax);
+      await pump(pieces, { outgoing, onWritten, length, sliceBytes });
+    }
     if (!outgoing.destroyed) await end(exchange, closes);
   } catch (error) {
     if (!outgoing.destroyed) log.warn("http_body_failed", { ...loggedOf(incoming), error });
@@ -221,9 +234,10 @@ async function send(
  */
 async function pump(
   pieces: AsyncIterator<Uint8Array>,
-  { outgoing, onWritten, length }: Pick<ListenerOptions, "onWritten"> & {
+  { outgoing, onWritten, length, sliceBytes }: Pick<ListenerOptions, "onWritten"> & {
     readonly outgoing: ServerResponse;
     readonly length: number;
+    readonly sliceBytes: number;
   },
 ): Promise<void> {
   const gone = () => {
@@ -243,12 +257,18 @@ async function pump(
       const written = (error?: Error | null) => {
         if (!error) onWritten?.(value);
       };
+      let rest = value;
+      for (; rest.length > sliceBytes; rest = rest.subarray(sliceBytes)) {
+        const slice = rest.subarray(0, sliceBytes);
+        if (!outgoing.write(slice)) await firstOf(outgoing, ["drain", "close"]);
+        if (outgoing.destroyed) return;
+      }
       left -= value.length;
       if (left === 0) {
         await pieces.next(); // the source may still fail
-        return void outgoing.end(value, () => written());
+        return void outgoing.end(rest, () => written());
       }
-      if (!outgoing.write(value, written)) await firstOf(outgoing, ["drain", "close"]);
+      if (!outgoing.write(rest, written)) await firstOf(outgoing, ["drain", "close"]);
       if (performance.now() - turnedAt > turnMs) {
         await turn();
         turnedAt = performance.now();

@@ -50,6 +50,7 @@ interface HttpLimits {
   readonly idleMs: number;
   readonly headersMs: number;
   readonly bodyWindowMs: number;
+  readonly writeBytesMax: number;
   readonly keepaliveMs: number;
   readonly connectionsMax: number;
 }
