@@ -5,10 +5,11 @@
 // pull, small, heal, big, settled, ring, rivals, and those of `longParts`.
 
 import { cpus as processors } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import process from "node:process";
 import { parseArgs } from "node:util";
 import { lastRelease, presentProgram, programOf } from "../release/releases.ts";
+import { agedCosts } from "./aged.ts";
 import { backupRates, listRates } from "./backup_rates.ts";
 import { changedBlocks } from "./changed_blocks.ts";
 import { coderRates } from "./coder_rates.ts";
@@ -64,7 +65,7 @@ const { values: args } = parseArgs({
     /** For settled: how many blocks each node holds. */
     blocks: { type: "string", default: "200000" },
     /** For settled, ring and rivals: how many nodes. For rivals: where small values go. */
-    nodes: { type: "string", default: "5" },
+    nodes: { type: "string" },
     route: { type: "string", default: "/api/kv" },
     /** For size: numbers of objects, a folder that keeps them, and seconds of an idle node. */
     objects: { type: "string", default: "100000,1000000" },
@@ -73,6 +74,13 @@ const { values: args } = parseArgs({
     /** For folders: their numbers of files, and whether to measure the last release instead. */
     sizes: { type: "string", default: "10000,100000" },
     "last-release": { type: "boolean", default: false },
+    /**
+     * For aged, which also takes --sizes, --keep and --nodes (1 or 3): the minutes for which the
+     * last pool keeps running, and a memory limit per node, enforced in groups below --cgroup.
+     */
+    browse: { type: "string", default: "0" },
+    "memory-mb": { type: "string" },
+    cgroup: { type: "string", default: "/sys/fs/cgroup" },
     /** For pools: their numbers of nodes. */
     pools: { type: "string", default: "3,12,25" },
     /** For crowd: the size of the class. */
@@ -90,6 +98,16 @@ const wants = (section: string) =>
 
 /** Sections that start their own nodes and take minutes. They run only when --only names them. */
 const longParts: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
+  aged: (bench) =>
+    agedCosts(bench, {
+      counts: args.sizes.split(",").map(Number),
+      nodes: Number(args.nodes ?? 1),
+      kept: args.keep && resolve(args.keep),
+      browseMs: 60_000 * Number(args.browse),
+      memory: args["memory-mb"]
+        ? { bytes: MB * Number(args["memory-mb"]), cgroup: args.cgroup }
+        : undefined,
+    }),
   changed: async (bench) =>
     changedBlocks(bench, {
       tools: args.rows?.split(","),
@@ -183,7 +201,7 @@ async function run(): Promise<void> {
     if (wants("pull")) await besideRaw((raw) => pullFromOne(bench, raw));
     if (["idle", "push", "s3", "small", "big", "pull"].some(wants)) await five(bench);
     if (wants("heal")) await besideRaw((raw) => healing(bench, raw));
-    const nodes = Number(args.nodes);
+    const nodes = Number(args.nodes ?? 5);
     if (wants("settled")) await settledPool(bench, { nodes, blocks: Number(args.blocks) });
     if (wants("ring")) await ringCost(bench, nodes);
     if (wants("s3")) {
@@ -204,10 +222,15 @@ async function run(): Promise<void> {
   console.log(`\nwritten to ${path}`);
 }
 
-const bound = setTimeout(() => {
-  console.error("bench: ended after its time limit");
-  Deno.exit(1); // the nodes end with the pipes that this process holds
-}, chosen?.some((name) => ["size", "folders", "crowd"].includes(name)) ? fillMsMax : runMsMax);
+const bound = setTimeout(
+  () => {
+    console.error("bench: ended after its time limit");
+    Deno.exit(1); // the nodes end with the pipes that this process holds
+  },
+  chosen?.some((name) => ["aged", "size", "folders", "crowd"].includes(name))
+    ? fillMsMax
+    : runMsMax,
+);
 await run();
 clearTimeout(bound);
 Deno.exit(0); // libp2p's listener keeps the process alive after its stop

@@ -52,6 +52,8 @@ export function createFleet(options: {
   readonly flags?: readonly string[];
   readonly settings?: readonly string[];
   readonly prepare?: (data: string) => Promise<void>;
+  readonly env?: Readonly<Record<string, string>>;
+  readonly onSpawn?: (pid: number) => void;
 }): Fleet {
   const nodes: FleetNode[] = [];
   let names = 0;
@@ -80,6 +82,8 @@ async function startNode(options: {
   readonly flags?: readonly string[];
   readonly settings?: readonly string[];
   readonly prepare?: (data: string) => Promise<void>;
+  readonly env?: Readonly<Record<string, string>>;
+  readonly onSpawn?: (pid: number) => void;
   readonly program?: Program;
   readonly group: string;
   readonly name: string;
@@ -104,7 +108,7 @@ async function startNode(options: {
       ...(founder === undefined ? [] : ["--join", founder.url]),
     ],
     cwd: root,
-    env: { SKYRING_SUPERVISED: "1", SKYRING_CWD: data, SKYRING_TOKEN: testToken },
+    env: { SKYRING_SUPERVISED: "1", SKYRING_CWD: data, SKYRING_TOKEN: testToken, ...options.env },
     stdin: "piped",
     stdout: "null",
     stderr: "inherit",
@@ -119,6 +123,7 @@ async function startNode(options: {
     clearTimeout(timer);
   };
   try {
+    options.onSpawn?.(child.pid);
     await until(() => {
       if (ended) throw new Error(`Cannot start ${name}: it ended`);
       return answers(url);

@@ -41,3 +41,16 @@ function statusBytes(pid: number, field: string): number {
   const status = Deno.readTextFileSync(`/proc/${pid}/status`);
   return Number(new RegExp(`${field}:\\s+(\\d+) kB`).exec(status)?.[1] ?? NaN) * 1024;
 }
+
+/** The CPU time of the threads that a process has now, in ms, with a resolution of nanoseconds. */
+export function preciseCpuMsOf(pid: number): number {
+  let nanoseconds = 0;
+  for (const { name } of Deno.readDirSync(`/proc/${pid}/task`)) {
+    try {
+      nanoseconds += parseInt(Deno.readTextFileSync(`/proc/${pid}/task/${name}/schedstat`));
+    } catch {
+      continue; // the thread has ended
+    }
+  }
+  return nanoseconds / 1e6;
+}

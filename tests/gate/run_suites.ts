@@ -32,6 +32,7 @@ const groups = [
   "tests/contract",
   "tests/client",
   "tests/http",
+  "tests/aged",
   "tests/gate",
 ];
 /** What `--quick` runs without paths, chosen from seconds.json to take about three minutes. */

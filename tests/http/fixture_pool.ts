@@ -2,7 +2,7 @@
 
 import type { Cid } from "../../shared/base/ids.ts";
 import { codecOf } from "../../shared/blocks/cid.ts";
-import type { RecordKey, Value } from "../../shared/consensus/value.ts";
+import type { RecordKey, Written } from "../../shared/consensus/value.ts";
 import { fileKey } from "../../shared/files/file_record.ts";
 import { isOwnRecord } from "../../shared/names/own_names.ts";
 import { fileOf, infoOf, ownersUsable } from "../../server/engine/files/file_info.ts";
@@ -23,6 +23,8 @@ export interface FixturePool extends Pool {
   store(cid: Cid, bytes: Uint8Array): Promise<void>;
   /** Removes blocks; by default all. */
   lose(cids?: readonly Cid[]): Promise<void>;
+  /** Stores a record exactly as given. */
+  write(name: string, value: Written): Promise<void>;
   /** Gives the record of a name another time of its last change, in ms. */
   redate(name: string, modifiedAt: number): Promise<void>;
   /** @returns a function that puts all records back as they are now */
@@ -32,7 +34,8 @@ export interface FixturePool extends Pool {
 /** An empty pool of one node, whose files want three copies. Times come from `now`. */
 export function createFixturePool(
   now: () => number = () => 1_000_000,
-  changes: Partial<Pick<PoolPorts, "nodeName" | "replicas" | "freshCatalog">> = {},
+  changes: Partial<Pick<PoolPorts, "nodeName" | "replicas" | "freshCatalog" | "keepVersionsMs">> =
+    {},
 ): FixturePool {
   let stampMs: number | undefined;
   const ports = {
@@ -43,7 +46,7 @@ export function createFixturePool(
   };
   const { catalog, store } = ports;
   const all = () => catalog.page({ after: null, limit: 1e6 });
-  const rewrite = async (key: RecordKey, value: Value | undefined) => {
+  const rewrite = async (key: RecordKey, value: Written | undefined) => {
     stampMs = value?.stamp[0];
     const { deleted = true, body = new Uint8Array() } = value ?? {};
     await ports.records.change(key, () => ({ deleted, body }));
@@ -77,6 +80,7 @@ export function createFixturePool(
     async lose(cids = store.list(undefined, 1e6).map(({ cid }) => cid)) {
       for (const cid of cids) await store.remove(cid);
     },
+    write: (name, value) => rewrite(fileKey(name), value),
     redate(name, modifiedAt) {
       const { value } = fileOf(name, catalog.get(fileKey(name))?.value);
       return rewrite(fileKey(name), { ...value, stamp: [modifiedAt, 0] });

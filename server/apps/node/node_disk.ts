@@ -90,7 +90,8 @@ export interface NodeDiskOptions extends Told {
   readonly onFailed: (error: SkyringError) => void;
 }
 
-const migrations = [
+/** The tables of a node's database. */
+export const nodeMigrations = [
   blockMigrations,
   catalogMigrations,
   ...consensusMigrations,
@@ -167,7 +168,7 @@ async function openFiles(options: NodeDiskOptions): Promise<NodeDisk> {
   const database = await openDatabase({
     path,
     awake,
-    migrations,
+    migrations: nodeMigrations,
     checkAll: options.renew || options.newPool,
     checksLarge: typeof note === "object" && note.due === "before start" ? "always" : "never",
     onFailed,

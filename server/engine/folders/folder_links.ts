@@ -28,9 +28,14 @@ export class FolderLinks {
     return this.#working(this.#index.above(linkKeys.folder + folder));
   }
 
+  /** The folder and upload links of a folder and its subfolders. */
+  toFoldersWithin(folder: string): Generator<Attachment> {
+    return this.#working(this.#index.below(linkKeys.folder + folder));
+  }
+
   /** All links of a folder and its subfolders. Links to fixed files come last. */
   *within(folder: string): Generator<Attachment> {
-    yield* this.#working(this.#index.below(linkKeys.folder + folder));
+    yield* this.toFoldersWithin(folder);
     yield* this.#working(this.#index.below(linkKeys.files + folder));
   }
 

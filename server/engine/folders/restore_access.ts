@@ -27,11 +27,15 @@ export class RestoreAccess {
     this.#ports = ports;
   }
 
-  /** The attachments of a name's top folder, and of all folders in it. */
+  /** The attachments of a name's top folder, and of all folders in it, without file links. */
   around(name: string): Promise<readonly Attachment[]> {
     const folder = topOf(name) && `${topOf(name)}/`;
     const all = this.#attachments.get(folder) ??
-      attachmentsOf(this.#ports, { folder, isSure: false });
+      attachmentsOf(this.#ports, {
+        folder,
+        isSure: false,
+        selectLinks: (links) => links.toFoldersWithin(folder),
+      });
     this.#attachments.set(folder, all);
     return all;
   }

@@ -1,0 +1,231 @@
+// The requests with which scans_test.ts exercises the routes. GET routes need no entry: each one is
+// requested with every query in `targets`. A route that changes something needs a sample here.
+//
+// `$name` is a variable. `$dir` is a new folder for each pass, `$new` is a new account name, and
+// `$cid` is the CID of "x". A sample can save fields of its response as further variables.
+
+import { password } from "./aged_records.ts";
+
+/**
+ * A request, its body (a form, unless it is for the API), and the variables to take from its JSON.
+ */
+export type Sample = readonly [
+  request: string,
+  body?: string | object | undefined,
+  saves?: Readonly<Record<string, string>>,
+];
+
+/** The queries for each GET route. A route ignores the parameters that it does not have. */
+export const targets: Readonly<Record<string, string>> = {
+  "without a query": "",
+  "for a small folder": "name=office/small/&prefix=office/small/&folder=office/small/",
+  "for a large folder": "name=office/&prefix=office/&folder=office/",
+  "for a long folder": "name=office/scans/&prefix=office/scans/&folder=office/scans/",
+  "for a file": "name=office/small/1.txt&key=k",
+  "for the past": "name=office/small/1.txt&prefix=office/small/&folder=office/small/&at=$start",
+  "for a search": "q=small&words=small",
+};
+
+/** The values of path parameters in GET routes. */
+export const pathValues: Readonly<Record<string, string>> = {
+  "*": "office/small/1.txt",
+  ":name": "anna",
+  ":bucket": "office",
+  ":cid": "$oldCid",
+};
+
+const put = (name: string): Sample => [`PUT /api/files/$dir/${name}`, "x"];
+const file = (name: string) => ({ name: `$dir/${name}`, cid: "$cid" });
+const picked = (name: string) => ({ folder: "$dir/", pick: `$dir/${name}` });
+const expires = "$tomorrow";
+
+const files: readonly Sample[] = [
+  ["PUT /api/files/$dir/a", "x", { cid: "cid" }],
+  ["PUT /api/files/$dir/a", "newer"],
+  ...["info", "versions", "blocks"].map((view): Sample => [`GET /api/files/$dir/a?view=${view}`]),
+  ["GET /ipfs/$oldCid"],
+  ["GET /api/ring/lookup?key=$dir/a"],
+  ["GET /api/blocks?state=wanted"],
+  ["POST /ui/file/restore", { ...file("a"), replicas: 1, confirm: 1 }],
+  ["PATCH /api/files/$dir/a", { replicas: 2 }],
+  ["POST /ui/file/copies", { ...file("a"), replicas: 1 }],
+  ["POST /api/files", { names: ["$dir/a"] }],
+  ["POST /api/uploads", '{"files":[{"name":"$dir/u","size":1}]}\nx'],
+  ["POST /api/copy", { from: "$dir/a", to: "$dir/b" }],
+  ["POST /api/moves", { from: "$dir/b", to: "$dir/c" }],
+  ["POST /ui/file/copy", { ...file("c"), to: "$dir/d" }],
+  ["POST /ui/file/rename", { ...file("d"), to: "$dir/e" }],
+  ["POST /ui/file/delete", file("e")],
+  ["POST /ui/file/undelete", { ...file("e"), replicas: 1 }],
+  ["POST /ui/files/text", { folder: "$dir/", name: "note.txt" }],
+  put("t.txt"),
+  ["POST /ui/edit", { ...file("t.txt"), text: "edited" }],
+  ["POST /api/parts", { name: "$dir/p", size: 1 }, { id: "id" }],
+  ["PATCH /api/parts/$id/1", "x"],
+  ["PUT /api/parts/$id/1", "x"],
+  ["GET /api/parts/$id"],
+  ["POST /api/parts/$id", { parts: ["$cid"] }],
+  ["POST /api/parts", { name: "$dir/q", size: 1 }, { id: "id" }],
+  ["DELETE /api/parts/$id"],
+  ["GET /api/changes", undefined, { cursor: "cursor" }],
+  ["GET /api/changes?cursor=$cursor"],
+];
+
+const folders: readonly Sample[] = [
+  put("f/a"),
+  ["POST /ui/files/folder", { folder: "$dir/", name: "into" }],
+  ["POST /api/moves", { from: "$dir/f/", to: "$dir/g/" }],
+  ["POST /api/copy", { from: "$dir/g/", to: "$dir/h/" }, { id: "job.id" }],
+  ["GET /api/copy/$id"],
+  ["GET /api/jobs/$id"],
+  ["GET /ui/job?id=$id"],
+  ["GET /ui/part/job?id=$id"],
+  ["POST /ui/files/move", picked("h/")],
+  ["POST /ui/files/move", { ...picked("h/"), to: "$dir/into/" }],
+  ["POST /ui/files/copy", { ...picked("g/"), to: "$dir/into/" }],
+  ["POST /ui/files/archive", picked("g/")],
+  ["POST /ui/files/delete", picked("into/")],
+  ["POST /ui/trash-selection/restore", { prefix: "$dir/into/", pick: "$dir/into/g/" }],
+  ["POST /ui/trash/restore", { prefix: "$dir/into/" }],
+  ["DELETE /api/folders?name=$dir/into/"],
+  ["POST /api/trash?prefix=$dir/into/g/"],
+  ["POST /ui/trash/empty", { prefix: "$dir/into/" }],
+  ["DELETE /api/files/$dir/u"],
+  ["DELETE /api/trash?prefix=$dir/"],
+  ["DELETE /api/attachments?folder=$dir/into/h/"],
+  ["POST /ui/files/detach", { folder: "$dir/into/h/" }],
+  ["POST /api/undo", { folder: "office/small", at: "$start" }, { id: "id" }],
+  ["GET /api/undo/$id"],
+  ["GET /ui/undo-job?id=$id&folder=office/small/&at=$start"],
+  ["GET /ui/part/undo-job?id=$id&folder=office/small/&at=$start"],
+  ["POST /ui/undo", { folder: "office/small/", at: "$start" }],
+  ["OPTIONS /"],
+  ["PROPFIND /dav/office/small/"],
+  ["MKCOL /dav/$dir/drive/"],
+  ["PUT /dav/$dir/drive/a", "x"],
+  ["MOVE /dav/$dir/drive/"],
+  ["DELETE /dav/$dir/moved/"],
+];
+
+const links: readonly Sample[] = [
+  ["POST /api/shares", { name: "$dir/t.txt", expires }, { url: "url", id: "id" }],
+  ["POST /api/moves", { from: "$dir/t.txt", to: "$dir/renamed.txt" }],
+  ["GET $url"],
+  ["DELETE /api/links/$id"],
+  ["POST /api/links", { kind: "folder", names: ["$dir/"], crowd: true, expires }, {
+    url: "url",
+    id: "id",
+  }],
+  ["GET $url"],
+  ["GET /ui/part/crowd?id=$id"],
+  ["POST /ui/sharing/link", { name: "$dir/", holder: "$id" }],
+  ["POST /api/links", { kind: "upload", names: ["$dir/"], bytesMax: 99, expires }, { url: "url" }],
+  ["PUT /s/$grant/sent", "x"],
+  ["POST /s/parts/$grant", { name: "parted", size: 1 }, { id: "id" }],
+  ["PATCH /s/parts/$grant/$id/1", "x"],
+  ["PUT /s/parts/$grant/$id/1", "x"],
+  ["POST /s/parts/$grant/$id", { parts: ["$cid"] }],
+  ["POST /s/parts/$grant", { name: "dropped", size: 1 }, { id: "id" }],
+  ["DELETE /s/parts/$grant/$id"],
+  ["POST /ui/links/end", { link: "$url" }],
+  ["POST /ui/links", { kind: "folder", name: "$dir/g/", days: 1 }],
+  ["POST /ui/share", { ...file("a"), days: 1 }],
+  ["PUT /api/files/anna/$new/a", "x"],
+  ["PUT /api/rights", { folder: "anna/$new/", user: "user1", access: "read" }],
+  ["POST /ui/sharing", { name: "anna/$new/", holder: "user:user1", access: "none" }],
+  ["POST /ui/sharing/purge", { name: "anna/$new/" }],
+];
+
+const accounts: readonly Sample[] = [
+  ["PATCH /api/me", { displayName: "$new" }],
+  ["POST /ui/account/name", { displayName: "$me" }],
+  ["POST /ui/account/key", { label: "a", access: "read", days: 1 }],
+  ["POST /ui/devices", { label: "a" }],
+  ["POST /ui/devices/remove", { id: "none" }],
+  ...["DELETE /api/users/$me/keys/$id", "POST /ui/account/revoke", "POST /ui/person/revoke"]
+    .flatMap((
+      request,
+    ): Sample[] => [["POST /api/users/$me/keys", { label: "a" }, { id: "id" }], [request, {
+      name: "$me",
+      id: "$id",
+    }]]),
+  ...["DELETE /api/access/$id", "POST /ui/access/revoke"]
+    .flatMap((
+      request,
+    ): Sample[] => [["POST /api/access", { bucket: "office" }, { id: "id" }], [request, {
+      id: "$id",
+    }]]),
+  ["POST /ui/access", { rights: "read", bucket: "anna", days: 1 }],
+  ["POST /api/users", { name: "$new" }],
+  ["PATCH /api/users/$new", { maySeed: true }],
+  ["POST /api/users/$new/invitation", undefined, { url: "url" }],
+  ["GET $url"],
+  ["POST $url", { password, again: password }],
+  ["GET /api/users/$new/logins", undefined, { id: "items.0.id" }],
+  ["DELETE /api/users/$new/logins/$id"],
+  ["POST /ui/person/invite", { name: "$new" }],
+  ["POST /ui/person", { name: "$new", role: "member" }],
+  ["POST /ui/person/rights", { name: "$new", folder: "$dir/g/", access: "read" }],
+  ["GET /ui/person?name=$new"],
+  ["PATCH /api/groups/$new", { add: ["$new"] }],
+  ["GET /ui/group?name=$new"],
+  ["POST /ui/group", { name: "$new" }],
+  ["POST /ui/group/rights", { name: "$new", folder: "$dir/g/", access: "read" }],
+  ["DELETE /api/groups/$new"],
+  ["POST /ui/people/group", { group: "$new" }],
+  ["POST /ui/group/delete", { name: "$new" }],
+  ["DELETE /api/users/$new?folder=keep"],
+  ["POST /ui/people", { name: "$new-b", role: "member" }],
+  ["POST /ui/person/remove", { name: "$new-b", folder: "keep" }],
+  ["PUT /api/sharing", { isOn: true }],
+  ["POST /ui/people/sharing", { sharing: "on" }],
+  ["POST /api/callers", {}],
+  ["POST /api/logins"],
+  ["POST /api/syncs", { id: "a", computer: "a", folder: "office", isContinuous: true, failed: 0 }],
+  ["POST /login", { name: "$me", password }],
+];
+
+const buckets: readonly Sample[] = [
+  ["PUT /api/buckets/$new-kept", { versioning: "Enabled" }],
+  ["PUT /api/files/$new-kept/a", "x"],
+  ["GET /api/versions?name=$new-kept/a", undefined, { id: "items.0.id" }],
+  ["POST /api/versions?name=$new-kept/a&id=$id"],
+  ["POST /ui/file/restore-kept", { name: "$new-kept/a", id: "$id" }],
+  ["POST /ui/buckets/lock", { name: "$new-kept", mode: "", sure: 1 }],
+  ["PATCH /api/versions?name=$new-kept/a&id=$id", { legalHold: false }],
+  ["DELETE /api/versions?name=$new-kept/a&id=$id"],
+  ["PATCH /api/buckets/office", { quota: 2 ** 37 }],
+  ["GET /ui/buckets?name=office"],
+  ["POST /ui/buckets/create", { name: "$new-empty" }],
+  ["POST /ui/buckets", { name: "$new-empty", public: "none" }],
+  ["DELETE /api/buckets/$new-empty"],
+];
+
+/** They run in this order, for a member and for an admin. */
+export const samples: readonly Sample[] = [...files, ...folders, ...links, ...accounts, ...buckets];
+
+/** Signed with the caller's key. */
+export const s3Samples: readonly string[] = [
+  "GET /",
+  "HEAD /office",
+  "GET /office?list-type=2&max-keys=100",
+  "GET /office?list-type=2&delimiter=/",
+  "GET /office?versions&delimiter=/",
+  "GET /office?uploads",
+  "PUT /$dir/object",
+  "GET /$dir/object",
+  "POST /$dir/object?uploads",
+  "DELETE /$dir/object",
+];
+
+/** The routes that need no successful request, by the reason. */
+export const unmeasured: Readonly<Record<string, RegExp>> = {
+  "the fixture has a fake in place of the service":
+    /\/(nodes?|policies|voters|workers|sets?|kv|keys?|heal|collect|maintenance|cluster|tab|token|invites?|health|backup|jobs?)\b/,
+  "it reads no records": /\/(static|package|ipns|theme)\b/,
+  "it reads and writes one internal record by its name":
+    /\/(backups|records|repair|password|logout)\b/,
+  "it is a measured upload in another encoding": /\/(imports|cars|upload)$|^POST \/s\/\*/,
+  "it needs a hold, which the pool does not have": /^DELETE \/api\/holds|\/undo\/(accept|revoke)/,
+  "it needs an identity provider or a webhook": /\/(sso|notify)\b/,
+};

@@ -1,0 +1,191 @@
+// No request may read more rows because the pool is larger. The same requests run in a pool and in
+// one with ten times as much of everything. The routes come from the app, so a new one is included.
+
+import assert from "node:assert/strict";
+import { DatabaseSync } from "node:sqlite";
+import { until } from "../e2e/until.ts";
+import type { FixturePool } from "../http/fixture_pool.ts";
+import { signS3 } from "../pool/stories/visitor.ts";
+import { type Ask, type Team, withTeam } from "../http/team.ts";
+import { addAccounts, type Age, agedName, agedRecords, dayMs, logIn } from "./aged_records.ts";
+import {
+  pathValues,
+  s3Samples,
+  type Sample,
+  samples,
+  targets,
+  unmeasured,
+} from "./route_samples.ts";
+import { RowCounter } from "./row_counter.ts";
+
+/** Large enough to fill a page of any listing, which would otherwise seem to grow. */
+const small: Age = { files: 1_200, deleted: 600, links: 120, renames: 20, users: 10 };
+const isGrowth = (rows: number, before: number) => rows > 1.5 * before + 60;
+
+/** Reads that may grow with the pool: the request, the query, and the reason. */
+const allowed: readonly (readonly [request: RegExp, query: RegExp, reason: string])[] = [];
+
+interface Measurement {
+  readonly route: string | undefined;
+  readonly status: number;
+  readonly text: string;
+  readonly rows: ReadonlyMap<string, number>;
+}
+
+/** One user's pass over all requests. */
+class Pass {
+  readonly results = new Map<string, Measurement>();
+  readonly #team: Team;
+  readonly #counter: RowCounter;
+  readonly #variables: Record<string, string>;
+
+  constructor(team: Team, counter: RowCounter, variables: Record<string, string>) {
+    [this.#team, this.#counter, this.#variables] = [team, counter, variables];
+  }
+
+  async run(user: string): Promise<void> {
+    const { app, endpoint, stranger, keyOf } = this.#team;
+    const [browser, program] = [await logIn(endpoint, user), await keyOf(user)];
+    for (const { method, path } of app.routes) {
+      if (method !== "GET" || path.startsWith("/static/")) continue;
+      if (user === "anna" && !app.access.get(`GET ${path}`)?.match(/member|public/)) continue;
+      const filled = path.replace(/\*|:\w+(\{.*\})?/g, (part) => pathValues[part] ?? "none");
+      await this.#saveAsColleague();
+      for (const [target, query] of Object.entries(targets)) {
+        await this.#measure(browser, [`GET ${filled}?${query}`], `GET ${path} ${target}`);
+      }
+    }
+    for (const [index, sample] of samples.entries()) {
+      const ask = sample[0].includes(" /ui/") ? browser : program;
+      await this.#measure(ask, sample, `${sample[0]} (sample ${index})`);
+    }
+    const signed: Ask = (request) => {
+      const [method = "", path] = request.split(" ");
+      const headers = { "x-amz-content-sha256": "UNSIGNED-PAYLOAD" };
+      const signature = signS3(new URL(endpoint + path), { method, headers, key: program.key });
+      return stranger(request, { headers: { ...headers, ...signature } });
+    };
+    for (const request of s3Samples) {
+      const { status, text } = await this.#measure(signed, [request], `S3 ${request}`);
+      assert.ok(status < 300, `${request}: ${text}`);
+    }
+  }
+
+  /** In a real pool, somebody's change has usually invalidated any cached result. */
+  async #saveAsColleague(): Promise<void> {
+    await this.#team.admin(`PUT /api/files/${encodeURI(agedName(0))}`, {
+      body: `${this.results.size}`,
+    });
+  }
+
+  async #measure(
+    ask: Ask,
+    [request, body, saves = {}]: Sample,
+    label: string,
+  ): Promise<Measurement> {
+    const { app, endpoint, services } = this.#team;
+    const variables = this.#variables;
+    const fill = (text: string) => text.replace(/\$(\w+)/g, (_, name) => variables[name] ?? "none");
+    const [method = "", target = ""] = fill(request).split(" ");
+    const value = body &&
+      JSON.parse(fill(JSON.stringify(body).replace(/"(\$(start|tomorrow))"/g, "$1")));
+    this.#counter.take();
+    const { status, text, json } = await ask(`${method} ${target}`, {
+      headers: {
+        depth: method === "PROPFIND" ? "1" : "infinity",
+        destination: endpoint + fill("/dav/$dir/moved/"),
+      },
+      ...value && { body: /^\/(api|dav|s)\//.test(target) ? value : new URLSearchParams(value) },
+    });
+    const rows = this.#counter.take();
+    const isIdle = () =>
+      services.nodeActions.jobsOf(services.caller).every(({ state }) => state !== "running");
+    if (!isIdle()) {
+      await until("the request's job", isIdle, { everyMs: 20 });
+      for (const [query, count] of this.#counter.take()) {
+        if (!query.startsWith("RecordIndex.all")) rows.set(query, (rows.get(query) ?? 0) + count);
+      }
+    }
+    for (const [name, path] of Object.entries(saves)) {
+      variables[name] = path.split(".").reduce((part, field) => part?.[field], json) ??
+        (name === "url" ? "/none" : "none");
+    }
+    variables["grant"] = variables["url"]?.split("/")[2] ?? "";
+    const matched = app.router.match(method, target.split("?")[0] ?? "")[0][0]?.[0][1];
+    const result = { route: matched && `${matched.method} ${matched.path}`, status, text, rows };
+    this.results.set(`${label} as ${variables["me"]}`, result);
+    return result;
+  }
+}
+
+async function fill({ admin, ports }: Team, age: Age): Promise<void> {
+  const pool = ports.pool as FixturePool;
+  const options = { now: Date.now(), replicas: 1, makerId: await addAccounts(admin, age) };
+  for (const record of agedRecords(age, options)) {
+    await pool.store(record.cid, record.content);
+    await pool.write(record.name, { ...record, stamp: [record.changedAt, 0] });
+  }
+}
+
+async function measurePool(age: Age) {
+  using counter = new RowCounter();
+  const [results, routes] = [new Map<string, Measurement>(), new Set<string>()];
+  await withTeam(async (team) => {
+    await fill(team, age);
+    for (const { method, path } of team.app.routes) routes.add(`${method} ${path}`);
+    // These requests build the indexes, which a node does once.
+    for (
+      const path of ["/api/folders?name=office/", "/ui/files", "/ui/trash", "/api/buckets/office"]
+    ) {
+      await team.admin(`GET ${path}`);
+    }
+    const oldCid =
+      (await team.admin(`GET /api/files/${encodeURI(agedName(999))}?view=info`)).json.cid;
+    const times = { start: `${Date.now() - dayMs / 2}`, tomorrow: `${Date.now() + dayMs}` };
+    for (const me of ["anna", "boss"]) {
+      const variables = { ...times, oldCid, me, dir: `office/of-${me}`, new: `new-${me}` };
+      const pass = new Pass(team, counter, variables);
+      await pass.run(me);
+      for (const [label, result] of pass.results) results.set(label, result);
+    }
+  }, { keepVersionsMs: 30 * dayMs });
+  return { results, routes };
+}
+
+Deno.test("RowCounter counts the rows that a query skips", () => {
+  using counter = new RowCounter();
+  using database = new DatabaseSync(":memory:");
+  database.exec("CREATE TABLE t (a PRIMARY KEY, b); INSERT INTO t VALUES (1, 1), (2, 2), (3, 3)");
+  for (const clause of ["WHERE a = 2", "WHERE b = 2", ""]) {
+    database.prepare(`SELECT count(*) FROM t ${clause}`).all();
+  }
+  assert.deepEqual([...counter.take().values()], [1, 3, 3]);
+});
+
+Deno.test("no route reads more rows in a pool that is ten times as large", async () => {
+  const large = Object.fromEntries(
+    Object.entries(small).map(([name, count]) => [name, 10 * count]),
+  );
+  const [before, { results, routes }] = [await measurePool(small), await measurePool(large as Age)];
+  const [problems, unused] = [new Array<string>(), new Set(allowed)];
+  for (const [label, { route = "", status, rows }] of results) {
+    if (status < 400) routes.delete(route);
+    for (const [query, count] of rows) {
+      const earlier = before.results.get(label)?.rows.get(query) ?? 0;
+      if (!isGrowth(count, earlier)) continue;
+      const rule = allowed.find(([request, source]) => request.test(label) && source.test(query));
+      if (rule) unused.delete(rule);
+      else problems.push(`${label}: ${earlier} -> ${count} rows: ${query.replace(/\s+/g, " ")}`);
+    }
+  }
+  for (const route of routes) {
+    if (Object.values(unmeasured).some((pattern) => pattern.test(route))) continue;
+    const last = [...results.values()].findLast((result) => result.route === route);
+    const response = last ? `${last.status} ${/Cannot[^<"]*/.exec(last.text) ?? ""}` : "no sample";
+    problems.push(`${route} needs a request that succeeds, in route_samples.ts (${response})`);
+  }
+  for (const [request] of unused) {
+    problems.push(`${request} no longer grows: remove it from "allowed"`);
+  }
+  assert.ok(problems.length === 0, `\n${problems.join("\n")}`);
+});

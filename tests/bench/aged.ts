@@ -1,0 +1,131 @@
+// The CPU time of a member's everyday actions in pools of different sizes, and each node's peak
+// memory. A hundred times the files have ten times the trash, links, renames, users and shares.
+
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { formatSize } from "../../shared/base/units.ts";
+import { agedName, dayMs, logIn, password } from "../aged/aged_records.ts";
+import { type Ask, type Asked, asking } from "../http/team.ts";
+import { adminOf, type AgedPool, buildAgedPool, startAgedPool } from "./aged_pool.ts";
+import type { Fleet } from "./node_fleet.ts";
+import { preciseCpuMsOf } from "./process_meter.ts";
+import { quantile } from "./report.ts";
+import type { Bench } from "./scenarios.ts";
+
+export interface AgedOptions extends Pick<AgedPool, "nodes" | "memory"> {
+  /** The numbers of files. */
+  readonly counts: readonly number[];
+  /** Where the pools are kept for later runs. */
+  readonly kept: string | undefined;
+  /** How long the last pool keeps running afterwards, so that you can open its dashboard. */
+  readonly browseMs: number;
+}
+
+type Action = (round: number) => Promise<unknown>;
+
+const [warmRounds, rounds] = [5, 9];
+
+/** Adds one row for each action. */
+export async function agedCosts(
+  { report, folder, flags }: Bench,
+  options: AgedOptions,
+): Promise<void> {
+  const { counts, nodes, memory, browseMs, kept = folder } = options;
+  const figures: Map<string, number>[] = [];
+  for (const files of counts) {
+    const pool = {
+      folder: join(kept, `${files}-files-${nodes}-nodes`),
+      files,
+      nodes,
+      memory,
+      flags,
+    };
+    await buildAgedPool(pool);
+    await using fleet = await startAgedPool(pool);
+    figures.push(await measure(fleet));
+    if (figures.length < counts.length) continue;
+    const limit = memory ? `, each limited to ${formatSize(memory.bytes)}` : "";
+    report.heading(`a member's actions, by the number of files; nodes: ${nodes}${limit}`);
+    for (const row of figures[0]?.keys() ?? []) {
+      const values = counts.map((count, at) => ({
+        of: `${count}:`,
+        value: figures[at]?.get(row) ?? NaN,
+      }));
+      report.compare(row, row.includes("memory") ? "MiB" : "CPU ms", values);
+    }
+    if (browseMs === 0) return;
+    const urls = fleet.nodes.map(({ url }) => url).join(" ");
+    console.log(`\nLog in as anna (member) or boss (admin) with "${password}": ${urls}`);
+    await new Promise((resolve) => setTimeout(resolve, browseMs));
+  }
+}
+
+async function measure(fleet: Fleet): Promise<Map<string, number>> {
+  const cpuMs = () => fleet.nodes.reduce((sum, { pid }) => sum + preciseCpuMsOf(pid), 0);
+  const peakMiB = () => Math.max(...fleet.peakBytes()) / 2 ** 20;
+  const [admin, peakAtStart] = [checked(adminOf(fleet)), peakMiB()];
+  const { json: key } = await admin("POST /api/users/anna/keys", { body: { label: "bench" } });
+  const actions = Object.entries(await actionsOf(fleet.nodes[0]?.url ?? "", key.secret));
+  const costs = new Map(actions.map(([name]) => [name, new Array<number>()]));
+  for (let round = 0; round < warmRounds + rounds; round++) {
+    for (const [name, action] of actions) {
+      // A colleague's change invalidates cached results, as it would in a real pool.
+      await admin("PUT /api/files/office/busy.txt", { body: `${round} ${name}` });
+      const before = cpuMs();
+      await action(round);
+      if (round >= warmRounds) costs.get(name)?.push(cpuMs() - before);
+    }
+  }
+  await admin(`DELETE /api/users/anna/keys/${key.id}`);
+  return new Map([...costs].map(([name, values]) => [name, quantile(values, 0.5)]))
+    .set("peak memory at startup", peakAtStart).set("peak memory", peakMiB());
+}
+
+async function actionsOf(url: string, secret: string): Promise<Record<string, Action>> {
+  const browser = checked(await logIn(url, "anna"));
+  const api = checked(asking(url, { authorization: `Bearer ${secret}` }));
+  const page = (path: string): Action => () => browser(`GET /ui/${encodeURI(path)}`);
+  const work = `office/bench/${Date.now()}`;
+  for (let index = 0; index < 5; index++) {
+    await api(`PUT /api/files/${work}/0/${index}`, { body: "x" });
+  }
+  let { cursor } = (await api("GET /api/changes")).json;
+  return {
+    "open the top folder": page("files"),
+    "open the largest folder": page("files?prefix=office/"),
+    "open a folder of a tenth of all files": page("files?prefix=office/scans/"),
+    "open a folder of 11 files": page("files?prefix=office/small/"),
+    "open a file's page": page("file?name=office/small/1.txt"),
+    "open the trash": page("trash"),
+    "open Recent": page("recent"),
+    "open Links": page("links"),
+    "open Shared with me": page("shared"),
+    "open the Share page": page("sharing?name=office/"),
+    "search for a name": page("files?q=report 777.txt"),
+    "list 1,000 names": () => api("GET /api/files?prefix=office/&limit=1000&copies=0"),
+    "list a folder over WebDAV": () =>
+      api("PROPFIND /dav/office/small/", { headers: { depth: "1" } }),
+    "read the change feed":
+      async () => ({ cursor } = (await api(`GET /api/changes?cursor=${cursor}`)).json),
+    "download a file": (round) => api(`GET /api/files/${encodeURI(agedName(round))}`),
+    "upload under a quota": (round) =>
+      api(`PUT /api/files/${work}/new`, { body: `${work} ${round}` }),
+    "create a link": () =>
+      api("POST /api/shares", { body: { name: `${work}/new`, expires: Date.now() + dayMs } }),
+    "delete a file": () => api(`DELETE /api/files/${work}/new`),
+    "rename a folder of 5 files": (round) =>
+      api("POST /api/moves", { body: { from: `${work}/${round}/`, to: `${work}/${round + 1}/` } }),
+  };
+}
+
+/** A refused request would look cheap. */
+function checked(ask: Ask): Ask {
+  return async (request: string, asked?: Asked) => {
+    const response = await ask(request, asked);
+    assert.ok(
+      response.status < 300,
+      `${request}: ${response.status} ${response.text.slice(0, 300)}`,
+    );
+    return response;
+  };
+}
