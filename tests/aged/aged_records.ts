@@ -47,7 +47,11 @@ export function* agedRecords(
 ): Generator<AgedRecord> {
   const fileOf = (text: string): FileRecord => ({
     cid: cidOfDigest(createHash("sha256").update(text).digest(), "raw"),
-    ...{ size: text.length, blocks: 1, chunkBytes: chunkBytesDefault, replicas, writer: "node-1" },
+    size: text.length,
+    blocks: 1,
+    chunkBytes: chunkBytesDefault,
+    replicas,
+    writer: "node-1",
   });
   const live = (name: string, changedAt: number, value?: object): AgedRecord => {
     const text = value ? "" : name;

@@ -220,12 +220,14 @@ export const s3Samples: readonly string[] = [
 
 /** The routes that need no successful request, by the reason. */
 export const unmeasured: Readonly<Record<string, RegExp>> = {
-  "the fixture has a fake in place of the service":
-    /\/(nodes?|policies|voters|workers|sets?|kv|keys?|heal|collect|maintenance|cluster|tab|token|invites?|health|backup|jobs?)\b/,
+  "the fixture fakes the management of nodes":
+    /\/(nodes?|voters|workers|heal|collect|maintenance|cluster|tab|token|invites?|health|jobs?)\b/,
+  "the fixture fakes this store": /\/(policies|sets?|kv|backup)\b|\/ui\/key\b/,
   "it reads no records": /\/(static|package|ipns|theme)\b/,
   "it reads and writes one internal record by its name":
     /\/(backups|records|repair|password|logout)\b/,
   "it is a measured upload in another encoding": /\/(imports|cars|upload)$|^POST \/s\/\*/,
   "it needs a hold, which the pool does not have": /^DELETE \/api\/holds|\/undo\/(accept|revoke)/,
+  "its purpose is to read everything": /^POST \/api\/index\//,
   "it needs an identity provider or a webhook": /\/(sso|notify)\b/,
 };

@@ -194,7 +194,7 @@ export function createFixture(
   const log = logInto(logged);
   const end = createRequestEnd(log);
   const own = services.own ??
-    new OwnRecords(createPool({ ...ports, isOwn: true }), { catalog: ports.catalog });
+    new OwnRecords(createPool({ ...ports, isOwn: true }), ports);
   const accounts = services.accounts ??
     testAccounts({ own, catalog: ports.catalog, now: ports.now });
   pool.useAccounts(accounts);

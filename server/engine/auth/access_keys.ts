@@ -38,7 +38,7 @@ import {
 } from "./derived_keys.ts";
 import { chosenKeys, openSecret, sealSecret } from "./stored_keys.ts";
 import { restoredSecrets } from "./restored_secrets.ts";
-import { sortedById } from "../own/record_index.ts";
+import { type OwnRecord, type RecordIndex, sortedById } from "../own/record_index.ts";
 
 /** All about a key but its secret. */
 export interface KeyFacts extends AccessRights {
@@ -71,9 +71,10 @@ const madeKeys = {
     maker: v.optional(makerShape),
   }),
   isUrgent: true,
-  keysOf: (_value: unknown, id: string): string[] => foldersOfKey(rightsOf(id) ?? allRights),
+  keysOf: ({ maker }: Partial<KeyFacts>, id: string): string[] =>
+    searchKeysOf({ ...rightsOf(id), maker }),
 };
-const chosenKeysByFolder = { ...chosenKeys, keysOf: foldersOfKey };
+const indexedChosenKeys = { ...chosenKeys, keysOf: searchKeysOf };
 const revokedKeys = { folder: ownFolders.revoked, shape: v.object({}), isUrgent: true };
 const allRights: AccessRights = {
   buckets: undefined,
@@ -200,15 +201,33 @@ export async function listKeys(
   return { items, next, stale: made.stale || chosen?.stale === true };
 }
 
-/** The working keys with a grant on a folder, above it or below it. @throws as Pool.entries() */
-export async function keysNear(ports: KeyPorts, folder: string): Promise<MadeKey[]> {
+/**
+ * The working keys with a grant on a folder, above it, or anywhere in `subtrees`.
+ * @throws as Pool.entries()
+ */
+export function keysNear(
+  ports: KeyPorts,
+  { folder, subtrees }: { readonly folder: string; readonly subtrees: readonly string[] },
+): Promise<MadeKey[]> {
+  return findKeys(ports, (index) => [
+    ...index.above(`folder/${folder}`),
+    ...index.at(`folder/${folder}`),
+    ...subtrees.flatMap((subtree) => [...index.below(`folder/${subtree}`)]),
+  ]);
+}
+
+/** The working keys that a user has created. @throws as Pool.entries() */
+export function keysMadeBy(ports: KeyPorts, user: string): Promise<MadeKey[]> {
+  return findKeys(ports, (index) => index.at(`maker/${user}`));
+}
+
+async function findKeys(
+  ports: KeyPorts,
+  query: (index: RecordIndex<unknown>) => Iterable<OwnRecord<unknown>>,
+): Promise<MadeKey[]> {
   const keys: MadeKey[] = [];
-  for (
-    const index of [await ports.own.index(madeKeys), await ports.own.index(chosenKeysByFolder)]
-  ) {
-    for (
-      const { id, madeAt } of sortedById<unknown>([...index.above(folder), ...index.below(folder)])
-    ) {
+  for (const index of [await ports.own.index(madeKeys), await ports.own.index(indexedChosenKeys)]) {
+    for (const { id, madeAt } of sortedById(query(index))) {
       const key = await workingKey(ports, id);
       if (key !== undefined) keys.push({ id, madeAt, ...key.facts });
     }
@@ -240,8 +259,9 @@ export function grantsOfKey({ buckets, mayWrite, grants }: Partial<AccessRights>
     folders.map((folder) => ({ folder, access: mayWrite ? "write" : "read" }));
 }
 
-function foldersOfKey(rights: Partial<AccessRights>): string[] {
-  return grantsOfKey(rights).map(folderOfGrant);
+function searchKeysOf({ maker, ...rights }: Partial<KeyFacts>): string[] {
+  const folders = grantsOfKey(rights).map((grant) => `folder/${folderOfGrant(grant)}`);
+  return maker === undefined ? folders : [...folders, `maker/${maker.name}`];
 }
 
 interface FoundKey {

@@ -4,7 +4,7 @@ import { requireWhole } from "./pool_reads.ts";
 import { decodeEntry, historyOf } from "../../../shared/files/file_entry.ts";
 import { idOf } from "../../../shared/files/file_history.ts";
 import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
-import { isOwnName } from "../../../shared/names/own_names.ts";
+import { isOwnName, ownFolder } from "../../../shared/names/own_names.ts";
 import type { Catalog } from "../names/catalog.ts";
 import { freshPage, type FreshPagePorts } from "../names/fresh_page.ts";
 import { Histories } from "./history_changes.ts";
@@ -78,9 +78,12 @@ async function* itemsOf(
   const begun = isInside ? catalog.getAny({ kind: "file", name: cursor.name }) : undefined;
   if (begun !== undefined) yield* versionsOf(begun, { histories, after: cursor?.versionId });
   let after = cursor && endOf(cursor.name);
-  for (let isMore = true; isMore;) {
-    const entries = catalog.withVersions("file", { prefix, after, limit: namesAtOnce });
-    isMore = entries.length === namesAtOnce;
+  for (let [isMore, limit] = [true, namesAtOnce]; isMore;) {
+    const entries = catalog.withVersions("file", { prefix, after, limit, hidden: ownFolder });
+    isMore = entries.length === limit;
+    // Only the first name of a subfolder is used, so a large batch there would be wasted.
+    const endsInSubfolder = commonOf(entries.at(-1)?.key.name ?? "") !== undefined;
+    limit = endsInSubfolder ? 1 : Math.min(namesAtOnce, 2 * limit);
     for (const entry of entries) {
       const { name } = entry.key;
       if (isExact && name !== prefix) return;

@@ -10,7 +10,7 @@ import { policyRecords } from "../../../shared/policies/policy.ts";
 import { folderOfGrant, grantsOfUserKey } from "../../../shared/people/key_grants.ts";
 import { type Grant, prefixAt } from "../../../shared/people/rights.ts";
 import { rightsOf } from "../auth/derived_keys.ts";
-import { grantsOfKey, type KeyPorts, keysNear } from "../auth/access_keys.ts";
+import { grantsOfKey, type KeyPorts, keysNear, type MadeKey } from "../auth/access_keys.ts";
 import { type LinkEngine, linkRecords } from "../links/link_records.ts";
 import { callerOfKey, type Directory } from "../people/directory.ts";
 import type { PeoplePorts } from "../people/user_changes.ts";
@@ -24,6 +24,8 @@ export interface FolderPorts extends PeoplePorts, Pick<KeyPorts, "rootKey"> {
 interface AttachmentQuery {
   readonly folder: string;
   readonly isSure: boolean;
+  /** Limits the search for access keys below the folder to these subfolders. */
+  readonly subtrees?: readonly string[];
   /** Selects the links in the folder, for a caller that does not need them all. */
   readonly selectLinks?: (links: FolderLinks) => Iterable<Attachment>;
 }
@@ -35,7 +37,8 @@ interface AttachmentQuery {
  */
 export async function attachmentsOf(
   ports: FolderPorts,
-  { folder, isSure, selectLinks = (links) => links.within(folder) }: AttachmentQuery,
+  { folder, isSure, subtrees = [folder], selectLinks = (links) => links.within(folder) }:
+    AttachmentQuery,
 ): Promise<Attachment[]> {
   const { own, accounts, now } = ports;
   // This brings the whole catalog up to date, so it comes first.
@@ -53,7 +56,7 @@ export async function attachmentsOf(
   );
   const all: Attachment[] = [
     ...ofPeople(directory, { folder, now: now() }),
-    ...await accessKeys(ports, folder),
+    ...ofAccessKeys(await keysNear(keyPortsFor(ports), { folder, subtrees }), folder),
     ...[...selected.values()].sort((one, other) => one.id < other.id ? -1 : 1),
     ...settingAttachments(settings?.value ?? {}, bucket)
       .map((item) => item.id === "public" ? { ...item, showsSince: publicAt } : item),
@@ -131,8 +134,8 @@ function placesOf(
     });
 }
 
-async function accessKeys(ports: FolderPorts, asked: string): Promise<Attachment[]> {
-  return (await keysNear(keyPortsFor(ports), asked)).flatMap(({ id, ...rights }) => {
+function ofAccessKeys(keys: readonly MadeKey[], asked: string): Attachment[] {
+  return keys.flatMap(({ id, ...rights }) => {
     const kind = rightsOf(id) === undefined ? "stored-key" : "derived-key";
     const places = placesOf(grantsOfKey(rights), { holder: `access key ${id}`, asked });
     return places.map((place): Attachment => ({ kind, id, ...place }));

@@ -73,7 +73,7 @@ export async function attachmentsOfRows(
     const parents = files.map((name) => name.slice(0, name.lastIndexOf("/") + 1));
     for (const parent of new Set([folder, ...parents])) yield* links.truncated(parent);
   }
-  const all = await attachmentsOf(ports, { folder, isSure: false, selectLinks });
+  const all = await attachmentsOf(ports, { folder, isSure: false, subtrees: folders, selectLinks });
   // That has the settings of one bucket only, and at the top each folder is a bucket.
   for (const bucket of folder === "" ? folders.map(topOf) : []) {
     const settings = await ports.own.peek(bucketRecords, bucket);

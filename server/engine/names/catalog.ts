@@ -44,6 +44,7 @@ import {
   type DeletedPage,
   dropEntry,
   endRebuilding,
+  type KeyPage,
   keyPages,
   type LevelPage,
   type LevelRow,
@@ -296,7 +297,7 @@ export class Catalog implements CatalogView {
   }
 
   /** Entries after a key in key order, with tombstones. null: from the first. */
-  page(options: { after: RecordKey | null; limit: number }): CatalogEntry[] {
+  page(options: KeyPage): CatalogEntry[] {
     return this.#rows.after(options);
   }
 

@@ -15,6 +15,7 @@ import {
   catalogMigrations,
   type DeletedPage,
   dropEntry,
+  type KeyPage,
   type LevelPage,
   type LevelRow,
   type NamePage,
@@ -118,7 +119,7 @@ export class CatalogRows {
     return this.#page((tables, limit) => readWithVersions(tables, kind, { ...page, limit }), page);
   }
 
-  after(page: { readonly after: RecordKey | null; readonly limit: number }): CatalogEntry[] {
+  after(page: KeyPage): CatalogEntry[] {
     return this.#page((tables, limit) => readAfter(tables, { ...page, limit }), page);
   }
 

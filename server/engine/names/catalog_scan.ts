@@ -64,7 +64,11 @@ export function readRange(
 ): { readonly entries: readonly CatalogEntry[]; readonly next: RecordKey | undefined } {
   const before = nameBefore(prefix);
   const start = after ?? (kind === undefined ? null : { kind, name: before });
-  const page = catalog.page({ after: start, limit: pageEntries });
+  const page = catalog.page({
+    after: start,
+    limit: pageEntries,
+    within: kind && prefix ? { kind, prefix } : undefined,
+  });
   const begins = (key: RecordKey, text: string) =>
     (kind === undefined || key.kind === kind) && key.name.startsWith(text);
   const last = page[pageEntries - 1]?.key;

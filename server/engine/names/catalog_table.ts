@@ -8,7 +8,7 @@ import { setImmediate as turn } from "node:timers/promises";
 import { decode } from "cborg";
 import { encodePlain } from "../../../shared/base/cbor.ts";
 import type { Lineage, Slot } from "../../../shared/base/ids.ts";
-import { slotCount } from "../../../shared/base/limits.ts";
+import { nameBytesMax, slotCount } from "../../../shared/base/limits.ts";
 import type { CatalogEntry, EntryMark } from "../../../shared/names/catalog_entry.ts";
 import { CatalogSummary } from "../../../shared/names/catalog_summary.ts";
 import { entryIdBytes, pointsOfRange, treeFanout } from "../../../shared/names/fingerprint_tree.ts";
@@ -99,58 +99,44 @@ export function readEntry(database: Tables, key: RecordKey): CatalogEntry | unde
   return row && entryOf(row);
 }
 
+/** The parameters ?1 to ?7 of a query that uses visibleRows(). */
+function pageParams(kind: RecordKind, page: NamePage): (string | number)[] {
+  const { prefix, after = "", limit, hidden = "" } = page;
+  return [kind, prefix, beyondPrefix(prefix), after, ...rangeOf(hidden), limit];
+}
+
+/**
+ * Restricts a SELECT to a page's prefix and to the names after `after`, in order. It reads the two
+ * ranges around the hidden folder, because a filter would visit every internal record.
+ */
+function visibleRows(select: string, after = "?4"): string {
+  const rows = `${select} AND kind = ?1 AND name <> ${after}`;
+  return `${rows} AND name >= max(?2, ${after}) AND name < min(?3, ?5)
+    UNION ALL ${rows} AND name >= max(?2, ${after}, ?6) AND name < ?3 ORDER BY name`;
+}
+
+const liveNames = "FROM catalog INDEXED BY catalog_names WHERE deleted = 0";
+
 /** Live entries of a kind by name, in byte order of the names. */
 export function readNames(database: Tables, kind: RecordKind, page: NamePage): CatalogEntry[] {
-  const { prefix, after, limit, hidden = "" } = page;
-  const from = after === undefined || after < prefix ? prefix : after;
-  const rows = database.read<Row>(
-    `SELECT ${columns} FROM catalog WHERE kind = ? AND name >= ? AND name < ? AND name <> ?
-       AND deleted = 0 ${notHidden} ORDER BY name LIMIT ?`,
-    kind,
-    from,
-    beyondPrefix(prefix),
-    after ?? "",
-    ...rangeOf(hidden),
-    limit,
-  );
-  return rows.map(entryOf);
+  const rows = visibleRows(`SELECT ${columns} FROM catalog WHERE deleted = 0`);
+  return database.read<Row>(`${rows} LIMIT ?7`, ...pageParams(kind, page)).map(entryOf);
 }
 
 /** Live entries of a kind and tombstones with kept versions, in byte order of the names. */
 export function readWithVersions(
   database: Tables,
   kind: RecordKind,
-  { prefix, after = "", limit, hidden = "" }: NamePage,
+  page: NamePage,
 ): CatalogEntry[] {
-  const rows = database.read<Row>(
-    `SELECT ${columns} FROM catalog WHERE kind = ?1 AND name >= max(?2, ?4) AND name < ?3
-       AND name <> ?4 AND (deleted = 0 OR ${hasVersions}) AND NOT (name >= ?6 AND name < ?7)
-       ORDER BY name LIMIT ?5`,
-    kind,
-    prefix,
-    beyondPrefix(prefix),
-    after,
-    limit,
-    ...rangeOf(hidden),
-  );
-  return rows.map(entryOf);
+  const rows = visibleRows(`SELECT ${columns} FROM catalog WHERE (deleted = 0 OR ${hasVersions})`);
+  return database.read<Row>(`${rows} LIMIT ?7`, ...pageParams(kind, page)).map(entryOf);
 }
 
 /** Live names of a kind in byte order. They have an index of their own. */
 export function readNamesOnly(database: Tables, kind: RecordKind, page: NamePage): string[] {
-  const { prefix, after, limit, hidden = "" } = page;
-  const rows = database.read<{ readonly name: string }>(
-    `SELECT name FROM catalog INDEXED BY catalog_names
-       WHERE kind = ? AND name >= ? AND name < ? AND name <> ? AND deleted = 0
-       ${notHidden} ORDER BY name LIMIT ?`,
-    kind,
-    after === undefined || after < prefix ? prefix : after,
-    beyondPrefix(prefix),
-    after ?? "",
-    ...rangeOf(hidden),
-    limit,
-  );
-  return rows.map(({ name }) => name);
+  const sql = `${visibleRows(`SELECT name ${liveNames}`)} LIMIT ?7`;
+  return database.read<{ name: string }>(sql, ...pageParams(kind, page)).map(({ name }) => name);
 }
 
 /** One level of names. Without a delimiter, every name is an entry. */
@@ -166,12 +152,8 @@ export interface LevelRow {
   readonly body: Uint8Array;
 }
 
-const liveNames = (from: string) =>
-  `FROM catalog INDEXED BY catalog_names
-     WHERE kind = ?1 AND ${from} AND name < ?3 AND deleted = 0
-     AND NOT (name >= ?5 AND name < ?6) ORDER BY name`;
-const allNames = `SELECT name, NULL AS common, stamp_ms AS changedAt, body
-  ${liveNames("name >= max(?2, ?4) AND name <> ?4")} LIMIT ?7`;
+const levelColumns = "name, NULL AS common, stamp_ms AS changedAt, body";
+const allNames = `${visibleRows(`SELECT ${levelColumns} ${liveNames}`)} LIMIT ?7`;
 
 /** `name` up to and with the first delimiter after the prefix; NULL without one. */
 const commonOf = (name: string) =>
@@ -179,12 +161,14 @@ const commonOf = (name: string) =>
      + nullif(instr(substr(${name}, length(?2) + 1), ?8), 0))`;
 /** The end of an entry: no name below it comes after U+10FFFF, the last code point. */
 const endOf = (name: string) => `ifnull(${commonOf(name)} || char(1114111), ${name})`;
+const nameAfter = (name: string) =>
+  `${visibleRows(`SELECT name ${liveNames}`, endOf(name))} LIMIT 1`;
 /** Each entry costs one search in the index, however many names are below it. */
 const oneLevel = `
   WITH RECURSIVE found (name) AS (
-    SELECT (SELECT name ${liveNames(`name >= max(?2, ${endOf("?4")}) AND name <> ?4`)} LIMIT 1)
+    SELECT (${nameAfter("?4")})
     UNION ALL
-    SELECT (SELECT name ${liveNames(`name > ${endOf("found.name")}`)} LIMIT 1)
+    SELECT (${nameAfter("found.name")})
       FROM found WHERE found.name IS NOT NULL LIMIT ?7
   )
   SELECT found.name AS name, ${commonOf("found.name")} AS common, stamp_ms AS changedAt, body
@@ -192,8 +176,7 @@ const oneLevel = `
 
 /** Live names and common prefixes below a prefix, in byte order. */
 export function readLevel(database: Tables, kind: RecordKind, page: LevelPage): LevelRow[] {
-  const { prefix, delimiter, after = "", limit, hidden = "" } = page;
-  const params = [kind, prefix, beyondPrefix(prefix), after, ...rangeOf(hidden), limit];
+  const [{ delimiter }, params] = [page, pageParams(kind, page)];
   return delimiter === ""
     ? database.read<LevelRow>(allNames, ...params)
     : database.read<LevelRow>(oneLevel, ...params, delimiter);
@@ -263,15 +246,22 @@ export function readMarks(database: Tables, range: { from: number; to: number })
   );
 }
 
+/** A page in key order. It ends early after the last key of the kind and prefix in `within`. */
+export interface KeyPage {
+  readonly after: RecordKey | null;
+  readonly limit: number;
+  readonly within?: { readonly kind: RecordKind; readonly prefix: string } | undefined;
+}
+
 /** Entries of all kinds after a key, tombstones included, in order of the keys. */
-export function readAfter(
-  database: Tables,
-  { after, limit }: { readonly after: RecordKey | null; readonly limit: number },
-): CatalogEntry[] {
+export function readAfter(database: Tables, { after, limit, within }: KeyPage): CatalogEntry[] {
   const rows = database.read<Row>(
-    `SELECT ${columns} FROM catalog WHERE (kind, name) > (?, ?) ORDER BY kind, name LIMIT ?`,
+    `SELECT ${columns} FROM catalog WHERE ${inKeyRange} ORDER BY kind, name LIMIT ?5`,
     after?.kind ?? "",
     after?.name ?? "",
+    within?.kind ?? beyondPrefix(""),
+    // Unlike a listing, a scan must also find the names that continue with U+10FFFF.
+    (within?.prefix ?? "") + beyondPrefix("").repeat(nameBytesMax / 4),
     limit,
   );
   return rows.map(entryOf);

@@ -22,7 +22,7 @@ import type { FolderPorts } from "../../../engine/folders/attachments.ts";
 import { removeUser } from "../../../engine/folders/user_removal.ts";
 import { addUser } from "../../../engine/folders/reused_names.ts";
 import { knownAttachments } from "../../../engine/folders/folder_view.ts";
-import { allKeys } from "./key_rows.ts";
+import { keysCreatedBy } from "./key_rows.ts";
 import type { SsoChange } from "../../../../shared/api/sso_answers.ts";
 import { changeSso, removeSso, ssoView } from "../../../engine/sso/sso_setting.ts";
 import { visitedOrigin } from "../../app/gateway_word.ts";
@@ -125,9 +125,7 @@ function routePerson(app: App, ui: Ui): (asked: Asked) => Promise<Response> {
       const { attached } = await knownAttachments(services, user.folder);
       const view = { ...outcome, now: services.now(), user, groups, keys, others, invitation };
       const logins = await listLogins(services, name);
-      const madeKeys = (await allKeys(services)).filter(({ madeBy, user }) =>
-        madeBy === name && user !== name
-      );
+      const madeKeys = await keysCreatedBy(services, name);
       return PersonPage({
         frame,
         view: { ...view, attached, logins, madeKeys, sso: (await services.accounts.waysIn()).sso },
