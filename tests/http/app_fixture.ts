@@ -193,8 +193,7 @@ export function createFixture(
   const [{ ports }, logged] = [pool, [] as string[]];
   const log = logInto(logged);
   const end = createRequestEnd(log);
-  const own = services.own ??
-    new OwnRecords(createPool({ ...ports, isOwn: true }), ports);
+  const own = services.own ?? new OwnRecords(createPool({ ...ports, isOwn: true }), ports);
   const accounts = services.accounts ??
     testAccounts({ own, catalog: ports.catalog, now: ports.now });
   pool.useAccounts(accounts);
