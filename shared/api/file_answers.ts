@@ -20,6 +20,10 @@ const content = {
 };
 const known = {
   name: text,
+  id: v.pipe(
+    v.optional(text),
+    v.description("Identifies the file across overwrites, renames, deletion and restore"),
+  ),
   ...content,
   modifiedAt: time,
   writtenAt: v.pipe(

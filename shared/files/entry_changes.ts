@@ -50,6 +50,8 @@ export interface Deletion extends NewVersion {
 export interface Renamed {
   /** True if the file and its earlier versions do not go to the trash. */
   readonly skipsTrash: boolean;
+  /** The versions of earlier folders with this name, which stay in any case. */
+  readonly remaining?: readonly ExpiringVersion[];
   /** The headers of such a tombstone. */
   readonly headers?: FileRecord["headers"];
 }
@@ -95,7 +97,7 @@ export function deleteFile(entry: FileEntry, deletion: Deletion): FileEntry {
   const isTraceless = file !== undefined && (renamed?.skipsTrash === true || isImplied(file));
   const headers = renamed?.headers;
   const ended: FileEntry = isTraceless
-    ? { ...entry, current: { ...file, headers }, expiring: [] }
+    ? { ...entry, current: { ...file, headers }, expiring: renamed?.remaining ?? [] }
     : { ...entry, expiring: expiringAfter(entry, { ...deletion, deletedBy: marker.by }) };
   if (isImplied(file)) return withHistory(ended, entry.objectVersions);
   // A node may not have heard of the setting yet. What has an id stays in any case.

@@ -14,13 +14,14 @@ import { hasVersions, type Written } from "../consensus/value.ts";
 import {
   expiringOfWire,
   type ExpiringVersion,
+  fates,
   fileOfWire,
   type FileRecord,
   wireOfExpiring,
   wireOfFile,
 } from "./file_record.ts";
 import { type HistoryItem, itemOfWire, wireOfItem } from "./kept_list.ts";
-import { type NameState, timelineOfWire, wireOfState } from "./timeline.ts";
+import { type NameState, timelineOfWire, wireOfTimeline } from "./timeline.ts";
 
 /** The record of a file name. */
 export interface FileEntry {
@@ -80,17 +81,24 @@ function decodeBody(body: Uint8Array): DecodedBody {
   const known = recentBodies.get(body);
   if (known !== undefined) return known;
   const wire = decodeCbor(body);
-  const { o, p, v }: Partial<Record<"o" | "p" | "v", unknown>> = typeof wire === "object" && wire
-    ? wire
-    : {};
+  const { o, p, q, v, z }: Partial<Record<"o" | "p" | "q" | "v" | "z", unknown>> =
+    typeof wire === "object" && wire ? wire : {};
   const decoded: DecodedBody = {
     file: fileOfWire(wire),
     objectVersions: Array.isArray(v) && hasVersions(body) ? v.flatMap(itemOfWire) : [],
-    expiring: Array.isArray(o) ? o.slice(0, fileVersionsMax).flatMap(expiringOfWire) : [],
-    timeline: timelineOfWire(p),
+    expiring: Array.isArray(o) ? decodeVersions(o.slice(0, fileVersionsMax), q) : [],
+    timeline: timelineOfWire(p, z),
   };
   recentBodies.set(body, decoded, body.length);
   return decoded;
+}
+
+/** `initials` has the first letter of each version's fate. Nodes of 0.6.0 drop it on a change. */
+function decodeVersions(list: readonly unknown[], initials: unknown): ExpiringVersion[] {
+  return list.flatMap((wire, index) => {
+    const fate = typeof initials === "string" && fates.find((one) => one[0] === initials[index]);
+    return expiringOfWire(wire).map((version) => fate ? { ...version, fate } : version);
+  });
 }
 
 /** Only the file in the body of a live record. Lists use it, since it skips all versions. */
@@ -107,7 +115,9 @@ export function encodeEntry(entry: FileEntry): Encoded {
     ...(hasObjectVersions(entry) && { "!": true }),
     ...(file && wireOfFile(file)),
     ...(expiring.length > 0 && { o: expiring.map(wireOfExpiring) }),
-    ...(timeline && { p: timeline.map(wireOfState) }),
+    ...(expiring.some(({ fate }) => fate) &&
+      { q: expiring.map(({ fate = "?" }) => fate[0]).join("") }),
+    ...(timeline && wireOfTimeline(timeline)),
     ...(objectVersions.length > 0 && { v: objectVersions.map(wireOfItem) }),
   });
   return { deleted: current === undefined, body };

@@ -11,9 +11,9 @@ export const moveHeader = "skyring-move";
 export const movedHeader = "skyring-moved-to";
 /** In the same tombstone: the earlier versions that went along (renames.ts). */
 export const movedVersionsHeader = "skyring-moved-versions";
-/** On a version that the timeline cannot date: when its file left the name (moved_trash.ts). */
-export const traceHeader = "skyring-trace";
-/** On a version that a renamed file brought to a reused name: when it came (version_places.ts). */
+/** When a version's file left the name. It is a header so that nodes of 0.6.0 keep and obey it. */
+export const endHeader = "skyring-trace";
+/** When a version came with a renamed file. Only 0.6.0 writes it (legacy_fates.ts). */
 export const arrivalHeader = "skyring-arrived";
 /** On the empty file that a drive creates before it sends the content. */
 const placeholderHeader = "skyring-placeholder";
@@ -27,7 +27,7 @@ const ofTheName: readonly string[] = [
   moveHeader,
   movedHeader,
   movedVersionsHeader,
-  traceHeader,
+  endHeader,
   arrivalHeader,
   placeholderHeader,
   impliedHeader,

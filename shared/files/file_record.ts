@@ -34,6 +34,12 @@ export interface FileLabels {
   readonly headers?: Readonly<Record<string, string>> | undefined;
 }
 
+/** What became of a version's file: it has newer content, was deleted, or has another name. */
+export const fates = ["replaced", "deleted", "moved"] as const;
+
+/** One of `fates`. */
+export type Fate = typeof fates[number];
+
 /** A replaced or deleted version, kept for a limited time. Times in ms since the epoch. */
 export interface ExpiringVersion extends FileContent, FileLabels {
   readonly writtenAt: number;
@@ -41,6 +47,8 @@ export interface ExpiringVersion extends FileContent, FileLabels {
   readonly replacedAt: number;
   /** The user who deleted it. */
   readonly deletedBy?: string | undefined;
+  /** Absent in records of releases before 0.7.0 (legacy_fates.ts). */
+  readonly fate?: Fate | undefined;
 }
 
 /** How strict a retention is. Governance yields to an administrator, and compliance to nobody. */
@@ -68,6 +76,8 @@ export interface FormChoice {
 
 /** A file as its record describes it. */
 export interface FileRecord extends FileContent, FileLabels, VersionLock {
+  /** Identifies the file across renames. Older records lack it, so read it with fileIdOf(). */
+  readonly fileId?: string | undefined;
   /** Its id in a bucket with versions. Without one, it is the version `null`. */
   readonly versionId?: string | undefined;
   readonly choice?: FormChoice | undefined;
@@ -106,6 +116,7 @@ interface WireFile {
   readonly h?: unknown;
   readonly a?: number;
   readonly i?: string;
+  readonly j?: unknown;
   readonly l?: unknown;
   readonly g?: boolean;
   readonly u?: string;
@@ -152,6 +163,7 @@ export function wireOfFile(file: FileRecord): WireFile {
     ...(file.headers === undefined ? {} : { h: file.headers }),
     ...(file.writtenAt === undefined ? {} : { a: file.writtenAt }),
     ...(file.versionId === undefined ? {} : { i: file.versionId }),
+    ...(file.fileId === undefined ? {} : { j: file.fileId }),
     ...(file.retention && { l: [file.retention.mode, file.retention.until] }),
     ...(file.legalHold === undefined ? {} : { g: file.legalHold }),
     ...(file.by === undefined ? {} : { u: file.by }),
@@ -164,7 +176,7 @@ export function wireOfFile(file: FileRecord): WireFile {
 /** The version in stored fields; undefined when they are none. */
 export function fileOfWire(read: unknown): FileRecord | undefined {
   if (!isFile(read)) return undefined;
-  const { c, s, b, k, r, n, w, d, t, m, e, h, a, i, l, g, u, f, x, y } = read;
+  const { c, s, b, k, r, n, w, d, t, m, e, h, a, i, j, l, g, u, f, x, y } = read;
   const lock = l === undefined ? undefined : v.parse(retention, l);
   return {
     cid: c,
@@ -180,6 +192,7 @@ export function fileOfWire(read: unknown): FileRecord | undefined {
     ...(h === undefined ? {} : { headers: v.parse(headers, h) }),
     ...(a === undefined ? {} : { writtenAt: a }),
     ...(i === undefined ? {} : { versionId: i }),
+    ...(isText(j, 64) && { fileId: j }),
     ...(lock && { retention: { mode: lock[0], until: lock[1] } }),
     ...(g === undefined ? {} : { legalHold: g }),
     ...(isText(u, 64) && { by: u }),

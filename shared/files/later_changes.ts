@@ -3,9 +3,10 @@
 
 import type { Cid } from "../base/ids.ts";
 import type { FileEntry } from "./file_entry.ts";
+import { isFromWrongClock } from "./history_time.ts";
 import { shortCid } from "./renames.ts";
 import { type NameState, noFile, unknownFile } from "./timeline.ts";
-import { timelineOf } from "./timeline_changes.ts";
+import { lastStateTime, timelineOf } from "./timeline_changes.ts";
 
 /** When the move of a folder began, in ms since the epoch. */
 export interface MoveTimes {
@@ -24,13 +25,10 @@ export interface MovedFile extends MoveTimes {
   readonly modifiedAt: number;
 }
 
-/** More than the clocks of nodes that accept writes can differ. */
-const clockSkewMsMax = 60_000;
-
 /** When a name got its present state. A time far in the future is from a wrong clock: 0. */
 export function changedAtOf(entry: FileEntry, now: number): number {
-  const at = timelineOf(entry)[0]?.from ?? 0;
-  return at > now + clockSkewMsMax ? 0 : at;
+  const at = lastStateTime(entry);
+  return isFromWrongClock(at, now) ? 0 : at;
 }
 
 /** Whether a name was written, deleted or renamed after a time. */
@@ -46,7 +44,7 @@ export function statesAfter(
   entry: FileEntry,
   { at, now }: { readonly at: number; readonly now: number },
 ): NameState[] {
-  return timelineOf(entry).filter(({ from }) => from > at && from <= now + clockSkewMsMax);
+  return timelineOf(entry).filter(({ from }) => from > at && !isFromWrongClock(from, now));
 }
 
 /** Whether the file at `target` came from the name `from` in this move, and has not changed. */

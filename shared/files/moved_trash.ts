@@ -5,19 +5,14 @@
 //                   who lose access. A later folder of that name must not show them.
 
 import { type FileEntry, pinDates } from "./file_entry.ts";
-import { labelsOfContent, traceHeader } from "./file_labels.ts";
 import type { ExpiringVersion } from "./file_record.ts";
 import { mergeVersions } from "./file_versions.ts";
-import { type FolderMove, type Lineage, type MayRead, movedName } from "./lineage.ts";
-import { isDeletion, type NameState, noFile } from "./timeline.ts";
+import { isFromWrongClock } from "./history_time.ts";
+import { type Place, withLegacyFates } from "./legacy_fates.ts";
+import { type FolderMove, type MayRead, movedName } from "./lineage.ts";
+import { noFile } from "./timeline.ts";
 import { timelineOf } from "./timeline_changes.ts";
-import { placeIn } from "./version_places.ts";
-
-/** A name, and the renames of folders. */
-interface Place {
-  readonly name: string;
-  readonly lineage: Lineage;
-}
+import { arrivingVersions, endTimeOf, withEnd } from "./version_fates.ts";
 
 /** The earlier versions of a name that somebody who may read it sees. */
 export function visibleVersions(
@@ -25,12 +20,13 @@ export function visibleVersions(
   { name, lineage, mayRead }: Place & { readonly mayRead: MayRead },
 ): readonly ExpiringVersion[] {
   if (lineage.pathOf(name, 0).length === 0) return entry.expiring;
-  return entry.expiring.filter((version) => {
-    const end = endOf(entry, version, { name, lineage });
-    if (end === undefined) return true;
+  const { expiring } = withLegacyFates(entry, { name, lineage });
+  return expiring.filter((version) => {
+    const endedAt = endTimeOf(version);
+    if (endedAt === undefined) return true;
     // A trace is for the readers of the place that the folder has left, not for its current ones.
-    const current = lineage.currentName(name, end.from);
-    return lineage.reveals((one) => one !== current && mayRead(one), name, end.from);
+    const current = lineage.currentName(name, endedAt);
+    return lineage.reveals((one) => one !== current && mayRead(one), name, endedAt);
   });
 }
 
@@ -52,41 +48,43 @@ export function moveAfter(
   entry: FileEntry,
   { name, lineage, trace }: Place & { readonly trace: ExpiringVersion },
 ): FolderMove | undefined {
-  const end = endOf(entry, trace, { name, lineage });
-  const isAway = end !== undefined && lineage.currentName(name, end.from) !== name;
-  return isAway ? lineage.pathOf(name, end.from)[0] : undefined;
+  const version = withLegacyFates(entry, { name, lineage }).expiring.find(({ cid }) =>
+    cid === trace.cid
+  );
+  const endedAt = version && endTimeOf(version);
+  const isAway = endedAt !== undefined && lineage.currentName(name, endedAt) !== name;
+  return isAway ? lineage.pathOf(name, endedAt)[0] : undefined;
 }
 
 /** The deleted versions that a rename takes along. */
 export function versionsToMove(
   entry: FileEntry,
-  { name, lineage, move }: Place & { readonly move: FolderMove },
+  { name, lineage, move, now }: Place & { readonly move: FolderMove; readonly now: number },
 ): readonly ExpiringVersion[] {
-  // A file that has stayed behind keeps its versions.
-  const timeline = timelineOf(entry);
-  const wasFreed = entry.current === undefined ||
-    timeline.some(({ content, from }) => content === noFile && from <= move.movedAt);
-  return entry.expiring.filter((version) => {
-    const end = endOf(entry, version, { name, lineage });
-    if (end === undefined) return wasFreed && placeOf(entry, version) === -1;
-    return isDeletion(end) && end.from <= move.movedAt &&
-      lineage.currentName(name, end.from, move.movedAt) === name;
+  return withLegacyFates(entry, { name, lineage }).expiring.filter((version) => {
+    const endedAt = endTimeOf(version);
+    // Release 0.6.0 recorded no end for trash that had already followed one rename.
+    if (endedAt === undefined) return entry.current === undefined;
+    if (isFromWrongClock(endedAt, now)) return true;
+    return version.fate === "deleted" && endedAt <= move.movedAt &&
+      lineage.currentName(name, endedAt, move.movedAt) === name;
   });
 }
 
-/** The entry of the new name with those versions. If it has a file, they are its earlier ones. */
+/** Adds a renamed folder's deleted versions to the entry of their new name. */
 export function withMovedVersions(
   target: FileEntry,
-  { source, versions, now }: {
+  { source, versions, move, now }: {
     readonly source: FileEntry;
     readonly versions: readonly ExpiringVersion[];
+    readonly move: FolderMove;
     readonly now: number;
   },
 ): FileEntry {
-  const moved = versions.map((version) => ({ ...version, ...labelsOfContent(version) }));
+  const moved = arrivingVersions(target, versions, { fate: "deleted", at: move.movedAt + 1 });
   const expiring = mergeVersions([...moved, ...target.expiring], now)
     .filter(({ cid }) => cid !== target.current?.cid);
-  const isLast = source.gone !== undefined && moved.some((one) => one === expiring[0]);
+  const isLast = moved.some((one) => one === expiring[0] && one.cid === source.gone?.cid);
   return pinDates({ ...target, expiring, gone: isLast ? source.gone : target.gone });
 }
 
@@ -112,32 +110,11 @@ export function withoutMovedVersions(
       cid === one.cid && replacedAt === one.replacedAt
     );
     if (!hasLeft) return [one];
-    // The timeline does not date a version that came with the trash of an earlier rename.
-    const headers = { ...one.headers, [traceHeader]: String(move.movedAt) };
-    return leavesTrace ? [placeOf(entry, one) === -1 ? { ...one, headers } : one] : [];
+
+    const at = Math.min(endTimeOf(one) ?? Infinity, move.movedAt);
+    return leavesTrace ? [withEnd(one, { fate: "deleted", at })] : [];
   });
-  return { ...entry, expiring, timeline };
-}
-
-/** The deletion or rename that ended the file which had this version, if one has. */
-function endOf(
-  entry: FileEntry,
-  version: ExpiringVersion,
-  { name, lineage }: Place,
-): NameState | undefined {
-  const leftAt = version.headers?.[traceHeader];
-  if (leftAt !== undefined) return { from: Number(leftAt), content: noFile };
-  let end: NameState | undefined;
-  for (const state of timelineOf(entry).slice(0, Math.max(0, placeOf(entry, version))).reverse()) {
-    if (state.content === noFile) end ??= state;
-    // A file that is moved back out of its renamed folder brings its versions along.
-    else if (end !== undefined && !state.isCopy && state.other !== undefined) {
-      if (state.other === lineage.currentName(name, end.from, state.from)) end = undefined;
-    }
-  }
-  return end;
-}
-
-function placeOf(entry: FileEntry, version: ExpiringVersion): number {
-  return placeIn(timelineOf(entry), { entry, version });
+  const hasMovedId = versions.some(({ cid }) => cid === entry.gone?.cid);
+  const gone = entry.gone && hasMovedId ? { ...entry.gone, fileId: undefined } : entry.gone;
+  return { ...entry, gone, expiring, timeline };
 }

@@ -12,7 +12,7 @@ import type { ExpiringVersion, FileLabels } from "./file_record.ts";
 import { type ChangeTime, expiringAfter } from "./file_versions.ts";
 
 /** The longest time between the steps of one save, in which a large document may be uploaded. */
-const saveMsMax = 600_000;
+export const saveMsMax = 600_000;
 /** A tombstone names a content by the end of its CID: 58 bits, which nobody meets by chance. */
 const shortCidLength = 12;
 
@@ -23,11 +23,14 @@ export function hasFileOf(target: FileEntry, source: FileEntry, now: number): bo
     target.expiring.some((one) => one.cid === cid && now - one.replacedAt <= saveMsMax));
 }
 
-/** Whether `target` has the file of `source` and all its earlier versions. */
-export function hasAllOf(target: FileEntry, source: FileEntry, time: ChangeTime): boolean {
+/** The unexpired earlier versions of `source` that `target` does not have. */
+export function missingVersions(
+  target: FileEntry,
+  source: FileEntry,
+  { since }: ChangeTime,
+): readonly ExpiringVersion[] {
   const kept = new Set([target.current?.cid, ...target.expiring.map(({ cid }) => cid)]);
-  return hasFileOf(target, source, time.now) &&
-    source.expiring.every(({ cid, replacedAt }) => replacedAt <= time.since || kept.has(cid));
+  return source.expiring.filter(({ cid, replacedAt }) => replacedAt > since && !kept.has(cid));
 }
 
 /** The headers for the tombstone of a renamed file; none if the file has left its folder. */
@@ -63,7 +66,7 @@ export function versionsThatLeft(
 }
 
 /** Whether the new name is in the same folder, or below it: editors use temporary subfolders. */
-function staysInFolder(from: string, to: string): boolean {
+export function staysInFolder(from: string, to: string): boolean {
   return to.startsWith(from.slice(0, from.lastIndexOf("/") + 1));
 }
 

@@ -29,6 +29,8 @@ export interface NameState extends Cause {
   readonly from: number;
   /** The end of the file's CID; `noFile`, or `unknownFile` for a hole in the history. */
   readonly content: string;
+  /** The ID of the file. Absent in states that a release before 0.7.0 has written. */
+  readonly fileId?: string | undefined;
   readonly mtime?: number | undefined;
   readonly mode?: number | undefined;
   /** Of a deletion: the name that keeps the earlier contents, since their folder was renamed. */
@@ -65,24 +67,35 @@ export function placeAt(timeline: readonly NameState[], at: number): number {
   return place === -1 ? timeline.length : place;
 }
 
-/** A state as it is stored. */
-export function wireOfState(state: NameState): readonly unknown[] {
+/**
+ * The record fields of a timeline. Nodes of 0.6.0 reject more than `statesMax` states, so they see
+ * a gap in place of the oldest ones, which are stored in `z`.
+ */
+export function wireOfTimeline(
+  timeline: readonly NameState[],
+): { readonly p: unknown; readonly z?: unknown } {
+  const states = timeline.map(wireOfState);
+  if (states.length <= statesMax) return { p: states };
+  const gap = wireOfState({ from: timeline.at(-1)?.from ?? 0, content: unknownFile });
+  return { p: [...states.slice(0, statesMax - 1), gap], z: states.slice(statesMax - 1) };
+}
+
+function wireOfState(state: NameState): readonly unknown[] {
   // `keptAt` is stored as the other name, which nodes of 0.5.0 follow too.
   const { from, content, mtime, mode, by, keptAt, other = keptAt, isRoutine, keyId } = state;
   const flags = (state.isCopy || keptAt ? copyFlag : 0) | (isRoutine ? routineFlag : 0);
-  const fields = [from, content, mtime, mode, by, other, flags || undefined, keyId];
+  const fields = [from, content, mtime, mode, by, other, flags || undefined, keyId, state.fileId];
   return fields.slice(0, fields.findLastIndex((one) => one !== undefined) + 1)
     .map((one) => one ?? null);
 }
 
 /** The states in a stored list, the newest first; undefined if it is missing or damaged. */
-export function timelineOfWire(wire: unknown): readonly NameState[] | undefined {
+export function timelineOfWire(wire: unknown, oldest?: unknown): readonly NameState[] | undefined {
   if (!Array.isArray(wire) || wire.length > statesMax) return undefined;
   const states: NameState[] = [];
-  for (const item of wire) {
-    const [from, content, mtime, mode, by, other, flags, keyId]: unknown[] = Array.isArray(item)
-      ? item
-      : [];
+  for (const item of Array.isArray(oldest) ? [...wire.slice(0, -1), ...oldest] : wire) {
+    const [from, content, mtime, mode, by, other, flags, keyId, fileId]: unknown[] =
+      Array.isArray(item) ? item : [];
     if (!isWhole(from, 0) || typeof content !== "string") return undefined;
     const set = isWhole(flags, 0) ? flags : 0;
     const isCopy = (set & copyFlag) !== 0;
@@ -97,6 +110,7 @@ export function timelineOfWire(wire: unknown): readonly NameState[] | undefined 
       ...isCopy && content !== noFile && { isCopy },
       ...(set & routineFlag) !== 0 && { isRoutine: true },
       ...isText(keyId, 64) && { keyId },
+      ...isText(fileId, 64) && { fileId },
     });
   }
   return states;

@@ -1,25 +1,34 @@
 // Reads the timeline of an entry (timeline.ts), and carries it over a change of that entry.
 
+import { tombstoneAgeMs } from "../base/limits.ts";
 import type { FileEntry } from "./file_entry.ts";
 import { isImplied, isPlaceholder } from "./file_labels.ts";
 import type { FileRecord } from "./file_record.ts";
-import { shortCid } from "./renames.ts";
+import { timeAfter } from "./history_time.ts";
+import { shortCid, staysInFolder } from "./renames.ts";
 import {
   type Cause,
   emptyCid,
   hasFile,
+  isDeletion,
   type NameState,
   noFile,
   placeAt,
   statesMax,
   unknownFile,
+  wireOfTimeline,
 } from "./timeline.ts";
-import { withEndsKept } from "./version_places.ts";
+import { type FileEnd, recordFates } from "./version_fates.ts";
 
 /** A change of an entry. Times in ms since the epoch. */
 export interface TimedChange {
+  readonly name: string;
   readonly cause: Cause;
   readonly now: number;
+  /** The timestamps of the states under other names that the change follows (history_time.ts). */
+  readonly follows: readonly number[];
+  /** When the folders that contain the name were last renamed. */
+  readonly moveTimes: readonly number[];
   /** The time that the record gets, if it is known. It may be ahead of `now`. */
   readonly stampMs?: number | undefined;
   /** Whether the record keeps the time of its last change. */
@@ -27,6 +36,9 @@ export interface TimedChange {
   /** The state just before this time must stay known. */
   readonly heldSince: number | undefined;
 }
+
+/** Bounds the timeline of a name that hundreds of files have passed through. */
+const timelineBytesMax = 64 * 1024;
 
 /** A version ends, and the next one begins, by two readings of a clock. */
 const sameMomentMs = 5_000;
@@ -40,14 +52,22 @@ export function timelineOf(entry: FileEntry): readonly NameState[] {
   return timelineOfVersions(entry, present);
 }
 
+/** The timestamp of a name's current state; 0 if the name was never used. */
+export function lastStateTime(entry: FileEntry): number {
+  return timelineOf(entry)[0]?.from ?? 0;
+}
+
 /** `after` with its timeline or that of `before`, and a new state if its file is another one. */
 export function withTimeline(before: FileEntry, after: FileEntry, change: TimedChange): FileEntry {
   const { cause, now, keepsTime } = change;
   const states = [...timelineOf({ ...before, timeline: after.timeline ?? before.timeline })];
-  const [[last], old] = [states, { entry: before, timeline: [...states] }];
-  // A state ends no later than its version, since a hold compares the two.
-  const ended = after.expiring.find(({ cid }) => cid === before.current?.cid)?.replacedAt;
-  const from = Math.max(Math.min(ended ?? now, now), last?.from ?? 0);
+  const [last] = states;
+  const replaced = after.expiring.find(({ cid }) => cid === before.current?.cid);
+  const wallTime = Math.min(replaced?.replacedAt ?? now, now);
+  // States may share a millisecond, or a burst of changes would run ahead of the clock.
+  const ahead = [last?.from ?? 0, ...change.follows].filter((time) => time > wallTime);
+  const logicalTime = timeAfter([...ahead, ...change.moveTimes], wallTime);
+  const from = Math.max(logicalTime, last?.from ?? 0);
   const changedAt = keepsTime ? before.changedAt : Math.max(from, change.stampMs ?? 0);
   const present = presentOf(after, changedAt);
   const isSame = last !== undefined && last.content === present.content &&
@@ -61,15 +81,24 @@ export function withTimeline(before: FileEntry, after: FileEntry, change: TimedC
   // Most files never change, and their record says all by itself.
   const writtenAt = after.current?.writtenAt ?? changedAt;
   const isPlain = earlier.length + after.expiring.length === 0 && first?.other === undefined &&
-    (first?.keyId ?? first?.keptAt) === undefined && first?.from === writtenAt;
+    (first?.keyId ?? first?.keptAt) === undefined && first?.from === writtenAt && from === wallTime;
   if (first === undefined || isPlain) return { ...after, timeline: undefined };
-  const timeline = [{ ...first, mtime: undefined, mode: undefined }, ...earlier];
-  return { ...after, timeline, expiring: withEndsKept(old, { entry: after, timeline }) };
+  const timeline = [{ ...first, mtime: undefined, mode: undefined, fileId: undefined }, ...earlier];
+  // A hold that starts with this state must also cover the version that the state replaced.
+  const versions = after.expiring.map((one) =>
+    one === replaced && one.replacedAt < from ? { ...one, replacedAt: from } : one
+  );
+  const end: FileEnd | undefined = hasFile(first) ? undefined : {
+    fate: isDeletion(first) ? "deleted" : "moved",
+    at: Math.min(first.from, logicalTime),
+  };
+  const hadFile = last !== undefined && hasFile(last);
+  return { ...after, timeline, expiring: recordFates(versions, { end, hadFile }) };
 }
 
 function presentOf({ current }: FileEntry, changedAt: number): Omit<NameState, "from"> {
   if (current === undefined || isImplied(current)) return { content: noFile };
-  return stateOfFile(current, changedAt);
+  return { ...stateOfFile(current, changedAt), ...current.fileId && { fileId: current.fileId } };
 }
 
 function stateOfFile(
@@ -134,8 +163,10 @@ function emptied(states: readonly NameState[], content: string): NameState {
 }
 
 /** Turns pairs of states into holes: first those with few files, then the shortest by age. */
-function shortened(states: NameState[], { now, heldSince }: TimedChange): readonly NameState[] {
-  while (states.length > statesMax) {
+function shortened(states: NameState[], change: TimedChange): readonly NameState[] {
+  const { now, heldSince } = change;
+  const limit = states.length > statesMax ? stateLimit(states, change) : statesMax;
+  while (states.length > limit) {
     const held = heldSince === undefined ? -1 : placeAt(states, heldSince - 1);
     const costs = states.map((state, at) => {
       const [newer, older] = [states[at - 1], states[at + 1]];
@@ -149,4 +180,19 @@ function shortened(states: NameState[], { now, heldSince }: TimedChange): readon
     states.splice(at, 2, emptied(states.slice(at, at + 2), unknownFile));
   }
   return states;
+}
+
+/**
+ * How many states a timeline may keep. A file that moved to another folder still has its versions
+ * there, so its states do not count against the limit for the name's next file.
+ */
+function stateLimit(states: readonly NameState[], { name, now }: TimedChange): number {
+  const movedFiles =
+    states.filter(({ content, other, keptAt = other, from }) =>
+      content === noFile && keptAt !== undefined && !staysInFolder(name, keptAt) &&
+      from > now - tombstoneAgeMs
+    ).length;
+  if (movedFiles === 0) return statesMax;
+  const stateBytes = JSON.stringify(wireOfTimeline(states)).length / states.length;
+  return Math.max(statesMax, Math.min(statesMax * (movedFiles + 1), timelineBytesMax / stateBytes));
 }

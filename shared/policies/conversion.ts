@@ -11,6 +11,7 @@ import { decodeEntry, encodeEntry, type FileEntry, noEntry } from "../files/file
 import type { FileContent, VersionLock } from "../files/file_record.ts";
 import type { HistoryItem, OpenPage } from "../files/kept_list.ts";
 import { isLocked } from "../files/object_lock.ts";
+import { withEnd } from "../files/version_fates.ts";
 import { type Form, formForSize, formOf, isForm, isSameForm, nodesOfForm } from "./form.ts";
 import { type Chosen, chosenForm, type PolicyForm } from "./policy.ts";
 
@@ -131,8 +132,9 @@ function withoutForms(body: Uint8Array): Uint8Array {
   const { current, expiring, objectVersions: [newest] } = decodeEntry({ body });
   return encodeEntry({
     ...noEntry,
-    current: current && { ...current, ...plain },
-    expiring: expiring.map((one) => ({ ...one, ...plain })),
+    // The first change of a record from an earlier release also adds its ID and fates.
+    current: current && { ...current, ...plain, fileId: undefined },
+    expiring: expiring.map((one) => withEnd({ ...one, ...plain }, undefined)),
     objectVersions: newest?.kind === "marker" ? [newest] : [],
   }).body;
 }

@@ -62,7 +62,7 @@ export type UndoStep =
   | { readonly kind: "newer" | "unknown" | "same" };
 
 /** A file that was renamed more often since then counts as unknown. */
-const renamesMax = 16;
+const renamesMax = 1_000;
 
 /** What a name held at a time. @throws what `open` throws */
 export function stateAt({ name, entry }: Named, look: Look): PastState {
@@ -75,29 +75,24 @@ export function stateAt({ name, entry }: Named, look: Look): PastState {
   if (place === 0 && entry.current) {
     return { kind: "file", file: { ...entry.current, mtime }, from };
   }
-  const names: Named[] = [{ name, entry }];
-  for (const one of names) {
+  for (const one of laterPlaces({ name, entry }, look)) {
     const kept = keptIn(one.entry, { ...look, content: state.content });
     if (kept !== undefined) {
       const { cid, size, blocks, chunkBytes, replicas, need } = kept;
       const content = { cid, size, blocks, chunkBytes, replicas, need, ...labelsOfContent(kept) };
       const by = state.other === undefined || state.isCopy ? state.by : contentAuthorOf(kept);
-      const file = { ...content, mtime, mode, by, writer: "" };
+      const file = { ...content, mtime, mode, by, writer: "", fileId: state.fileId };
       return { kind: "file", file, from, keptBy: one.name === name ? undefined : one };
-    }
-    const departures = statesAfter(one.entry, look.at).filter(isDeparture);
-    const trashes = timelineOf(one.entry)
-      .filter((end) => end.keptAt !== undefined || isDeparture(end) && isDeletion(end))
-      .flatMap(({ keptAt = [], from }) => [keptAt, look.laterNames(one.name, from)].flat());
-    for (const other of [...departures.flatMap(({ other }) => other ?? []), ...trashes]) {
-      const isNew = names.length < renamesMax && names.every((seen) => seen.name !== other);
-      const next = isNew ? look.entryOf(other) : undefined;
-      if (next !== undefined) names.push({ name: other, entry: next });
     }
   }
   if (state.content !== shortCid(emptyCid)) return { kind: "unknown" };
   const empty = { cid: emptyCid, size: 0, blocks: 1, chunkBytes: 1, replicas: 1, writer: "" };
-  return { kind: "file", file: { ...empty, mtime, mode }, from, isUnkept: true };
+  return {
+    kind: "file",
+    file: { ...empty, mtime, mode, fileId: state.fileId },
+    from,
+    isUnkept: true,
+  };
 }
 
 /** What an undo of `folder` does with a name in it. @throws what `open` throws */
@@ -161,6 +156,29 @@ export function versionsBefore(
     }
   }
   return old.filter(({ cid }) => own.has(shortCid(cid)));
+}
+
+/**
+ * Yields a name, and then the names to which its files have moved since the time. The search is
+ * depth-first from the earliest rename, which is normally the path of the wanted file.
+ */
+function* laterPlaces(start: Named, look: Look): Generator<Named> {
+  const seen = new Set<string>();
+  const stack = [start.name];
+  for (let name = stack.pop(); name !== undefined && seen.size < renamesMax; name = stack.pop()) {
+    if (seen.has(name)) continue;
+    seen.add(name);
+    const entry = name === start.name ? start.entry : look.entryOf(name);
+    if (entry === undefined) continue;
+    yield { name, entry };
+    for (const state of timelineOf(entry)) {
+      const { from, keptAt, other } = state;
+      if (keptAt !== undefined || isDeparture(state) && isDeletion(state)) {
+        stack.push(...look.laterNames(name, from), keptAt ?? name);
+      }
+      if (isDeparture(state) && from > look.at) stack.push(other ?? name);
+    }
+  }
 }
 
 function isUndone(state: NameState, { at, author }: Pick<Look, "at" | "author">): boolean {

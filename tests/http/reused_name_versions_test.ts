@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { statesMax } from "../../shared/files/timeline.ts";
+import { MovedClock } from "../pool/stories/moved_clock.ts";
 import { withCommandLine, withOffice } from "./office.ts";
 import { moment, move, names, put, restore, share, textOf } from "./past_steps.ts";
 
@@ -114,3 +115,34 @@ Deno.test("a copy under a moved file's old name goes to the trash like any file"
     await bob("DELETE /api/files/bob/a?moved=1");
     assert.deepEqual(await names(bob, "trash"), ["bob/a"]);
   }));
+
+Deno.test("a name that many folders have used keeps the past of each", () =>
+  withOffice(async ({ bob }) => {
+    const times: number[] = [];
+    for (let day = 0; day < statesMax; day++) {
+      await put(bob, { "bob/today/report": `day ${day}` });
+      times.push(await moment());
+      await move(bob, "bob/today/", `bob/day-${day}/`);
+    }
+    for (const [day, at] of times.entries()) {
+      for (const folder of ["today", `day-${day}`]) {
+        assert.equal(await textOf(bob, `bob/${folder}/report?at=${at}`), `day ${day}`);
+      }
+    }
+  }));
+
+Deno.test("a deletion under a clock that was a day ahead still follows its folder", async () => {
+  using clock = new MovedClock();
+  await withOffice(async ({ bob, carl, order }) => {
+    await grant(order, "anna", "team");
+    await put(bob, { "team/draft/keep": "k", "team/draft/pay": "salaries" });
+    clock.aheadMs = 86_400_000;
+    await bob("DELETE /api/files/team/draft/pay");
+    await put(bob, { "team/draft/keep": "edited" });
+    clock.aheadMs = 0;
+    await move(bob, "team/draft/", "bob/private/");
+    await grant(order, "carl", "team/draft");
+    assert.deepEqual(await names(carl, "trash"), []);
+    assert.deepEqual(await names(bob, "trash?prefix=bob/"), ["bob/private/pay"]);
+  });
+});

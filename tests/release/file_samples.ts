@@ -78,6 +78,20 @@ export const fileEntries = {
       { from: 3_000, content: "", keptAt: "new/name" },
     ],
   }),
+  "with an ID and fates": entry({
+    current: { ...plain, fileId: "0123456789abcdef01234567" },
+    expiring: [{ ...replaced, fate: "replaced" }, {
+      ...replaced,
+      cid: emptyLeaf,
+      fate: "moved",
+      headers: { "skyring-trace": "2000" },
+    }],
+    timeline: [{ from: 1_000, content: "nopqrstuvwxy", fileId: "76543210fedcba9876543210" }],
+  }),
+  "with a long timeline": entry({
+    current: plain,
+    timeline: Array.from({ length: 50 }, (_, index) => ({ from: 50 - index, content: "" })),
+  }),
   "with object versions": entry({ current: locked, objectVersions: versions, expiring: earlier }),
   "below a delete marker": entry({ gone: plain, objectVersions: versions }),
   "with pages": entry({ current: locked, objectVersions: [marker, page, codedPage] }),

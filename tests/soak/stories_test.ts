@@ -5,16 +5,20 @@
 //   --seed=N      the first seed           --stories=N   ends after so many stories
 //   --nodes=1|3   only pools of this size  --shrink=N    seconds for shrinking a failure (300)
 //   --go-on       prints each failure, and does not end with the first
+//   --renames     only the stories with many renames and skewed clocks
 
 import assert from "node:assert/strict";
 import { inProcess } from "../pool/local_pool.ts";
 import { allSteps } from "../pool/stories/plot.ts";
+import { tellRenameStory } from "../pool/stories/rename_story.ts";
 import { Storyteller } from "../pool/stories/story.ts";
 
 const given = (name: string) =>
   Deno.args.find((arg) => arg.split("=")[0] === `--${name}`)?.slice(name.length + 3);
-const sizes = given("nodes") === undefined ? [1, 3] : [Number(given("nodes"))];
-const seconds = Number(given("seconds") ?? 120) / sizes.length;
+const poolSizes = given("nodes") === undefined ? [1, 3] : [Number(given("nodes"))];
+const sizes = given("renames") === undefined ? poolSizes : [];
+const tellsRenames = given("nodes") === undefined;
+const seconds = Number(given("seconds") ?? 120) / (sizes.length + Number(tellsRenames));
 const firstSeed = Number(given("seed") ?? Math.floor(Math.random() * 1e9));
 const stories = Number(given("stories") ?? Infinity);
 const shrinkMs = Number(given("shrink") ?? 300) * 1_000;
@@ -40,5 +44,14 @@ for (const nodes of sizes) {
       if (left.length > 0) console.log(`  never done: ${left.join(", ")}`);
       assert.deepEqual(failed, []);
     },
+  });
+}
+
+if (tellsRenames) {
+  Deno.test(`new rename stories hold, from seed ${firstSeed}`, async () => {
+    const endsAt = performance.now() + seconds * 1_000;
+    for (let told = 0; told < stories && performance.now() < endsAt; told++) {
+      await tellRenameStory(firstSeed + told);
+    }
   });
 }

@@ -10,6 +10,7 @@ import { readShape } from "./answer_shape.ts";
 const knownShape = v.object({
   ...v.pick(fileAnswer, [
     "name",
+    "id",
     "size",
     "blocks",
     "modifiedAt",
@@ -33,6 +34,8 @@ export interface FileInfo extends KnownFile {
 /** The same without its copies, which nobody counted. */
 export interface KnownFile extends FileAttributes {
   readonly name: string;
+  /** Identifies the file across overwrites and renames. Nodes before 0.7.0 do not send it. */
+  readonly id?: string | undefined;
   /** Names the content: the same bytes have the same CID. */
   readonly cid: string;
   /** Bytes. */

@@ -5,10 +5,12 @@ import { isRefusal, type SkyringError } from "../../../shared/base/errors.ts";
 import { kindOf } from "../../../shared/files/file_attributes.ts";
 import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
+import { timeAfter } from "../../../shared/files/history_time.ts";
 import { changedAtOf, isChangedAfter } from "../../../shared/files/later_changes.ts";
 import { addFailure, type Failure, type Tally } from "../../../shared/files/tally.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import { conditionHolds } from "../files/file_info.ts";
+import type { RenameRules } from "../files/past_files.ts";
 import type { FileInfo, KnownFile, Pool, WriteCondition } from "../files/pool.ts";
 import { openIfThere, requireCurrent, requireWhole } from "../files/pool_reads.ts";
 import type { Catalog } from "../names/catalog.ts";
@@ -23,6 +25,7 @@ export interface Pair {
 /** The names of this node, regardless of permissions. They must not reach the caller. */
 export interface NamePorts extends ScanPorts {
   readonly catalog: ScanPorts["catalog"] & Pick<Catalog, "getAny">;
+  readonly renames: Pick<RenameRules, "lineage">;
   /** In ms since the epoch. */
   readonly now: () => number;
 }
@@ -145,6 +148,19 @@ export async function survey(
     }
   }
   return found;
+}
+
+/** A timestamp that follows every change in some folders, and every rename that affects them. */
+export async function timeAfterChanges(
+  ports: NamePorts,
+  folders: readonly string[],
+): Promise<number> {
+  const { begunAt } = await survey(ports, folders, () => false);
+  const lineage = await ports.renames.lineage();
+  const moveTimes = folders.flatMap((folder) => lineage.touching(folder)).map(({ movedAt }) =>
+    movedAt
+  );
+  return Math.max(begunAt, timeAfter(moveTimes, ports.now()));
 }
 
 /** A write condition that also respects the WebDAV locks of other clients. */

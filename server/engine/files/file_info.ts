@@ -5,9 +5,11 @@ import { codecOf } from "../../../shared/blocks/cid.ts";
 import type { Value } from "../../../shared/consensus/value.ts";
 import { notFound } from "../../../shared/files/entry_changes.ts";
 import { decodeCurrent, type FileEntry } from "../../../shared/files/file_entry.ts";
+import { fileIdOf } from "../../../shared/files/file_ids.ts";
 import { isImplied } from "../../../shared/files/file_labels.ts";
 import { knownAttributes } from "../../../shared/files/file_attributes.ts";
 import { contentAuthorOf, type FileRecord } from "../../../shared/files/file_record.ts";
+import { isOwnName } from "../../../shared/names/own_names.ts";
 import { type Formed, nodesOfForm } from "../../../shared/policies/form.ts";
 import { slotOfCid } from "../../../shared/ring/slot.ts";
 import { type CopyCount, type HoldersPorts, weakest } from "../blocks/holders.ts";
@@ -108,8 +110,11 @@ export function knownOf(
   } = file;
   const blocks = codecOf(cid) === "raw" ? 1 : file.blocks;
   const [modifiedAt, by] = [value?.stamp[0] ?? 0, contentAuthorOf(file)];
+  // An ID can be derived only for a current file, not for a kept version or a bare CID.
+  const hasId = file.fileId !== undefined || !("kind" in file || writer === "" || isOwnName(name));
   return {
     name,
+    ...(hasId && { id: fileIdOf(name, file, modifiedAt) }),
     cid,
     size,
     blocks,

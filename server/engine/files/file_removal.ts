@@ -21,13 +21,15 @@ import {
   expiringAfter,
   mergeVersions,
 } from "../../../shared/files/file_versions.ts";
+import { visibleVersions } from "../../../shared/files/moved_trash.ts";
 import {
-  hasAllOf,
   hasFileOf,
   headersOfRenamed,
+  missingVersions,
   recentNewName,
   versionsThatLeft,
 } from "../../../shared/files/renames.ts";
+import { lastStateTime } from "../../../shared/files/timeline_changes.ts";
 import { bucketOf } from "../../../shared/names/bucket_name.ts";
 import { owns } from "../../../shared/people/rights.ts";
 import { isPiledUp } from "../../../shared/undo/mass_change.ts";
@@ -59,7 +61,7 @@ export interface RemovalPorts
   extends
     FileRecordsPorts,
     AccessRules,
-    Pick<PastFilesPorts, "now" | "keepVersionsMs" | "clock" | "holds"> {
+    Pick<PastFilesPorts, "now" | "keepVersionsMs" | "clock" | "holds" | "renames"> {
   readonly catalog: Pick<Catalog, "get" | "getAny" | "page" | "cleared">;
   readonly buckets: BucketRules;
   readonly histories: Histories;
@@ -112,7 +114,10 @@ export function createFileRemoval(
         const { keyId, isRoutine } = options;
         return { by, keyId, other, isRoutine, takesVersions: renamed?.skipsTrash };
       };
-      const change = { edit, cause, ...changeOf(options, "delete") };
+      const newName = movedTo ?? options.otherName;
+      const target = newName === undefined ? undefined : ports.catalog.getAny(fileKey(newName));
+      const follows = [lastStateTime(decodeEntry(target?.value))];
+      const change = { edit, cause, follows, ...changeOf(options, "delete") };
       const written = await ports.histories.change(name, change);
       if (!written.ok) {
         throw written.value === undefined ? notFound(name) : conditionFailed(name, written.value);
@@ -137,7 +142,10 @@ export async function predecessorsOf(
   if (!value?.deleted) return [];
   const [entry, time] = [decodeEntry(value), changeTime(ports)];
   const movedTo = recentNewName(entry, { name, now: time.now });
-  return movedTo === undefined ? [] : versionsThatLeft(entry, await entryOf(ports, movedTo), time);
+  if (movedTo === undefined) return [];
+  // If the folder has been renamed since, the new file is in another folder and inherits nothing.
+  if ((await ports.renames.lineage()).pathOf(name, lastStateTime(entry)).length > 0) return [];
+  return versionsThatLeft(entry, await entryOf(ports, movedTo), time);
 }
 
 /** A client may say that a file has moved, but not where to. This node may have seen that. */
@@ -178,15 +186,26 @@ async function renameCheck(
   // At its new name, a held version could leave its folder, or be pushed out by further renames.
   const leavesHold = ports.holds.since(name) !== undefined;
   const leavesTrace = isTakenHome || leavesHold || await ports.losesReaders?.(name, to) === true;
+  const lineage = await ports.renames.lineage();
+  const judge = (target: FileEntry, entry: FileEntry, time: ChangeTime): Renamed | undefined => {
+    if (!hasFileOf(target, entry, time.now)) return undefined;
+    const own = visibleVersions(entry, { name, lineage, mayRead: () => false });
+    const isComplete = missingVersions(target, { ...entry, expiring: own }, time).length === 0;
+    return {
+      skipsTrash: isComplete,
+      remaining: missingVersions(target, entry, time),
+      headers: headersOfRenamed({ ...entry, expiring: own }, { from: name, to }),
+    };
+  };
   // Mostly this node has just written the new name. trashIfLost() finds out if that is outdated.
   const known = (one: string) => decodeEntry(ports.catalog.getAny(fileKey(one))?.value);
-  const isKnown = hasAllOf(known(to), known(name), changeTime(ports));
+  const isKnown = judge(known(to), known(name), changeTime(ports))?.skipsTrash;
   const target = isKnown ? known(to) : await entryOf(ports, to);
-  return (entry, time) =>
-    !hasFileOf(target, entry, time.now) ? undefined : {
-      skipsTrash: !leavesTrace && hasAllOf(target, entry, time) && !isPiledUp(target, time.now),
-      headers: headersOfRenamed(entry, { from: name, to }),
-    };
+  return (entry, time) => {
+    const renamed = judge(target, entry, time);
+    const needsTrace = leavesTrace || isPiledUp(target, time.now);
+    return renamed && { ...renamed, skipsTrash: renamed.skipsTrash && !needsTrace };
+  };
 }
 
 /**
@@ -206,7 +225,8 @@ async function trashIfLost(
   if (hasFileOf(await entryOf(ports, movedTo), before, time.now)) return;
   const edit: EntryEdit = (entry) => {
     // A file that has taken the name meanwhile gets the lost one as an earlier version.
-    const lost = expiringAfter(before, { ...time, next: entry.current?.cid });
+    const lost = expiringAfter(before, { ...time, next: entry.current?.cid })
+      .map((one) => one.fate === "replaced" ? { ...one, fate: undefined } : one);
     const expiring = mergeVersions([...lost, ...entry.expiring], time.now);
     if (entry.current !== undefined) return pinDates({ ...entry, expiring });
     return withHistory({ ...entry, gone: before.current, expiring }, entry.objectVersions);

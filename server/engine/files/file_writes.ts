@@ -19,6 +19,7 @@ import {
   knownAttributes,
 } from "../../../shared/files/file_attributes.ts";
 import { decodeEntry, type FileEntry, historyOf } from "../../../shared/files/file_entry.ts";
+import { fileIdOf, type Provenance, provenanceOfVersion } from "../../../shared/files/file_ids.ts";
 import { isImplied, labelsOfContent } from "../../../shared/files/file_labels.ts";
 import {
   contentAuthorOf,
@@ -27,8 +28,8 @@ import {
   type FileRecord,
 } from "../../../shared/files/file_record.ts";
 import { moveAfter } from "../../../shared/files/moved_trash.ts";
-import { timelineOf } from "../../../shared/files/timeline_changes.ts";
-import { arrivingVersions, withoutArrival } from "../../../shared/files/version_places.ts";
+import { lastStateTime } from "../../../shared/files/timeline_changes.ts";
+import { arrivingVersions } from "../../../shared/files/version_fates.ts";
 import { parentOf } from "../../../shared/folders/attachment.ts";
 import { topFolderOf } from "../../../shared/files/quota.ts";
 import type { Cause } from "../../../shared/files/timeline.ts";
@@ -56,8 +57,15 @@ import {
   type QuotaWrite,
   type Reservation,
 } from "./new_versions.ts";
-import { type PastFilesPorts, versionsFor } from "./past_files.ts";
-import type { ChangePorts, NameOptions, Pool, PushOptions, PushResult } from "./pool.ts";
+import { versionsFor } from "./past_files.ts";
+import type {
+  ChangePorts,
+  NameOptions,
+  PastVersion,
+  Pool,
+  PushOptions,
+  PushResult,
+} from "./pool.ts";
 import { requireCurrent } from "./pool_reads.ts";
 import { trimToQuota } from "./spare_versions.ts";
 
@@ -65,7 +73,6 @@ export interface WritePorts
   extends
     Omit<FormPorts, "catalog">,
     Omit<RemovalPorts, "records" | "clock" | "catalog">,
-    Pick<PastFilesPorts, "renames">,
     Pick<ChangePorts, "assertRoom"> {
   readonly records: Pick<Records, "read" | "change" | "assertDecidable">;
   readonly catalog: RemovalPorts["catalog"] & Pick<Catalog, "namesOnly">;
@@ -82,8 +89,10 @@ interface Stored {
   readonly copies: { readonly least: number; readonly zones: number };
   /** The earlier versions that it brings from its old name. */
   readonly brought?: readonly ExpiringVersion[] | undefined;
-  /** True for a rename, whose versions record their arrival. Those that an undo brings do not. */
-  readonly isMoved?: boolean | undefined;
+  /** By default the content is new. */
+  readonly provenance?: Provenance | undefined;
+  /** The timestamp of the last change under a renamed file's old name. */
+  readonly follows?: readonly number[] | undefined;
   /** Whether content that the name had before gets its ETag and headers back. */
   readonly restoresLabels?: boolean;
   /** The name that it is renamed or copied from. */
@@ -91,7 +100,8 @@ interface Stored {
 }
 
 /** Content that the pool has already, and what comes along to its new name. */
-interface Source extends Pick<Stored, "brought" | "isMoved" | "restoresLabels" | "origin"> {
+interface Source
+  extends Pick<Stored, "brought" | "provenance" | "follows" | "restoresLabels" | "origin"> {
   readonly cid: Cid;
   /** The options of the write replace these fields. */
   readonly fields?: Pick<FileRecord, "etag" | "headers" | "mtime" | "mode" | "isRenamed">;
@@ -125,7 +135,9 @@ export function createFileWrites(ports: WritePorts, pool: Pick<Pool, "open">): W
     const fields = { ...labelsOfContent(source), mtime: dateOf(source), mode: source.mode };
     const isOther = source.name !== "" && source.name !== options.name;
     const origin = isOther ? { other: source.name, isCopy: true } : undefined;
-    return link(ports, { cid: source.cid, fields, like: formOfFile(source), origin }, options);
+    const provenance = source.name === options.name ? { kind: "restored" } as const : undefined;
+    const like = formOfFile(source);
+    return link(ports, { cid: source.cid, fields, like, origin, provenance }, options);
   };
   const unlessClashing = clashGuard(ports.catalog);
   return {
@@ -146,19 +158,17 @@ export function createFileWrites(ports: WritePorts, pool: Pick<Pool, "open">): W
       }
       // The plan of an undo has checked its names.
       if ("file" in version) {
-        const { file, brought, movedFrom: other } = version;
-        const source = { cid: file.cid, fields: file, like: file, brought, origin: { other } };
-        // The quota has a renamed file already, under the name that goes next.
-        return await link(ports, { ...source, isCounted: other !== undefined }, options);
+        return await link(ports, pastSource(ports, name, version), options);
       }
       const source = await earlierVersion(ports, version.cid, options);
       return await unlessClashing(name, () => link(ports, source, options));
     },
 
     adopt(cid, options) {
-      const { expiring } = decodeEntry(ports.catalog.getAny(fileKey(options.name))?.value);
-      const named = () => link(ports, { cid, restoresLabels: true }, options);
-      const isRestore = expiring.some((one) => one.cid === cid);
+      const entry = knownEntry(ports, options.name);
+      const isRestore = entry.expiring.some((one) => one.cid === cid);
+      const provenance = provenanceOfVersion(entry, cid);
+      const named = () => link(ports, { cid, restoresLabels: true, provenance }, options);
       const work = isRestore ? named : () => trimmed(named());
       // An upload of known content has a date. Such uploads come all day, and are no import.
       if (options.mtime !== undefined) return work();
@@ -249,7 +259,36 @@ async function earlierVersion(
       "and the current folder with that name is shared with other people";
     throw new SkyringError("exists", text, { data: { name, cid } });
   }
-  return { cid, fields: { ...labelsOfContent(known), ...attributesOfVersion(known) }, entry };
+  const fields = { ...labelsOfContent(known), ...attributesOfVersion(known) };
+  return { cid, fields, entry, provenance: provenanceOfVersion(entry, cid) };
+}
+
+/** The source for an undo. The file gets its old ID back, unless another name keeps that ID. */
+function pastSource(
+  ports: WritePorts,
+  name: string,
+  { file, brought, movedFrom: other, endsNewName }: PastVersion,
+): Source {
+  // The quota already counts a renamed file, under the name that the undo deletes next.
+  const isCounted = other !== undefined;
+  const source = { cid: file.cid, fields: file, like: file, brought, origin: { other }, isCounted };
+  const entry = knownEntry(ports, other ?? name);
+  if (file.fileId !== (entry.current ?? entry.gone)?.fileId) return source;
+  if (other === undefined) return { ...source, provenance: { kind: "restored" } };
+  return endsNewName ? { ...source, ...identityOf(other, entry) } : source;
+}
+
+/** The ID that a renamed file takes to its new name, and the time that its arrival must follow. */
+function identityOf(from: string, entry: FileEntry): Pick<Stored, "provenance" | "follows"> {
+  const { current, changedAt } = entry;
+  return {
+    provenance: current && { kind: "renamed", from, fileId: fileIdOf(from, current, changedAt) },
+    follows: [lastStateTime(entry)],
+  };
+}
+
+function knownEntry({ catalog }: WritePorts, name: string): FileEntry {
+  return decodeEntry(catalog.getAny(fileKey(name))?.value);
 }
 
 /** The source of a rename, with the earlier versions of its old name. */
@@ -283,7 +322,7 @@ async function renamed(
   };
   const confirmed = { ...same, prepare: isUnconfirmed ? confirm : undefined };
   if (from.name === name) return confirmed;
-  const source = { ...confirmed, origin: { other: from.name }, isMoved: true };
+  const source = { ...confirmed, origin: { other: from.name }, ...identityOf(from.name, entry) };
   const isRepeated = isClaimed === true &&
     !noteClaim(ports, file.cid, { from: from.name, to: name });
   const isWithin = topFolderOf(from.name) === topFolderOf(name);
@@ -309,7 +348,8 @@ function noteClaim({ claims, catalog }: WritePorts, cid: Cid, claim: Claim): boo
 }
 
 function link(ports: WritePorts, source: Source, options: NameOptions): Promise<PushResult> {
-  const { cid, fields, like, entry, brought, isMoved, isCounted, origin, author } = source;
+  const { cid, fields, like, entry, brought, provenance, follows, isCounted, origin, author } =
+    source;
   const knownSize = entry?.current?.cid === cid ? entry.current.size : undefined;
   // Jobs choose their names from a list, and an early refusal would spare them no upload.
   const checksLate = options.condition?.kind === "judged";
@@ -333,7 +373,7 @@ function link(ports: WritePorts, source: Source, options: NameOptions): Promise<
       ...knownAttributes(options),
     };
     const restoresLabels = source.restoresLabels === true;
-    return { file, copies, brought, isMoved, origin, restoresLabels };
+    return { file, copies, brought, provenance, follows, origin, restoresLabels };
   });
 }
 
@@ -390,7 +430,15 @@ async function assertMayWrite(ports: WritePorts, options: CheckedWrite): Promise
 
 async function decideName(
   ports: WritePorts,
-  { file: content, copies, brought = [], isMoved, restoresLabels, origin }: Stored,
+  {
+    file: content,
+    copies,
+    brought = [],
+    provenance = { kind: "new" },
+    follows,
+    restoresLabels,
+    origin,
+  }: Stored,
   options: NameOptions & { readonly sleptMs: number },
 ): Promise<PushResult> {
   const { name, condition, imported, inherits, by, signal } = options;
@@ -412,16 +460,19 @@ async function decideName(
   const put = { file, inherits, restoresLabels, isImported: imported !== undefined, now, since };
   const edit: EntryEdit = (entry, open) => {
     if (!holdsFor(condition, { name, entry })) return undefined;
-    const arriving = isMoved && brought.length > 0
-      ? arrivingVersions(entry, { timeline: timelineOf(entry), cid: file.cid, brought, now })
-      : brought.map(withoutArrival);
-    const all = [...arriving, ...predecessors.map(withoutArrival)];
+    const all = arrivingVersions(entry, [...brought, ...predecessors]);
     return putVersion(entry, { ...put, brought: all, open });
   };
   const cause = () => ({ ...origin, by, keyId: options.keyId, isRoutine: options.isRoutine });
-  const change = { edit, cause, wasChecked: true, ...changeOf(options, what) };
+  const change = { edit, cause, provenance, follows, wasChecked: true, ...changeOf(options, what) };
   const written = await ports.histories.change(name, change);
   if (!written.ok) throw conditionFailed(name, written.value);
-  const info = infoOf(name, { file, value: written.value, stale: false, copies });
+  const { fileId } = decodeEntry(written.value).current ?? {};
+  const info = infoOf(name, {
+    file: { ...file, fileId },
+    value: written.value,
+    stale: false,
+    copies,
+  });
   return { created: written.before === undefined, info };
 }

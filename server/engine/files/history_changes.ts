@@ -4,6 +4,7 @@
 // Invariant: a page is stored before a record names it, and only in the place of versions that the
 // record still lists unchanged. Its versions' blocks are therefore referenced all the time.
 
+import { randomBytes } from "node:crypto";
 import { assert } from "../../../shared/base/assert.ts";
 import { joined } from "../../../shared/base/bytes.ts";
 import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
@@ -18,6 +19,12 @@ import {
   pinDates,
 } from "../../../shared/files/file_entry.ts";
 import { folded, foldsOf } from "../../../shared/files/file_history.ts";
+import {
+  fileIdBytes,
+  type Provenance,
+  withDerivedId,
+  withFileId,
+} from "../../../shared/files/file_ids.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
 import {
   type CodedPart,
@@ -28,6 +35,8 @@ import {
   type Version,
   type VersionPage,
 } from "../../../shared/files/kept_list.ts";
+import { withLegacyFates } from "../../../shared/files/legacy_fates.ts";
+import type { Lineage } from "../../../shared/files/lineage.ts";
 import type { LockRights } from "../../../shared/files/object_lock.ts";
 import { keepHeld } from "../../../shared/files/held_versions.ts";
 import type { Cause } from "../../../shared/files/timeline.ts";
@@ -53,6 +62,7 @@ export interface HoldRules {
 
 export interface HistoryPorts extends PullPorts, FileRecordsPorts {
   readonly holds: HoldRules;
+  readonly renames: { lineage(): Promise<Lineage> };
   /** In ms since the epoch. */
   readonly now: () => number;
   readonly catalog: Pick<Catalog, "getAny">;
@@ -105,27 +115,45 @@ export class Histories {
     return withPagesOf((page) => this.versionsOf(page), work, opened);
   }
 
-  /** Changes the record of a name. Every change keeps its timeline, and obeys a hold. */
+  /** Changes the record of a name. Every change maintains its ID and history, and obeys a hold. */
   async change(
     name: string,
-    { edit, lock, cause, overridesHold, ...options }: Omit<ChangeOptions, "lock"> & {
-      /** Called after `edit`. `takesVersions`: they leave with a rename, and are not given up. */
-      readonly cause?: () => Cause & { readonly takesVersions?: boolean | undefined };
-      readonly edit: EntryEdit;
-      /** For an admin who explicitly purges versions. */
-      readonly overridesHold?: boolean | undefined;
-      readonly lock?: Omit<LockRights, "open"> | undefined;
-      readonly wasChecked?: boolean;
-    },
+    { edit, lock, cause, provenance, follows = [], overridesHold, ...options }:
+      & Omit<ChangeOptions, "lock">
+      & {
+        /** Called after `edit`. `takesVersions`: they leave with a rename, and are not given up. */
+        readonly cause?: () => Cause & { readonly takesVersions?: boolean | undefined };
+        readonly edit: EntryEdit;
+        /** By default, a file that reappears under a deleted name counts as restored. */
+        readonly provenance?: Provenance | undefined;
+        /** The timestamps of changes to other names that this one follows. */
+        readonly follows?: readonly number[] | undefined;
+        /** For an admin who explicitly purges versions. */
+        readonly overridesHold?: boolean | undefined;
+        readonly lock?: Omit<LockRights, "open"> | undefined;
+        readonly wasChecked?: boolean;
+      },
   ): Promise<RecordWrite> {
     const opened: Opened = new Map();
     const open = openerOf(opened);
+    const lineage = isOwnName(name) ? undefined : await this.#ports.renames.lineage();
+    const newId = randomBytes(fileIdBytes).toString("hex");
     const finish = (before: FileEntry, after: FileEntry, stampMs?: number): FileEntry => {
-      if (isOwnName(name)) return after;
+      if (lineage === undefined) return after;
       const { takesVersions, ...why } = cause?.() ?? {};
       const time = { now: this.#ports.now(), heldSince: this.#ports.holds.since(name) };
       const kept = takesVersions || overridesHold ? after : keepHeld(before, after, time);
-      return withTimeline(before, kept, {
+      const identified = withFileId(before, kept, {
+        name,
+        provenance: provenance ?? { kind: "restored" },
+        movedTo: why.other,
+        newId,
+        now: time.now,
+      });
+      return withTimeline(before, identified, {
+        name,
+        follows,
+        moveTimes: lineage.lastMoveTimes(name),
         ...time,
         cause: why,
         stampMs,
@@ -138,7 +166,11 @@ export class Histories {
         return await changeRecord(this.#ports, {
           ...change,
           edit(_, last, stampMs) {
-            const next = edit(seen = decodeEntry(last), open);
+            seen = decodeEntry(last);
+            if (lineage !== undefined) {
+              seen = withLegacyFates(withDerivedId(name, seen), { name, lineage });
+            }
+            const next = edit(seen, open);
             return next && encodeEntry(finish(seen, next, stampMs));
           },
         });

@@ -174,7 +174,7 @@ export async function deletedFileOf(
 }
 
 /** A version without the headers that only the pool reads. */
-function shown(version: ExpiringVersion): ExpiringVersion {
+function shown({ fate: _, ...version }: ExpiringVersion): ExpiringVersion {
   return version.headers === undefined ? version : { ...version, ...labelsOfContent(version) };
 }
 

@@ -20,6 +20,8 @@ import type { RecentChange } from "../../../shared/names/recent_changes.ts";
 
 export interface FileInfo extends FileAttributes, VersionLock {
   readonly name: string;
+  /** Identifies a current file across overwrites and renames (shared/files/file_ids.ts). */
+  readonly id?: string;
   /** Its id, if its bucket keeps versions. */
   readonly versionId?: string;
   readonly cid: Cid;
@@ -215,8 +217,10 @@ export interface PastVersion {
   readonly file: FileRecord;
   /** The earlier versions that went along when it was renamed. */
   readonly brought: readonly ExpiringVersion[];
-  /** The name that it has now, and that the undo ends next. */
+  /** The name that it has now, if that is in the restored folder. */
   readonly movedFrom: string | undefined;
+  /** Whether the undo deletes that name next, instead of restoring another file there. */
+  readonly endsNewName?: boolean;
 }
 
 /** A file in the trash. */

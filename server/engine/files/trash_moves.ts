@@ -75,7 +75,8 @@ export class TrashMoves {
     for (const move of await this.#due()) {
       for await (const page of scanCatalog(ports, { kind: "file", prefix: move.from })) {
         const names = page.filter(({ key: { name }, value }) =>
-          versionsToMove(decodeEntry(value), { name, lineage, move }).length > 0 &&
+          versionsToMove(decodeEntry(value), { name, lineage, move, now: ports.now() }).length >
+            0 &&
           checkOldName(movedName(name, move).replace(/\/$/, "")).ok
         );
         await forEachConcurrent(
@@ -94,11 +95,12 @@ export class TrashMoves {
   ): Promise<void> {
     const { histories, holds, losesReaders, gainsOwner, now } = this.#ports;
     const source = decodeEntry((await readRecord(this.#ports, name)).last);
-    const [to, versions] = [movedName(name, move), versionsToMove(source, { name, lineage, move })];
+    const to = movedName(name, move);
+    const versions = versionsToMove(source, { name, lineage, move, now: now() });
     if (versions.length === 0) return;
     await holds.check(name);
     await histories.change(to, {
-      edit: (target) => withMovedVersions(target, { source, versions, now: now() }),
+      edit: (target) => withMovedVersions(target, { source, versions, move, now: now() }),
       cause: () => ({ isRoutine: true }),
     });
     // Otherwise a member could take a folder home, and purge what others had deleted in it.

@@ -16,6 +16,7 @@
 
 import { isRefusal, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { counted, whole } from "../../../shared/base/words.ts";
+import { timeAfter } from "../../../shared/files/history_time.ts";
 import { isChangedAfter, type MoveTimes } from "../../../shared/files/later_changes.ts";
 import { addFailure, beginFolder, hasFolderFailed, newTally } from "../../../shared/files/tally.ts";
 import { may } from "../../../shared/people/rights.ts";
@@ -86,6 +87,8 @@ export interface MoveRequest extends TransferRequest {
 interface FolderMove extends Pair, Pick<MoveMarks, "ids"> {
   /** The id in both markers. */
   readonly id: string;
+  /** Follows earlier renames to the new name, so their files are not taken for this move's. */
+  readonly startedAt?: number;
   /** When an earlier request began this move, in ms since the epoch. */
   readonly resumesFrom: number | undefined;
   /** Absent if only the Unicode form of the name changes. */
@@ -144,7 +147,7 @@ export const moveKind: OperationKind<MoveRequest, MovePlan> = {
       ...clearPasses(work, plan),
       ...filePasses(work, { ...plan, handle }),
       ...plan.folders.flatMap((folder) => {
-        const begunAt = folder.resumesFrom ?? plan.startedAt;
+        const begunAt = folder.resumesFrom ?? folder.startedAt ?? plan.startedAt;
         const rename = folder.rename && new FolderRename(work, { ...folder.rename, begunAt });
         return folderPasses({ work, plan, folder, rename });
       }),
@@ -187,7 +190,9 @@ async function checkFolder(
     replaces: plan.onTaken === "remove",
   });
   const resumesFrom = hasBegun ? rename?.resumesFrom ?? Math.min(markedAt, names.now()) : undefined;
-  return { ...pair, ids, id: (hasBegun && ids[0]) || crypto.randomUUID(), resumesFrom, rename };
+  const startedAt = timeAfter((await names.renames.lineage()).lastMoveTimes(pair.to), names.now());
+  const id = (hasBegun && ids[0]) || crypto.randomUUID();
+  return { ...pair, ids, id, startedAt, resumesFrom, rename };
 }
 
 /** A second rename abandons an unfinished one, and leaves its files under the other name. */
@@ -287,7 +292,7 @@ async function activeMove({ work, plan, folder, rename }: Moving): Promise<Move 
   // A client may have written the new marker again, without the id.
   if (source !== undefined && ids[0] === id && target !== undefined && (ids[1] ?? id) === id) {
     const times: MoveTimes = {
-      startedAt: resumesFrom ?? plan.startedAt,
+      startedAt: resumesFrom ?? folder.startedAt ?? plan.startedAt,
       begunAt: resumesFrom ?? tally.begunAt,
       markedAt: source.modifiedAt,
     };

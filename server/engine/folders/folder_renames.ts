@@ -23,7 +23,7 @@ import {
   targetContents,
 } from "../../../shared/folders/rename_plan.ts";
 import { knownSettings } from "../buckets/settings.ts";
-import type { Pair } from "../bulk/work.ts";
+import { type Pair, timeAfterChanges } from "../bulk/work.ts";
 import { newAuditEntry, type PreparedEntry, storeAuditEntry } from "../people/audit.ts";
 import { assertMay } from "../people/guarded_pool.ts";
 import {
@@ -162,8 +162,7 @@ export class FolderRename {
 
   /** Records that all files have their new names, so that the new folder counts from now on. */
   async commit(): Promise<void> {
-    const { own, now } = this.#work.ports;
-    await noteRename(own, { ...await this.#updateCopies(), copied: undefined, movedAt: now() });
+    await this.#recordMove({ ...await this.#updateCopies(), copied: undefined });
   }
 
   /** Whether this or any other request has committed the rename. */
@@ -201,8 +200,13 @@ export class FolderRename {
 
   /** Records the end, so that what the move has left in the trash counts as the old folder's. */
   async recordEnd(): Promise<void> {
-    const { own, now } = this.#work.ports;
-    await noteRename(own, { ...await this.#record(), movedAt: now() });
+    await this.#recordMove(await this.#record());
+  }
+
+  async #recordMove(record: RenameRecord): Promise<void> {
+    const { ports: { own }, names, tally } = this.#work;
+    const afterChanges = await timeAfterChanges(names, [record.from, record.to]);
+    await noteRename(own, { ...record, movedAt: Math.max(afterChanges, tally.begunAt) });
   }
 
   async #settings(): Promise<Attachment[]> {

@@ -84,13 +84,13 @@ export function withNeedUpTo(record: SavedRecord, needMax: number): SavedRecord 
   if (key.kind !== "file" || !allContentsOf(record).some(isWide)) return record;
   const fitted = <Version extends Content>(version: Version): Version =>
     isWide(version) ? { ...version, need: undefined } : version;
-  const { current, gone, objectVersions, expiring, changedAt } = decodeEntry(value);
+  const { current, gone, objectVersions, expiring, ...history } = decodeEntry(value);
   return withEntry(record, {
     current: current && fitted(current),
     gone: gone && fitted(gone),
     objectVersions: objectVersions.map((item) => item.kind === "file" ? fitted(item) : item),
     expiring: expiring.map(fitted),
-    changedAt,
+    ...history,
   });
 }
 

@@ -83,8 +83,8 @@ export async function renamesToUndo(
   return { renames, skipped: [...skipped, ...beyond] };
 }
 
-function recentMoves({ lineage, at }: View): Lineage {
-  return new Lineage(lineage.moves.filter(({ movedAt }) => movedAt >= at));
+function recentMoves({ lineage, folder, at }: View): Lineage {
+  return lineage.concerning(folder, at);
 }
 
 /**

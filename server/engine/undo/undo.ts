@@ -15,6 +15,7 @@ import { allowedBelow, type Caller, may, sees } from "../../../shared/people/rig
 import { type Hold, holdWords, utcText, whyNotAccept } from "../../../shared/undo/hold.ts";
 import { changeSettings } from "../buckets/settings.ts";
 import type { BulkJobs } from "../bulk/bulk_jobs.ts";
+import { timeAfterChanges } from "../bulk/work.ts";
 import type { DeletedFile, FileInfo, OpenFile } from "../files/pool.ts";
 import type { FolderPorts } from "../folders/attachments.ts";
 import { assertNoObstacles } from "../folders/restore_access.ts";
@@ -153,7 +154,8 @@ export function createUndo(options: UndoOptions): UndoFor {
       const folder = storedFolder(options, asked.folder);
       assertMay(caller, "write", folder);
       options.assertWritable();
-      const begunAt = now();
+      await options.freshCatalog();
+      const begunAt = await timeAfterChanges(options, [folder]);
       const { plan: { obstacles = [], folders }, refusal } = await planFor(options, caller, asked);
       if (refusal !== undefined) throw refusal;
       if (!isConfirmed) assertNoObstacles(folder, obstacles);

@@ -298,7 +298,9 @@ async function take(work: Work, { name, entry }: Named, step: UndoStep): Promise
     }
     const movedFrom = step.kind === "renamed" ? step.to : undefined;
     const brought = past.versionsOf(name, step.past);
-    await pool.restore(name, { file, brought, movedFrom }, options);
+    const endsNewName = movedFrom !== undefined &&
+      (await past.stepOf(past.named(movedFrom))).kind === "new name";
+    await pool.restore(name, { file, brought, movedFrom, endsNewName }, options);
   } else if (step.kind === "new name") {
     await pool.remove(name, { ...options, otherName: step.origin.name });
   } else if (!isLater) {

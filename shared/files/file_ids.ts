@@ -1,0 +1,97 @@
+// A file's ID survives overwrites, renames, deletion and restore. A copy, or a new file under a
+// reused name, gets a new ID.
+//
+// Invariant: an ID is stored under one name, except between the two writes of a rename. So the
+// tombstone of a renamed file has none, and restoring it creates a new file.
+
+import { sha256Text, toHex } from "../base/hash.ts";
+import type { Cid } from "../base/ids.ts";
+import type { FileEntry } from "./file_entry.ts";
+import { endHeader, isImplied, isPlaceholder } from "./file_labels.ts";
+import type { FileRecord } from "./file_record.ts";
+import { saveMsMax, staysInFolder } from "./renames.ts";
+import { timelineOf } from "./timeline_changes.ts";
+
+/** Where the content of a write comes from. This decides which ID the file gets. */
+export type Provenance =
+  | { readonly kind: "new" | "restored" }
+  | { readonly kind: "renamed"; readonly from: string; readonly fileId: string };
+
+/** A change of a record, as far as it affects the file's ID. */
+interface IdChange {
+  readonly name: string;
+  readonly provenance: Provenance;
+  /** The file's new name, if the change deletes the old name of a rename. */
+  readonly movedTo: string | undefined;
+  /** A random ID, used if the change creates a file. */
+  readonly newId: string;
+  readonly now: number;
+}
+
+/** The size of an ID. It is written in hexadecimal. */
+export const fileIdBytes = 12;
+
+/** The names to which Vim, Emacs, Office, JetBrains and macOS move a document while saving it. */
+const backupName = /(~|\.(tmp|bak)|___jb_old___|^[0-9A-F]{8})$|^\.?~|\.sb-\w+-\w+(\/|$)/i;
+
+/**
+ * The ID of a name's current file. Releases before 0.7.0 store none, so it is then derived from the
+ * record, and the next change stores that value.
+ */
+export function fileIdOf(name: string, file: FileRecord, changedAt: number): string {
+  if (file.fileId !== undefined) return file.fileId;
+  const date = file.mtime ?? file.writtenAt ?? changedAt;
+  return toHex(sha256Text(`${file.cid} ${date} ${name}`).subarray(0, fileIdBytes));
+}
+
+/** Adds the derived ID to a record of an earlier release, before a change alters its inputs. */
+export function withDerivedId(name: string, entry: FileEntry): FileEntry {
+  const { current, changedAt } = entry;
+  if (current === undefined || current.fileId !== undefined) return entry;
+  return { ...entry, current: { ...current, fileId: fileIdOf(name, current, changedAt) } };
+}
+
+/** Only versions of the last deleted file restore its ID. Those of earlier files get a new one. */
+export function provenanceOfVersion({ gone, expiring }: FileEntry, cid: Cid): Provenance {
+  const [restored, deleted] = [cid, gone?.cid].map((wanted) =>
+    expiring.find((version) => version.cid === wanted)?.headers?.[endHeader]
+  );
+  return { kind: restored !== undefined && restored === deleted ? "restored" : "new" };
+}
+
+/** Stores the file's ID in the entry that results from a change. */
+export function withFileId(before: FileEntry, after: FileEntry, change: IdChange): FileEntry {
+  const { name, movedTo } = change;
+  if (after.current !== undefined) {
+    return { ...after, current: { ...after.current, fileId: chooseId(before, change) } };
+  }
+  if (before.current === undefined || after.gone === undefined) return after;
+  const hasLeft = movedTo !== undefined && !isEditorBackup(name, movedTo);
+  const fileId = hasLeft ? undefined : fileIdOf(name, before.current, before.changedAt);
+  return { ...after, gone: { ...after.gone, fileId } };
+}
+
+function chooseId(before: FileEntry, { name, provenance, newId, now }: IdChange): string {
+  const { current, gone, changedAt } = before;
+  const source = provenance.kind === "renamed" ? provenance : undefined;
+  // Editors write the new content beside the document, and then rename it to the document's name.
+  if (source !== undefined && !staysInFolder(name, source.from)) {
+    return isEditorBackup(source.from, name) ? newId : source.fileId;
+  }
+  const isBlank = source !== undefined && (isImplied(current) || isPlaceholder(current));
+  if (current !== undefined && !isBlank) return fileIdOf(name, current, changedAt);
+  if (gone?.fileId !== undefined) {
+    const [{ other, from = 0 } = {}] = timelineOf(before);
+    const isSave = other !== undefined && isEditorBackup(name, other) &&
+      (now - from <= saveMsMax || other === source?.from);
+    if (isSave || provenance.kind === "restored") return gone.fileId;
+  }
+  return source === undefined || isEditorBackup(source.from, name) ? newId : source.fileId;
+}
+
+/** Whether a rename moves a document aside during a save. The ID then stays with the old name. */
+function isEditorBackup(from: string, to: string): boolean {
+  const start = from.lastIndexOf("/") + 1;
+  return staysInFolder(from, to) && backupName.test(to.slice(start)) &&
+    !backupName.test(from.slice(start));
+}

@@ -1,0 +1,57 @@
+// Which operations keep a file's ID. The rename stories cover folders, merges and clock skew.
+
+import assert from "node:assert/strict";
+import { withOffice } from "./office.ts";
+import { moment, move, put, restore } from "./past_steps.ts";
+
+const idOf = async (ask, name) =>
+  (await ask(`GET /api/files/${name}?view=info`)).json.id ?? assert.fail(`${name} has no ID`);
+
+Deno.test("a file keeps its ID through an overwrite, renames, the trash and an undo", () =>
+  withOffice(async ({ bob }) => {
+    await put(bob, { "bob/a/doc": "1", "bob/a/other": "o" });
+    const [id, at] = [await idOf(bob, "bob/a/doc"), await moment()];
+    await move(bob, "bob/a/doc", "bob/a/doc.locked");
+    await put(bob, { "bob/a/doc.locked": "2" });
+    await restore(bob, { folder: "bob", at });
+    await bob("DELETE /api/files/bob/a/doc");
+    await move(bob, "bob/a/", "bob/b/");
+    const { cursor } = (await bob("GET /api/changes?prefix=bob/")).json;
+    await bob("POST /api/trash?prefix=bob/b/");
+    assert.equal(await idOf(bob, "bob/b/doc"), id);
+    assert.notEqual(await idOf(bob, "bob/b/doc.locked"), id);
+    for (const path of ["files?", `files?at=${at}&`, `changes?cursor=${cursor}&`]) {
+      assert.match((await bob(`GET /api/${path}prefix=bob/`)).text, new RegExp(id), path);
+    }
+  }));
+
+Deno.test("a copy, a reused name and a restored trace get new IDs", () =>
+  withOffice(async ({ bob }) => {
+    const name = "team/offers/a.txt";
+    const ids = [await idOf(bob, name)];
+    await bob(`COPY /dav/${name}`, { headers: { destination: "/dav/bob/copy" } });
+    ids.push(await idOf(bob, "bob/copy"));
+    await move(bob, name, "bob/mine");
+    await bob(`POST /api/trash?prefix=${name}`);
+    ids.push(await idOf(bob, name));
+    await move(bob, name, "team/offers/contract.txt");
+    await put(bob, { [name]: "next scan" });
+    ids.push(await idOf(bob, name));
+    await bob(`DELETE /api/files/${name}`);
+    await put(bob, { [name]: "next scan" });
+    ids.push(await idOf(bob, name));
+    assert.equal(new Set(ids).size, ids.length);
+  }));
+
+Deno.test("an editor's save by rename keeps the document's ID", () =>
+  withOffice(async ({ bob }) => {
+    await put(bob, { "bob/doc": "first" });
+    const id = await idOf(bob, "bob/doc");
+    for (const backup of [undefined, "bob/doc~", "bob/~WRL0001.tmp", "bob/doc.sb-1f-Ab/doc"]) {
+      await put(bob, { "bob/.goutputstream-1": `saved with ${backup}` });
+      if (backup) await move(bob, "bob/doc", backup);
+      await bob("MOVE /dav/bob/.goutputstream-1", { headers: { destination: "/dav/bob/doc" } });
+      assert.equal(await idOf(bob, "bob/doc"), id, backup);
+      if (backup) assert.notEqual(await idOf(bob, backup), id);
+    }
+  }));

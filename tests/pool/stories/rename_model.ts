@@ -1,0 +1,113 @@
+// An exact model of files, versions and trash under folder renames. It has no clock, and imports no
+// product code. A content is identified by its size, which no other content has.
+// Source: docs/internals/history.md
+
+import { type Pair, parentOf, topOf } from "./model.ts";
+
+/** A file. `id` is what the pool returned when the file was created. */
+export interface File {
+  readonly id: string;
+  readonly size: number;
+}
+
+interface Slot {
+  current?: File | undefined;
+  /** Earlier versions and trash, which every reader of the name must see. */
+  readonly past: Set<number>;
+}
+
+/** Contents that a move may have left under an old name. */
+interface Trace {
+  readonly name: string;
+  readonly sizes: readonly number[];
+  /** What folder renames have turned `name` into. */
+  currentName: string;
+  /** The folders and names whose readers may see it, each with its current name. */
+  readonly audiences: { readonly name: string; currentName: string }[];
+}
+
+/** The files at one time, each with the name that folder renames have given it since. */
+export interface Snapshot {
+  readonly at: number;
+  readonly files: { readonly name: string; readonly size: number; currentName: string }[];
+}
+
+export class RenameModel {
+  readonly slots = new Map<string, Slot>();
+  readonly snapshots: Snapshot[] = [];
+  readonly #traces: Trace[] = [];
+
+  slot(name: string): Slot {
+    const slot = this.slots.get(name) ?? { past: new Set() };
+    this.slots.set(name, slot);
+    return slot;
+  }
+
+  files(prefix = ""): (File & { readonly name: string })[] {
+    return [...this.slots].flatMap(([name, { current }]) =>
+      current && name.startsWith(prefix) ? [{ name, ...current }] : []
+    );
+  }
+
+  /** Replaces the current file, or deletes it. */
+  set(name: string, file: File | undefined): void {
+    const slot = this.slot(name);
+    if (slot.current) slot.past.add(slot.current.size);
+    if (file) slot.past.delete(file.size);
+    slot.current = file;
+  }
+
+  /** Moves a file with its versions, or the trash of a name. */
+  move({ from, to }: Pair): void {
+    const { current, past } = this.slot(from);
+    const replaces = this.slot(to).current !== undefined;
+    for (const size of past) this.slot(to).past.add(size);
+    if (current) this.set(to, current);
+    this.slots.set(from, { past: new Set() });
+    // A visible trace is a version like any other, so it may go along.
+    const carried = this.#traces.filter((one) => one.currentName === from).flatMap((one) =>
+      one.sizes
+    );
+    this.#addTrace(to, carried);
+    // A move leaves a trace if some readers lose access, or if it may push out versions.
+    if (topOf(from) === topOf(to) && !replaces) return;
+    this.#addTrace(from, [...past, ...current ? [current.size] : []]);
+  }
+
+  renameFolder({ from, to }: Pair): void {
+    const renamed = (name: string) => name.startsWith(from) ? to + name.slice(from.length) : name;
+    for (const name of [...this.slots.keys()].filter((one) => one.startsWith(from))) {
+      this.move({ from: name, to: renamed(name) });
+    }
+    for (const trace of this.#traces) {
+      const isVacated = trace.audiences.at(-1)?.name.startsWith(from);
+      for (const one of [trace, ...trace.audiences]) one.currentName = renamed(one.currentName);
+      if (isVacated) trace.audiences.push({ name: parentOf(from), currentName: parentOf(from) });
+    }
+    for (const file of this.snapshots.flatMap(({ files }) => files)) {
+      file.currentName = renamed(file.currentName);
+    }
+  }
+
+  /** The traces under a name that a user who can read only `folder` is allowed to see. */
+  tracesFor(name: string, folder: string): Set<number> {
+    const allowed = this.#traces.filter((trace) =>
+      trace.name === name &&
+      trace.audiences.some((one) =>
+        one.name.startsWith(folder) && one.currentName.startsWith(folder)
+      )
+    );
+    return new Set(allowed.flatMap(({ sizes }) => sizes));
+  }
+
+  takeSnapshot(at: number): void {
+    const files = this.files().map(({ name, size }) => ({ name, size, currentName: name }));
+    this.snapshots.push({ at, files });
+  }
+
+  #addTrace(name: string, sizes: readonly number[]): void {
+    if (sizes.length === 0) return;
+    const audiences = [{ name, currentName: name }];
+    this.#traces.push({ name, sizes: [...new Set(sizes)], currentName: name, audiences });
+  }
+}

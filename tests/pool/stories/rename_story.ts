@@ -1,0 +1,201 @@
+// A story of 40 renames and merges among a few folder names. Each request runs under one of three
+// clocks, 30 seconds apart at most, as if three nodes served them. Every step must succeed, and the
+// pool must match the model (rename_model.ts).
+
+import assert from "node:assert/strict";
+import { type Office, withOffice } from "../../http/office.ts";
+import { move, restore } from "../../http/past_steps.ts";
+import type { Ask } from "../../http/team.ts";
+import { Dice } from "./dice.ts";
+import { parentOf, topOf } from "./model.ts";
+import { MovedClock } from "./moved_clock.ts";
+import { RenameModel, type Snapshot } from "./rename_model.ts";
+
+const renamesPerStory = 40;
+const skewsMs = [0, 5_000, 30_000];
+/** After this pause, every clock has passed the times of all earlier changes. */
+const pauseMs = 40_000;
+const tops = ["work/", "bob/"];
+const folders = ["work/a/", "work/b/", "work/c/", "work/a/a/", "work/b/a/", "bob/a/", "bob/b/"];
+const fileNames = ["x", "y", "z"];
+/** The pool thins out longer lists of versions, and merges can collect all under one name. */
+const writesPerFileNameMax = 18;
+
+interface Story {
+  readonly office: Office;
+  readonly model: RenameModel;
+  readonly told: string[];
+  readonly written: string[];
+  readonly ids: Set<string>;
+}
+
+/** Runs the story of a seed. @throws an error that lists the steps so far */
+export async function tellRenameStory(seed: number): Promise<void> {
+  using clock = new MovedClock();
+  const told: string[] = [];
+  await withOffice(async (office) => {
+    const story: Story = { office, model: new RenameModel(), told, written: [], ids: new Set() };
+    for (const user of ["anna", "bob"]) {
+      await grant(office, user, { folder: "work/", access: "write" });
+    }
+    for (const name of await office.names()) await office.order(`DELETE /api/files/${name}`);
+    let elapsedMs = 0;
+    for (let [step, renames] = [0, 0]; renames < renamesPerStory; step++) {
+      const dice = new Dice(seed, `${seed} ${step}`);
+      const skewMs = choose(dice, "clock", skewsMs);
+      clock.aheadMs = elapsedMs + skewMs;
+      told.push(`+${skewMs / 1_000}s`);
+      if (dice.chance("rename", 0.45) && await renameFolder(story, dice)) {
+        renames++;
+        await checkPresent(story);
+        await checkNewReader(story, dice);
+        const snapshot = dice.pick("time", story.model.snapshots.keys());
+        if (snapshot !== undefined) await checkPast(story, story.model.snapshots[snapshot]);
+      } else await changeFile(story, dice);
+      if (!dice.chance("pause", 0.15)) continue;
+      clock.aheadMs = elapsedMs += pauseMs;
+      story.model.takeSnapshot(Date.now());
+      told.push(`time ${story.model.snapshots.at(-1)?.at}`);
+      elapsedMs += 1_000;
+    }
+    clock.aheadMs = elapsedMs;
+    await checkRestore(story, new Dice(seed, `${seed} end`));
+  }).catch((cause) => {
+    throw new Error(`Rename story ${seed} failed after:\n${told.join("\n")}`, { cause });
+  });
+}
+
+async function renameFolder(story: Story, dice: Dice): Promise<boolean> {
+  const { office, model } = story;
+  const from = dice.pick("from", folders.filter((one) => model.files(one).length > 0));
+  if (from === undefined) return false;
+  const to = choose(
+    dice,
+    "to",
+    folders.filter((one) => !one.startsWith(from) && !from.startsWith(one)),
+  );
+  say(story, `rename ${from} to ${to}`);
+  const body = { from, to, replace: true, confirm: true };
+  const { json, text } = await office.bob("POST /api/moves", { body });
+  assert.deepEqual(json.stayed, [], text);
+  model.renameFolder({ from, to });
+  return true;
+}
+
+async function changeFile(story: Story, dice: Dice): Promise<void> {
+  const { office: { bob }, model, written, ids } = story;
+  const kind = choose(dice, "change", [
+    "create",
+    "create too",
+    "edit",
+    "delete",
+    "move",
+    "restore",
+  ]);
+  const file = dice.pick("file", model.files(), { key: ({ name }) => name });
+  const folder = choose(dice, "folder", folders);
+  if (file && kind === "move") {
+    const to = folder + file.name.at(-1);
+    // Within a folder, a rename may be part of an editor's save, which has its own tests.
+    if (model.slot(to).current || to.startsWith(parentOf(file.name))) return;
+    say(story, `move ${file.name} to ${to}`);
+    await move(bob, file.name, to);
+    return model.move({ from: file.name, to });
+  }
+  if (file && model.files().length > 1 && (kind === "delete" || kind === "restore")) {
+    say(story, `${kind === "restore" ? "delete and restore" : kind} ${file.name}`);
+    await bob(`DELETE /api/files/${file.name}`);
+    if (kind === "delete") return model.set(file.name, undefined);
+    return void await bob(`POST /api/trash?prefix=${file.name}`);
+  }
+  const name = file && kind === "edit" ? file.name : folder + choose(dice, "name", fileNames);
+  if (written.filter((one) => one.at(-1) === name.at(-1)).length >= writesPerFileNameMax) return;
+  const size = written.push(name);
+  say(story, `write ${size} to ${name}`);
+  const { json: { id } } = await bob(`PUT /api/files/${name}`, { body: "x".repeat(size) });
+  const { current } = model.slot(name);
+  assert.ok(current ? id === current.id : !ids.has(id), "only an overwrite keeps an ID");
+  ids.add(id);
+  model.set(name, { id, size });
+}
+
+async function checkPresent({ office: { bob }, model }: Story): Promise<void> {
+  const lines = (files) => files.map(({ name, size, id }) => `${name} ${size} ${id}`).sort();
+  assert.deepEqual(lines(await list(bob, "")), lines(model.files()));
+}
+
+/** A user who gets one folder sees all its versions, and none of an earlier folder's. */
+async function checkNewReader({ office, model }: Story, dice: Dice): Promise<void> {
+  const folder = choose(dice, "granted", folders);
+  await grant(office, "carl", { folder, access: "read" });
+  const readable = new Set(model.files(folder).map(({ size }) => size));
+  for (const [name, { past }] of [...model.slots].filter(([one]) => one.startsWith(folder))) {
+    const { json } = await office.carl(`GET /api/files/${name}?view=versions`);
+    const seen = new Set<number>(json.items?.map(({ size }) => size));
+    const allowed = past.union(model.tracesFor(name, folder));
+    assert.deepEqual([...past.difference(seen)], [], `${name} lacks versions for ${folder}`);
+    assert.deepEqual([...seen.difference(allowed)], [], `${name} exposes versions to ${folder}`);
+    for (const size of allowed) readable.add(size);
+  }
+  for (const { at } of model.snapshots.slice(-2)) {
+    const files = await list(office.carl, `prefix=${folder}&at=${at}`);
+    assert.deepEqual(
+      linesOf(files.filter(({ size }) => !readable.has(size))),
+      [],
+      `${folder} at ${at}`,
+    );
+  }
+  await grant(office, "carl", { folder, access: "none" });
+}
+
+/** A top-level folder shows the names of that time, and a renamed folder shows its own past. */
+async function checkPast({ office: { bob } }: Story, { at, files }: Snapshot): Promise<void> {
+  for (const top of tops) {
+    assert.deepEqual(
+      linesOf(await list(bob, `prefix=${top}&at=${at}`)),
+      linesOf(files.filter(({ name }) => topOf(name) === top)),
+      `${top} at ${at}`,
+    );
+  }
+  for (const [folder, moved] of Map.groupBy(files, ({ currentName }) => parentOf(currentName))) {
+    const listed = await list(bob, `prefix=${folder}&at=${at}`);
+    // After a merge, a name has several pasts, and shows one of them.
+    for (const [name, sources] of Map.groupBy(moved, ({ currentName }) => currentName)) {
+      const { size } = listed.find((one) => one.name === name) ?? {};
+      assert.ok(sources.some((one) => one.size === size), `${name} at ${at} is ${size}`);
+    }
+  }
+}
+
+async function checkRestore(story: Story, dice: Dice): Promise<void> {
+  const { office: { bob }, model } = story;
+  const { at, files } = model.snapshots[choose(dice, "time", [...model.snapshots.keys()])];
+  story.told.push(`restore work/ to ${at}`);
+  await restore(bob, { folder: "work/", at, trashNewer: true, confirm: true });
+  const expected = files.filter(({ name }) => topOf(name) === "work/");
+  assert.deepEqual(linesOf(await list(bob, "prefix=work/")), linesOf(expected));
+  const ids = (await list(bob, "")).map(({ id }) => id);
+  assert.equal(new Set(ids).size, ids.length, "each ID has one name");
+}
+
+async function list(ask: Ask, query: string): Promise<ReturnType<RenameModel["files"]>> {
+  const { json, text } = await ask(`GET /api/files?limit=1000&${query}`);
+  assert.ok(json.items, text);
+  return json.items.filter(({ name }) => !name.endsWith("/"));
+}
+
+function linesOf(files: readonly { name: string; size: number }[]): string[] {
+  return files.map(({ name, size }) => `${name} ${size}`).sort();
+}
+
+function grant({ order }: Office, user: string, permission: object): Promise<unknown> {
+  return order(`PATCH /api/users/${user}`, { grants: [permission] });
+}
+
+function choose<Item>(dice: Dice, question: string, items: readonly Item[]): Item {
+  return dice.pick(question, items) ?? assert.fail(`no choice for ${question}`);
+}
+
+function say({ told }: Story, text: string): void {
+  told.push(`${told.pop()} ${text}`);
+}
