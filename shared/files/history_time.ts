@@ -1,4 +1,4 @@
-// Times in a file's history are logical timestamps. Each is the node's wall clock, unless the change
+// Times in a file's history are logical timestamps. Each is the node's clock, unless the change
 // depends on an event with a later time; it is then dated just after that event. So comparing two
 // related times gives their real order, even if the nodes' clocks differ.
 //

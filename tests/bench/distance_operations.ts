@@ -87,6 +87,9 @@ export async function fileOperations(node: NodeChild): Promise<Operations> {
     },
     "rename a file": (name) => post("/api/moves", { from: `anna/${name}/a`, to: `anna/${name}/b` }),
     "a file's page": (name) => send("GET", `/ui/file?name=anna/${name}/b`),
+    "rename a folder": (name) =>
+      post("/api/moves", { from: `anna/${name}/`, to: `anna/${name}2/` }),
+    "delete a folder": (name) => send("DELETE", `/api/folders?name=anna/${name}2/`),
     "the account page": () => send("GET", "/ui/account"),
   };
 }

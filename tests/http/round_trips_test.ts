@@ -64,6 +64,19 @@ Deno.test("independent lookups of a request share their round trips", async () =
       ["MOVE", 5, (at) => move(`${at}/b`, `${at}/c`)],
       ["file page", 1, (at) => ask(`GET /ui/file?name=${at}/c`)],
       ["DELETE", 2, (at) => ask(`DELETE /dav/${at}/c`)],
+      ["second PUT", 2, (at) => ask(`PUT /dav/${at}/d`, { body: "d" })],
+      [
+        "rename a folder with trash",
+        25,
+        (at) => ask("POST /api/moves", { body: { from: `${at}/`, to: `${at}x/` } }),
+      ],
+      ["upload", 1, (at) => ask(`PUT /api/files/${at}y/a`, { body: "y" })],
+      [
+        "rename a folder",
+        21,
+        (at) => ask("POST /api/moves", { body: { from: `${at}y/`, to: `${at}z/` } }),
+      ],
+      ["delete a folder", 7, (at) => ask(`DELETE /api/folders?name=${at}z/`)],
       ["account page", 2, () => ask("GET /ui/account")],
       ["multipart", 6, multipart],
     ];

@@ -43,15 +43,15 @@ export function inEitherForm(pool: Pool): Pool {
       const [row, composed] = [await pool.totals(folder), folder.normalize("NFC")];
       return row.files === 0 && composed !== folder ? await pool.totals(composed) : row;
     },
-    async find(names) {
-      const found = await pool.find(names);
+    async find(names, options) {
+      const found = await pool.find(names, options);
       const known = new Set(found.items.map(({ name }) => name));
       const others = new Map(
         names.filter((name) => !known.has(name) && name !== name.normalize("NFC"))
           .map((name) => [name.normalize("NFC"), name]),
       );
       if (others.size === 0) return found;
-      const { items, stale } = await pool.find([...others.keys()]);
+      const { items, stale } = await pool.find([...others.keys()], options);
       // Clients know a file by the name for which they asked.
       const renamed = items.map((item) => ({ ...item, name: others.get(item.name) ?? item.name }));
       return { items: [...found.items, ...renamed], stale: found.stale || stale };

@@ -317,6 +317,7 @@ export class BulkJobs {
   /** Leaves the result for a client that polls. Otherwise it removes the record. */
   async #end({ id, mark }: BulkRun, error: unknown): Promise<boolean> {
     const { records, node, now } = this.#ports;
+    if (await records.removeIfUnneeded(id, node).catch(() => false)) return false;
     const code = error instanceof SkyringError ? error.code : "internal";
     const failure = error === undefined ? {} : { error: { code, detail: messageOf(error) } };
     const change = { mark, ended: { at: now(), ...failure } };

@@ -7,6 +7,7 @@
 
 import { hasCode, isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import { type Caller, type Maker, makerOf, tokenHolder } from "../../../shared/people/rights.ts";
+import { allInOrder } from "../../platform/work/all_in_order.ts";
 import type { Clock } from "../../platform/work/clock.ts";
 import type { JobReport, JobRun } from "../admin/jobs.ts";
 import type { BulkParams, JobRecords } from "./job_records.ts";
@@ -103,12 +104,12 @@ export class BulkRun {
     this.#job?.report(report);
   }
 
-  /** Stores a checkpoint. A short run skips those that only save time. */
-  async save(mark: string, { commits = false } = {}): Promise<void> {
+  /** Stores a checkpoint. A short run skips those that only save time, and any run a minor one. */
+  async save(mark: string, { commits = false, isMinor = false } = {}): Promise<void> {
     this.signal.throwIfAborted();
     this.mark = mark;
     if (!this.isRecorded) return await this.#job?.setMark(mark, { final: false });
-    if (!this.isDetached && !commits) return;
+    if ((isMinor || !this.isDetached) && !commits) return;
     const { records, node } = this.#ports;
     const change = { mark, progress: this.#report.blocks, note: this.cancellationNote() };
     try {
@@ -133,7 +134,11 @@ export class BulkRun {
    * @throws {SkyringError} forbidden if their account or key is gone
    */
   async activeCaller(): Promise<Caller> {
-    await this.assertOwned();
+    const [, caller] = await allInOrder([this.assertOwned(), this.#currentCaller()]);
+    return caller;
+  }
+
+  async #currentCaller(): Promise<Caller> {
     const maker = makerOf(this.initialCaller);
     if (maker === undefined || !this.isDetached || this.mustFinish) return this.initialCaller;
     const caller = await this.#repeat(() => this.#ports.accounts.callerOf(maker));

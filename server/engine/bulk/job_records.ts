@@ -56,6 +56,11 @@ export function followJobs(catalog: FollowedCatalog): () => PoolJob[] {
     sortedById(index.all()).flatMap(({ id, value }) => value.ended ? [] : [{ ...value, id }]);
 }
 
+/** The name under which the record of a job is stored. */
+export function jobRecordName(id: string): string {
+  return records.folder + id;
+}
+
 /** The store of job records. Its methods throw as those of OwnRecords. */
 export class JobRecords {
   readonly #own: OwnRecords;
@@ -69,7 +74,7 @@ export class JobRecords {
     const bytes = utf8Of(JSON.stringify(record.params));
     const isLarge = bytes.length > inlineBytesMax;
     const stored = isLarge ? { ...record, params: undefined } : record;
-    await this.#own.change(records, { id, edit: () => stored });
+    await this.#own.change(records, { id, edit: () => stored, isLikelyNew: true });
     if (!isLarge) return;
     const file = { name: paramsFolder + id, contentLength: bytes.length };
     await this.#own.files.push(ReadableStream.from([bytes]), file);
@@ -118,6 +123,13 @@ export class JobRecords {
       return wasRunning ? { ...record, ended } : record;
     };
     return await this.#own.changeIfThere(records, { id, edit }) && wasRunning;
+  }
+
+  /** Removes the record of a node's job, unless a client polls it or it has a parameter file. */
+  removeIfUnneeded(id: string, node: string): Promise<boolean> {
+    const test = (record: JobRecord) =>
+      record.node === node && !record.isPolled && record.params !== undefined;
+    return this.#own.removeIf(records, { id, test });
   }
 
   /** Removes a record, which may be gone already. */

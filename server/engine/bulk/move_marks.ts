@@ -5,22 +5,29 @@ import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { isImplied, moveHeader } from "../../../shared/files/file_labels.ts";
 import { isBucketName } from "../../../shared/names/bucket_name.ts";
 import { keepFolder } from "../files/folder_marks.ts";
-import type { FileInfo, Pool } from "../files/pool.ts";
+import type { KnownFile, Pool } from "../files/pool.ts";
 import { currentOf, type Pair } from "./work.ts";
 
 /** What the markers of two folders say. */
 export interface MoveMarks {
-  readonly source: FileInfo | undefined;
-  readonly target: FileInfo | undefined;
+  readonly source: KnownFile | undefined;
+  readonly target: KnownFile | undefined;
   /** The ids of moves in the old and the new marker. */
   readonly ids: readonly (string | null)[];
   /** The stamp of the old marker, if a move between the two has begun and not ended. */
   readonly markedAt: number | undefined;
 }
 
-/** Reads both markers through a quorum. */
+/** Reads the current state of both markers. */
 export async function readMarks(pool: Pool, { from, to }: Pair): Promise<MoveMarks> {
-  const marks = await Promise.all([currentOf(pool, from), currentOf(pool, to)]);
+  const { items, stale } = await pool.find([from, to]);
+  // For a decomposed name, find() would also return the marker of its composed form.
+  const isExact = !stale && from === from.normalize("NFC");
+  const marks = await Promise.all(
+    [from, to].map((folder) =>
+      isExact ? items.find(({ name }) => name === folder) : currentOf(pool, folder)
+    ),
+  );
   const ids = marks.map((mark) => mark?.headers?.[moveHeader] ?? null);
   const hasBegun = ids[0] !== null && ids[0] === ids[1];
   const [source, target] = marks;

@@ -12,6 +12,8 @@ export interface Pass {
   readonly commits?: boolean;
   /** The pass runs with the permissions that its user had at the start, even if they are gone. */
   readonly mustFinish?: boolean;
+  /** Any node may do this cleanup at any time, so the job need not confirm that it may continue. */
+  readonly isCleanup?: boolean;
 }
 
 /** Where an operation resumes: the index of a pass, and the last name that it has handled. */
@@ -38,7 +40,7 @@ export async function runPasses(
   let { pass: index, after } = from;
   for (let pass = passes[index]; pass !== undefined; pass = passes[index]) {
     if (isStopped?.()) return;
-    await assertActive(pass);
+    if (!pass.isCleanup) await assertActive(pass);
     const next = await pass.page(after);
     [index, after] = next === null ? [index + 1, undefined] : [index, next];
     await save({ pass: index, after }, { commits: next === null && pass.commits === true });

@@ -25,7 +25,7 @@ export interface Pair {
 /** The names of this node, regardless of permissions. They must not reach the caller. */
 export interface NamePorts extends ScanPorts {
   readonly catalog: ScanPorts["catalog"] & Pick<Catalog, "getAny">;
-  readonly renames: Pick<RenameRules, "lineage">;
+  readonly renames: Pick<RenameRules, "lineage" | "pending">;
   /** In ms since the epoch. */
   readonly now: () => number;
 }
@@ -130,13 +130,21 @@ export async function survey(
   ports: NamePorts,
   names: readonly string[],
   counts: (name: string) => boolean,
-): Promise<{ readonly total: number; readonly begunAt: number; readonly lastStamp: number }> {
+): Promise<
+  {
+    readonly total: number;
+    readonly begunAt: number;
+    readonly lastStamp: number;
+    readonly hasVersions: boolean;
+  }
+> {
   const startedAt = ports.now();
-  const found = { total: 0, begunAt: startedAt, lastStamp: startedAt };
+  const found = { total: 0, begunAt: startedAt, lastStamp: startedAt, hasVersions: false };
   const note = (name: string, entry: FileEntry): void => {
     const { current } = entry;
     if (current && isCounted({ name, mode: current.mode }) && counts(name)) found.total++;
     found.begunAt = Math.max(found.begunAt, changedAtOf(entry, startedAt));
+    found.hasVersions ||= entry.expiring.length > 0;
     found.lastStamp = Math.max(found.lastStamp, entry.changedAt);
   };
   for (const prefix of names) {
@@ -150,12 +158,11 @@ export async function survey(
   return found;
 }
 
-/** A timestamp that follows every change in some folders, and every rename that affects them. */
-export async function timeAfterChanges(
+/** A timestamp that follows `begunAt`, and every rename that affects one of the folders. */
+export async function timeAfterRenames(
   ports: NamePorts,
-  folders: readonly string[],
+  { folders, begunAt }: { readonly folders: readonly string[]; readonly begunAt: number },
 ): Promise<number> {
-  const { begunAt } = await survey(ports, folders, () => false);
   const lineage = await ports.renames.lineage();
   const moveTimes = folders.flatMap((folder) => lineage.touching(folder)).map(({ movedAt }) =>
     movedAt

@@ -38,9 +38,9 @@ export function createFileLists(
       return await freshPage(ports, scope, () => filesOf(ports, query, copyCounts));
     },
 
-    async find(names) {
+    async find(names, { fresh } = { fresh: true }) {
       await ports.assertReadable();
-      const stale = !await ports.freshCatalog();
+      const stale = fresh && !await ports.freshCatalog();
       return { items: knownFiles(ports, names), stale };
     },
 

@@ -45,7 +45,7 @@ import type { Records } from "../names/records.ts";
 import { changeOf, isMarkOfRequest } from "../names/request_mark.ts";
 import type { Activity } from "./activity.ts";
 import { formFor, type FormPorts } from "./file_forms.ts";
-import { conditionFailed, formOfFile, holdsFor, infoOf } from "./file_info.ts";
+import { conditionFailed, formOfFile, holdsFor, infoOf, ownersUsable } from "./file_info.ts";
 import { assertFreeToUse, readRecord } from "./file_records.ts";
 import { type Claim, predecessorsOf, type RemovalPorts } from "./file_removal.ts";
 import type { EntryEdit } from "./history_changes.ts";
@@ -210,7 +210,8 @@ function push(
     const form = await formFor(ports, options);
     const { replicas, need } = form;
     const content = { replicas, need, chunkBytes, contentLength, digests, signal };
-    const stored = await pushBytes(ports, reservation.counted(body), content);
+    const stored = storedEmptyBlock(ports, options) ??
+      await pushBytes(ports, reservation.counted(body), content);
     const sha256 = digests?.find(({ algorithm }) => algorithm === "sha-256")?.digest;
     const file: FileRecord = {
       cid: stored.root,
@@ -225,6 +226,14 @@ function push(
     };
     return { file, copies: stored };
   });
+}
+
+/** The block of an empty upload, if a live record already protects it from garbage collection. */
+function storedEmptyBlock(ports: WritePorts, { contentLength, emptyRecord }: PushOptions) {
+  if (contentLength !== 0 || emptyRecord === undefined) return undefined;
+  const { current: file } = knownEntry(ports, emptyRecord);
+  if (file?.size !== 0) return undefined;
+  return { ...file, ...ownersUsable(ports, file), root: file.cid, need: file.need ?? 1 };
 }
 
 /** Held versions cannot be trimmed to a quota, so the folder takes no more content instead. */

@@ -40,6 +40,7 @@ export async function keepFolder(
     await pool.push(nothing(), {
       name,
       condition: { kind: "judged", allows: (current) => current === undefined },
+      skipsEarlyRead: true,
       contentLength: 0,
       mode: folderMode,
       labels: () => implied ? { headers: { ...headers, [impliedHeader]: "1" } } : {},

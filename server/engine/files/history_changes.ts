@@ -7,7 +7,7 @@
 import { randomBytes } from "node:crypto";
 import { assert } from "../../../shared/base/assert.ts";
 import { joined } from "../../../shared/base/bytes.ts";
-import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
+import { isRefusal, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { RecentMap } from "../../../shared/base/recent_map.ts";
 import { hasVersions } from "../../../shared/consensus/value.ts";
@@ -36,7 +36,7 @@ import {
   type VersionPage,
 } from "../../../shared/files/kept_list.ts";
 import { withLegacyFates } from "../../../shared/files/legacy_fates.ts";
-import type { Lineage } from "../../../shared/files/lineage.ts";
+import { Lineage } from "../../../shared/files/lineage.ts";
 import type { LockRights } from "../../../shared/files/object_lock.ts";
 import { keepHeld } from "../../../shared/files/held_versions.ts";
 import type { Cause } from "../../../shared/files/timeline.ts";
@@ -136,7 +136,10 @@ export class Histories {
   ): Promise<RecordWrite> {
     const opened: Opened = new Map();
     const open = openerOf(opened);
-    const lineage = isOwnName(name) ? undefined : await this.#ports.renames.lineage();
+    // One unreadable rename record must not block every write in the pool.
+    const lineage = isOwnName(name)
+      ? undefined
+      : await undefinedIf("corrupt", this.#ports.renames.lineage()) ?? new Lineage([]);
     const newId = randomBytes(fileIdBytes).toString("hex");
     const finish = (before: FileEntry, after: FileEntry, stampMs?: number): FileEntry => {
       if (lineage === undefined) return after;

@@ -103,6 +103,8 @@ export interface PushOptions extends ChangeCaller, FileAttributes, ContentOption
   readonly skipsEarlyRead?: boolean;
   /** A check that runs while the content is stored. If it rejects, the name is not written. */
   readonly pendingCheck?: Promise<unknown>;
+  /** An empty record that outlives this write. An empty upload then reuses its stored block. */
+  readonly emptyRecord?: string | undefined;
   /** Called when the whole content has come. */
   readonly labels?: () => FileLabels;
   /** Headers of the version before that the new one keeps. */
@@ -485,9 +487,10 @@ export interface Pool extends IndexedReads, TrashViews {
       readonly counted?: boolean;
     },
   ): Promise<FilePage>;
-  /** Those of the names that have a file. `stale`: some may be missing. */
+  /** Those of the names that have a file. It is fresh by default. `stale`: some may be missing. */
   find(
     names: readonly string[],
+    options?: { readonly fresh: boolean },
   ): Promise<{ readonly items: readonly KnownFile[]; readonly stale: boolean }>;
   /** A file as this node's catalog has it now, mostly from memory. No other node is asked. */
   peek(name: string): Promise<KnownFile | undefined>;

@@ -155,7 +155,10 @@ export const moveKind: OperationKind<MoveRequest, MovePlan> = {
     ];
   },
 
-  async remarks({ own, pool }, { plan: { files, folders, startedAt, isUndo }, failed }) {
+  async remarks(
+    { own, pool },
+    { plan: { files, folders, startedAt, isUndo }, failed, isRepeated },
+  ) {
     const [carried, ended] = [new Array<string>(), new Array<string>()];
     for (const { rename } of folders) {
       if (rename === undefined || rename.carried.length + rename.ended.length === 0) continue;
@@ -168,8 +171,8 @@ export const moveKind: OperationKind<MoveRequest, MovePlan> = {
     }
     const [{ from = "" } = {}] = [...folders, ...files];
     // The caller may have lost access to the old name.
-    const isUsed = isFolder(from) ? hasFolder(pool, from) : pool.peek(from).then(Boolean);
-    const isRenewed = await isUsed.catch(() => false) && failed === 0;
+    const isUsed = () => isFolder(from) ? hasFolder(pool, from) : pool.peek(from).then(Boolean);
+    const isRenewed = isRepeated && failed === 0 && await isUsed().catch(() => false);
     if (!isUndo) return { carried, ended, isRenewed };
     const inTrash = await undefinedIf("forbidden", countLeftovers(pool, [...files, ...folders]));
     return { carried, ended, isRenewed, inTrash: inTrash ?? 0 };
@@ -260,7 +263,10 @@ function folderPasses(moving: Moving): Pass[] {
     ),
     pass(() => end(moving), mustFinish),
     // If a full pool refuses this, the next look at the trash tries again.
-    step(() => undefinedIf("metadata_full", work.pool.followRenames(folder.to)), mustFinish),
+    step(() => undefinedIf("metadata_full", work.pool.followRenames(folder.to)), {
+      ...mustFinish,
+      isCleanup: true,
+    }),
   ];
 }
 

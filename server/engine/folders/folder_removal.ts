@@ -87,15 +87,15 @@ export const deleteKind: OperationKind<DeleteRequest, DeletePlan> = {
     }
     await ports.pool.find([]); // This brings the catalog up to date.
     const names = request.keepsNames ? [] : given;
-    const { lastStamp, ...found } = await survey(
+    const { lastStamp, total, begunAt } = await survey(
       known,
       names,
       (name) => may(ports.caller, "list", name),
     );
     const what = `${request.keepsNames ? "detach" : "delete"} ${shownNames(given)}`;
     return {
-      ...found,
-      begunAt: request.startedAt ?? found.begunAt,
+      total,
+      begunAt: request.startedAt ?? begunAt,
       what,
       names,
       // The timeline does not show an upload of the same content, but the record's stamp does.

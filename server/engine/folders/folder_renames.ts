@@ -23,7 +23,7 @@ import {
   targetContents,
 } from "../../../shared/folders/rename_plan.ts";
 import { knownSettings } from "../buckets/settings.ts";
-import { type Pair, timeAfterChanges } from "../bulk/work.ts";
+import { type Pair, survey, timeAfterRenames } from "../bulk/work.ts";
 import { newAuditEntry, type PreparedEntry, storeAuditEntry } from "../people/audit.ts";
 import { assertMay } from "../people/guarded_pool.ts";
 import {
@@ -162,7 +162,8 @@ export class FolderRename {
 
   /** Records that all files have their new names, so that the new folder counts from now on. */
   async commit(): Promise<void> {
-    await this.#recordMove({ ...await this.#updateCopies(), copied: undefined });
+    const record = { ...await this.#updateCopies(), copied: undefined };
+    await noteRename(this.#work.ports.own, { ...record, movedAt: await this.#nextTimestamp() });
   }
 
   /** Whether this or any other request has committed the rename. */
@@ -200,13 +201,20 @@ export class FolderRename {
 
   /** Records the end, so that what the move has left in the trash counts as the old folder's. */
   async recordEnd(): Promise<void> {
-    await this.#recordMove(await this.#record());
+    const { ports: { own }, names } = this.#work;
+    const begun = await this.#record();
+    const { begunAt: lastChangeAt, hasVersions } = await survey(names, [begun.from], () => false);
+    const record = { ...begun, movedAt: Math.max(lastChangeAt, await this.#nextTimestamp()) };
+    // The trash of another rename may still have to pass through this folder.
+    const hasTrash = (await names.renames.pending()).length > 1 ||
+      hasVersions;
+    const trash = hasTrash ? {} : { trashMovedUntil: record.movedAt };
+    await noteRename(own, { ...record, ...trash }, { isFinal: true });
   }
 
-  async #recordMove(record: RenameRecord): Promise<void> {
-    const { ports: { own }, names, tally } = this.#work;
-    const afterChanges = await timeAfterChanges(names, [record.from, record.to]);
-    await noteRename(own, { ...record, movedAt: Math.max(afterChanges, tally.begunAt) });
+  #nextTimestamp(): Promise<number> {
+    const { names, tally: { begunAt } } = this.#work;
+    return timeAfterRenames(names, { folders: [this.#pair.from, this.#pair.to], begunAt });
   }
 
   async #settings(): Promise<Attachment[]> {

@@ -62,7 +62,7 @@ export interface OperationKind<Request, Planned extends Plan> {
   cancellationNote?(tally: Tally, plan: Planned): string | undefined;
   remarks?(
     ports: FolderPorts,
-    result: { readonly plan: Planned; readonly failed: number },
+    result: { readonly plan: Planned; readonly failed: number; readonly isRepeated: boolean },
   ): Promise<Remarks>;
 }
 

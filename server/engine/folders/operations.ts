@@ -11,12 +11,14 @@ import type { Caller } from "../../../shared/people/rights.ts";
 import type { BulkJobs, BulkRequest, BulkState } from "../bulk/bulk_jobs.ts";
 import { type BulkRun, isTemporary } from "../bulk/bulk_run.ts";
 import { type Checkpoint, type Pass, runPasses } from "../bulk/runner.ts";
+import { SharedRefresh } from "../bulk/shared_refresh.ts";
 import type { NamePorts, Unlocks } from "../bulk/work.ts";
 import type { Pool } from "../files/pool.ts";
 import type { FolderPorts } from "./attachments.ts";
 import { copyKind, type CopyRequest } from "./folder_copies.ts";
 import { moveKind, type MoveRequest } from "./folder_moves.ts";
 import { deleteKind, type DeleteRequest } from "./folder_removal.ts";
+import { jobAccess, withRefresh } from "./job_access.ts";
 import type { FolderWork, OperationKind, Plan, Remarks } from "./operation_kind.ts";
 import { purgeKind, restoreKind, type TrashRequest } from "./trash_changes.ts";
 
@@ -73,6 +75,7 @@ const [titleLengthMax, failuresShownMax] = [240, 3];
 /** How long a request retries a temporary error, counted from the first failure. */
 const [retryMsMax, retryPauseMs] = [3_000, 500];
 const reportEveryMs = 200;
+const saveEveryMs = 5_000;
 const notStarted = "The operation has not started; try again in a moment";
 
 /** The operations of one node. All methods throw SkyringError. */
@@ -104,13 +107,17 @@ export class Operations {
     const key = operation.kind === "move"
       ? toHex(sha256Text(JSON.stringify(operation.pairs))).slice(0, 32)
       : undefined;
+    const refresh = new SharedRefresh(this.#ports.wholePool);
+    // The checks need a refresh too, so it runs during the search for an earlier job.
+    if (key !== undefined) void refresh.refresh();
     const earlier = key === undefined ? undefined : await this.#findEarlier(caller, key);
     if (earlier?.isEnded === false) return await this.follow(caller, { id: earlier.id, waitMs });
     if (earlier !== undefined && (mayBePoll || earlier.error === undefined)) {
-      const outcome = await this.#outcomeOf(caller, earlier);
+      const outcome = await this.#outcomeOf(caller, { ...earlier, isRepeated: true });
       if (!outcome.isRenewed) return outcome;
     }
-    const request = await this.#check(caller, operation);
+    if (earlier !== undefined) refresh.expire();
+    const request = await this.#check(caller, operation, refresh);
     await onChecked?.();
     return await this.#outcomeOf(
       caller,
@@ -144,11 +151,15 @@ export class Operations {
     }
   }
 
-  async #check(caller: Caller, operation: Operation): Promise<BulkRequest> {
+  async #check(
+    caller: Caller,
+    operation: Operation,
+    refresh = new SharedRefresh(this.#ports.wholePool),
+  ): Promise<BulkRequest> {
     const { portsOf, names } = this.#ports;
     const { kind, lockTokens } = operation;
     const plan = await retryBriefly(
-      () => kinds[kind].plan({ ports: portsOf(caller), names }, operation),
+      () => kinds[kind].plan({ ports: withRefresh(portsOf(caller), refresh), names }, operation),
       notStarted,
     );
     const params = { kind, plan: JSON.stringify({ ...plan, lockTokens }) };
@@ -157,7 +168,9 @@ export class Operations {
 
   async #outcomeOf(
     caller: Caller,
-    { id, params, mark, isEnded, error }: BulkState,
+    { id, params, mark, isEnded, error, isRepeated = false }: BulkState & {
+      readonly isRepeated?: boolean;
+    },
   ): Promise<Outcome> {
     const progress = mark === "" ? undefined : JSON.parse(mark) as Progress & Summary;
     if (error !== undefined && progress?.isComplete !== true) throw error;
@@ -168,8 +181,12 @@ export class Operations {
     const outcome = { files, bytes, failed, held, foreign, stayed: failures, isDone: isEnded, job };
     const kind = kinds[params["kind"] as Operation["kind"]];
     if (!isEnded) return outcome;
+    const ports = withRefresh(
+      this.#ports.portsOf(caller),
+      new SharedRefresh(this.#ports.wholePool),
+    );
     const remarks = await retryBriefly(
-      async () => await kind?.remarks?.(this.#ports.portsOf(caller), { plan, failed }),
+      async () => await kind?.remarks?.(ports, { plan, failed, isRepeated }),
       "The job has finished, but its summary is not available yet",
     );
     return { ...outcome, ...remarks };
@@ -205,19 +222,19 @@ async function runKind(
   const plan = JSON.parse(run.params["plan"] ?? "") as Plan & Pick<Operation, "lockTokens">;
   const saved = run.mark === "" ? undefined : JSON.parse(run.mark) as Progress;
   const tally = saved?.tally ?? newTally(plan.begunAt);
-  let ports = node.portsOf(run.initialCaller);
+  const access = jobAccess(run, node);
   const report = reporterOf(run, { kind, plan, tally });
-  let reportedAt = 0;
+  let [reportedAt, savedAt] = [0, performance.now()];
   const work: FolderWork = {
     get ports() {
-      return ports;
+      return access.ports;
     },
     get pool() {
-      return ports.pool;
+      return access.ports.pool;
     },
     id: run.id,
     names: node.names,
-    wholePool: node.wholePool,
+    wholePool: access.wholePool,
     tally,
     signal: run.signal,
     pageSize: node.pageSize ?? pageSizeDefault,
@@ -241,10 +258,7 @@ async function runKind(
   await runPasses(passes, {
     from: saved ?? { pass: 0 },
     isStopped: () => tally.isStopped,
-    async assertActive({ mustFinish = false }) {
-      run.mustFinish = mustFinish;
-      ports = node.portsOf(await run.activeCaller());
-    },
+    assertActive: access.renew,
     save(checkpoint, options) {
       const isComplete = checkpoint.pass === passes.length || tally.isStopped;
       const progress: Progress & Summary = {
@@ -253,7 +267,10 @@ async function runKind(
         shown: report({ isComplete }),
         isComplete,
       };
-      return run.save(JSON.stringify(progress), options);
+      // Repeating a few short passes after a crash costs less than a checkpoint for each.
+      const isMinor = checkpoint.after === undefined && performance.now() - savedAt < saveEveryMs;
+      if (!isMinor) savedAt = performance.now();
+      return run.save(JSON.stringify(progress), { ...options, isMinor });
     },
   }).catch((error) => {
     report();

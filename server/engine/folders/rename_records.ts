@@ -55,8 +55,6 @@ const checkedForAge = 8;
 const [earlierBytesMax, copiedMax] = [20_000, 3_000];
 /** Where a forgotten rename leads. Otherwise the next folder of that name would get its past. */
 const nowhere = `${renameRecords.folder}forgotten/`;
-/** A folder that was renamed more often than this is told by one of its earlier names. */
-const stepsMax = 32;
 
 interface KnownRenamesPorts {
   readonly catalog: Pick<Catalog, "onChange" | "cleared">;
@@ -124,13 +122,18 @@ export class KnownRenames implements RenameRules {
   }
 }
 
-/** The last rename of a folder, read through a quorum. */
+/** The last rename of a folder, including one that another node has just recorded. */
 export async function lastRename(own: OwnRecords, from: string): Promise<RenameRecord | undefined> {
-  return (await own.get(renameRecords, idOf(from)))?.value;
+  const read = await own.refresh() ? "peek" : "get";
+  return (await own[read](renameRecords, idOf(from)))?.value;
 }
 
-/** Stores a rename, and deletes some that are too old. */
-export async function noteRename(own: OwnRecords, rename: RenameRecord): Promise<void> {
+/** Stores a rename, and deletes some that are too old. With `isFinal`, it waits for all nodes. */
+export async function noteRename(
+  own: OwnRecords,
+  rename: RenameRecord,
+  { isFinal = false } = {},
+): Promise<void> {
   const id = idOf(rename.from);
   const edit = (last: RenameRecord | undefined): RenameRecord => {
     const isSame = last?.to === rename.to && last.begunAt === rename.begunAt;
@@ -145,10 +148,11 @@ export async function noteRename(own: OwnRecords, rename: RenameRecord): Promise
       copied: rename.copied?.slice(0, copiedMax),
       earlier: all.slice(dropped + 1),
       forgottenUntil: all[dropped]?.movedAt ?? last?.forgottenUntil,
-      trashMovedUntil: last?.trashMovedUntil,
+      trashMovedUntil: Math.max(rename.trashMovedUntil ?? 0, last?.trashMovedUntil ?? 0),
     };
   };
-  await own.change(renameRecords, { id, edit });
+  const isLikelyNew = await own.peek(renameRecords, id) === undefined;
+  await own.change({ ...renameRecords, isUrgent: isFinal }, { id, edit, isLikelyNew });
   if (rename.movedAt !== undefined) return;
   // Ids are hashes, so the neighbours of each new record are a sample of all.
   const after = renameRecords.folder + id;
@@ -162,19 +166,17 @@ export async function presentName(
   own: OwnRecords,
   { folder, at }: { readonly folder: string; readonly at: number },
 ): Promise<string> {
-  let [name, since] = [folder, at];
-  for (let step = 0; step < stepsMax; step++) {
-    let first: { from: string; to: string; movedAt: number } | undefined;
+  const read = await own.refresh() ? "peek" : "get";
+  for (let [name, since] = [folder, at];;) {
+    const moves: FolderMove[] = [];
     for (let from = name; from !== ""; from = parentOf(from)) {
-      const move = movesIn(await lastRename(own, from)).find(({ movedAt }) => movedAt >= since);
-      if (move !== undefined && move.movedAt < (first?.movedAt ?? Infinity)) {
-        first = { ...move, from };
-      }
+      const record = await own[read](renameRecords, idOf(from));
+      moves.push(...movesIn(record?.value).map((move) => ({ ...move, from })));
     }
-    if (first === undefined) break;
-    [name, since] = [renamed(name, first), first.movedAt + 1];
+    const [next] = new Lineage(moves).pathOf(name, since);
+    if (next === undefined) return name;
+    [name, since] = [renamed(name, next), next.movedAt + 1];
   }
-  return name;
 }
 
 /** The second name that a folder has while it, or a folder above it, is being renamed. */

@@ -64,8 +64,9 @@ export class OwnRecords {
   readonly facts: FolderFacts;
 
   readonly #ports: OwnPorts;
-  readonly #indexes = new Map<object, RecordIndex<Fields>>();
-  readonly #parsed = new RecentMap<
+  readonly #pool: Pool;
+  #indexes = new Map<object, RecordIndex<Fields>>();
+  #parsed = new RecentMap<
     string,
     { readonly json: string; readonly shape: unknown; readonly value: Fields }
   >(parsedCharactersMax);
@@ -75,6 +76,14 @@ export class OwnRecords {
     this.files = ownFilesOf(pool);
     this.facts = new FolderFacts(pool);
     this.#ports = ports;
+    this.#pool = pool;
+  }
+
+  /** The same records and caches, accessed through a decorator of the pool. */
+  through(decorator: { wrap(pool: Pool): Pool }): OwnRecords {
+    const records = new OwnRecords(decorator.wrap(this.#pool), this.#ports);
+    [records.#indexes, records.#parsed] = [this.#indexes, this.#parsed];
+    return records;
   }
 
   /** The present record, read through a quorum. */
@@ -162,15 +171,24 @@ export class OwnRecords {
    */
   async change<Value extends Fields>(
     kind: OwnKind<Value>,
-    { id, edit }: { readonly id: string; readonly edit: (value: Value | undefined) => Value },
+    { id, edit, isLikelyNew = false }: {
+      readonly id: string;
+      readonly edit: (value: Value | undefined) => Value;
+      /** Tries to create the record first, which saves a round trip if it does not exist. */
+      readonly isLikelyNew?: boolean;
+    },
   ): Promise<void> {
     const name = allowed(checkOldName(kind.folder + id));
     await this.prepareFor(name);
-    while (!await this.changeIfThere(kind, { id, edit })) {
+    for (; isLikelyNew || !await this.changeIfThere(kind, { id, edit }); isLikelyNew = false) {
       const headers = headersOf(edit(undefined));
       const made = { name, contentLength: 0, condition: { kind: "absent" } } as const;
       try {
-        await this.files.push(nothing(), { ...made, labels: () => ({ headers }) });
+        await this.files.push(nothing(), {
+          ...made,
+          skipsEarlyRead: true,
+          labels: () => ({ headers }),
+        });
         return await this.#changed(kind, id);
       } catch (error) {
         if (!hasCode(error, "exists", "precondition_failed")) throw error;
@@ -224,6 +242,28 @@ export class OwnRecords {
     const removal = { isOwn: true, isForGood: kind.endsForGood };
     await undefinedIf("not_found", this.files.remove(kind.folder + id, removal));
     await this.#changed(kind, id);
+  }
+
+  /** Deletes a record if its value passes a test, in one atomic step. @returns whether it did */
+  async removeIf<Value extends Fields>(
+    kind: OwnKind<Value>,
+    { id, test }: { readonly id: string; readonly test: (value: Value) => boolean },
+  ): Promise<boolean> {
+    const allows = (file: KnownFile | undefined) =>
+      file !== undefined && test(valueIn(kind, file).value);
+    const condition = { kind: "judged", allows } as const;
+    try {
+      await this.files.remove(kind.folder + id, {
+        isOwn: true,
+        isForGood: kind.endsForGood,
+        condition,
+      });
+    } catch (error) {
+      if (hasCode(error, "not_found", "precondition_failed")) return false;
+      throw error;
+    }
+    await this.#changed(kind, id);
+    return true;
   }
 
   async #changed(

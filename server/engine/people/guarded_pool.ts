@@ -167,7 +167,8 @@ function guardedReads(pool: Pool, { caller, content }: Guard): Reads {
     peek: async (name) => may(caller, "read", name) ? await pool.peek(name) : undefined,
     versions: async (name) => noted(await pool.versions(readable(name))),
     blocks: async (name, page) => noted(await pool.blocks(readable(name), page)),
-    find: async (names) => noted(await pool.find(names.filter((one) => may(caller, "read", one)))),
+    find: async (names, options) =>
+      noted(await pool.find(names.filter((one) => may(caller, "read", one)), options)),
     list: async (query) => listed(await pool.list(query)),
     deleted: async (query) => listed(await pool.deleted(query)),
     async entries(query) {

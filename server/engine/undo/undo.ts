@@ -15,7 +15,7 @@ import { allowedBelow, type Caller, may, sees } from "../../../shared/people/rig
 import { type Hold, holdWords, utcText, whyNotAccept } from "../../../shared/undo/hold.ts";
 import { changeSettings } from "../buckets/settings.ts";
 import type { BulkJobs } from "../bulk/bulk_jobs.ts";
-import { timeAfterChanges } from "../bulk/work.ts";
+import { survey, timeAfterRenames } from "../bulk/work.ts";
 import type { DeletedFile, FileInfo, OpenFile } from "../files/pool.ts";
 import type { FolderPorts } from "../folders/attachments.ts";
 import { assertNoObstacles } from "../folders/restore_access.ts";
@@ -154,8 +154,7 @@ export function createUndo(options: UndoOptions): UndoFor {
       const folder = storedFolder(options, asked.folder);
       assertMay(caller, "write", folder);
       options.assertWritable();
-      await options.freshCatalog();
-      const begunAt = await timeAfterChanges(options, [folder]);
+      const begunAt = await startTime(options, folder);
       const { plan: { obstacles = [], folders }, refusal } = await planFor(options, caller, asked);
       if (refusal !== undefined) throw refusal;
       if (!isConfirmed) assertNoObstacles(folder, obstacles);
@@ -192,6 +191,13 @@ export function createUndo(options: UndoOptions): UndoFor {
       throw new SkyringError("not_found", "Cannot find that job");
     },
   });
+}
+
+/** The start of a restore follows every change so far, even one by a node whose clock is ahead. */
+async function startTime(ports: UndoPorts, folder: string): Promise<number> {
+  await ports.freshCatalog();
+  const { begunAt } = await survey(ports, [folder], () => false);
+  return await timeAfterRenames(ports, { folders: [folder], begunAt });
 }
 
 async function accept(

@@ -5,6 +5,7 @@ import { createPool, type PoolPorts } from "../../../../../server/engine/files/p
 import { createTimings } from "../../../../../server/apps/node/node_timings.ts";
 import { createBucketRules } from "../../../../../server/engine/buckets/bucket_rules.ts";
 import { Activity } from "../../../../../server/engine/files/activity.ts";
+import { Lineage } from "../../../../../shared/files/lineage.ts";
 import { withPoolPorts } from "./real_pool.ts";
 import { pushBytes } from "../../../../../server/engine/blocks/push.ts";
 import { decodeCurrent } from "../../../../../shared/files/file_entry.ts";
@@ -99,6 +100,7 @@ Deno.test("push() keeps a file's number of copies, and the register judges its c
       records,
       buckets: createBucketRules({ catalog: { onChange: () => undefined } }),
       holds: { since: () => undefined },
+      renames: { lineage: () => Promise.resolve(new Lineage([])) },
       policies: { policyFor: () => undefined },
       catalog: { get: () => ({ key, value }), getAny: () => ({ key, value }) },
       nodeName: "a",

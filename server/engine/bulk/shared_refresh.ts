@@ -1,0 +1,73 @@
+// A folder operation reads many listings and records between two writes. Each would refresh the
+// catalog, at one round trip to the other nodes. This lets them share one refresh.
+//
+// Invariant: a read that follows a write sees everything that any node acknowledged before that
+// write completed. So of two operations that each write and then check, one sees the other.
+
+import type { Pool } from "../files/pool.ts";
+
+/** Bounds how long an operation that only reads can miss a revoked permission or a cancellation. */
+const reuseMsMax = 1_000;
+
+/** The catalog refreshes of one operation. */
+export class SharedRefresh {
+  readonly #pool: Pick<Pool, "find">;
+  readonly #emptyRecord: string | undefined;
+  #last: { readonly isFresh: Promise<boolean>; expiresAt: number } | undefined;
+
+  /** @param emptyRecord see PushOptions.emptyRecord; normally the record of the operation's job */
+  constructor(pool: Pick<Pool, "find">, emptyRecord?: string) {
+    this.#pool = pool;
+    this.#emptyRecord = emptyRecord;
+  }
+
+  /**
+   * Starts a refresh, or returns the same promise again if the last one is still valid.
+   * @returns false if changes may be missing. It never rejects, so callers can start it early
+   */
+  refresh(): Promise<boolean> {
+    if (this.#last !== undefined && performance.now() < this.#last.expiresAt) {
+      return this.#last.isFresh;
+    }
+    const isFresh = this.#pool.find([]).then(({ stale }) => !stale, () => false).then((result) => {
+      last.expiresAt = result ? performance.now() + reuseMsMax : 0;
+      return result;
+    });
+    const last = this.#last = { isFresh, expiresAt: Infinity };
+    return isFresh;
+  }
+
+  /** Makes the next read refresh the catalog again. */
+  expire(): void {
+    this.#last = undefined;
+  }
+
+  /** Returns a pool whose fresh listings share refreshes, and whose writes expire them. */
+  wrap(pool: Pool): Pool {
+    const expiring =
+      <Args extends unknown[], Result>(write: (...args: Args) => Promise<Result>) =>
+      (...args: Args) => write(...args).finally(() => this.expire());
+    return {
+      ...pool,
+      entries: async (query) => {
+        const stale = query.fresh === true && !await this.refresh();
+        const page = await pool.entries({ ...query, fresh: false });
+        return { ...page, stale: stale || page.stale };
+      },
+      find: async (names) => {
+        const stale = !await this.refresh();
+        return { ...await pool.find(names, { fresh: false }), stale };
+      },
+      push: expiring((body, options) =>
+        pool.push(body, { ...options, emptyRecord: this.#emptyRecord })
+      ),
+      copy: expiring(pool.copy),
+      rename: expiring(pool.rename),
+      restore: expiring(pool.restore),
+      remove: expiring(pool.remove),
+      setHeaders: expiring(pool.setHeaders),
+      giveUp: expiring(pool.giveUp),
+      kept: { ...pool.kept, remove: expiring(pool.kept.remove) },
+    };
+  }
+}

@@ -1,0 +1,45 @@
+// The pool as a folder operation uses it: with its user's permissions and shared catalog refreshes.
+
+import type { Caller } from "../../../shared/people/rights.ts";
+import type { BulkRun } from "../bulk/bulk_run.ts";
+import { jobRecordName } from "../bulk/job_records.ts";
+import type { Pass } from "../bulk/runner.ts";
+import { SharedRefresh } from "../bulk/shared_refresh.ts";
+import type { Pool } from "../files/pool.ts";
+import type { FolderPorts } from "./attachments.ts";
+
+interface JobAccess {
+  ports: FolderPorts;
+  readonly wholePool: Pool;
+  /** Confirms that the job may continue, and updates `ports`. @throws as BulkRun.activeCaller() */
+  renew(pass: Pass): Promise<void>;
+}
+
+/** Creates the access of a running job. Pages that share a refresh also share one confirmation. */
+export function jobAccess(
+  run: BulkRun,
+  { wholePool, portsOf }: {
+    readonly wholePool: Pool;
+    readonly portsOf: (caller: Caller) => FolderPorts;
+  },
+): JobAccess {
+  const shared = new SharedRefresh(wholePool, jobRecordName(run.id));
+  let confirmedWith: Promise<boolean> | undefined;
+  const access: JobAccess = {
+    ports: withRefresh(portsOf(run.initialCaller), shared),
+    wholePool: shared.wrap(wholePool),
+    async renew({ mustFinish = false }) {
+      run.signal.throwIfAborted();
+      const refresh = run.isDetached ? shared.refresh() : undefined;
+      if (refresh === confirmedWith && mustFinish === run.mustFinish) return;
+      [confirmedWith, run.mustFinish] = [refresh, mustFinish];
+      access.ports = withRefresh(portsOf(await run.activeCaller()), shared);
+    },
+  };
+  return access;
+}
+
+/** The same ports, with all their listings and internal records sharing catalog refreshes. */
+export function withRefresh(ports: FolderPorts, shared: SharedRefresh): FolderPorts {
+  return { ...ports, pool: shared.wrap(ports.pool), own: ports.own.through(shared) };
+}
