@@ -36,6 +36,7 @@ import { attachmentsOf, type FolderPorts } from "./attachments.ts";
 import { dropMovedVersions } from "./old_versions.ts";
 import type { FolderWork } from "./operation_kind.ts";
 import { lastRename, noteRename, type RenameRecord } from "./rename_records.ts";
+import { contentsAround } from "./upward_moves.ts";
 
 /** What the checks of a rename have found, and what its user has confirmed. Names are in NFC. */
 export interface RenameCheck extends Pair, Pick<RenameFacts, "targetHeld"> {
@@ -277,7 +278,9 @@ async function factsOf(
   const { own, caller } = ports;
   const { from, to } = pair;
   const source = await attachmentsOf(ports, { folder: from, isSure: true });
-  const target = await attachmentsOf(ports, { folder: to, isSure: false });
+  const target = (await attachmentsOf(ports, { folder: to, isSure: false })).filter(({ folder }) =>
+    !folder.startsWith(from)
+  );
   const settings = {
     source: await knownSettings(own, topOf(from)),
     target: await knownSettings(own, topOf(to)),
@@ -294,6 +297,9 @@ async function factsOf(
       ? { lockedFile: undefined, fileWithVersions: undefined }
       : await own.facts.findKeptVersions(from, ports.now()),
   };
+  if (from.startsWith(to)) {
+    return { ...common, start, targetHeld: await contentsAround(ports.pool, common) };
+  }
   const hasDeleted = !hasFiles && await hasForeignDeleted(ports, pair);
   return { ...common, start, targetHeld: hasFiles ? "files" : hasDeleted ? "deleted" : "nothing" };
 }

@@ -13,6 +13,7 @@ import { changeEach, hasFolder, isFolder, type Pair, survey, type Work } from ".
 import type { Pool } from "../files/pool.ts";
 import { requireCurrent } from "../files/pool_reads.ts";
 import { type CheckPorts, type Plan, shownNames } from "./operation_kind.ts";
+import { hasOtherNames, overlapError, selfOverlapOf } from "./upward_moves.ts";
 
 /** A move or a copy of files and folders. */
 export interface TransferRequest {
@@ -35,7 +36,8 @@ export async function planTransfer(
   { kind, pairs: given, onTaken, clears }: TransferRequest & { readonly kind: "move" | "copy" },
 ): Promise<TransferPlan> {
   const stored = await Promise.all(given.map((pair) => inStoredForm(pair, pool)));
-  const pairs = stored.map(checkedPair).filter(({ from, to }) => from !== to);
+  const pairs = stored.map((pair) => checkedPair(pair, kind === "move" && onTaken !== "remove"))
+    .filter(({ from, to }) => from !== to);
   await checkTransfer(pool, { pairs, isMove: kind === "move", onTaken });
   await pool.find([]); // This brings the catalog up to date.
   const sources = pairs.map(({ from }) => from);
@@ -64,7 +66,14 @@ export async function checkFolderPair(
     const text = `Cannot find folder ${from}: it has no files`;
     throw new SkyringError("not_found", text, { data: { name: from } });
   }
-  if (onTaken === "refuse" && await hasFolder(pool, to)) throw nameTaken(to);
+  const isUpward = from.startsWith(to);
+  if (isUpward && await hasFolder(pool, selfOverlapOf({ from, to }))) {
+    throw overlapError({ from, to });
+  }
+  if (onTaken !== "refuse") return;
+  if (await (isUpward ? hasOtherNames(pool, { from, to }) : hasFolder(pool, to))) {
+    throw nameTaken(to);
+  }
 }
 
 /** Whether existing files become earlier versions. */
@@ -118,9 +127,9 @@ async function inStoredForm({ from, to }: Pair, pool: Pool): Promise<Pair> {
   return { from: isAsGiven ? from : composed, to };
 }
 
-function checkedPair({ from, to: text }: Pair): Pair {
+function checkedPair({ from, to: text }: Pair, mayMoveUp: boolean): Pair {
   const to = checkedTarget(text, isFolder(from));
-  if (isFolder(from) && from !== to && (to.startsWith(from) || from.startsWith(to))) {
+  if (isFolder(from) && from !== to && (to.startsWith(from) || from.startsWith(to) && !mayMoveUp)) {
     throw new SkyringError(
       "bad_request",
       `Cannot move or copy ${from} to ${to}: one folder contains the other`,

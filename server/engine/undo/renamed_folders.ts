@@ -93,7 +93,9 @@ function recentMoves({ lineage, folder, at }: View): Lineage {
  */
 async function outerMoves(ports: ScanPorts, { folder, at, lineage }: View): Promise<Lineage> {
   // A folder that was merged into one above it has not replaced that one.
-  const sideways = new Lineage(lineage.moves.filter(({ from, to }) => !from.startsWith(to)));
+  const sideways = new Lineage(
+    lineage.moves.filter(({ from, to }) => !(from.startsWith(to) && from.startsWith(folder))),
+  );
   const outer = new Lineage(sideways.movesOf(folder));
   if (outer.currentName(folder, at) === folder) return outer;
   const origins = await originsOf(ports, { folder, at, lineage: outer });

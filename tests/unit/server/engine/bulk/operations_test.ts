@@ -45,6 +45,15 @@ Deno.test("another node finishes a move, and no file is ever without a name", ()
     assert.deepEqual((await pool.deleted({ limit: 9 })).items, [], at);
   }));
 
+Deno.test("another node finishes the move of a folder onto its parent", () =>
+  afterEachWrite({
+    names: names.map((name) => `a/${name}`),
+    operation: { ...move, pairs: [{ from: "top/a/a/", to: "top/a/" }] },
+  }, async ({ all, takeOver }, at) => {
+    assert.notEqual((await takeOver())?.state, "failed", at);
+    assert.deepEqual(await all(), ["a/1=a/1", "a/2=a/2", "a/empty/=", "a/in/3=a/in/3"], at);
+  }));
+
 Deno.test("a repeated move takes over at once, and leaves no job behind", () =>
   afterEachWrite({ names, operation: move }, async ({ all, other, records }, at) => {
     if (await records() > 0) {

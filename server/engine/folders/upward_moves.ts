@@ -1,0 +1,48 @@
+// A folder can take the name of a folder that contains it, such as photos/photos/ to photos/. The
+// checks of such a move must not count the source as part of its target.
+
+import { SkyringError } from "../../../shared/base/errors.ts";
+import { attachedWithin } from "../../../shared/folders/attachment.ts";
+import type { RenameFacts } from "../../../shared/folders/rename_plan.ts";
+import type { Pair } from "../bulk/work.ts";
+import type { Pool } from "../files/pool.ts";
+import { filePages } from "../files/pool_reads.ts";
+
+/** The subfolder that would get the source's own name. The job would then move it a second time. */
+export function selfOverlapOf({ from, to }: Pair): string {
+  return from + from.slice(to.length);
+}
+
+/** The error for a move whose source has such a subfolder. */
+export function overlapError({ from, to }: Pair): SkyringError {
+  const text = `Cannot move ${from} to ${to}: rename its subfolder ${
+    selfOverlapOf({ from, to })
+  } first`;
+  return new SkyringError("bad_request", text);
+}
+
+/** Whether the target contains anything but the source and the markers of its parents. */
+export async function hasOtherNames(pool: Pool, { from, to }: Pair): Promise<boolean> {
+  const isOther = ({ name }: { readonly name: string }) =>
+    !name.startsWith(from) && !(name.endsWith("/") && from.startsWith(name));
+  for await (const page of filePages(pool, { prefix: to, fresh: true })) {
+    if (page.some(isOther)) return true;
+  }
+  return false;
+}
+
+/** What else the source's permissions would apply to under the new name. @throws {SkyringError} */
+export async function contentsAround(
+  pool: Pool,
+  facts: Pick<RenameFacts, "from" | "to" | "source" | "settings">,
+): Promise<RenameFacts["targetHeld"]> {
+  const { from, to, source, settings } = facts;
+  if (attachedWithin(source, selfOverlapOf(facts)).length > 0) throw overlapError(facts);
+  // A share of one subfolder must never become a share of a whole home folder.
+  const isHome = source.some(({ kind, folder }) => kind === "own-folder" && folder === to);
+  if (isHome || await hasOtherNames(pool, facts)) return "files";
+  const [outer, inner] = await Promise.all([pool.trashSize(to), pool.trashSize(from)]);
+  return outer.files > inner.files || settings.target.versioning !== undefined
+    ? "deleted"
+    : "nothing";
+}
