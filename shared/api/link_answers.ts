@@ -20,6 +20,9 @@ const linkShape = v.object({
     bytes,
     v.description("The total size that an upload link accepts, in bytes"),
   )),
+  follow: v.optional(
+    v.pipe(v.boolean(), v.description("Whether the link serves the current version of one file")),
+  ),
   hasPassword: v.boolean(),
   crowd: v.optional(
     v.pipe(v.boolean(), v.description("Whether visitors pass the link's files to each other")),

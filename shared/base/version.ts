@@ -15,6 +15,9 @@ export const erasureFeature = "erasure";
 /** The feature of a roster that says how many nodes vote on a name (voters.ts). */
 export const votersFeature = "voters";
 
+/** The feature of links that follow a file, or whose expiry differs from that in their ID. */
+export const liveLinksFeature = "live-links";
+
 /**
  * Abilities that a node without them would damage or ignore, such as rights that it does not check.
  * A pool switches one on when a user first needs it (server/engine/membership/features.ts). A name
@@ -31,6 +34,7 @@ export const knownFeatures: readonly string[] = [
   "sso",
   votersFeature,
   "crowds",
+  liveLinksFeature,
 ];
 
 /** What to know about a node of a release that is too far back; "" for any other version. */

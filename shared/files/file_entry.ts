@@ -7,7 +7,7 @@
 //   timeline         which of these the name had at each time
 
 import { encode } from "cborg";
-import { decodeCbor } from "../base/cbor.ts";
+import { decodeCbor, isWhole } from "../base/cbor.ts";
 import { fileVersionsMax } from "../base/limits.ts";
 import { RecentMap } from "../base/recent_map.ts";
 import { hasVersions, type Written } from "../consensus/value.ts";
@@ -81,23 +81,33 @@ function decodeBody(body: Uint8Array): DecodedBody {
   const known = recentBodies.get(body);
   if (known !== undefined) return known;
   const wire = decodeCbor(body);
-  const { o, p, q, v, z }: Partial<Record<"o" | "p" | "q" | "v" | "z", unknown>> =
+  const { o, p, q, v, z, lu }: Partial<Record<"o" | "p" | "q" | "v" | "z" | "lu", unknown>> =
     typeof wire === "object" && wire ? wire : {};
   const decoded: DecodedBody = {
     file: fileOfWire(wire),
     objectVersions: Array.isArray(v) && hasVersions(body) ? v.flatMap(itemOfWire) : [],
-    expiring: Array.isArray(o) ? decodeVersions(o.slice(0, fileVersionsMax), q) : [],
+    expiring: Array.isArray(o)
+      ? decodeVersions(o.slice(0, fileVersionsMax), { initials: q, expiries: lu })
+      : [],
     timeline: timelineOfWire(p, z),
   };
   recentBodies.set(body, decoded, body.length);
   return decoded;
 }
 
-/** `initials` has the first letter of each version's fate. Nodes of 0.6.0 drop it on a change. */
-function decodeVersions(list: readonly unknown[], initials: unknown): ExpiringVersion[] {
+/**
+ * Each version's fate (its initial) and link expiry are stored beside the list, because nodes of
+ * 0.6.0 would reject the null fields needed to append them to a version.
+ */
+function decodeVersions(
+  list: readonly unknown[],
+  { initials, expiries }: Record<"initials" | "expiries", unknown>,
+): ExpiringVersion[] {
   return list.flatMap((wire, index) => {
     const fate = typeof initials === "string" && fates.find((one) => one[0] === initials[index]);
-    return expiringOfWire(wire).map((version) => fate ? { ...version, fate } : version);
+    const linkedUntil: unknown = Array.isArray(expiries) && expiries[index];
+    const extra = { ...fate && { fate }, ...isWhole(linkedUntil, 1) && { linkedUntil } };
+    return expiringOfWire(wire).map((version) => ({ ...version, ...extra }));
   });
 }
 
@@ -117,6 +127,8 @@ export function encodeEntry(entry: FileEntry): Encoded {
     ...(expiring.length > 0 && { o: expiring.map(wireOfExpiring) }),
     ...(expiring.some(({ fate }) => fate) &&
       { q: expiring.map(({ fate = "?" }) => fate[0]).join("") }),
+    ...(expiring.some(({ linkedUntil }) => linkedUntil) &&
+      { lu: expiring.map(({ linkedUntil = 0 }) => linkedUntil) }),
     ...(timeline && wireOfTimeline(timeline)),
     ...(objectVersions.length > 0 && { v: objectVersions.map(wireOfItem) }),
   });

@@ -49,6 +49,8 @@ export interface ExpiringVersion extends FileContent, FileLabels {
   readonly deletedBy?: string | undefined;
   /** Absent in records of releases before 0.7.0 (legacy_fates.ts). */
   readonly fate?: Fate | undefined;
+  /** When the last link to it expires (linked_versions.ts). */
+  readonly linkedUntil?: number | undefined;
 }
 
 /** How strict a retention is. Governance yields to an administrator, and compliance to nobody. */

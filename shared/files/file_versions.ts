@@ -8,6 +8,7 @@ import type { FileEntry } from "./file_entry.ts";
 import { labelsOfContent } from "./file_labels.ts";
 import { contentAuthorOf, type ExpiringVersion, type FileRecord } from "./file_record.ts";
 import type { Version } from "./kept_list.ts";
+import { retainedFrom } from "./linked_versions.ts";
 
 /** When a change is made, in ms since the epoch. */
 export interface ChangeTime {
@@ -38,7 +39,7 @@ export function expiringAfter(
     ? []
     : [{ ...withoutName(current), ...times, ...(deletedBy && { deletedBy }) }];
   return mergeVersions([...replaced, ...expiring], now)
-    .filter(({ cid, replacedAt }) => cid !== next && replacedAt > since);
+    .filter((version) => version.cid !== next && retainedFrom(version) > since);
 }
 
 /** A version that has left the history, as the trash lists it; a marker leaves nothing. */
@@ -100,7 +101,9 @@ function thinned(
     for (let at = 1; at < kept.length - 1; at++) {
       const [newer = 0, own = 0, older = 0] = kept.slice(at - 1, at + 2)
         .map(({ replacedAt }) => replacedAt);
-      const gap = (newer - older) / Math.max(1, now - own);
+      // A version that a link needs goes only if all others are linked too.
+      const isLinked = (kept[at]?.linkedUntil ?? 0) > now;
+      const gap = isLinked ? Number.MAX_VALUE : (newer - older) / Math.max(1, now - own);
       if (gap < least && kept[at]?.cid !== keeps) [least, place] = [gap, at];
     }
     kept.splice(place, 1);

@@ -4,7 +4,7 @@
 import { ssoFeature } from "../people/sso.ts";
 import { grantsFeature } from "../people/key_grants.ts";
 import * as v from "valibot";
-import { erasureFeature } from "../base/version.ts";
+import { erasureFeature, liveLinksFeature } from "../base/version.ts";
 import { hasVersions, type RecordKey, type Value } from "../consensus/value.ts";
 import { decodeCurrent, decodeEntry } from "./file_entry.ts";
 import type { FileLabels } from "./file_record.ts";
@@ -27,6 +27,13 @@ const plainLink = v.pipe(
     password: v.optional(v.never()),
     endedAt: v.optional(v.never()),
   }),
+);
+
+/** A node of 0.6.0 would drop the ID of a followed file, and ignore a changed expiry. */
+const liveLink = v.pipe(
+  v.string(),
+  v.parseJson(),
+  v.union([v.object({ fileId: v.string() }), v.object({ expiresAt: v.number() })]),
 );
 
 /** The record of an access key or of a user, with a key that has grants. */
@@ -80,5 +87,6 @@ export function featuresOfOwnRecord(
     ...name.startsWith(ssoFolder) ? [ssoFeature] : [],
     ...name.startsWith(policyFolder) ? [erasureFeature] : [],
     ...link !== undefined && !v.is(plainLink, link) ? ["links"] : [],
+    ...v.is(liveLink, link) ? [liveLinksFeature] : [],
   ];
 }

@@ -10,6 +10,7 @@ import type { FileEntry } from "./file_entry.ts";
 import { movedHeader, movedVersionsHeader } from "./file_labels.ts";
 import type { ExpiringVersion, FileLabels } from "./file_record.ts";
 import { type ChangeTime, expiringAfter } from "./file_versions.ts";
+import { retainedFrom } from "./linked_versions.ts";
 
 /** The longest time between the steps of one save, in which a large document may be uploaded. */
 export const saveMsMax = 600_000;
@@ -30,7 +31,9 @@ export function missingVersions(
   { since }: ChangeTime,
 ): readonly ExpiringVersion[] {
   const kept = new Set([target.current?.cid, ...target.expiring.map(({ cid }) => cid)]);
-  return source.expiring.filter(({ cid, replacedAt }) => replacedAt > since && !kept.has(cid));
+  return source.expiring.filter((version) =>
+    retainedFrom(version) > since && !kept.has(version.cid)
+  );
 }
 
 /** The headers for the tombstone of a renamed file; none if the file has left its folder. */

@@ -10,6 +10,7 @@ import type { Value } from "../consensus/value.ts";
 import { decodeEntry, encodeEntry, type FileEntry, noEntry } from "../files/file_entry.ts";
 import type { FileContent, VersionLock } from "../files/file_record.ts";
 import type { HistoryItem, OpenPage } from "../files/kept_list.ts";
+import { retainedFrom } from "../files/linked_versions.ts";
 import { isLocked } from "../files/object_lock.ts";
 import { withEnd } from "../files/version_fates.ts";
 import { type Form, formForSize, formOf, isForm, isSameForm, nodesOfForm } from "./form.ts";
@@ -31,13 +32,16 @@ export interface Conversion extends Pick<FileContent, "cid" | "size" | "blocks">
   readonly to: Form;
 }
 
-type Version = FileContent & VersionLock & Chosen & { readonly replacedAt?: number };
+type Version = FileContent & VersionLock & Chosen & {
+  readonly replacedAt?: number;
+  readonly linkedUntil?: number | undefined;
+};
 
 /** The form that a version is to get; undefined if it stays as it is. */
 export function targetOf(version: Version, rule: ConversionRule): Form | undefined {
   const wanted = chosenForm(version, rule.policy) ?? rule.policy;
   if (wanted === undefined || version.size === 0) return undefined;
-  if ((version.replacedAt ?? Infinity) <= rule.keptSince) return undefined;
+  if (retainedFrom({ replacedAt: Infinity, ...version }) <= rule.keptSince) return undefined;
   let target = formForSize(formOf(wanted), version.size);
   if (!isForm(target)) return undefined;
   if (target.replicas < version.replicas && isLocked(version, rule.now)) {
@@ -134,7 +138,9 @@ function withoutForms(body: Uint8Array): Uint8Array {
     ...noEntry,
     // The first change of a record from an earlier release also adds its ID and fates.
     current: current && { ...current, ...plain, fileId: undefined },
-    expiring: expiring.map((one) => withEnd({ ...one, ...plain }, undefined)),
+    expiring: expiring.map((one) =>
+      withEnd({ ...one, ...plain, linkedUntil: undefined }, undefined)
+    ),
     objectVersions: newest?.kind === "marker" ? [newest] : [],
   }).body;
 }

@@ -6,6 +6,7 @@ import type { Cid } from "../base/ids.ts";
 import type { RecordKey, RecordKind, Value } from "../consensus/value.ts";
 import { decodeEntry } from "../files/file_entry.ts";
 import type { HistoryItem } from "../files/kept_list.ts";
+import { retainedFrom } from "../files/linked_versions.ts";
 import { decodeKeyRecord } from "../names/key_record.ts";
 import { membersOf, replicasOfPage } from "../sets/member_page.ts";
 import { decodeSetRecord } from "../sets/set_record.ts";
@@ -70,10 +71,13 @@ export function contentsOfKept(item: HistoryItem): readonly Content[] {
 }
 
 /**
- * Earlier versions of a file that must stay: those replaced or deleted after `since`, in ms since
- * the epoch. @throws never
+ * Earlier versions of a file that must stay: those whose retention period starts after `since`.
+ * Their `replacedAt` is that start, in ms since the epoch. @throws never
  */
 export function pastContentsOf({ key, value }: Entry, since: number): readonly Content[] {
   if (key.kind !== "file") return [];
-  return decodeEntry(value).expiring.filter(({ replacedAt }) => replacedAt > since);
+  return decodeEntry(value).expiring.map((version) => ({
+    ...version,
+    replacedAt: retainedFrom(version),
+  })).filter(({ replacedAt }) => replacedAt > since);
 }

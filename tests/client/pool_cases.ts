@@ -46,6 +46,12 @@ export const poolCases: readonly ClientTest[] = [
       const upload = await links.forUploads("linked", { expires, bytesMax: 9, password: "sesame" });
       same(await (await fetch(fixed.address)).text(), "one");
       same(await (await fetch(`${folder.address}a`)).text(), "one");
+      const live = await links.followFile("linked/a", { expires });
+      await files.put("linked/a", "two");
+      same(await (await fetch(live.address)).text(), "two");
+      same((await links.setExpiry(live.address, Number(expires) + 1)).expires, Number(expires) + 1);
+      same((await links.find(["linked/a"])).length, 2);
+      await links.end(live.id);
       await links.end(fixed.address);
       await links.end(folder.id);
       const left = [];

@@ -1,5 +1,6 @@
 // An app over a memory pool and fixed snapshots, for tests of routes without sockets.
 
+import { createLinkedFiles } from "../../server/engine/links/linked_files.ts";
 import type { NodeSnapshot, StatusSnapshot } from "../../shared/membership/status.ts";
 import { createApp } from "../../server/apps/node/app.ts";
 import { createEventHub } from "../../server/api/app/event_hub.ts";
@@ -278,7 +279,12 @@ function wholePoolServices(
       readPeer: () => Promise.reject(new SkyringError("unreachable", "Cannot dial: no network")),
     }),
     fileIndex: ports.catalog.index,
-    links: { useFeature: () => Promise.resolve(), findContents, openContent: pool.openCid },
+    links: {
+      useFeature: () => Promise.resolve(),
+      findContents,
+      files: createLinkedFiles(ports),
+      openContent: pool.openCid,
+    },
   };
 }
 

@@ -61,6 +61,7 @@ const requests: readonly (readonly [operation: string, path: string, json?: unkn
     expires: "2023-11-15T00:00:00Z",
   }],
   ["GET /api/links", "/api/links"],
+  ["POST /api/links/find", "/api/links/find", { names: ["a"] }],
   ["PUT /api/sso", "/api/sso", { secret: "a" }],
   ["GET /api/sso", "/api/sso"],
   ["PUT /api/files/{name}", "/api/files/c"],
@@ -131,6 +132,7 @@ async function* allRequests(ask: Fixture["ask"]): AsyncGenerator<typeof requests
   yield* requests;
   const { items } = await (await ask("/api/links")).json();
   const { url } = items.find(({ kind }: { kind: string }) => kind === "upload");
+  yield ["PATCH /api/links/{id}", `/api/links/${items[0].id}`, { expires: "2023-11-16T00:00:00Z" }];
   yield ["PUT /s/{grant}/{name}", `${url}a`];
   const body = JSON.stringify({ folder: "media", at: 8e15 });
   const headers = { "content-type": "application/json" };

@@ -2,6 +2,7 @@
 
 import { createFindContents } from "../../server/engine/links/kept_contents.ts";
 import type { Services } from "../../server/api/app/services.ts";
+import { createLinkedFiles } from "../../server/engine/links/linked_files.ts";
 import { createFixture, type Fixture, now } from "./app_fixture.ts";
 import { createFixturePool } from "./fixture_pool.ts";
 
@@ -28,6 +29,7 @@ export function withRealFixture(
   const pool = createFixturePool(() => clock.time, { nodeName: "a", replicas: 1 });
   const links: Services["links"] = {
     useFeature: () => clock.refusal ? Promise.reject(clock.refusal) : Promise.resolve(),
+    files: createLinkedFiles(pool.ports),
     findContents: createFindContents({ ...pool.ports, kept: pool.kept }),
     openContent: (...given) => pool.openCid(...given),
   };

@@ -80,7 +80,7 @@ export const fileEntries = {
   }),
   "with an ID and fates": entry({
     current: { ...plain, fileId: "0123456789abcdef01234567" },
-    expiring: [{ ...replaced, fate: "replaced" }, {
+    expiring: [{ ...replaced, fate: "replaced", linkedUntil: at }, {
       ...replaced,
       cid: emptyLeaf,
       fate: "moved",

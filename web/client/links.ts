@@ -1,5 +1,6 @@
 // Links for people without a login: to files, to a folder as it changes, and for uploads.
 
+import * as v from "valibot";
 import { allFieldsOf } from "../../shared/api/fields.ts";
 import { linkAnswer } from "../../shared/api/link_answers.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
@@ -23,6 +24,8 @@ export interface LinkInfo {
   readonly bytes: number;
   readonly bytesMax: number | null;
   readonly hasPassword: boolean;
+  /** Whether it serves the current version of one file. Older nodes do not report it. */
+  readonly follow?: boolean | undefined;
   /** Whether visitors pass its files to each other. Older nodes do not report it. */
   readonly crowd?: boolean | undefined;
   /** A user's name; null for the admin token. */
@@ -55,6 +58,11 @@ export class Links {
     return this.#create({ kind: "files", names: [names].flat() }, options);
   }
 
+  /** A link that follows a file through edits and renames, until the file is deleted. */
+  followFile(name: string, options: LinkOptions = {}): Promise<LinkInfo> {
+    return this.#create({ kind: "files", names: [name], follow: true }, options);
+  }
+
   /** A link that shows a folder as it changes. */
   toFolder(folder: string, options: LinkOptions = {}): Promise<LinkInfo> {
     return this.#create({ kind: "folder", names: [folder.replace(/\/?$/, "/")] }, options);
@@ -76,10 +84,29 @@ export class Links {
     }
   }
 
-  /** Ends a link, by its id or its address. */
+  /** The links to at most 1,000 current or deleted files, among those that list() returns. */
+  async find(names: readonly string[], call: CallOptions = {}): Promise<LinkInfo[]> {
+    if (this.#hidesNames || names.length === 0) return [];
+    const { value } = await this.#connection.askJson("POST", "/api/links/find", {
+      ...call,
+      json: { names },
+    });
+    return readShape(v.object({ items: v.array(v.unknown()) }), value).items.map((item) =>
+      this.#read(item)
+    );
+  }
+
+  /** Changes when a link expires, given its id or its address. The address stays the same. */
+  async setExpiry(link: string, expires: Date | number, call: CallOptions = {}): Promise<LinkInfo> {
+    const json = { expires: Number(expires) };
+    return this.#read(
+      (await this.#connection.askJson("PATCH", pathOf(link), { ...call, json })).value,
+    );
+  }
+
+  /** Revokes a link, given its id or its address. */
   async end(link: string, call: CallOptions = {}): Promise<void> {
-    const id = /\/s\/([^/?]+)/.exec(link)?.[1] ?? link;
-    await this.#connection.ask("DELETE", `/api/links/${encodeURIComponent(id)}`, call);
+    await this.#connection.ask("DELETE", pathOf(link), call);
   }
 
   async #create(
@@ -102,4 +129,8 @@ export class Links {
     const isLocal = /^(localhost$|127\.|\[::1\])/.test(new URL(base).hostname);
     return { ...link, address: isLocal && address !== undefined ? address : base + url };
   }
+}
+
+function pathOf(link: string): string {
+  return `/api/links/${encodeURIComponent(/\/s\/([^/?]+)/.exec(link)?.[1] ?? link)}`;
 }

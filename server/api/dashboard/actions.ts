@@ -136,7 +136,11 @@ function routeShareForm(app: App, ui: Ui): void {
     const fields = await readForm(req.raw);
     const name = nameIn(fields, "name");
     const asked = { request: req.raw, fields, names: [name] };
-    const { share } = await linkByForm(ui, { ...asked, kind: "files" });
+    const { share } = await linkByForm(ui, {
+      ...asked,
+      kind: "files",
+      follow: fields.has("follow"),
+    });
     const file = await ui.services.pool.stat(name);
     const nodes = ui.views.members().size;
     const copiesKnown = ui.views.copiesKnown();

@@ -27,7 +27,8 @@ export function linkPortsOf(services: Services): LinkPorts {
     const [restored] = await restoredSecrets({ own, poolKeys }, id);
     return restored === undefined ? shareKey() : Buffer.from(restored, "base64");
   };
-  return { ...links, own, keyOf, now, rightsOf, audited };
+  const isUser = async (name: string) => (await accounts.directory()).users.has(name);
+  return { ...links, own, isUser, keyOf, now, rightsOf, audited };
 }
 
 /** The caller as the maker of a link. */

@@ -8,7 +8,7 @@ import { isAlbum } from "../../../web/pages/files/file_kind.ts";
 import { lookOf } from "../../../web/pages/files/file_list.tsx";
 import { SharedListPage, type SharedRow, SharePage } from "../../../web/pages/files/share_page.tsx";
 import type { OpenFile } from "../../engine/files/pool.ts";
-import { expiryOfId, linkPath } from "../../engine/links/link_grant.ts";
+import { linkPath } from "../../engine/links/link_grant.ts";
 import { fileOfLink, filesOfLink } from "../../engine/links/open_link.ts";
 import {
   archiveFilesMax,
@@ -71,7 +71,7 @@ async function answerFile(visit: LinkVisit, file: OpenFile): Promise<Response> {
     name,
     size,
     cid,
-    expiresAt: expiryOfId(link.id),
+    expiresAt: link.expiresAt,
     above: link.subject === "folder" ? foldersAbove(visit) : [],
     preview: previewKind(name, size),
     bytes: `${pathname}?raw=1`,
@@ -167,7 +167,7 @@ function listPage(
       isFile(one) - isFile(other) || compareNames(one.name, other.name)
     ),
     style: styleSheet.text,
-    expiresAt: expiryOfId(link.id),
+    expiresAt: link.expiresAt,
     download: `${new URL(request.url).pathname}?download=1`,
   });
   return visitorPage(html, { request, ...(isGrid && { script: viewerScript }) });

@@ -6,7 +6,13 @@ import type { Shaped } from "../../../shared/api/fields.ts";
 import { shareAnswer } from "../../../shared/api/file_answers.ts";
 import { linkAnswer, linkKinds, linkListAnswer } from "../../../shared/api/link_answers.ts";
 import { formatCount } from "../../../shared/base/units.ts";
-import { endLink, type ListedLink, listLinks } from "../../engine/links/link_list.ts";
+import {
+  changeExpiry,
+  endLink,
+  linksToFiles,
+  type ListedLink,
+  listLinks,
+} from "../../engine/links/link_list.ts";
 import { createLink } from "../../engine/links/new_links.ts";
 import { sharedFilesMax } from "../../engine/links/picked_files.ts";
 import { placeOf } from "../http/auth.ts";
@@ -32,14 +38,17 @@ const linkBody = v.strictObject({
   password: v.optional(v.string()),
   bytesMax: v.optional(v.pipe(v.number(), v.safeInteger(), v.minValue(1))),
   crowd: v.optional(v.boolean()),
+  follow: v.optional(v.boolean()),
 });
+const findBody = v.strictObject({ names });
+const changeBody = v.strictObject({ expires });
 
 /** Adds the routes. */
 export function routeLinks(app: App, services: Services): void {
   const ports = linkPortsOf(services);
   const create = ({ expires, ...wish }: v.InferOutput<typeof linkBody>, { signal }: Request) =>
     createLink(ports, {
-      wish: { ...wish, expiresAt: typeof expires === "number" ? expires : Date.parse(expires) },
+      wish: { ...wish, expiresAt: timeOf(expires) },
       maker: linkMakerOf(services, signal),
     });
   route(app, "POST /api/shares", {
@@ -69,8 +78,13 @@ export function routeLinks(app: App, services: Services): void {
       return jsonResponse(answerOf(link, services), created(link));
     },
   });
+  routeExistingLinks(app, services);
+}
+
+function routeExistingLinks(app: App, services: Services): void {
+  const ports = linkPortsOf(services);
   route(app, "GET /api/links", {
-    summary: "Active links, ordered by expiry",
+    summary: "Active links, ordered by initial expiry",
     access: "member",
     query: pageQuery,
     gives: linkListAnswer,
@@ -79,6 +93,30 @@ export function routeLinks(app: App, services: Services): void {
       const { items, next, stale } = await listLinks(ports, asked);
       const page = { items: items.map((one) => answerOf(one, services)), next: encodeCursor(next) };
       return jsonResponse(page, { headers: staleHeader({ stale }) });
+    },
+  });
+  route(app, "POST /api/links/find", {
+    summary: "The active links to some current or deleted files",
+    access: "member",
+    body: findBody,
+    gives: linkListAnswer,
+    handle: async ({ req }) => {
+      const links = await linksToFiles(ports, {
+        ...ownerOf(services),
+        ...await readJson(req.raw, findBody),
+      });
+      return jsonResponse({ items: links.map((one) => answerOf(one, services)), next: null });
+    },
+  });
+  route(app, "PATCH /api/links/:id", {
+    summary: "Changes when a link expires",
+    access: "member",
+    body: changeBody,
+    gives: linkAnswer,
+    handle: async ({ req }) => {
+      const request = { link: req.param("id"), signal: req.raw.signal, ...ownerOf(services) };
+      const expiresAt = timeOf((await readJson(req.raw, changeBody)).expires);
+      return jsonResponse(answerOf(await changeExpiry(ports, { ...request, expiresAt }), services));
     },
   });
   route(app, "DELETE /api/links/:id", {
@@ -91,6 +129,10 @@ export function routeLinks(app: App, services: Services): void {
       return new Response(null, { status: 204 });
     },
   });
+}
+
+function timeOf(given: number | string): number {
+  return typeof given === "number" ? given : Date.parse(given);
 }
 
 function created({ url }: ListedLink): { status: number; headers: Record<string, string> } {
@@ -108,6 +150,7 @@ function answerOf(link: ListedLink, { config }: Services): Shaped<typeof linkAns
     bytes,
     bytesMax,
     hasPassword,
+    follow: link.fileId !== undefined,
     crowd: link.crowd ?? false,
     createdBy: link.maker?.name ?? null,
     createdAt,

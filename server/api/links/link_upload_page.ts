@@ -3,7 +3,6 @@
 import page from "../../../web/static/link_upload.js" with { type: "text" };
 import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import { LinkUploadPage } from "../../../web/pages/access/link_upload.tsx";
-import { expiryOfId } from "../../engine/links/link_grant.ts";
 import type { LinkUploads } from "../../engine/links/link_uploads.ts";
 import { openLink } from "../../engine/links/open_link.ts";
 import { lastPart } from "../../engine/links/picked_files.ts";
@@ -56,7 +55,7 @@ async function uploadPage(
     folder: lastPart(record?.folder ?? ""),
     maker: record?.maker?.name ?? null,
     bytesLeft: (record?.bytesMax ?? 0) - (record?.bytes ?? 0),
-    expiresAt: expiryOfId(link.id),
+    expiresAt: link.expiresAt,
     action: root,
     stored,
     refusal: error === undefined ? null : `${error.message}.`,

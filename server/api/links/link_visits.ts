@@ -98,7 +98,7 @@ async function visitOf(
   const ports = linkPortsOf(services);
   const isLive = /^(folder|upload)\./.test(grant);
   const key = await ports.keyOf(linkIdIn(grant) ?? "");
-  const opened = openGrant(grant, { name: isLive ? "" : name, key, now: ports.now() });
+  const opened = openGrant(grant, { name: isLive ? "" : name, key });
   const link = await openLink(ports, opened);
   const client = clientOf(request, { ...services, connection });
   return { request, services, ports, link, client, root: `/s/${grant}/`, name };

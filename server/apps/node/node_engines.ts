@@ -1,5 +1,6 @@
 // Makes the engines of a node over its disk and network, and the pool that the API uses.
 
+import { createLinkedFiles, linkedUntilIn } from "../../engine/links/linked_files.ts";
 import { dialAddressesOf } from "../../platform/net/http_address.ts";
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import type { BlockStore } from "../../../shared/blocks/block_store.ts";
@@ -120,6 +121,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     policies,
     holds: makeHolds(options, { ...named, ports, engines: () => ({ own, accounts }) }),
     buckets: createBucketRules({ catalog: named.catalog, own: () => own, useFeature, lockMsMax }),
+    linkedUntil: linkedUntilIn(() => own),
     renames: new KnownRenames({ ...named, own: () => own, now: Date.now, keepVersionsMs }),
     nodeName: options.seat.name,
     sleptMs: network.sleptMs,
@@ -176,7 +178,12 @@ function makeLinks(
   { wholePool, useFeature }: Pick<NodeEngines, "wholePool"> & Pick<LinkEngine, "useFeature">,
 ): LinkEngine {
   const findContents = createFindContents({ ...files, kept: wholePool.kept });
-  return { useFeature, findContents, openContent: wholePool.openCid };
+  return {
+    useFeature,
+    findContents,
+    files: createLinkedFiles(files),
+    openContent: wholePool.openCid,
+  };
 }
 
 function makeHolds(

@@ -6,7 +6,7 @@
 //   recent     how many files each author stored or deleted in a folder, by hour
 //   trash      each deleted file under each of its ancestors, for paging by time
 //   deleters   the trash totals of each folder, by the user who deleted the files
-//   contents   names by a hash of each root CID that they reference
+//   contents   names by a hash of their file ID, and of each root CID that they reference
 //   usage      the bytes that count toward each quota
 //   renamed    reference counts of renamed contents, which count toward a quota only once
 //   *_text     trigrams of names and folders, for search

@@ -3,7 +3,10 @@
 
 import { linksMaxOf } from "../../../shared/blocks/file_layout.ts";
 import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts";
+import { fileIdOf } from "../../../shared/files/file_ids.ts";
 import { deletedVersionOf } from "../../../shared/files/file_versions.ts";
+import { retainedFrom } from "../../../shared/files/linked_versions.ts";
+import { isOwnName } from "../../../shared/names/own_names.ts";
 import { isFinderFile } from "../../../web/pages/files/file_kind.ts";
 import { folderPart, kinds, type Tree, trees } from "./index_tables.ts";
 
@@ -61,11 +64,12 @@ export function factsOf(record: IndexedRecord, cutoff: number): RecordFacts {
   const { current, expiring, objectVersions } = entry;
   const keys: string[] = expiring.map(({ cid }) => cid);
   if (current) keys.push(current.cid);
+  if (current && !isOwnName(name)) keys.push(fileIdOf(name, current, stamp));
   if (current && current.blocks > linksMaxOf(current.chunkBytes)) keys.push(deepFilesKey);
   for (const item of objectVersions) {
     if (item.kind !== "marker") keys.push(item.kind === "file" ? item.cid : pagedVersionsKey(name));
   }
-  const times = expiring.map(({ replacedAt }) => replacedAt).sort((one, other) => one - other);
+  const times = expiring.map(retainedFrom).sort((one, other) => one - other);
   return {
     entry,
     item: treeItemOf(record, { entry, cutoff }),
@@ -80,7 +84,7 @@ function treeItemOf(
   { entry, cutoff }: { readonly entry: FileEntry; readonly cutoff: number },
 ): TreeItem | undefined {
   const isMarker = name.endsWith("/");
-  const kept = entry.expiring.filter(({ replacedAt }) => replacedAt > cutoff);
+  const kept = entry.expiring.filter((version) => retainedFrom(version) > cutoff);
   if (entry.current !== undefined) {
     const { size, mtime: changed = stamp, writtenAt = stamp, by: author = "" } = entry.current;
     const kind = isMarker ? kinds.marker : isFinderFile({ name }) ? kinds.finder : kinds.file;

@@ -37,6 +37,7 @@ import {
 } from "../../../shared/files/kept_list.ts";
 import { withLegacyFates } from "../../../shared/files/legacy_fates.ts";
 import { Lineage } from "../../../shared/files/lineage.ts";
+import { type LinkedUntil, withLinkedVersions } from "../../../shared/files/linked_versions.ts";
 import type { LockRights } from "../../../shared/files/object_lock.ts";
 import { keepHeld } from "../../../shared/files/held_versions.ts";
 import type { Cause } from "../../../shared/files/timeline.ts";
@@ -62,6 +63,8 @@ export interface HoldRules {
 
 export interface HistoryPorts extends PullPorts, FileRecordsPorts {
   readonly holds: HoldRules;
+  /** Absent in a pool that has no links. */
+  readonly linkedUntil?: LinkedUntil;
   readonly renames: { lineage(): Promise<Lineage> };
   /** In ms since the epoch. */
   readonly now: () => number;
@@ -153,7 +156,8 @@ export class Histories {
         newId,
         now: time.now,
       });
-      return withTimeline(before, identified, {
+      const linked = withLinkedVersions(identified, name, this.#ports.linkedUntil ?? (() => 0));
+      return withTimeline(before, linked, {
         name,
         follows,
         moveTimes: lineage.lastMoveTimes(name),

@@ -3,6 +3,7 @@
 
 import { tombstoneAgeMs } from "../../../shared/base/limits.ts";
 import { isHeld } from "../../../shared/files/held_versions.ts";
+import { retainedFrom } from "../../../shared/files/linked_versions.ts";
 import { foreignVersions } from "../../../shared/files/purge_rights.ts";
 import { Histories, type HoldRules } from "./history_changes.ts";
 import { expireVersions, notFound } from "../../../shared/files/entry_changes.ts";
@@ -174,14 +175,17 @@ export async function deletedFileOf(
 }
 
 /** A version without the headers that only the pool reads. */
-function shown({ fate: _, ...version }: ExpiringVersion): ExpiringVersion {
+function shown(
+  { fate: _fate, linkedUntil: _linkedUntil, ...version }: ExpiringVersion,
+): ExpiringVersion {
   return version.headers === undefined ? version : { ...version, ...labelsOfContent(version) };
 }
 
 function keptUntil(
   { keepVersionsMs }: PastFilesPorts,
-  { replacedAt }: ExpiringVersion,
+  version: ExpiringVersion,
   isDeleted: boolean,
 ): number {
-  return replacedAt + (isDeleted ? Math.min(keepVersionsMs, tombstoneAgeMs) : keepVersionsMs);
+  const until = retainedFrom(version) + keepVersionsMs;
+  return isDeleted ? Math.min(until, version.replacedAt + tombstoneAgeMs) : until;
 }

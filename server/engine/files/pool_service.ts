@@ -33,7 +33,7 @@ import { fetchBlock, type OpenDag, openDag, type PullPorts } from "../blocks/pul
 import { storeBlocks } from "../blocks/store_blocks.ts";
 import type { Records } from "../names/records.ts";
 import { createFileWrites } from "./file_writes.ts";
-import { Histories, type HoldRules } from "./history_changes.ts";
+import { Histories, type HistoryPorts, type HoldRules } from "./history_changes.ts";
 import type { BucketRules } from "./new_versions.ts";
 import { TrashMoves } from "./trash_moves.ts";
 import { createVersionChanges } from "./version_changes.ts";
@@ -44,6 +44,7 @@ export interface PoolPorts
     PullPorts,
     ChangePorts,
     AccessRules,
+    Pick<HistoryPorts, "linkedUntil">,
     Omit<PastFilesPorts, "records" | "catalog" | "clock"> {
   readonly records: Pick<Records, "read" | "change" | "assertDecidable">;
   readonly catalog: Catalog;

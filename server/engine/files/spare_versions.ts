@@ -3,6 +3,7 @@
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
+import { retainedFrom } from "../../../shared/files/linked_versions.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import { expireVersions } from "../../../shared/files/entry_changes.ts";
 import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts";
@@ -69,8 +70,8 @@ export async function trimFolder(
 ): Promise<number> {
   const ages = new VersionAges(trim.now);
   for await (const page of versionsIn(ports, trim)) {
-    for (const { replacedAt, bytes } of page.flatMap(({ versions }) => versions)) {
-      ages.add(replacedAt, bytes);
+    for (const { neededAt, bytes } of page.flatMap(({ versions }) => versions)) {
+      ages.add(neededAt, bytes);
     }
   }
   const excess = ages.excessOver(trim.allowed);
@@ -87,16 +88,16 @@ export async function trimFolder(
       : await ports.holds.check(`${trim.folder}/`);
     const due = page.flatMap(({ name, versions, isRenamed }) => {
       let last: number | undefined;
-      const keeps = versions.map(({ cid }) => cid);
-      for (const { cid, replacedAt, bytes } of versions.toReversed()) {
-        if (isHeld({ replacedAt }, heldSince) || replacedAt >= until) break;
-        if (replacedAt >= before && left <= 0 && !(isRenamed && evicted.has(cid))) break;
+      const keeps = new Set(versions.map(({ cid }) => cid));
+      for (const { cid, replacedAt, neededAt, bytes } of versions.toReversed()) {
+        if (isHeld({ replacedAt }, heldSince) || neededAt >= until) continue;
+        if (neededAt >= before && left <= 0 && !(isRenamed && evicted.has(cid))) continue;
         if (isRenamed) evicted.add(cid);
-        if (replacedAt >= before) left -= bytes;
+        if (neededAt >= before) left -= bytes;
         [last, freed] = [replacedAt, freed + bytes];
-        keeps.pop();
+        keeps.delete(cid);
       }
-      return last === undefined ? [] : [{ name, last, keeps }];
+      return last === undefined ? [] : [{ name, last, keeps: [...keeps] }];
     });
     await forEachConcurrent(due, namesAtOnce, async ({ name, last, keeps }) => {
       await trim.giveUp(name, last, keeps);
@@ -109,7 +110,11 @@ export async function trimFolder(
 interface NamedVersions {
   readonly name: string;
   readonly isRenamed: boolean;
-  readonly versions: readonly (Pick<ExpiringVersion, "cid" | "replacedAt"> & { bytes: number })[];
+  readonly versions: readonly (Pick<ExpiringVersion, "cid" | "replacedAt"> & {
+    readonly bytes: number;
+    /** The eviction order. A version that a link needs counts as the newest. */
+    readonly neededAt: number;
+  })[];
 }
 
 /** During a rename, two names list the same versions. Those have their bytes only at the first. */
@@ -129,6 +134,7 @@ async function* versionsIn(
         const versions = spareVersions(entry).map((version) => ({
           cid: version.cid,
           replacedAt: version.replacedAt,
+          neededAt: retainedFrom(version),
           bytes: isRenamed && isCounted(version.cid) ? 0 : bytesOf(version),
         }));
         return { name: key.name, isRenamed, versions };

@@ -2,8 +2,13 @@
 // results are lazy, and a page reads only as many as it shows.
 
 import type { Attachment } from "../../../shared/folders/attachment.ts";
-import { expiryOfId } from "../links/link_grant.ts";
-import { folderOfLink, linkKeys, type LinkRecord, makerOfLink } from "../links/link_records.ts";
+import {
+  expiryOf,
+  folderOfLink,
+  linkKeys,
+  type LinkRecord,
+  makerOfLink,
+} from "../links/link_records.ts";
 import type { OwnRecord, RecordIndex } from "../own/record_index.ts";
 import { callerOfMaker, type Directory } from "../people/directory.ts";
 
@@ -59,7 +64,7 @@ export class FolderLinks {
 
   *#working(records: Iterable<OwnRecord<LinkRecord>>): Generator<Attachment> {
     for (const { id, value } of records) {
-      if (expiryOfId(id) > this.#context.now) yield* ofLink({ ...value, id }, this.#context);
+      if (expiryOf(id, value) > this.#context.now) yield* ofLink({ ...value, id }, this.#context);
     }
   }
 }

@@ -10,6 +10,7 @@ import type { Cid } from "../../../shared/base/ids.ts";
 import { RecentMap } from "../../../shared/base/recent_map.ts";
 import { decodeEntry, historyOf } from "../../../shared/files/file_entry.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
+import { retainedFrom } from "../../../shared/files/linked_versions.ts";
 import { isOwnRecord } from "../../../shared/names/own_names.ts";
 import type { KeptVersions } from "../files/pool.ts";
 import { versionPages } from "../files/version_lists.ts";
@@ -101,7 +102,7 @@ async function keeps(
   const entry = decodeEntry(value);
   const history = historyOf(entry);
   if (history.some((item) => item.kind === "file" && counts(item))) return true;
-  const earlier = entry.expiring.filter((one) => one.replacedAt + keepVersionsMs > now());
+  const earlier = entry.expiring.filter((one) => retainedFrom(one) + keepVersionsMs > now());
   if (earlier.some(counts)) return true;
   if (!history.some(({ kind }) => kind === "page")) return false;
   for await (const page of versionPages(kept, { prefix: name, isExact: true })) {

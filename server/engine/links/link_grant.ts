@@ -1,6 +1,6 @@
-// The grant in a link: `<subject>.<id>.<mac>`. The subject is a CID, `folder` or `upload`. The id
-// is the expiry, in seconds in base 36, a hyphen and a random part. The MAC covers the name, too,
-// so nobody can show the content under another name. All nodes of a group share the key.
+// The grant in a link: `<subject>.<id>.<mac>`. The subject is a CID, `file`, `folder` or `upload`.
+// The id is the initial expiry, in seconds in base 36, a hyphen and a random part. The MAC covers
+// the name too, so nobody can show the content under another name. All nodes share the key.
 //
 // Links of 0.1.0 have the expiry alone in the place of the id. Its nodes read the expiry up to the
 // hyphen, so they serve the plain links of later releases, too.
@@ -42,7 +42,7 @@ export function newLinkId(expiresAt: number): string {
   return `${Math.floor(expiresAt / 1_000).toString(36)}-${randomBytes(6).toString("hex")}`;
 }
 
-/** When the link with this id expires, in ms since the epoch. */
+/** The initial expiry of the link with this id, in ms since the epoch. */
 export function expiryOfId(id: string): number {
   return parseInt(id, 36) * 1_000;
 }
@@ -67,18 +67,17 @@ export function linkPath(grant: Grant, key: Uint8Array): string {
   return `/s/${grant.subject}.${grant.id}.${macOf(grant, key)}/${encodeName(grant.name)}`;
 }
 
-/** Checks a grant. @throws {SkyringError} forbidden when forged, expired or of another name */
+/** Checks a grant. @throws {SkyringError} forbidden when forged or of another name */
 export function openGrant(
   text: string,
-  { name, key, now }: { readonly name: string; readonly key: Uint8Array; readonly now: number },
+  { name, key }: { readonly name: string; readonly key: Uint8Array },
 ): Grant {
   const [subject = "", given = "", mac = "", ...rest] = text.split(".");
   const wanted = macOf({ subject, id: given, name }, key);
   const isRight = rest.length === 0 && isSame(mac, wanted);
   const id = isRight ? linkIdIn(text) : undefined;
   if (id === undefined) throw linkRefused("damaged");
-  const expires = expiryOfId(id);
-  if (now >= expires) throw linkRefused("expired", { expires });
+
   return { subject, id, name };
 }
 

@@ -1,22 +1,34 @@
-// Lists and revokes links. mayRevokeLink() says who sees which.
+// Lists links, changes their expiry and revokes them. mayRevokeLink() says who sees which.
 
-import { SkyringError } from "../../../shared/base/errors.ts";
-import { asCid } from "../../../shared/base/ids.ts";
-import { type Caller, controls, may, mayRevokeLink } from "../../../shared/people/rights.ts";
-import type { OwnPage } from "../own/own_records.ts";
-import { expiryOfId, isUnlisted, linkIdIn, linkPath } from "./link_grant.ts";
+import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
+import { asCid, type Cid } from "../../../shared/base/ids.ts";
+import { shareLifetimeMsMax } from "../../../shared/base/limits.ts";
+import { liveLinksFeature } from "../../../shared/base/version.ts";
 import {
+  type Caller,
+  controls,
+  expiryWithin,
+  may,
+  mayRevokeLink,
+} from "../../../shared/people/rights.ts";
+import type { OwnPage } from "../own/own_records.ts";
+import { isUnlisted, linkIdIn, linkPath } from "./link_grant.ts";
+import {
+  expiryOf,
   folderOfLink,
   linkKeys,
+  linkLists,
   type LinkPorts,
   type LinkRecord,
   linkRecords,
   linksFeature,
   makerOfLink,
+  versionKey,
 } from "./link_records.ts";
 import { dropUnfinished } from "./link_uploads.ts";
 import { topOf } from "../../../shared/folders/attachment.ts";
 import { type OwnRecord, sortedById } from "../own/record_index.ts";
+import { readLinkList } from "./open_link.ts";
 
 /** A link as its maker sees it. */
 export interface ListedLink extends Omit<LinkRecord, "password"> {
@@ -38,7 +50,13 @@ export async function listedLink(
   { id, value: { password, ...record } }: { readonly id: string; readonly value: LinkRecord },
 ): Promise<ListedLink> {
   const url = linkPath({ ...record, id }, await keyOf(id));
-  return { ...record, id, url, expiresAt: expiryOfId(id), hasPassword: password !== undefined };
+  return {
+    ...record,
+    id,
+    url,
+    expiresAt: expiryOf(id, record),
+    hasPassword: password !== undefined,
+  };
 }
 
 /** A page of links; the first to expire comes first. @throws {SkyringError} as OwnRecords.list() */
@@ -58,18 +76,78 @@ export async function listLinks(
   const items: ListedLink[] = [];
   let last = after?.slice(linkRecords.folder.length) ?? "";
   const isListed = ({ id, value }: OwnRecord<LinkRecord>): boolean =>
-    id !== last && expiryOfId(id) > ports.now() && mayRevoke(value, { caller });
+    id !== last && expiryOf(id, value) > ports.now() && mayRevoke(value, { caller });
   while (items.length < limit) {
     const wanted = limit - items.length;
     const found = sortedById(
       keys.flatMap((key) => [...index.at(key, last).filter(isListed).take(wanted + 1)]),
     );
     const links = await Promise.all(found.slice(0, wanted).map((one) => listedLink(ports, one)));
-    items.push(...(await working(ports, links)).map((link) => shownTo(caller, link)));
+    for (const link of await working(ports, links)) {
+      items.push(await withCurrentName(ports, { caller, link: shownTo(caller, link) }));
+    }
     if (found.length <= wanted) return { items, next: null, stale };
     last = links.at(-1)?.id ?? last;
   }
   return { items, next: linkRecords.folder + last, stale };
+}
+
+/** The links to some current or deleted files that the caller may revoke. */
+export async function linksToFiles(
+  ports: LinkPorts,
+  { caller, names }: LinkOwner & { readonly names: readonly string[] },
+): Promise<ListedLink[]> {
+  const index = await ports.own.index(linkRecords);
+  const records = names.filter((name) => may(caller, "read", name)).flatMap((name) => {
+    const fileId = ports.files.idOf(name);
+    const unkeyed = index.at(linkKeys.pick + name).filter(({ value }) =>
+      !value.versions && !value.fileId
+    );
+    return [...unkeyed, ...fileId ? index.below(linkKeys.version + versionKey(fileId)) : []];
+  }).filter(({ id, value }) => expiryOf(id, value) > ports.now() && mayRevoke(value, { caller }));
+  const links = await Promise.all(sortedById(records).map((one) => listedLink(ports, one)));
+  return (await working(ports, links)).map((link) => shownTo(caller, link));
+}
+
+/** Refuses an expiry in the past, or more than a year ahead. @throws {SkyringError} bad_setting */
+export function checkExpiry(expiresAt: number, now: number): void {
+  const latest = now + shareLifetimeMsMax;
+  if (expiresAt > now && expiresAt <= latest) return;
+  const text = "Cannot use expires: expected a time in the future, within a year";
+  throw new SkyringError("bad_setting", text, { data: { latest } });
+}
+
+/**
+ * Changes when an active link expires. Its URL stays the same.
+ * @throws {SkyringError} not_found, forbidden, bad_setting, conflict (a node is too old)
+ */
+export async function changeExpiry(
+  ports: LinkPorts,
+  { link, signal, caller, expiresAt: requested }: LinkOwner & {
+    readonly link: string;
+    readonly expiresAt: number;
+    readonly signal: AbortSignal;
+  },
+): Promise<ListedLink> {
+  checkExpiry(requested, ports.now());
+  const old = await findLink(ports, { id: linkIdIn(link) ?? "", caller });
+  if (old.expiresAt <= ports.now()) throw unknownLink();
+  const [{ id }, expiresAt] = [old, Math.floor(expiryWithin(caller, requested))];
+  // A link uses its creator's permissions, so a folder's owner may only shorten it.
+  if (expiresAt > old.expiresAt && caller.role !== "admin" && old.maker?.id !== caller.id) {
+    throw new SkyringError(
+      "forbidden",
+      "Cannot extend that link: only its creator or an admin can",
+    );
+  }
+  await ports.useFeature(liveLinksFeature, signal);
+  const cids = await fixedContentsOf(ports, { id, record: old, signal });
+  await ports.audited({ ...old, verb: "change" }, async () => {
+    const edit = (record: LinkRecord) => ({ ...record, expiresAt });
+    if (!await ports.own.changeIfThere(linkRecords, { id, edit })) throw unknownLink();
+  });
+  await ports.files.updateRetention(cids, old.expiresAt);
+  return { ...old, expiresAt };
 }
 
 /** One link that has not ended. @throws {SkyringError} not_found */
@@ -103,6 +181,15 @@ export async function endLink(
   await ports.useFeature(linksFeature, signal);
   await ports.audited({ ...record, verb: "end", id }, () => markRevoked(ports, { id, record }));
   await dropUnfinished(ports, { id, ...record });
+  try {
+    await ports.files.updateRetention(
+      await fixedContentsOf(ports, { id, record, signal }),
+      expiryOf(id, record),
+    );
+  } catch (error) {
+    // The link is revoked. Its versions are merely kept for longer than necessary.
+    if (!isRefusal(error)) throw error;
+  }
 }
 
 /**
@@ -162,7 +249,7 @@ function shownTo(caller: Caller, link: ListedLink): ListedLink {
 async function working(ports: LinkPorts, links: readonly ListedLink[]): Promise<ListedLink[]> {
   const rights = await Promise.all(links.map((link) => ports.rightsOf(makerOfLink(link))));
   const single = links.flatMap((link, at) =>
-    link.kind !== "files" || link.files > 1 ? [] : {
+    link.kind !== "files" || link.files > 1 || link.fileId !== undefined ? [] : {
       linkId: link.id,
       cid: asCid(link.subject),
       name: link.folder + link.name,
@@ -175,6 +262,31 @@ async function working(ports: LinkPorts, links: readonly ListedLink[]): Promise<
   const gone = new Set(single.map(({ linkId }) => linkId));
   for (const { linkId } of await ports.findContents(single)) gone.delete(linkId);
   return links.filter(({ id }, at) => rights[at] !== undefined && !gone.has(id));
+}
+
+/** A link that follows a file is listed under the file's current name, if the caller may know it. */
+async function withCurrentName(
+  { files }: LinkPorts,
+  { caller, link }: LinkOwner & { readonly link: ListedLink },
+): Promise<ListedLink> {
+  const names = link.fileId === undefined ? [] : await files.namesOf(link.fileId);
+  const name = names.find((one) => may(caller, "read", one));
+  return name === undefined ? link : { ...link, names: [name] };
+}
+
+async function fixedContentsOf(
+  { own }: LinkPorts,
+  { id, record, signal }: {
+    readonly id: string;
+    readonly record: LinkRecord;
+    readonly signal: AbortSignal;
+  },
+): Promise<Cid[]> {
+  if (record.kind !== "files" || record.fileId !== undefined || record.files === 0) return [];
+  if (record.files === 1) return [asCid(record.subject)];
+  return (await readLinkList(await own.files.open(linkLists.folder + id), signal)).map(({ cid }) =>
+    cid
+  );
 }
 
 function unknownLink(): SkyringError {

@@ -2,6 +2,7 @@
 // until its link has expired. It holds no secret: the address needs the pool's key, and so does a
 // guess at the password.
 
+import type { Cid } from "../../../shared/base/ids.ts";
 import type { Maker } from "../../../shared/people/rights.ts";
 import * as v from "valibot";
 import { linkKinds } from "../../../shared/api/link_answers.ts";
@@ -10,6 +11,7 @@ import type { Pool } from "../files/pool.ts";
 import type { OwnRecords } from "../own/own_records.ts";
 import type { FindContents } from "./kept_contents.ts";
 import { topOf } from "../../../shared/folders/attachment.ts";
+import { expiryOfId } from "./link_grant.ts";
 
 /** A record names at most this many of the picked files and folders. */
 export const linkNamesMax = 3;
@@ -39,6 +41,12 @@ const shape = v.object({
     at: v.number(),
     isCounted: v.optional(v.boolean()),
   }))),
+  /** The file whose current version it serves. Absent for a link to fixed versions. */
+  fileId: v.optional(v.string()),
+  /** The versionKey() of each fixed version. Links from before 0.7.0 have none. */
+  versions: v.optional(v.array(v.string())),
+  /** Replaces the expiry in the link's ID. */
+  expiresAt: v.optional(v.number()),
   createdAt: v.number(),
   /** When a rename moved the link to a folder name that already had deleted files. */
   movedAt: v.optional(v.number()),
@@ -61,6 +69,16 @@ export function makerOfLink(
   return maker && { ...maker, key };
 }
 
+/** When a link expires, in ms since the epoch. */
+export function expiryOf(id: string, record: Pick<LinkRecord, "expiresAt"> | undefined): number {
+  return record?.expiresAt ?? expiryOfId(id);
+}
+
+/** A short key for a version of a file, so that 1,000 fit a record. Without a CID, its prefix. */
+export function versionKey(fileId: string, cid = ""): string {
+  return fileId.slice(0, 12) + cid.slice(-6);
+}
+
 /** The folder that contains all that a link opens. */
 export function folderOfLink(
   { kind, folder, names: [first = "", ...others] }: Pick<LinkRecord, "kind" | "folder" | "names">,
@@ -79,6 +97,8 @@ export const linkKeys = {
   files: "files/",
   /** The same, if the record may not name all that was picked. */
   truncated: "truncated/",
+  /** Followed by the versionKey() of a shared version or a followed file. */
+  version: "version/",
   /** Followed by a picked file or folder. */
   pick: "pick/",
   /** Followed by the id of the link's creator, or by a top folder whose owner may revoke it. */
@@ -95,6 +115,9 @@ function keysOf(link: LinkRecord): string[] {
   const revokers = [...tops, ...maker ? [maker.id] : []].map((one) => linkKeys.revoker + one);
   const places = kind !== "files" ? [linkKeys.folder + folder] : [
     linkKeys.files + folder,
+    ...(link.fileId ? [versionKey(link.fileId)] : link.versions ?? []).map((key) =>
+      linkKeys.version + key
+    ),
     ...names.map((name) => linkKeys.pick + name),
     ...names.length >= linkNamesMax ? [linkKeys.truncated + folder] : [],
   ];
@@ -117,10 +140,21 @@ export interface MakerRights {
   may(action: "read" | "create", name: string): boolean;
 }
 
+/** Finds and retains the files of links, regardless of permissions (linked_files.ts). */
+export interface LinkedFiles {
+  /** The names that have a file ID in this node's catalog: two during a rename. */
+  namesOf(fileId: string): Promise<string[]>;
+  /** The ID of a name's current or deleted file. */
+  idOf(name: string): string | undefined;
+  /** Updates the earlier versions that were kept until `oldExpiry`, after their link changed. */
+  updateRetention(cids: readonly Cid[], oldExpiry: number): Promise<void>;
+}
+
 /** What a node has for links alone. */
 export interface LinkEngine {
   readonly useFeature: (name: string, signal: AbortSignal) => Promise<void>;
   readonly findContents: FindContents;
+  readonly files: LinkedFiles;
   /** Opens content without checking permissions. Pass only CIDs that a checked link grants. */
   readonly openContent: Pool["openCid"];
 }
@@ -130,9 +164,10 @@ export interface LinkPorts extends LinkEngine {
   /** The key of a link: the pool's, unless the link was restored from another pool. */
   readonly keyOf: (id: string) => Promise<Uint8Array>;
   readonly now: () => number;
-  /** Runs the write that creates or revokes a link, and records it in the audit log. */
+  readonly isUser: (name: string) => Promise<boolean>;
+  /** Runs the write that creates, changes or revokes a link, and records it in the audit log. */
   readonly audited: (
-    link: { readonly verb: "create" | "end"; readonly id: string } & LinkRecord,
+    link: { readonly verb: "create" | "change" | "end"; readonly id: string } & LinkRecord,
     change: () => Promise<void>,
   ) => Promise<void>;
   /** The rights of a maker, or of the admin token; undefined once that user or key has ended. */

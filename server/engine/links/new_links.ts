@@ -1,19 +1,20 @@
-// Creates links: to fixed versions of files, to a folder as it changes, and for uploads.
+// Creates links: to fixed versions of files, to a file or folder as it changes, and for uploads.
 //
 // A link to several files opens a small file of the pool itself, which lists them. The name in such
 // a link ends with a slash, so a link to one file never opens as a list.
 
+import { liveLinksFeature } from "../../../shared/base/version.ts";
 import { expiryWithin, type Maker } from "../../../shared/people/rights.ts";
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
-import { shareLifetimeMsMax } from "../../../shared/base/limits.ts";
 import { formatCount } from "../../../shared/base/units.ts";
 import { isOwnName, isOwnRecord, ownNameRefused } from "../../../shared/names/own_names.ts";
 import { keepFolder } from "../files/folder_marks.ts";
 import { expiryOfId, linkIdIn, linkPath, newLinkId } from "./link_grant.ts";
-import { type ListedLink, listedLink } from "./link_list.ts";
+import { checkExpiry, type ListedLink, listedLink } from "./link_list.ts";
 import { hashLinkPassword } from "./link_passwords.ts";
 import {
   crowdsFeature,
+  expiryOf,
   linkLists,
   linkNamesMax,
   type LinkPorts,
@@ -21,6 +22,7 @@ import {
   linkRecords,
   linksFeature,
   type MakerRights,
+  versionKey,
 } from "./link_records.ts";
 import {
   currentFiles,
@@ -41,6 +43,8 @@ export interface LinkWish {
   /** All that may be uploaded through it, in bytes. */
   readonly bytesMax?: number | undefined;
   readonly crowd?: boolean | undefined;
+  /** For a link to one file: serves its current version instead of a fixed one. */
+  readonly follow?: boolean | undefined;
 }
 
 /** Who asks for a link, with the rights of that request. */
@@ -51,7 +55,10 @@ export interface LinkMaker extends MakerRights {
   readonly signal: AbortSignal;
 }
 
-type Target = Pick<LinkRecord, "subject" | "name" | "folder" | "topFolders" | "files" | "bytes">;
+type Target = Pick<
+  LinkRecord,
+  "subject" | "name" | "folder" | "topFolders" | "files" | "bytes" | "fileId" | "versions"
+>;
 
 const cleanedAtOnce = 100;
 
@@ -60,16 +67,17 @@ export async function createLink(
   ports: LinkPorts,
   { wish, maker }: { readonly wish: LinkWish; readonly maker: LinkMaker },
 ): Promise<ListedLink> {
-  const { kind, password, bytesMax, crowd } = wish;
+  const { kind, password, bytesMax, crowd, follow = false } = wish;
   const expiresAt = expiryWithin(maker, wish.expiresAt);
   const createdAt = ports.now();
   checkWish(wish, createdAt);
   const picked = pickedAs(wish.names);
   const id = newLinkId(expiresAt);
   const target = kind === "files"
-    ? await fixedFiles(ports, { picked, maker, id })
+    ? await sharedFiles(ports, { picked, maker, id, follow })
     : await liveFolder(kind, { picked, maker });
-  const isPlain = kind === "files" && password === undefined && !crowd;
+  const isPlain = kind === "files" && password === undefined && !crowd && !follow;
+  if (follow) await ports.useFeature(liveLinksFeature, maker.signal);
   if (crowd) await ports.useFeature(crowdsFeature, maker.signal);
   if (!isPlain) await ports.useFeature(linksFeature, maker.signal);
   if (kind === "upload") await keepFolder(target.folder.slice(0, -1), maker.pool);
@@ -98,11 +106,13 @@ export async function createLink(
   return { ...await listedLink(ports, { id, value: record }), expiresAt };
 }
 
-function checkWish({ kind, expiresAt, password, bytesMax, crowd }: LinkWish, now: number): void {
-  const latest = now + shareLifetimeMsMax;
-  if (!(expiresAt > now && expiresAt <= latest)) {
-    const text = "Cannot use expires: expected a time in the future, within a year";
-    throw new SkyringError("bad_setting", text, { data: { latest } });
+function checkWish(
+  { kind, names, expiresAt, password, bytesMax, crowd, follow }: LinkWish,
+  now: number,
+): void {
+  checkExpiry(expiresAt, now);
+  if (follow && (kind !== "files" || names.length !== 1 || names[0]?.endsWith("/"))) {
+    throw new SkyringError("bad_setting", "Cannot use follow: it applies only to a single file");
   }
   if (password === "") throw new SkyringError("bad_setting", "Cannot use password: it is empty");
   if (crowd && kind === "upload") {
@@ -115,9 +125,9 @@ function checkWish({ kind, expiresAt, password, bytesMax, crowd }: LinkWish, now
   throw new SkyringError("bad_setting", `Cannot create link: ${why}`);
 }
 
-async function fixedFiles(
+async function sharedFiles(
   { own }: LinkPorts,
-  { picked, maker, id }: { picked: Picked; maker: LinkMaker; id: string },
+  { picked, maker, id, follow }: { picked: Picked; maker: LinkMaker; id: string; follow: boolean },
 ): Promise<Target> {
   const all = await currentFiles(maker.pool, picked).catch((error) => {
     if (!hasCode(error, "too_large")) throw error;
@@ -136,12 +146,16 @@ async function fixedFiles(
   const [only] = files;
   if (only === undefined) throw new SkyringError("bad_request", "Cannot share an empty folder");
   const sum = { files: files.length, bytes: files.reduce((sum, { size }) => sum + size, 0) };
+  const versions = files.flatMap(({ fileId, cid }) => fileId ? versionKey(fileId, cid) : []);
   if (files.length === 1) {
     const name = lastPart(only.name);
     const folder = (picked.folder + only.name).slice(0, -name.length);
-    return { subject: only.cid, name, folder, ...sum };
+    const what = follow
+      ? { subject: "file", fileId: only.fileId }
+      : { subject: only.cid, versions };
+    return { ...what, name, folder, ...sum };
   }
-  const list = new Blob([JSON.stringify(files)]);
+  const list = new Blob([JSON.stringify(files.map(({ fileId: _, ...file }) => file))]);
   const { info } = await own.files.push(list.stream(), {
     name: linkLists.folder + id,
     contentLength: list.size,
@@ -150,7 +164,7 @@ async function fixedFiles(
   const tops = picked.folder === "" ? files.map((file) => file.name.replace(/\/.*/s, "/")) : [];
   const topFolders = [...new Set(tops)].filter((top) => top.endsWith("/"));
   const spread = topFolders.length > 0 && { topFolders };
-  return { subject: info.cid, name, folder: picked.folder, ...spread, ...sum };
+  return { subject: info.cid, name, folder: picked.folder, ...spread, ...sum, versions };
 }
 
 async function liveFolder(
@@ -174,13 +188,20 @@ async function liveFolder(
   return { subject: kind, name: "", folder, files: 0, bytes: 0 };
 }
 
-/** Ids sort by expiry, so the expired ones come first. */
+/** Ids sort by initial expiry, so the expired links come first, among those that were extended. */
 async function removeExpired({ own, now }: LinkPorts): Promise<void> {
   for (const { folder } of [linkRecords, linkLists]) {
-    const { items } = await own.files.entries({ prefix: folder, limit: cleanedAtOnce });
-    for (const item of items) {
-      const id = item.kind === "file" ? item.info.name.slice(folder.length) : "";
-      if (expiryOfId(id) < now()) await own.remove({ folder }, id);
+    let after: string | undefined;
+    for (let removed = 0; removed < cleanedAtOnce;) {
+      const { items: [item] } = await own.files.entries({ prefix: folder, after, limit: 1 });
+      after = item?.kind === "file" ? item.info.name : folder;
+      const id = after.slice(folder.length);
+      if (!(expiryOfId(id) < now())) break;
+      const isExpired = async (read: "peek" | "get") =>
+        expiryOf(id, (await own[read](linkRecords, id))?.value) < now();
+      if (!await isExpired("peek") || !await isExpired("get")) continue;
+      await own.remove({ folder }, id);
+      removed++;
     }
   }
 }

@@ -6,9 +6,12 @@ import * as v from "valibot";
 import { joined } from "../../../shared/base/bytes.ts";
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { asCid } from "../../../shared/base/ids.ts";
+import { topFolderOf } from "../../../shared/files/quota.ts";
 import type { OpenFile } from "../files/pool.ts";
-import { type Grant, isUnlisted, linkRefused } from "./link_grant.ts";
+import { openIfThere } from "../files/pool_reads.ts";
+import { type Grant, isUnlisted, type LinkFault, linkRefused } from "./link_grant.ts";
 import {
+  expiryOf,
   type LinkPorts,
   type LinkRecord,
   linkRecords,
@@ -22,6 +25,7 @@ export interface OpenLink extends Grant {
   /** Links of 0.1.0 have none. */
   readonly record: LinkRecord | undefined;
   readonly maker: MakerRights;
+  readonly expiresAt: number;
 }
 
 const listShape = v.array(v.object({
@@ -39,6 +43,8 @@ export async function openLink(ports: LinkPorts, grant: Grant): Promise<OpenLink
     if (hasCode(error, "no_quorum")) return ports.own.peek(linkRecords, id);
     throw error;
   }))?.value;
+  const expiresAt = expiryOf(id, record);
+  if (ports.now() >= expiresAt) throw linkRefused("expired", { expires: expiresAt });
   const isEnded = record === undefined ? !isUnlisted(id) : record.endedAt !== undefined;
   const maker = isEnded ? undefined : await ports.rightsOf(record && makerOfLink(record));
   if (maker === undefined) throw linkRefused("ended");
@@ -46,7 +52,7 @@ export async function openLink(ports: LinkPorts, grant: Grant): Promise<OpenLink
   if (isLive && !maker.may(record.kind === "upload" ? "create" : "read", record.folder)) {
     throw linkRefused("ended");
   }
-  return { ...grant, record, maker };
+  return { ...grant, record, maker, expiresAt };
 }
 
 /** The version behind a link to one file. @throws {SkyringError} not_found, and as openCid() */
@@ -54,6 +60,13 @@ export async function fileOfLink(
   ports: LinkPorts,
   { link, signal }: { readonly link: OpenLink; readonly signal: AbortSignal },
 ): Promise<OpenFile> {
+  if (link.record?.fileId !== undefined) {
+    return await openFollowed(ports, {
+      ...link.record,
+      fileId: link.record.fileId,
+      rights: link.maker,
+    });
+  }
   const cid = asCid(link.subject);
   await stillKept(ports, { link, files: [{ cid, name: link.name }] });
   return await ports.openContent(cid, signal, { bySums: true });
@@ -74,6 +87,39 @@ export async function readLinkList(opened: OpenFile, signal: AbortSignal): Promi
   const list = v.safeParse(listShape, JSON.parse(new TextDecoder().decode(joined(pieces))));
   if (list.success) return list.output;
   throw new SkyringError("not_found", "Cannot open link: its list of files cannot be read");
+}
+
+/** Opens the current version of a followed file. @throws {SkyringError} not_found, forbidden */
+async function openFollowed(
+  ports: LinkPorts,
+  link: LinkRecord & { readonly fileId: string; readonly rights: MakerRights },
+): Promise<OpenFile> {
+  const { fileId, rights } = link;
+  let fault: LinkFault = "deleted";
+  for (const isRetry of [false, true]) {
+    // Another node may have renamed the file a moment ago.
+    if (isRetry) await ports.own.refresh();
+    for (const name of await ports.files.namesOf(fileId)) {
+      if (!rights.may("read", name) || await isInForeignHome(ports, link, name)) {
+        fault = "ended";
+        continue;
+      }
+      const file = await openIfThere(name, rights.pool);
+      if (file?.info.id === fileId) return file;
+    }
+  }
+  throw linkRefused(fault);
+}
+
+/** Whether a file has moved to the home folder of a user who cannot see or revoke its link. */
+async function isInForeignHome(
+  { isUser }: LinkPorts,
+  { folder, maker }: LinkRecord,
+  name: string,
+): Promise<boolean> {
+  const top = topFolderOf(name);
+  return top !== undefined && top !== topFolderOf(folder) && top !== maker?.name &&
+    await isUser(top);
 }
 
 async function stillKept<File extends Pick<PickedFile, "cid" | "name">>(

@@ -19,6 +19,7 @@ export const archiveFilesMax = 50_000;
 /** One version of a file, under the name that it has in the list or in the archive. */
 export interface PickedFile {
   readonly name: string;
+  readonly fileId?: string | undefined;
   readonly cid: Cid;
   readonly size: number;
   /** In ms since the epoch. */
@@ -79,9 +80,12 @@ async function* pickedFiles(
 }
 
 /** A file as somebody sees it in a folder. */
-export function pickedFrom(folder: string, { name, cid, size, ...dates }: FileInfo): PickedFile {
+export function pickedFrom(
+  folder: string,
+  { name, id, cid, size, ...dates }: FileInfo,
+): PickedFile {
   const inner = name.startsWith(folder) ? name.slice(folder.length) : name;
-  return { cid, size, changedAt: dateOf(dates), name: inner };
+  return { cid, size, changedAt: dateOf(dates), name: inner, fileId: id };
 }
 
 /** The name of the only pick, else of the folder; undefined at the top. */

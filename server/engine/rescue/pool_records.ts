@@ -23,6 +23,7 @@ import {
 import { decodeEntry } from "../../../shared/files/file_entry.ts";
 import { isImplied } from "../../../shared/files/file_labels.ts";
 import { restoredOver, withHistoryOf } from "../../../shared/files/history_join.ts";
+import { retainedFrom } from "../../../shared/files/linked_versions.ts";
 import { assertLocksKept } from "../../../shared/files/object_lock.ts";
 import { keyFault } from "../../../shared/names/key_record.ts";
 import { isSecretName, ownFolders } from "../../../shared/names/own_names.ts";
@@ -113,7 +114,7 @@ export function createPoolRecords(ports: PoolRecordsPorts): PoolRecords {
       const entries = ports.catalog.page({ after: pastSecrets(after), limit });
       const since = ports.clock.now() - ports.keepVersionsMs;
       const items = entries.filter(({ key }) => !isPoolRecord(key))
-        .map((entry) => withVersions(entry, ({ replacedAt }) => replacedAt > since));
+        .map((entry) => withVersions(entry, (version) => retainedFrom(version) > since));
       const lacking = [...items.entries()].filter(([, item]) => item && lacksContent(item));
       await forEachConcurrent(lacking, recordsAtOnce, async ([at, item]) => {
         items[at] = item && await readValue(ports, item.key);

@@ -35,6 +35,7 @@ const deeds: Readonly<Record<string, string>> = {
   "token.change": "changed the admin token",
   "file.copies": "changed the number of copies of",
   "link.create": "created a link to",
+  "link.change": "changed the expiry of a link to",
   "link.end": "revoked a link to",
   "hold.accept": "accepted the mass change in",
   "trash.purge": "permanently deleted files in",

@@ -23,6 +23,8 @@ interface LinkRow {
   readonly url?: string;
   readonly kind: ShareLink["kind"];
   readonly names: readonly string[];
+  /** Set if the link follows a file. */
+  readonly fileId?: string | undefined;
   readonly files: number;
   readonly bytes: number;
   readonly bytesMax?: number | undefined;
@@ -50,7 +52,7 @@ export interface LinksView {
 
 const kinds = [
   ["files", "Current version of the files", "Visitors do not see later changes."],
-  ["folder", "Live view of a folder", "Visitors always see its current contents."],
+  ["folder", "Live view of a file or folder", "Visitors always see its current contents."],
   ["upload", "Uploads into a folder", "Visitors can add files but cannot see any."],
 ] as const;
 
@@ -77,6 +79,7 @@ export function LinksPage({ view, frame }: PageProps<LinksView & FormOutcome>) {
               <CrowdCountsPart counts={view.crowd} />
             </Live>
           )}
+          <RenewForm link={shown} />
           <RevokeForm link={shown} />
         </section>
       )}
@@ -98,9 +101,11 @@ function titleOf({ names, files, kind }: LinkRow): string {
   return `${kind === "upload" ? "Upload to " : ""}${names.join(", ")}${more}`;
 }
 
-function givesOf({ kind, files, bytes, bytesMax = 0, hasPassword, crowd }: LinkRow): string {
+function givesOf(
+  { kind, files, bytes, bytesMax = 0, hasPassword, crowd, fileId }: LinkRow,
+): string {
   const gives = {
-    files: `${counted(files, "file")}, ${formatSize(bytes)}`,
+    files: fileId ? "live view of the file" : `${counted(files, "file")}, ${formatSize(bytes)}`,
     folder: "live view of the folder",
     upload: `${counted(files, "file")} received, ${sizeOf(bytes, bytesMax)}`,
   }[kind];
@@ -147,6 +152,19 @@ function LinkTable(
         ))}
       </Table>
     </div>
+  );
+}
+
+function RenewForm({ link }: { readonly link: LinkRow }) {
+  return (
+    <form method="post" action="/ui/links/renew" class="tools">
+      <input type="hidden" name="link" value={link.id} />
+      <label class="field">
+        <span>From now, valid for</span>
+        <LinkDays />
+      </label>
+      <button type="submit" class="btn">Change expiry</button>
+    </form>
   );
 }
 

@@ -8,6 +8,8 @@ import type { KeptRow } from "../../../shared/api/version_answers.ts";
 export interface ShareLink {
   readonly url: string;
   readonly kind: "files" | "folder" | "upload";
+  /** Whether it serves the current version of one file. */
+  readonly follow?: boolean | undefined;
   readonly hasPassword: boolean;
   /** Whether its visitors pass files to each other. */
   readonly crowd?: boolean | undefined;

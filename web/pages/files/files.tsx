@@ -25,7 +25,7 @@ import { FormResult } from "../base/outcome.tsx";
 import { Notice, Refusal } from "../base/picture.tsx";
 import { RenameForm } from "./row_menu.tsx";
 import type { ShareLink } from "../base/file_view.ts";
-import { LinkDays, ShareAddress } from "./share_box.tsx";
+import { LinkDays, type LinkToDeleted, ShareAddress, StillLinked } from "./share_box.tsx";
 import { Sheet } from "../base/sheet.tsx";
 import { capital, counted, folderOf, indexingWords } from "../base/words.ts";
 import { replicasDefault } from "../../../shared/base/limits.ts";
@@ -42,6 +42,7 @@ export interface ActionResult {
   readonly rename?: { readonly name: string; readonly as: string };
   /** What is still attached to the folders that it has deleted. */
   readonly left?: AttachedView;
+  readonly links?: readonly LinkToDeleted[];
   /** A new link to the files that were selected. */
   readonly share?: ShareLink & { readonly title: string };
 }
@@ -87,7 +88,9 @@ export function FilesPage({ view, frame, ...result }: PageProps<FilesView> & Act
 }
 
 function Result(
-  { told, undo, row, rename, left, share, folder }: ActionResult & { readonly folder: string },
+  { told, undo, row, rename, left, links, share, folder }: ActionResult & {
+    readonly folder: string;
+  },
 ) {
   if (told === undefined && share === undefined) return null;
   const address = filesHref({ prefix: folder });
@@ -108,6 +111,7 @@ function Result(
         </Notice>
       )}
       {left !== undefined && <StillAttached {...left} />}
+      {links?.map((link) => <StillLinked {...link} />)}
       {share !== undefined && (
         <section class="share is-held" aria-label="Share">
           <h2>{share.title}</h2>

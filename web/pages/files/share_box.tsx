@@ -1,4 +1,4 @@
-// Makes a link to one version of a file. The box is green only when every block has all its copies,
+// Creates a link to a file. The box is green only when every block has all its copies,
 // because with one copy a single disk can break the link.
 
 import type { Child } from "hono/jsx";
@@ -7,7 +7,7 @@ import { qrCharactersMax, qrCode } from "../../charts/qr_code.ts";
 import { holdersFor } from "./file_holders.ts";
 import type { ShareLink } from "../base/file_view.ts";
 import { Confirm } from "../base/sheet.tsx";
-import { Glyph, OnlyHere, Picture } from "../base/picture.tsx";
+import { Glyph, Notice, OnlyHere, Picture } from "../base/picture.tsx";
 import type { FileRow } from "../base/pool_view.ts";
 import { exactTime } from "../base/words.ts";
 
@@ -27,7 +27,7 @@ export function ShareBox(
   const { file } = shared;
   return (
     <section class="share" id="share" aria-label="Share">
-      {share === null ? <h2>Share this version</h2> : (
+      {share === null ? <h2>Share this file</h2> : (
         <div
           hx-get={`/ui/part/share?${new URLSearchParams({ name: file.name, cid: file.cid })}`}
           hx-trigger="every 2s"
@@ -52,6 +52,7 @@ export function ShareBox(
           <LinkDays />
         </label>
         <LinkPassword />
+        <LinkFollow />
         {file.size >= crowdFileBytesMin && <LinkCrowd />}
         <button type="submit" class="btn">
           {share === null ? "Create link" : "Create another"}
@@ -84,6 +85,37 @@ export function LinkPassword() {
   );
 }
 
+/** The choice between a link that follows a file and a link to its current version. */
+function LinkFollow() {
+  return (
+    <label class="check">
+      <input type="checkbox" name="follow" checked />
+      <span>Show later changes</span>
+    </label>
+  );
+}
+
+/** A link to a file that has just been deleted. */
+export interface LinkToDeleted {
+  readonly id: string;
+  readonly names: readonly string[];
+  readonly fileId?: string | undefined;
+}
+
+/** Says that such a link is still active, and offers to revoke it. */
+export function StillLinked({ id, names, fileId }: LinkToDeleted) {
+  const state = fileId ? "will work again if the file is restored" : "still works";
+  return (
+    <Notice sign="looking" tone="wanted">
+      <p>{`A link to ${names.join(", ")} ${state}.`}</p>
+      <form method="post" action="/ui/links/end">
+        <input type="hidden" name="link" value={id} />
+        <button type="submit" class="btn btn-risk">Revoke link</button>
+      </form>
+    </Notice>
+  );
+}
+
 /** The choice that makes a new link a crowd link. */
 export function LinkCrowd({ isChecked = false }: { readonly isChecked?: boolean }) {
   return (
@@ -101,6 +133,7 @@ export function LinkCrowd({ isChecked = false }: { readonly isChecked?: boolean 
 }
 
 const linkWords = {
+  follow: "The link shows the file's latest version, even after a rename, until it is deleted.",
   files: "The link always shows the files as they are now, even if they are renamed or changed.",
   folder: "The link always shows the folder's current contents.",
   upload: "Visitors can add files to the folder but cannot see its contents.",
@@ -111,7 +144,8 @@ export function ShareAddress({ share }: { readonly share: ShareLink }) {
   const needs = share.hasPassword ? "with its password" : "without a login";
   return (
     <Address {...share} label="Share link">
-      Works {needs} until {exactTime(share.expires)}. {linkWords[share.kind]}
+      Works {needs} until {exactTime(share.expires)}.{" "}
+      {linkWords[share.follow ? "follow" : share.kind]}
       {share.crowd && " Visitors in the same network pass files of 4 MiB or more to each other."}
     </Address>
   );
@@ -141,8 +175,7 @@ export function ShareGone() {
   return (
     <p class="line is-wanted">
       <Glyph sign="looking" />
-      The file has since been renamed or deleted. The link works until the file is deleted
-      permanently
+      The file has since been renamed or deleted. Neither revokes the link
     </p>
   );
 }

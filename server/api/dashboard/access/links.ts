@@ -5,14 +5,21 @@ import type { ShareLink } from "../../../../web/pages/base/file_view.ts";
 import type { CrowdCounts } from "../../../../shared/membership/node_report.ts";
 import { CrowdCountsPart } from "../../../../web/pages/access/crowd_counts.tsx";
 import { LinksPage, type LinksView } from "../../../../web/pages/access/links.tsx";
-import { endLink, findLink, type ListedLink, listLinks } from "../../../engine/links/link_list.ts";
+import {
+  changeExpiry,
+  endLink,
+  findLink,
+  linksToFiles,
+  type ListedLink,
+  listLinks,
+} from "../../../engine/links/link_list.ts";
 import { createLink, type LinkWish } from "../../../engine/links/new_links.ts";
 import { encodeCursor, pageOf, queryInteger } from "../../http/requests.ts";
 import { linkMakerOf, linkPortsOf, ownerOf } from "../../links/link_ports.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import { type Asked, formPage } from "../base/form_page.ts";
 import { linkTo } from "../base/address.ts";
-import { part, type Ui } from "../base/page_routes.ts";
+import { part, type Ui, unlessRefused } from "../base/page_routes.ts";
 
 const dayMs = 86_400_000;
 
@@ -23,7 +30,10 @@ export function routeLinkPage(app: App, ui: Ui): void {
     ui,
     path: "/ui/links",
     access: "member",
-    done: { ended: "The link was revoked and no longer works." },
+    done: {
+      ended: "The link was revoked and no longer works.",
+      renewed: "The link's expiry was changed.",
+    },
     render: async ({ frame, outcome, ...asked }) =>
       LinksPage({ frame, view: { ...outcome, ...await viewOf(ui, asked) } }),
   });
@@ -35,12 +45,24 @@ export function routeLinkPage(app: App, ui: Ui): void {
   form("/ui/links", async ({ fields, request }) => {
     const kind = linkKinds.find((one) => one === fields.get("kind")) ?? "files";
     const typed = (fields.get("name") ?? "").trim().replace(/^\/+/, "");
-    const isFile = kind === "files" && (await services.pool.find([typed])).items.length > 0;
+    const isFile = kind !== "upload" && (await services.pool.find([typed])).items.length > 0;
     const names = [isFile ? typed : typed.replace(/\/?$/, "/")];
     const size = { name: "size", min: 1, max: 1e15 };
     const bytesMax = kind === "upload" ? queryInteger(fields.get("size") ?? "", size) : undefined;
-    const { id } = await linkByForm(ui, { request, fields, kind, names, bytesMax });
+    const what = isFile
+      ? { kind: "files", follow: kind === "folder" } as const
+      : { kind, bytesMax };
+    const { id } = await linkByForm(ui, { request, fields, names, ...what });
     return `/ui/links?id=${id}`;
+  });
+  form("/ui/links/renew", async ({ fields, request: { signal } }) => {
+    const change = { link: fields.get("link") ?? "", expiresAt: expiryIn(fields, services.now()) };
+    const { id } = await changeExpiry(linkPortsOf(services), {
+      ...change,
+      signal,
+      ...ownerOf(services),
+    });
+    return `/ui/links?id=${id}&done=renewed`;
   });
   form("/ui/links/end", async ({ fields, request: { signal } }) => {
     const link = (fields.get("link") ?? "").trim();
@@ -52,21 +74,36 @@ export function routeLinkPage(app: App, ui: Ui): void {
 /** Creates a link with the `days`, `password` and `crowd` of a form. @throws as createLink() */
 export async function linkByForm(
   ui: Ui,
-  { request, fields, ...what }: Pick<LinkWish, "kind" | "names" | "bytesMax"> & {
+  { request, fields, ...what }: Pick<LinkWish, "kind" | "names" | "bytesMax" | "follow"> & {
     readonly request: Request;
     readonly fields: URLSearchParams;
   },
 ): Promise<ListedLink & { readonly share: ShareLink }> {
   const { services } = ui;
-  const days = queryInteger(fields.get("days") ?? "", { name: "days", min: 1, max: 365 });
+
   const password = fields.get("password") || undefined;
   // The form hides the checkbox for an upload link, but still sends it.
   const crowd = fields.has("crowd") && what.kind !== "upload";
   const link = await createLink(linkPortsOf(services), {
-    wish: { ...what, password, crowd, expiresAt: services.now() + days * dayMs },
+    wish: { ...what, password, crowd, expiresAt: expiryIn(fields, services.now()) },
     maker: linkMakerOf(services, request.signal),
   });
   return withAddress(link, { ui, request });
+}
+
+/** The links to files that the visitor has just deleted. A failed lookup does not fail the page. */
+export async function linksToDeleted(
+  { services }: Ui,
+  names: readonly string[],
+): Promise<ListedLink[]> {
+  const { caller } = services;
+  return caller.isLimited
+    ? []
+    : await unlessRefused(linksToFiles(linkPortsOf(services), { caller, names })) ?? [];
+}
+
+function expiryIn(fields: URLSearchParams, now: number): number {
+  return now + queryInteger(fields.get("days") ?? "", { name: "days", min: 1, max: 365 }) * dayMs;
 }
 
 function withAddress(
@@ -74,7 +111,17 @@ function withAddress(
   { ui, request }: { readonly ui: Ui; readonly request: Request },
 ): ListedLink & { readonly share: ShareLink } {
   const { url, kind, hasPassword, crowd, expiresAt: expires } = link;
-  return { ...link, share: { ...linkTo(url, request, ui), kind, hasPassword, crowd, expires } };
+  return {
+    ...link,
+    share: {
+      ...linkTo(url, request, ui),
+      kind,
+      hasPassword,
+      crowd,
+      expires,
+      follow: link.fileId !== undefined,
+    },
+  };
 }
 
 function crowdOf({ services }: Ui, id: string | null): CrowdCounts | undefined {
@@ -97,7 +144,7 @@ async function viewOf(ui: Ui, { request, fields }: Asked): Promise<LinksView> {
     crowd: crowdOf(ui, id),
     form: {
       crowd: fields.has("crowd"),
-      kind: fields.get("kind") ?? "files",
+      kind: fields.get("kind") ?? "folder",
       name: fields.get("name") ?? fields.get("folder") ?? "",
     },
   };

@@ -2,13 +2,14 @@
 
 import { undefinedIf } from "../../../../shared/base/errors.ts";
 import { FileGone, FilePage, FilePart } from "../../../../web/pages/files/file.tsx";
-import { FilesPage, FilesPart } from "../../../../web/pages/files/files.tsx";
+import { type ActionResult, FilesPage, FilesPart } from "../../../../web/pages/files/files.tsx";
 import { RowMenuPage } from "../../../../web/pages/files/row_menu.tsx";
 import { baseOf, folderOf } from "../../../../web/pages/base/words.ts";
 import { may } from "../../../../shared/people/rights.ts";
 import { ShareGone, ShareState } from "../../../../web/pages/files/share_box.tsx";
 import { queryInteger } from "../../http/requests.ts";
 import { type App, openTo } from "../../app/routes.ts";
+import { linksToDeleted } from "../access/links.ts";
 import { page, part, type Ui } from "../base/page_routes.ts";
 import { undoOfDeletion } from "./undo_offers.ts";
 
@@ -20,7 +21,7 @@ export function routeFilePages(app: App, ui: Ui): void {
   const { services, views, files } = ui;
   openTo(app, "member").get("/ui/files", async ({ req }) => {
     const view = await files.list(req.raw);
-    const said = afterDeletion(new URL(req.url).searchParams, view.now);
+    const said = await afterDeletion(ui, new URL(req.url).searchParams);
     return await page(ui, req.raw, (frame) => FilesPage({ view, frame, ...said }));
   });
   openTo(app, "member").get("/ui/part/files", async ({ req }) => {
@@ -54,11 +55,11 @@ export function routeFilePages(app: App, ui: Ui): void {
 }
 
 /** A file's page leads to the list after it has deleted the file. */
-function afterDeletion(query: URLSearchParams, now: number): { told?: string; undo?: string } {
+async function afterDeletion(ui: Ui, query: URLSearchParams): Promise<ActionResult> {
   const [name, since] = [query.get("deleted"), Number(query.get("since"))];
-  if (name === null || !(now - since < reportMsMax)) return {};
+  if (name === null || !(ui.services.now() - since < reportMsMax)) return {};
   const undo = undoOfDeletion({ folder: folderOf(name), names: [name], since, files: 1 });
-  return { told: `${baseOf(name)} was deleted.`, undo };
+  return { told: `${baseOf(name)} was deleted.`, undo, links: await linksToDeleted(ui, [name]) };
 }
 
 function nameOf(request: Request): string {

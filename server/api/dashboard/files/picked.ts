@@ -15,7 +15,7 @@ import type { Pool } from "../../../engine/files/pool.ts";
 import { archiveFilesMax, filesUnder, titleOf } from "../../../engine/links/picked_files.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import { archiveOf } from "../../rest/archive.ts";
-import { linkByForm } from "../access/links.ts";
+import { linkByForm, linksToDeleted } from "../access/links.ts";
 import { formParts } from "../../http/form_parts.ts";
 import { readForm } from "../../app/form_fields.ts";
 import { seeOther, uiResponse } from "../../app/page_answer.ts";
@@ -137,7 +137,7 @@ function remove(ui: Ui, order: Order, { offersUndo = true } = {}): Promise<Respo
   const since = ui.services.now();
   const undoOf = (files: number) =>
     offersUndo ? undoOfDeletion({ folder, names, since, files }) : undefined;
-  const answer = (change: Outcome): Promise<Response> => {
+  const answer = async (change: Outcome): Promise<Response> => {
     const { attached = [], hasHidden = false, files, failed } = change;
     const isOne = names.length === 1 && files === 1 && !names[0]?.endsWith("/");
     const what = isOne ? `${baseOf(names[0] ?? "")} was` : wasWords(change);
@@ -145,6 +145,7 @@ function remove(ui: Ui, order: Order, { offersUndo = true } = {}): Promise<Respo
       folder,
       row: names[0],
       left: { attached, hasHidden },
+      links: files > 0 ? await linksToDeleted(ui, names) : [],
       told: `${what} deleted.${restWords(change, "deleted")}`,
       ...(files > 0 || failed === 0) && { undo: undoOf(files) },
     });
@@ -286,7 +287,12 @@ async function listAfter(
 
 async function share(ui: Ui, order: Order): Promise<Response> {
   const { request, fields, picks: names, folder } = order;
-  const { share, files } = await linkByForm(ui, { request, fields, names, kind: "files" });
+  const create = (follow: boolean) =>
+    linkByForm(ui, { request, fields, names, kind: "files", follow });
+  // A pool with older nodes cannot follow a file. The page says which kind of link it has created.
+  const isOneFile = names.length === 1 && !names[0]?.endsWith("/");
+  const { share, files } = isOneFile && await undefinedIf("conflict", create(true)) ||
+    await create(false);
   const title = `A link to ${counted(files, "file")}`;
   return await listAfter(ui, order, { folder, share: { ...share, title } });
 }

@@ -19,6 +19,7 @@ import { newPassword, passwordFlags } from "../base/new_password.ts";
 import { checkedName, orFolder } from "../base/remote_file.ts";
 import { timeText } from "../base/terminal.ts";
 
+const tableHead = ["id", "expires", "by", "link"];
 const rightFlags = ["with", "with-group", "write", "end"];
 
 /** The verb `share`. */
@@ -31,6 +32,7 @@ export const shareVerb: Verb = {
   examples: [
     "share --for 7d photo.jpg",
     "share a.txt b.txt photos/",
+    "share --follow prices.pdf",
     "share --follow --password photos/",
     "share --crowd lecture.mp4",
     "share --upload 2GB inbox/",
@@ -52,7 +54,7 @@ export const shareVerb: Verb = {
   flagHelp: {
     "--for TIME": "lifetime of the link (default 1d)",
     "--expires TIME": "alias for --for",
-    "--follow": "shares a folder of any size; visitors see later changes",
+    "--follow": "shows later changes to one file, or to a folder of any size",
     "--upload SIZE": "accepts uploads to a folder, up to this total size",
     "--crowd": "lets browsers in the same network pass files to each other",
     "--password": "prompts for a password to protect the link",
@@ -69,23 +71,20 @@ export const shareVerb: Verb = {
 /** The verb `links`. */
 export const linksVerb: Verb = {
   group: "Sharing and access",
-  usage: "links | links end LINK...",
-  help: "lists active links, or revokes one by ID or URL",
-  examples: ["links", "links end t5x2k0-9f41c07be2d3"],
+  usage: "links | links end LINK... | links renew --for TIME LINK...",
+  help: "lists active links, or revokes or renews one by ID or URL",
+  examples: ["links", "links end t5x2k0-9f41c07be2d3", "links renew --for 30d t5x2k0-9f41c07be2d3"],
   operands: [0, operandsMax],
-  flags: {},
+  flags: { for: "value" },
+  flagHelp: { "--for TIME": "new lifetime of the link, counted from now" },
   run: links,
 };
 
 async function share(command: Command): Promise<void> {
   const { client, terminal, args: { flags, operands } } = command;
   // Scripts from before `--for` say `--expires`.
-  const text = flags.get("for") ?? flags.get("expires") ?? "1d";
-  const ms = parseDuration(text);
-  if (ms === undefined || ms <= 0) {
-    throw misuse(`Cannot use --for ${text}: ${durationAdvice(text)}`);
-  }
-  const live = liveFolder(command);
+  const ms = parseLifetime(flags.get("for") ?? flags.get("expires") ?? "1d");
+  const live = await followedFile(command) ?? liveFolder(command);
   const names = live?.names ?? operands.map((one) => one.endsWith("/") ? one : checkedName(one));
   const [name = ""] = names;
   const what = names.length === 1 && !name.endsWith("/") ? { name } : { names };
@@ -130,13 +129,31 @@ async function giveRight({ client, terminal, args: { flags, operands } }: Comman
   terminal.report(line, json);
 }
 
+function parseLifetime(text: string): number {
+  const ms = parseDuration(text);
+  if (ms !== undefined && ms > 0) return ms;
+  throw misuse(`Cannot use --for ${text}: ${durationAdvice(text)}`);
+}
+
+/** If a file and a folder have the same name, `--follow` means the folder, as it always has. */
+async function followedFile(
+  { client, args: { flags, operands: [name = "", ...others] } }: Command,
+): Promise<{ names: string[]; follow: true } | undefined> {
+  if (!flags.has("follow") || flags.has("upload") || others.length > 0 || name.endsWith("/")) {
+    return undefined;
+  }
+  const [file] = await client.files.find([name]);
+  const isFile = file !== undefined && (await client.files.list(`${name}/`).next()).done;
+  return isFile ? { names: [file.name], follow: true } : undefined;
+}
+
 function liveFolder(
   { args: { flags, operands: [folder = "", ...others] } }: Command,
 ): { kind: LinkInfo["kind"]; names: string[]; bytesMax?: number } | undefined {
   const [flag, second] = ["follow", "upload"].filter((one) => flags.has(one));
   if (flag === undefined) return undefined;
   if (second !== undefined) throw misuse("Cannot use --follow together with --upload");
-  if (others.length > 0) throw misuse(`Cannot use --${flag} with more than one folder`);
+  if (others.length > 0) throw misuse(`Cannot use --${flag} with more than one name`);
   const names = [folder.replace(/\/?$/, "/")];
   const size = flags.get("upload");
   if (size === undefined) return { kind: "folder", names };
@@ -145,23 +162,32 @@ function liveFolder(
   return { kind: "upload", names, bytesMax };
 }
 
-async function links({ client, terminal, args: { operands } }: Command): Promise<void> {
-  const [order, ...ended] = operands;
-  if (order === undefined) {
+async function links({ client, terminal, args: { operands, flags } }: Command): Promise<void> {
+  const [subcommand, ...given] = operands;
+  if (subcommand === "renew" || flags.has("for")) {
+    const lifetime = flags.get("for");
+    if (subcommand !== "renew" || lifetime === undefined || given.length === 0) {
+      throw misuse("Expected: links renew --for TIME LINK");
+    }
+    const [expires, items] = [Date.now() + parseLifetime(lifetime), new Array<LinkInfo>()];
+    for (const link of given) items.push(await client.links.setExpiry(link, expires));
+    remarkOnExpiry(terminal, { asked: expires, got: items[0]?.expires });
+    return terminal.table([tableHead, ...items.map(rowOf)], { items });
+  }
+  if (subcommand === undefined) {
     const items = await Array.fromAsync(client.links.list());
     if (items.length === 0) return terminal.report("no links", { items });
-    const head = ["id", "expires", "by", "link"];
-    return terminal.table([head, ...items.map(rowOf)], { items });
+    return terminal.table([tableHead, ...items.map(rowOf)], { items });
   }
-  if (order !== "end" || ended.length === 0) throw misuse("Expected: links end LINK");
-  for (const link of ended) await client.links.end(link);
-  terminal.report(`revoked ${formatCount(ended.length, "link")}`, { ended });
+  if (subcommand !== "end" || given.length === 0) throw misuse("Expected: links end LINK");
+  for (const link of given) await client.links.end(link);
+  terminal.report(`revoked ${formatCount(given.length, "link")}`, { ended: given });
 }
 
 function rowOf(link: LinkInfo): string[] {
   const { kind, files, bytes, bytesMax } = link;
   const notes = [
-    kind === "folder" && "live view",
+    (kind === "folder" || link.follow) && "live view",
     kind === "upload" && `uploads, ${formatSize(bytes)} of ${formatSize(bytesMax ?? 0)}`,
     kind === "files" && files > 1 && formatCount(files, "file"),
     link.hasPassword && "password",

@@ -1,12 +1,13 @@
 // `rm`: moves files and folders to the trash. A node deletes a folder as a job. The command deletes
 // file by file only if names are hidden, or if the node is of release 0.5.0.
 
-import { hasCode, undefinedIf } from "../../../../shared/base/errors.ts";
+import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { formatCount } from "../../../../shared/base/units.ts";
 import { kindOf } from "../../../../shared/files/file_attributes.ts";
 import { attachmentLine } from "../../../../shared/folders/attachment.ts";
 import type { KnownFile } from "../../../../web/client/file_info.ts";
 import type { DeletedFolder } from "../../../../web/client/folders.ts";
+import type { LinkInfo } from "../../../../web/client/links.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import { CliFailure, type ExitCode, exitCodes, misuse } from "../base/cli_failure.ts";
 import { changesAtOnce, type Command, operandsMax, type Verb } from "../base/command.ts";
@@ -18,6 +19,7 @@ import { lastingAttachments } from "./folder_reports.ts";
 /** `rm` asks before it removes more files than this. */
 const askedFrom = 100;
 const movedShownMax = 10;
+const namesPerRequest = 200;
 
 /** The verb `rm`. */
 export const rmVerb: Verb = {
@@ -67,6 +69,7 @@ async function rm(command: Command): Promise<ExitCode | void> {
       terminal.say(`removed: ${attachmentLine(item)}`);
     }
   }
+  await warnOfLinks(command, removed);
   const codes = removals.map((removal) => warnOfStayed(command, removal));
   // A folder that still has files needs its attachments, and --detach would delete those files.
   const emptied = [...listed.keys()].filter((_, index) =>
@@ -170,4 +173,23 @@ async function tellAttached(command: Command, marks: readonly string[]): Promise
     );
   }
   if (detaches && !isClean) return exitCodes.failed;
+}
+
+/** Deleting a file does not revoke its links, which people tend to assume. */
+async function warnOfLinks({ client, terminal }: Command, names: readonly string[]): Promise<void> {
+  const links = new Map<string, LinkInfo>();
+  try {
+    for (let start = 0; start < names.length; start += namesPerRequest) {
+      for (const link of await client.links.find(names.slice(start, start + namesPerRequest))) {
+        links.set(link.id, link);
+      }
+    }
+  } catch (error) {
+    // Restricted keys and nodes before 0.7.0 cannot look up links, and the deletion has succeeded.
+    if (!(error instanceof SkyringError)) throw error;
+  }
+  for (const { id, names, follow } of links.values()) {
+    const state = follow ? "will work again if the file is restored" : "still works";
+    terminal.warn(`a link to ${names.join(", ")} ${state}; to revoke it, run links end ${id}`);
+  }
 }

@@ -1,0 +1,60 @@
+// Connects links with the records of their files: finds a followed file by its ID, and tells writes
+// which versions a link still needs (shared/files/linked_versions.ts).
+
+import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts";
+import { fileIdOf } from "../../../shared/files/file_ids.ts";
+import { type ExpiringVersion, fileKey } from "../../../shared/files/file_record.ts";
+import type { LinkedUntil } from "../../../shared/files/linked_versions.ts";
+import { Histories } from "../files/history_changes.ts";
+import { recordsByContent } from "../files/indexed_reads.ts";
+import type { PoolPorts } from "../files/pool_service.ts";
+import type { OwnRecords } from "../own/own_records.ts";
+import { expiryOf, type LinkedFiles, linkKeys, linkRecords, versionKey } from "./link_records.ts";
+
+/** Looks up a version in this node's link records. `own` is a function, as it needs the pool. */
+export function linkedUntilIn(own: () => OwnRecords): LinkedUntil {
+  return ({ name, fileId, cid }) => {
+    const index = own().localIndex(linkRecords);
+    // Links from before 0.7.0 know their file only by its name.
+    const byName = index.at(linkKeys.pick + name).filter(({ value }) => value.subject === cid);
+    return [...index.at(linkKeys.version + versionKey(fileId, cid)), ...byName]
+      .reduce((latest, { id, value }) => Math.max(latest, expiryOf(id, value)), 0);
+  };
+}
+
+/** Creates the lookups. They throw as Pool. */
+export function createLinkedFiles(ports: PoolPorts): LinkedFiles {
+  const { catalog } = ports;
+  const entryOf = (name: string) => decodeEntry(catalog.getAny(fileKey(name))?.value);
+  const namesWith = (key: string) =>
+    Array.fromAsync(recordsByContent(catalog.index, { prefixes: [""], key }), ({ name }) => name);
+  const idOf = (name: string) => {
+    const { current, gone, changedAt } = entryOf(name);
+    return current ? fileIdOf(name, current, changedAt) : gone?.fileId;
+  };
+  return {
+    idOf,
+    namesOf: async (fileId) => (await namesWith(fileId)).filter((name) => idOf(name) === fileId),
+    async updateRetention(cids, oldExpiry) {
+      await ports.freshCatalog();
+      const isAffected = ({ linkedUntil }: ExpiringVersion) => linkedUntil === oldExpiry;
+      // Every change looks up the links of its versions, which sets the time again if one remains.
+      const edit = (entry: FileEntry) => ({
+        ...entry,
+        expiring: entry.expiring.map((one) =>
+          isAffected(one) ? { ...one, linkedUntil: undefined } : one
+        ),
+      });
+      for (const cid of new Set(cids)) {
+        for (const name of await namesWith(cid)) {
+          const version = entryOf(name).expiring.find((one) => one.cid === cid);
+          const needed = ports.linkedUntil?.({ name, fileId: idOf(name) ?? "", cid }) ?? 0;
+          if (
+            version === undefined || !isAffected(version) && needed <= (version.linkedUntil ?? 0)
+          ) continue;
+          await new Histories(ports).change(name, { edit, keepsTime: true });
+        }
+      }
+    },
+  };
+}

@@ -1,0 +1,29 @@
+// A link to a fixed version keeps that version from expiring. The link's expiry is stored on the
+// version itself, so it follows renames, and garbage collection needs only the file's record.
+
+import type { Cid } from "../base/ids.ts";
+import type { FileEntry } from "./file_entry.ts";
+import type { ExpiringVersion } from "./file_record.ts";
+
+/** The latest expiry of the links to a version of a file; 0 if it has none. */
+export type LinkedUntil = (
+  version: { readonly name: string; readonly fileId: string; readonly cid: Cid },
+) => number;
+
+/** When a version's retention period starts: when it was replaced, or when its last link expires. */
+export function retainedFrom(
+  { replacedAt, linkedUntil = 0 }: Pick<ExpiringVersion, "replacedAt" | "linkedUntil">,
+): number {
+  return Math.max(replacedAt, linkedUntil);
+}
+
+/** Records on each earlier version until when a link needs it. This never shortens that time. */
+export function withLinkedVersions(entry: FileEntry, name: string, lookUp: LinkedUntil): FileEntry {
+  const { fileId } = entry.current ?? entry.gone ?? {};
+  if (fileId === undefined || entry.expiring.length === 0) return entry;
+  const expiring = entry.expiring.map((version) => {
+    const linkedUntil = lookUp({ name, fileId, cid: version.cid });
+    return linkedUntil > retainedFrom(version) ? { ...version, linkedUntil } : version;
+  });
+  return { ...entry, expiring };
+}

@@ -1,0 +1,127 @@
+// Links that follow a file, links that keep their version, and changing a link's expiry.
+
+import assert from "node:assert/strict";
+import { fileKey } from "../../shared/files/file_record.ts";
+import { pastContentsOf } from "../../shared/replication/contents.ts";
+import { MovedClock } from "../pool/stories/moved_clock.ts";
+import { type Office, withCommandLine, withOffice } from "./office.ts";
+import { move, names, put, share } from "./past_steps.ts";
+
+const hourMs = 3_600_000;
+
+/** The content that a link serves, or the reason why it does not. */
+async function visit({ stranger }: Office, { url }: { url: string }): Promise<string> {
+  const { json, text } = await stranger(`GET ${url}`);
+  return json?.fault ?? text;
+}
+
+Deno.test("a link follows its file through edits and renames, and no other file", () =>
+  withOffice(async (office) => {
+    const { bob, anna } = office;
+    await put(bob, { "bob/a/doc": "first" });
+    const link = await office.link(bob, { names: ["bob/a/doc"], follow: true });
+    await move(bob, "bob/a/doc", "bob/a/prices");
+    await put(bob, { "bob/a/doc": "private", "bob/a/prices": "second" });
+    await move(bob, "bob/a/", "team/offers/b/");
+    assert.equal(await visit(office, link), "second");
+    assert.deepEqual((await bob("GET /api/links")).json.items[0].names, ["team/offers/b/prices"]);
+    await bob("DELETE /api/files/team/offers/b/prices");
+    assert.equal(await visit(office, link), "deleted");
+    await bob("POST /api/trash?prefix=team/");
+    assert.equal(await visit(office, link), "second");
+    const ofAdmin = await office.link(office.admin, {
+      names: ["team/offers/b/prices"],
+      follow: true,
+    });
+    await move(anna, "team/offers/b/prices", "anna/mine");
+    await put(bob, { "team/offers/b/prices": "another file" });
+    assert.deepEqual([await visit(office, link), await visit(office, ofAdmin)], ["ended", "ended"]);
+    assert.doesNotMatch((await bob("GET /api/links")).text, /anna\/mine/);
+  }));
+
+Deno.test("a link keeps its version until it expires, is revoked, or the owner purges it", async () => {
+  using clock = new MovedClock();
+  await withOffice(async (office) => {
+    const { bob, ports } = office;
+    await put(bob, { "bob/a": "oldest", "bob/b": "b", "bob/c": "c" });
+    await put(bob, { "bob/a": "shared" });
+    const [one, two] = [
+      await office.link(bob, { names: ["bob/a"] }),
+      await office.link(bob, { names: ["bob/b", "bob/c"] }),
+    ];
+    await move(bob, "bob/a", "bob/d");
+    for (let save = 0; save < 30; save++) await put(bob, { "bob/d": `edit ${save}` });
+    await put(bob, { "bob/b": "edited" });
+    await bob(`PATCH /api/links/${one.id}`, { body: { expires: Date.now() + 72 * hourMs } });
+    const protectedSizes = (name: string) =>
+      pastContentsOf(ports.catalog.getAny(fileKey(name)), Date.now() - ports.keepVersionsMs).map((
+        { size },
+      ) => size);
+    clock.aheadMs = 12 * hourMs;
+    assert.deepEqual(protectedSizes("bob/b"), [1]);
+    await bob(`DELETE /api/links/${two.id}`);
+    assert.deepEqual(protectedSizes("bob/b"), []);
+    clock.aheadMs = 48 * hourMs;
+    await office.link(bob, { names: ["bob/c"] }); // This removes the records of expired links.
+    assert.deepEqual(protectedSizes("bob/d"), ["shared".length]);
+    await bob("DELETE /api/files/bob/d");
+    clock.aheadMs = 60 * hourMs;
+    assert.equal(await visit(office, one), "shared");
+    assert.deepEqual(await names(bob, "trash"), ["bob/d"]);
+    await bob("DELETE /api/trash?prefix=bob/");
+    assert.equal(await visit(office, one), "deleted");
+  });
+});
+
+Deno.test("a quota evicts a linked version last", () =>
+  withOffice(async (office) => {
+    const dora = await office.add("dora", { quota: 1_000 });
+    await put(dora, { "dora/a": "s".repeat(300) });
+    const link = await office.link(dora, { names: ["dora/a"] });
+    for (const letter of "abcdefgh") await put(dora, { "dora/a": letter.repeat(300) });
+    assert.equal(await visit(office, link), "s".repeat(300));
+    assert.ok((await dora("GET /api/files/dora/a?view=versions")).json.items.length <= 3);
+  }));
+
+Deno.test("a folder's owner can only shorten a link, and nobody can revive one", async () => {
+  using clock = new MovedClock();
+  await withOffice(async (office) => {
+    const { anna, bob, carl } = office;
+    await put(bob, { "bob/open/a": "a" });
+    await share(bob, "bob/open/", "carl");
+    const link = await office.link(carl, { names: ["bob/open/a"] });
+    const change = async (ask, hours) =>
+      (await ask(`PATCH /api/links/${link.id}`, { body: { expires: Date.now() + hours * hourMs } }))
+        .status;
+    assert.deepEqual([
+      await change(anna, 1),
+      await change(bob, 48),
+      await change(carl, 1e4),
+      await change(bob, 1),
+    ], [404, 403, 422, 200]);
+    clock.aheadMs = 2 * hourMs;
+    assert.equal(await visit(office, link), "expired");
+    assert.equal(await change(carl, 48), 404);
+  });
+});
+
+Deno.test("deleting a file mentions its links, also after a rename", () =>
+  withOffice((office) =>
+    withCommandLine({ ...office, person: office.bob }, async ({ run }) => {
+      const { bob } = office;
+      await put(bob, { "bob/a": "a", "bob/b": "b" });
+      await run("share", "--follow", "bob/a");
+      const [{ id, follow }] = (await bob("GET /api/links")).json.items;
+      assert.equal(follow, true);
+      await run("links", "renew", "--for", "9d", id);
+      assert.ok((await bob("GET /api/links")).json.items[0].expires > Date.now() + 200 * hourMs);
+      await move(bob, "bob/a", "bob/c");
+      assert.match(JSON.stringify(await run("rm", "bob/c")), new RegExp(`links end ${id}`));
+      const fixed = await office.link(bob, { names: ["bob/b"] });
+      const body = new URLSearchParams({ pick: "bob/b", folder: "bob/" });
+      assert.match(
+        (await bob("POST /ui/files/delete", { body })).text,
+        new RegExp(`still works.*${fixed.id}.*Revoke link`),
+      );
+    })
+  ));
