@@ -90,6 +90,8 @@ export interface FileRecord extends FileContent, FileLabels, VersionLock {
    * nodes of 0.5.0 may drop it. Read it with contentAuthorOf().
    */
   readonly author?: string | undefined;
+  /** When the content was stored, if the file has since moved with its folder. For display only. */
+  readonly storedAt?: number | undefined;
   /** Name of the node that took the write. */
   readonly writer: string;
   /** SHA-256 of the whole content as hex, if the push knew it (RFC 9530 Repr-Digest). */
@@ -125,6 +127,7 @@ interface WireFile {
   readonly f?: unknown;
   readonly x?: unknown;
   readonly y?: unknown;
+  readonly sa?: unknown;
 }
 
 const whole = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
@@ -172,13 +175,14 @@ export function wireOfFile(file: FileRecord): WireFile {
     ...(file.author === undefined ? {} : { f: file.author }),
     ...(file.choice && { x: [file.choice.despite, file.choice.need] }),
     ...(file.isRenamed && { y: true }),
+    ...(file.storedAt === undefined ? {} : { sa: file.storedAt }),
   };
 }
 
 /** The version in stored fields; undefined when they are none. */
 export function fileOfWire(read: unknown): FileRecord | undefined {
   if (!isFile(read)) return undefined;
-  const { c, s, b, k, r, n, w, d, t, m, e, h, a, i, j, l, g, u, f, x, y } = read;
+  const { c, s, b, k, r, n, w, d, t, m, e, h, a, i, j, l, g, u, f, x, y, sa } = read;
   const lock = l === undefined ? undefined : v.parse(retention, l);
   return {
     cid: c,
@@ -201,6 +205,7 @@ export function fileOfWire(read: unknown): FileRecord | undefined {
     ...(typeof f === "string" && { author: f }),
     ...(x !== undefined && v.is(choice, x) && { choice: { despite: x[0], need: x[1] } }),
     ...(y === true && { isRenamed: true }),
+    ...(isWhole(sa, 0) && { storedAt: sa }),
   };
 }
 

@@ -11,6 +11,8 @@ export interface FolderMove {
   readonly to: string;
   /** When the last file had left the old name, as a logical timestamp (history_time.ts). */
   readonly movedAt: number;
+  /** Who renamed it. Unknown for the admin token, and for releases before 0.7.0. */
+  readonly by?: string | undefined;
 }
 
 /** A prefix under an earlier name, and what it is called now. */
@@ -22,21 +24,28 @@ export interface FormerPrefix {
 /** Whether a caller may read a name, or everything below a folder. */
 export type MayRead = (name: string) => boolean;
 
-type MovesByFolder = ReadonlyMap<string, readonly FolderMove[]>;
+/** Looks up renames by folder. The same rename is always the same object. */
+export interface MoveIndex {
+  /** The renames with this old name, the oldest first. */
+  from(folder: string): readonly FolderMove[];
+  /** The renames with this new name, the oldest first. */
+  to(folder: string): readonly FolderMove[];
+  /** The renames whose old or new name starts with a prefix, in any order. */
+  below(prefix: string): readonly FolderMove[];
+}
 
 /** A set of renames. Times in ms since the epoch. */
 export class Lineage {
-  /** The oldest first. */
-  readonly moves: readonly FolderMove[];
-  readonly #byOldName: MovesByFolder;
-  readonly #byNewName: MovesByFolder;
-  /** For each folder, the renames from or to a name below it. Built on first use. */
-  #byAncestor: MovesByFolder | undefined;
+  readonly #index: MoveIndex;
+  #all: readonly FolderMove[] | undefined;
 
-  constructor(moves: Iterable<FolderMove>) {
-    this.moves = [...moves].sort((one, other) => one.movedAt - other.movedAt);
-    this.#byOldName = Map.groupBy(this.moves, ({ from }) => from);
-    this.#byNewName = Map.groupBy(this.moves, ({ to }) => to);
+  constructor(moves: Iterable<FolderMove> | MoveIndex) {
+    this.#index = Symbol.iterator in moves ? indexOf(inTimeOrder(moves)) : moves;
+  }
+
+  /** All renames, the oldest first. For those of the whole pool, prefer a query by name. */
+  get moves(): readonly FolderMove[] {
+    return this.#all ??= inTimeOrder(this.#index.below(""));
   }
 
   /** The renames that have carried away what a name had at a time, in their order. */
@@ -67,14 +76,16 @@ export class Lineage {
     return mayRead(parent) && this.reveals(mayRead, parent, move.movedAt + 1);
   }
 
+  /** When the folders that contain a name were renamed, the newest first. */
+  departureTimes(name: string): number[] {
+    return inTimeOrder(foldersOf(name).flatMap(this.#index.from)).map(({ movedAt }) => movedAt)
+      .reverse();
+  }
+
   /** The time of the last rename from or to each folder that contains a name. */
   lastMoveTimes(name: string): number[] {
-    if (this.moves.length === 0) return [];
-    return foldersOf(name).flatMap((folder) =>
-      [this.#byOldName, this.#byNewName].flatMap((index) =>
-        index.get(folder)?.at(-1)?.movedAt ?? []
-      )
-    );
+    return foldersOf(name).flatMap((folder) => [this.#index.from(folder), this.#index.to(folder)])
+      .flatMap((moves) => moves.at(-1)?.movedAt ?? []);
   }
 
   /** The prefix itself, and each earlier prefix whose files are now below it. */
@@ -85,7 +96,7 @@ export class Lineage {
 
   /** The name itself, and its earlier names. Use currentName() to check one for a given time. */
   formerNames(name: string): readonly string[] {
-    const found = this.#walkBack(name, (former) => movesAbove(this.#byNewName, former));
+    const found = this.#walkBack(name, (former) => foldersOf(former).flatMap(this.#index.to));
     return [...new Set(found.map(({ former }) => former))];
   }
 
@@ -97,10 +108,7 @@ export class Lineage {
 
   /** The renames whose old or new name contains a prefix, or is below it. */
   touching(prefix: string): readonly FolderMove[] {
-    this.#byAncestor ??= groupByAncestor(this.moves);
-    const below = (this.#byAncestor.get(foldersOf(prefix).at(-1) ?? "") ?? [])
-      .filter(({ from, to }) => from.startsWith(prefix) || to.startsWith(prefix));
-    return [...new Set([...this.#above(prefix), ...below])];
+    return [...new Set([...this.#above(prefix), ...this.#index.below(prefix)])];
   }
 
   /** The renames since a time that can affect the past of a prefix. */
@@ -132,13 +140,15 @@ export class Lineage {
   }
 
   #above(name: string): FolderMove[] {
-    return [...movesAbove(this.#byOldName, name), ...movesAbove(this.#byNewName, name)];
+    return foldersOf(name).flatMap((
+      folder,
+    ) => [...this.#index.from(folder), ...this.#index.to(folder)]);
   }
 
   #next(name: string, at: number): FolderMove | undefined {
     let first: FolderMove | undefined;
     for (const folder of foldersOf(name)) {
-      const move = firstSince(this.#byOldName.get(folder) ?? [], at);
+      const move = firstSince(this.#index.from(folder), at);
       if (move !== undefined && move.movedAt < (first?.movedAt ?? Infinity)) first = move;
     }
     return first;
@@ -159,11 +169,27 @@ function foldersOf(name: string): string[] {
   return folders;
 }
 
-function movesAbove(index: MovesByFolder, name: string): FolderMove[] {
-  return foldersOf(name).flatMap((folder) => index.get(folder) ?? []);
+/** Sorts renames, the oldest first. */
+export function inTimeOrder(moves: Iterable<FolderMove>): FolderMove[] {
+  return [...moves].sort((one, other) => one.movedAt - other.movedAt);
 }
 
-function groupByAncestor(moves: readonly FolderMove[]): MovesByFolder {
+function indexOf(moves: readonly FolderMove[]): MoveIndex {
+  const byOldName = Map.groupBy(moves, ({ from }) => from);
+  const byNewName = Map.groupBy(moves, ({ to }) => to);
+  let byAncestor: Map<string, FolderMove[]> | undefined;
+  return {
+    from: (folder) => byOldName.get(folder) ?? [],
+    to: (folder) => byNewName.get(folder) ?? [],
+    below: (prefix) =>
+      prefix === ""
+        ? moves
+        : ((byAncestor ??= groupByAncestor(moves)).get(foldersOf(prefix).at(-1) ?? "") ?? [])
+          .filter(({ from, to }) => from.startsWith(prefix) || to.startsWith(prefix)),
+  };
+}
+
+function groupByAncestor(moves: readonly FolderMove[]): Map<string, FolderMove[]> {
   const index = new Map<string, FolderMove[]>();
   for (const move of moves) {
     for (const folder of new Set(["", ...foldersOf(move.from), ...foldersOf(move.to)])) {

@@ -19,6 +19,17 @@ export interface RecentChange {
   readonly at: number;
 }
 
+/** The rename of a folder. */
+export interface RecentRename {
+  /** Undefined if the viewer cannot read the place that it came from. */
+  readonly from: string | undefined;
+  readonly to: string;
+  /** Its name after any later renames. */
+  readonly current: string;
+  readonly by: string | undefined;
+  readonly at: number;
+}
+
 /** Files are grouped by the clock hour in which they changed. */
 export const hourMs = 3_600_000;
 /** The changes on a page. */

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { activityRecords } from "../../server/engine/people/account_records.ts";
 import { withOffice } from "./office.ts";
+import { move, put } from "./past_steps.ts";
 import type { Ask } from "./team.ts";
 
 /** The words of a page, without those that wait under "Details". */
@@ -196,4 +197,43 @@ Deno.test("a folder tells of links to its files, and nobody passes for another",
     for (const ask of [anna, bob]) await ask("PATCH /api/me", { body: { displayName: "Anna M" } });
     await bob("DELETE /api/files/team/offers/a.txt");
     assert.match(await wordsOn(anna, "/ui/recent"), /Anna M \(bob\) deleted/);
+  }));
+
+Deno.test("an old address leads to the new name, for users who can read it", () =>
+  withOffice(async ({ anna, bob, carl }) => {
+    const target = async (ask: Ask, path: string) => {
+      const { headers } = await ask(`GET /ui/${path}`);
+      return decodeURIComponent(headers.get("location") ?? headers.get("hx-redirect") ?? "");
+    };
+    await move(bob, "team/offers/", "team/quotes/");
+    await move(bob, "team/quotes/a.txt", "team/quotes/terms.txt");
+    await put(bob, { "team/quotes/a.txt": "another file" });
+    for (const part of ["", "part/"]) {
+      const address = await target(anna, `${part}files?prefix=team/offers/sub/`);
+      assert.match(await wordsOn(anna, address), /renamed to team\/quotes\/sub\/.*b\.txt/);
+      assert.equal(
+        await target(anna, `${part}file?name=team/offers/a.txt`),
+        "/ui/file?name=team/quotes/terms.txt",
+      );
+    }
+    assert.equal(await target(carl, "files?prefix=team/offers/"), "");
+    await move(bob, "team/quotes/sub/", "bob/secret/");
+    assert.equal(await target(anna, "files?prefix=team/offers/sub/"), "");
+    assert.equal(await target(anna, "file?name=team/offers/sub/b.txt"), "");
+    assert.match(await target(bob, "files?prefix=team/offers/sub/"), /bob\/secret/);
+    await put(bob, { "team/offers/new": "n" });
+    assert.equal(await target(bob, "files?prefix=team/offers/"), "");
+  }));
+
+Deno.test("Recent shows a folder's rename once, and no private name", () =>
+  withOffice(async ({ anna, bob }) => {
+    await move(bob, "team/offers/", "team/quotes/");
+    const words = await wordsOn(anna, "/ui/recent");
+    assert.match(words, /bob renamed team\/offers to team\/quotes/);
+    assert.doesNotMatch(words, /bob saved/);
+    await put(bob, { "bob/secret/a": "a" });
+    await move(bob, "bob/secret/", "team/quotes/in/");
+    await move(bob, "team/quotes/sub/", "bob/secret2/");
+    assert.match(await wordsOn(anna, "/ui/recent"), /bob moved a folder to team\/quotes\/in/);
+    assert.doesNotMatch(await wordsOn(anna, "/ui/recent"), /secret/);
   }));

@@ -88,6 +88,7 @@ export const fileEntries = {
     }],
     timeline: [{ from: 1_000, content: "nopqrstuvwxy", fileId: "76543210fedcba9876543210" }],
   }),
+  "moved with its folder": entry({ current: { ...plain, storedAt: at } }),
   "with a long timeline": entry({
     current: plain,
     timeline: Array.from({ length: 50 }, (_, index) => ({ from: 50 - index, content: "" })),

@@ -39,6 +39,8 @@ export interface Transferred {
 export interface Move extends MoveTimes {
   /** Whether files that had a new name before the move become earlier versions. */
   readonly replaces: boolean;
+  /** False for files that were selected one by one. */
+  readonly isOfFolder: boolean;
 }
 
 /** The files of a page with their names in another folder. */
@@ -137,7 +139,15 @@ async function linkFile(
   };
   const condition = { kind: "judged", allows } as const;
   try {
-    await link(pool, { kind: "move", file, to, condition, signal, unlocks });
+    await link(pool, {
+      kind: "move",
+      file,
+      to,
+      condition,
+      signal,
+      unlocks,
+      movesWithFolder: move.isOfFolder,
+    });
   } catch (error) {
     // The file has had its new name, so only the old one is left to delete.
     if (!wasRemoved || !hasCode(error, "precondition_failed")) throw error;

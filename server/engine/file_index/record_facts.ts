@@ -4,6 +4,7 @@
 import { linksMaxOf } from "../../../shared/blocks/file_layout.ts";
 import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts";
 import { fileIdOf } from "../../../shared/files/file_ids.ts";
+import { contentAuthorOf } from "../../../shared/files/file_record.ts";
 import { deletedVersionOf } from "../../../shared/files/file_versions.ts";
 import { retainedFrom } from "../../../shared/files/linked_versions.ts";
 import { isOwnName } from "../../../shared/names/own_names.ts";
@@ -86,9 +87,10 @@ function treeItemOf(
   const isMarker = name.endsWith("/");
   const kept = entry.expiring.filter((version) => retainedFrom(version) > cutoff);
   if (entry.current !== undefined) {
-    const { size, mtime: changed = stamp, writtenAt = stamp, by: author = "" } = entry.current;
+    const { size, mtime: changed = stamp, writtenAt = stamp, storedAt, by } = entry.current;
+    const author = (storedAt === undefined ? by : contentAuthorOf(entry.current)) ?? "";
     const kind = isMarker ? kinds.marker : isFinderFile({ name }) ? kinds.finder : kinds.file;
-    const stored = isMarker ? null : writtenAt;
+    const stored = isMarker ? null : storedAt ?? writtenAt;
     return { tree: trees.live, kind, size, changed, stored, author, versions: kept.length };
   }
   const found = deleted === 1 ? deletedVersionOf(entry, kept) : undefined;

@@ -104,7 +104,10 @@ interface Source
   extends Pick<Stored, "brought" | "provenance" | "follows" | "restoresLabels" | "origin"> {
   readonly cid: Cid;
   /** The options of the write replace these fields. */
-  readonly fields?: Pick<FileRecord, "etag" | "headers" | "mtime" | "mode" | "isRenamed">;
+  readonly fields?: Pick<
+    FileRecord,
+    "etag" | "headers" | "mtime" | "mode" | "isRenamed" | "storedAt"
+  >;
   /** How the content is stored. It keeps that, so no byte moves. */
   readonly like?: Formed | undefined;
   /** Who stored the content of a renamed file. */
@@ -304,7 +307,7 @@ function knownEntry({ catalog }: WritePorts, name: string): FileEntry {
 async function renamed(
   ports: WritePorts,
   from: Parameters<Pool["rename"]>[0],
-  { name, isClaimed, isUnconfirmed }: Parameters<Pool["rename"]>[1],
+  { name, isClaimed, isUnconfirmed, movesWithFolder }: Parameters<Pool["rename"]>[1],
 ): Promise<Source> {
   if (isOwnRecord(from.name)) throw ownNameRefused(from.name);
   // The catalog is current if the caller has just read the record; otherwise `prepare` verifies it.
@@ -318,7 +321,13 @@ async function renamed(
   const brought = await versionsFor(ports, { name: from.name, entry, mayRead: () => false });
   if (file === undefined) throw notFound(from.name);
   if (file.cid !== from.cid) throw conditionFailed(from.name, value);
-  const fields = { ...labelsOfContent(file), mtime: file.mtime ?? changedAt, mode: file.mode };
+  const storedAt = movesWithFolder ? file.storedAt ?? file.writtenAt ?? changedAt : undefined;
+  const fields = {
+    ...labelsOfContent(file),
+    mtime: file.mtime ?? changedAt,
+    mode: file.mode,
+    storedAt,
+  };
   const same = { cid: file.cid, fields, entry, brought, author: contentAuthorOf(file) ?? "" };
   const assertUnchanged = (decided: Value | undefined) => {
     if (!isUnconfirmed || (decided && value && sameBallot(decided.version, value.version))) return;
@@ -376,6 +385,7 @@ function link(ports: WritePorts, source: Source, options: NameOptions): Promise<
       ...form.fieldsOf({ need, size }),
       writer: ports.nodeName,
       ...fields && { etag: fields.etag, headers: fields.headers, ...knownAttributes(fields) },
+      storedAt: fields?.storedAt,
       ...fields?.isRenamed && { isRenamed: true },
       ...author !== undefined && author !== (options.by ?? "") && { author },
       ...options.labels?.(),

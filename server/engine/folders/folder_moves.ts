@@ -226,7 +226,10 @@ async function moveFiles(
   });
   const { startedAt } = plan;
   const times = { startedAt, markedAt: startedAt, begunAt: work.tally.begunAt };
-  await finishPage(work, { items: unchanged, move: { ...times, replaces: replacesFiles(plan) } });
+  await finishPage(work, {
+    items: unchanged,
+    move: { ...times, replaces: replacesFiles(plan), isOfFolder: false },
+  });
 }
 
 function folderPasses(moving: Moving): Pass[] {
@@ -302,7 +305,7 @@ async function activeMove({ work, plan, folder, rename }: Moving): Promise<Move 
       begunAt: resumesFrom ?? tally.begunAt,
       markedAt: source.modifiedAt,
     };
-    return { ...times, replaces: replacesFiles(plan) };
+    return { ...times, replaces: replacesFiles(plan), isOfFolder: true };
   }
   const isFinished = ids[0] !== id && (await rename?.isCommitted() ?? true);
   if (!isFinished) await rename?.revokeStaleCopies();

@@ -25,7 +25,7 @@ import {
 import { knownSettings } from "../buckets/settings.ts";
 import { type Pair, survey, timeAfterRenames } from "../bulk/work.ts";
 import { newAuditEntry, type PreparedEntry, storeAuditEntry } from "../people/audit.ts";
-import { assertMay } from "../people/guarded_pool.ts";
+import { assertMay, authorOf } from "../people/guarded_pool.ts";
 import {
   auditWords,
   copyAttachments,
@@ -144,7 +144,9 @@ export class FolderRename {
     if (obstacles.length > this.#check.obstacles.length) {
       throw needsConfirmation([this.#pair], obstacles);
     }
-    await noteRename(ports.own, { ...this.#pair, targetHeld, begunAt, job });
+    const name = authorOf(ports.caller);
+    const author = name === undefined ? undefined : { name, begunAt };
+    await noteRename(ports.own, { ...this.#pair, targetHeld, begunAt, job, author });
   }
 
   /** Opens the new name to the same people as the old one. */

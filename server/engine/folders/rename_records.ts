@@ -6,8 +6,8 @@ import { utf8Of } from "../../../shared/base/bytes.ts";
 import { sha256Text, toHex } from "../../../shared/base/hash.ts";
 import { tombstoneAgeMs } from "../../../shared/base/limits.ts";
 import { dayMs } from "../../../shared/buckets/lifecycle.ts";
-import { type FolderMove, Lineage } from "../../../shared/files/lineage.ts";
-import { parentOf, renamed } from "../../../shared/folders/attachment.ts";
+import { type FolderMove, inTimeOrder, Lineage, movedName } from "../../../shared/files/lineage.ts";
+import { renamed } from "../../../shared/folders/attachment.ts";
 import { targetContents } from "../../../shared/folders/rename_plan.ts";
 import { renameFolder } from "../../../shared/names/own_names.ts";
 import { type Caller, may } from "../../../shared/people/rights.ts";
@@ -16,13 +16,20 @@ import type { Pool } from "../files/pool.ts";
 import type { RenameRules } from "../files/past_files.ts";
 import type { Catalog } from "../names/catalog.ts";
 import type { OwnRecords } from "../own/own_records.ts";
-import { parseOwnRecord, sortedById } from "../own/record_index.ts";
+import {
+  type OwnRecord,
+  parseOwnRecord,
+  type RecordIndex,
+  sortedById,
+} from "../own/record_index.ts";
 
 const shape = v.object({
   from: v.string(),
   to: v.string(),
   targetHeld: v.picklist(targetContents),
   begunAt: v.number(),
+  /** Nodes of 0.6.0 keep this field through later renames, so `begunAt` says which one it is for. */
+  author: v.optional(v.object({ name: v.string(), begunAt: v.number() })),
   /** The id of the job that runs it, or that ran it last. */
   job: v.optional(v.string()),
   /** Since when the new name counts, in ms since the epoch. Absent while files still get it. */
@@ -30,7 +37,9 @@ const shape = v.object({
   /** Short hashes of the attachments that it has copied, until all files have their new names. */
   copied: v.optional(v.array(v.string())),
   /** Where earlier folders of this name went, the oldest first. */
-  earlier: v.optional(v.array(v.object({ to: v.string(), movedAt: v.number() }))),
+  earlier: v.optional(
+    v.array(v.object({ to: v.string(), movedAt: v.number(), by: v.optional(v.string()) })),
+  ),
   /** The time of the last rename that no longer fits into `earlier`. */
   forgottenUntil: v.optional(v.number()),
   /** The trash has followed the renames of this name up to this time. */
@@ -40,19 +49,22 @@ const shape = v.object({
 /** A rename that has begun or ended. */
 export type RenameRecord = v.InferOutput<typeof shape>;
 
+/** Search keys besides the two names of the last rename. No name starts with a slash. */
+const [targetKey, pendingKey] = ["/to/", "/pending"];
+
 /** Where the records are, and their shape. */
 export const renameRecords = {
   folder: renameFolder,
   shape,
   isUrgent: true,
-  keysOf: ({ from, to }: RenameRecord): string[] => [from, to],
+  keysOf,
 } as const;
 
 /** A computer that syncs a folder may be switched off for months. */
 const keepMs = 366 * dayMs;
 const checkedForAge = 8;
 /** With these two limits, a record always fits. */
-const [earlierBytesMax, copiedMax] = [20_000, 3_000];
+const [earlierBytesMax, copiedMax] = [24_000, 3_000];
 /** Where a forgotten rename leads. Otherwise the next folder of that name would get its past. */
 const nowhere = `${renameRecords.folder}forgotten/`;
 
@@ -72,7 +84,7 @@ interface Known {
   readonly pending: readonly FolderMove[];
 }
 
-/** The recent renames in this node's catalog. They are read again when a record changes. */
+/** The recent renames in this node's catalog. Only those that a query needs are read. */
 export class KnownRenames implements RenameRules {
   readonly #ports: KnownRenamesPorts;
   #known: Known | undefined;
@@ -105,21 +117,60 @@ export class KnownRenames implements RenameRules {
     const { catalog: { cleared }, own, now, keepVersionsMs } = this.#ports;
     if (this.#known?.cleared === cleared) return this.#known;
     const [changes, since] = [this.#changes, now() - Math.max(keepVersionsMs, tombstoneAgeMs)];
-    const moves: (FolderMove & { readonly isPending: boolean })[] = [];
-    for (const { value } of (await own().index(renameRecords)).all()) {
-      const { from, trashMovedUntil = 0, forgottenUntil = 0 } = value;
-      if (forgottenUntil > Math.max(since, 0)) {
-        moves.push({ from, to: nowhere, movedAt: forgottenUntil, isPending: false });
-      }
-      for (const move of movesIn(value).filter(({ movedAt }) => movedAt > since)) {
-        moves.push({ ...move, from, isPending: move.movedAt > trashMovedUntil });
-      }
-    }
-    const pending = new Lineage(moves.filter(({ isPending }) => isPending)).moves;
-    const known = { cleared, lineage: new Lineage(moves), pending };
+    const records = await own().index(renameRecords);
+    const pending = [...records.at(pendingKey)].flatMap(({ value }) =>
+      movesIn(value).filter(({ movedAt }) => movedAt > Math.max(since, value.trashMovedUntil ?? 0))
+        .map((move) => ({ ...move, from: value.from }))
+    );
+    const known = { cleared, lineage: lineageOf(records, since), pending: inTimeOrder(pending) };
     if (changes === this.#changes) this.#known = known;
     return known;
   }
+}
+
+/** All renames that the pool remembers, including those too old to have a past. */
+export async function allRenames(own: OwnRecords, { fresh = false } = {}): Promise<Lineage> {
+  return lineageOf(await own.index(renameRecords, { fresh }), 0);
+}
+
+function lineageOf(records: RecordIndex<RenameRecord>, since: number): Lineage {
+  const loaded = new Map<string, readonly FolderMove[]>();
+  const movesOf = (found: Iterable<OwnRecord<RenameRecord>>) =>
+    [...new Set(found)].flatMap(({ value }) => {
+      const { from, forgottenUntil = 0 } = value;
+      const moves = loaded.get(from) ??
+        inTimeOrder(
+          [{ to: nowhere, movedAt: forgottenUntil }, ...movesIn(value)]
+            .filter(({ movedAt }) => movedAt > Math.max(since, 0)).map((move) => ({
+              ...move,
+              from,
+            })),
+        );
+      loaded.set(from, moves);
+      return moves;
+    });
+  return new Lineage({
+    from: (folder) =>
+      loaded.get(folder) ??
+        movesOf(records.at(folder).filter(({ value }) => value.from === folder)),
+    to: (folder) =>
+      inTimeOrder(movesOf(records.at(targetKey + folder)).filter(({ to }) => to === folder)),
+    below: (prefix) =>
+      movesOf([...records.below(prefix), ...records.below(targetKey + prefix)]).filter((
+        { from, to },
+      ) => from.startsWith(prefix) || to.startsWith(prefix)),
+  });
+}
+
+function keysOf(record: RenameRecord): string[] {
+  const moves = movesIn(record);
+  const isPending = moves.some(({ movedAt }) => movedAt > (record.trashMovedUntil ?? 0));
+  return [
+    record.from,
+    record.to,
+    ...moves.map(({ to }) => targetKey + to),
+    ...isPending ? [pendingKey] : [],
+  ];
 }
 
 /** The last rename of a folder, including one that another node has just recorded. */
@@ -166,17 +217,8 @@ export async function presentName(
   own: OwnRecords,
   { folder, at }: { readonly folder: string; readonly at: number },
 ): Promise<string> {
-  const read = await own.refresh() ? "peek" : "get";
-  for (let [name, since] = [folder, at];;) {
-    const moves: FolderMove[] = [];
-    for (let from = name; from !== ""; from = parentOf(from)) {
-      const record = await own[read](renameRecords, idOf(from));
-      moves.push(...movesIn(record?.value).map((move) => ({ ...move, from })));
-    }
-    const [next] = new Lineage(moves).pathOf(name, since);
-    if (next === undefined) return name;
-    [name, since] = [renamed(name, next), next.movedAt + 1];
-  }
+  const path = (await allRenames(own, { fresh: true })).pathOf(folder, at);
+  return path.some(({ to }) => to === nowhere) ? folder : path.reduce(movedName, folder);
 }
 
 /** The second name that a folder has while it, or a folder above it, is being renamed. */
@@ -229,12 +271,13 @@ export function renamesBetween(
   const finished = moves.slice(reported + 1);
   const hasStarted = movedAt === undefined && (before?.begunAt !== begunAt || before.to !== to);
   return [...finished, ...hasStarted ? [{ to, movedAt: null }] : []]
-    .map((move) => ({ from, ...move }));
+    .map(({ to, movedAt }) => ({ from, to, movedAt }));
 }
 
-function movesIn(record: RenameRecord | undefined): { to: string; movedAt: number }[] {
-  const { to = "", movedAt, earlier = [] } = record ?? {};
-  return movedAt === undefined ? earlier : [...earlier, { to, movedAt }];
+function movesIn(record: RenameRecord | undefined): Omit<FolderMove, "from">[] {
+  const { to = "", movedAt, begunAt, author, earlier = [] } = record ?? {};
+  const by = author?.begunAt === begunAt ? author?.name : undefined;
+  return movedAt === undefined ? earlier : [...earlier, { to, movedAt, by }];
 }
 
 /** A folder may be as long as a name. */

@@ -36,7 +36,7 @@ export async function renameFolders(
 ): Promise<void> {
   const { isConfirmed, begunAt } = order;
   for (const pair of order.renames ?? []) {
-    const isDone = (await renames.lineage()).moves.some(({ from, to, movedAt }) =>
+    const isDone = (await renames.lineage()).touching(pair.from).some(({ from, to, movedAt }) =>
       from === pair.from && to === pair.to && movedAt >= begunAt
     );
     if (isDone && !await run.retry(() => isMoveUnfinished(pool, pair))) continue;

@@ -1,6 +1,7 @@
 // "Recent": who has stored or deleted what, in all folders that the visitor can read.
 
-import type { RecentChange } from "../../../shared/names/recent_changes.ts";
+import { parentOf } from "../../../shared/folders/attachment.ts";
+import type { RecentChange, RecentRename } from "../../../shared/names/recent_changes.ts";
 import { visitorName } from "../../../shared/people/account_forms.ts";
 import { Head, LivePage, type PageProps } from "../base/frame.tsx";
 import { When } from "../base/picture.tsx";
@@ -21,7 +22,7 @@ type Change = RecentChange & { readonly isDeletion: boolean };
 export interface RecentView {
   readonly now: number;
   /** The newest first. */
-  readonly changes: readonly Change[];
+  readonly changes: readonly (Change | RecentRename)[];
   /** False while the file index is being built. */
   readonly isWhole: boolean;
   readonly user: string | undefined;
@@ -45,15 +46,17 @@ export function RecentPart({ view }: { readonly view: RecentView }) {
     ? indexingWords
     : changes.length === 0
     ? "Nothing has been stored yet. What you and others add or change appears here."
-    : "Recent uploads and deletions in all folders that you can access.";
+    : "Recent uploads, deletions and renames in all folders that you can access.";
   return (
     <>
       <Head title="Recent" says={says} />
       <ul class="changes">
         {changes.map((change) => (
           <li>
-            <Icon name={change.latest[0]?.name ?? ""} />
-            <Line change={change} view={view} />
+            <Icon name={"to" in change ? change.to : change.latest[0]?.name ?? ""} />
+            {"to" in change
+              ? <RenameLine rename={change} view={view} />
+              : <Line change={change} view={view} />}
             <When at={change.at} now={now} />
           </li>
         ))}
@@ -67,8 +70,7 @@ function Line({ change, view }: { readonly change: Change; readonly view: Recent
   const [who, deed] = wordsOf(change, view);
   const list = filesHref({ prefix: folder, order: "changed" });
   const trash = `/ui/trash?${new URLSearchParams({ prefix: folder })}`;
-  const isOwn = view.home !== undefined && folder.startsWith(view.home);
-  const place = (isOwn ? folder.replace(/^[^/]+/, "My files") : folder).slice(0, -1);
+  const place = placeName(folder, view);
   return (
     <p>
       <b>{who}</b> {deed} {latest.map(({ name }, at) => (
@@ -95,7 +97,29 @@ function Line({ change, view }: { readonly change: Change; readonly view: Recent
   );
 }
 
-function wordsOf({ by, isDeletion }: Change, { user, people }: RecentView): [string, string] {
+function RenameLine(
+  { rename, view }: { readonly rename: RecentRename; readonly view: RecentView },
+) {
+  const { from, to, current, by } = rename;
+  const [who] = wordsOf({ by, isDeletion: false }, view);
+  const verb = from !== undefined && parentOf(from) === parentOf(to) ? "renamed" : "moved";
+  return (
+    <p>
+      <b>{who}</b> {verb} {from === undefined ? "a folder" : placeName(from, view)} to{" "}
+      <a href={filesHref({ prefix: current })}>{placeName(to, view)}</a>
+    </p>
+  );
+}
+
+function placeName(folder: string, { home }: RecentView): string {
+  const isOwn = home !== undefined && folder.startsWith(home);
+  return (isOwn ? folder.replace(/^[^/]+/, "My files") : folder).slice(0, -1);
+}
+
+function wordsOf(
+  { by, isDeletion }: Pick<Change, "by" | "isDeletion">,
+  { user, people }: RecentView,
+): [string, string] {
   if (by === visitorName) return ["A visitor", "used an upload link for"];
   // Neither the admin token nor a lifecycle rule leaves a name.
   const who = by === undefined ? "Somebody" : by === user ? "You" : authorText(by, people);

@@ -7,6 +7,7 @@ import { RowMenuPage } from "../../../../web/pages/files/row_menu.tsx";
 import { baseOf, folderOf } from "../../../../web/pages/base/words.ts";
 import { may } from "../../../../shared/people/rights.ts";
 import { ShareGone, ShareState } from "../../../../web/pages/files/share_box.tsx";
+import { seeOther } from "../../app/page_answer.ts";
 import { queryInteger } from "../../http/requests.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import { linksToDeleted } from "../access/links.ts";
@@ -20,12 +21,22 @@ const reportMsMax = 120_000;
 export function routeFilePages(app: App, ui: Ui): void {
   const { services, views, files } = ui;
   openTo(app, "member").get("/ui/files", async ({ req }) => {
+    const moved = await redirectIfRenamed(ui, req.raw);
+    if (moved !== undefined) return moved;
     const view = await files.list(req.raw);
-    const said = await afterDeletion(ui, new URL(req.url).searchParams);
-    return await page(ui, req.raw, (frame) => FilesPage({ view, frame, ...said }));
+    const said = {
+      ...await afterRename(ui, req.raw),
+      ...await afterDeletion(ui, new URL(req.url).searchParams),
+    };
+    return await page(
+      ui,
+      req.raw,
+      (frame) => FilesPage({ view, frame, ...said }),
+    );
   });
   openTo(app, "member").get("/ui/part/files", async ({ req }) => {
-    return await part(req.raw, FilesPart({ view: await files.list(req.raw) }));
+    return await redirectIfRenamed(ui, req.raw) ??
+      await part(req.raw, FilesPart({ view: await files.list(req.raw) }));
   });
   openTo(app, "member").get("/ui/files/menu", ({ req }) => {
     const name = nameOf(req.raw);
@@ -33,11 +44,16 @@ export function routeFilePages(app: App, ui: Ui): void {
     const view = { name, folder: req.query("folder") ?? "", mayChange };
     return page(ui, req.raw, (frame) => RowMenuPage({ view, frame }));
   });
-  openTo(app, "member").get("/ui/file", ({ req }) =>
-    page(ui, req.raw, async (frame) => (
-      FilePage({ view: await files.one(nameOf(req.raw), windowOf(req.raw)), frame })
-    )));
+  openTo(app, "member").get(
+    "/ui/file",
+    async ({ req }) =>
+      await redirectIfRenamed(ui, req.raw) ?? page(ui, req.raw, async (frame) => (
+        FilePage({ view: await files.one(nameOf(req.raw), windowOf(req.raw)), frame })
+      )),
+  );
   openTo(app, "member").get("/ui/part/file", async ({ req }) => {
+    const moved = await redirectIfRenamed(ui, req.raw);
+    if (moved !== undefined) return moved;
     const name = nameOf(req.raw);
     const view = await undefinedIf(
       "not_found",
@@ -52,6 +68,36 @@ export function routeFilePages(app: App, ui: Ui): void {
     const isMember = services.caller.role !== "admin";
     return part(req.raw, ShareState({ file, nodes: views.members().size, copiesKnown, isMember }));
   });
+}
+
+/** Sends a bookmark, or the poll of an open page, to the new name of its file or folder. */
+async function redirectIfRenamed(
+  { services }: Ui,
+  request: Request,
+): Promise<Response | undefined> {
+  const { pathname, searchParams: query } = new URL(request.url);
+  const field = pathname.endsWith("/files") ? "prefix" : "name";
+  const old = query.get(field) ?? "";
+  if (old.endsWith("/") !== (field === "prefix")) return undefined;
+  const name = await services.undoFor(services.caller).findNewName(old);
+  if (name === undefined) return undefined;
+  query.set(field, name);
+  query.delete("cursor");
+  if (field === "prefix") query.set("formerly", old);
+  const address = `${pathname.replace("/part/", "/")}?${query}`;
+  if (!pathname.includes("/part/")) return seeOther(address);
+  return new Response(null, {
+    status: 204,
+    headers: { "hx-redirect": address, "cache-control": "no-store" },
+  });
+}
+
+/** Explains such a redirect. The old name comes from the URL, so it is verified first. */
+async function afterRename({ services }: Ui, request: Request): Promise<ActionResult> {
+  const query = new URL(request.url).searchParams;
+  const old = query.get("formerly");
+  const name = old === null ? undefined : await services.undoFor(services.caller).findNewName(old);
+  return name === query.get("prefix") ? { told: `${old} has been renamed to ${name}.` } : {};
 }
 
 /** A file's page leads to the list after it has deleted the file. */

@@ -1,5 +1,5 @@
-// "Recent". It follows from the present files and the trash, so it needs no log of its own, and
-// shows nothing that the visitor could not list.
+// "Recent". It follows from the current files, the trash and the rename records, so it needs no log
+// of its own.
 
 import { newestFirst } from "../../../../shared/names/recent_changes.ts";
 import { RecentPage, RecentPart, type RecentView } from "../../../../web/pages/files/recent.tsx";
@@ -26,7 +26,8 @@ async function recentView(services: Services): Promise<RecentView> {
   const { items: recent, isWhole } = await pool.recent([""], "uploads");
   await unlessRefused(markUploadsSeen(services, recent));
   const deletions = await pool.recentDeletions([""]);
-  const changes = newestFirst([
+  const changes = newestFirst<RecentView["changes"][number]>([
+    ...await services.undoFor(caller).recentRenames(),
     ...recent.map((change) => ({ ...change, isDeletion: false })),
     ...deletions.map((change) => ({ ...change, isDeletion: true })),
   ]);

@@ -1,0 +1,88 @@
+// Tells people where a renamed file or folder is now. It never reveals a name that they cannot read.
+
+import { hasFile, type NameState } from "../../../shared/files/timeline.ts";
+import { timelineOf } from "../../../shared/files/timeline_changes.ts";
+import { inTimeOrder, type Lineage } from "../../../shared/files/lineage.ts";
+import { parentOf } from "../../../shared/folders/attachment.ts";
+import { changesMax, type RecentRename } from "../../../shared/names/recent_changes.ts";
+import { allowedBelow, type Caller, may } from "../../../shared/people/rights.ts";
+import { entryOf, isFolder, type NamePorts } from "../bulk/work.ts";
+import type { OwnRecords } from "../own/own_records.ts";
+import { allRenames } from "./rename_records.ts";
+
+interface Ports extends NamePorts {
+  readonly own: OwnRecords;
+}
+
+/** How many renames of a name and its parents are tried, the newest first. */
+const candidatesMax = 8;
+
+/** The current name of what was last called `name`; undefined if the name is still in use. */
+export async function findNewName(
+  ports: Ports,
+  caller: Caller,
+  name: string,
+): Promise<string | undefined> {
+  const lineage = await allRenames(ports.own);
+  const found = isFolder(name)
+    ? await followFolder(ports, lineage, name)
+    : followFile(ports, lineage, name);
+  return found !== undefined && found !== name && may(caller, "read", found) ? found : undefined;
+}
+
+/** The latest renames of folders that still exist and that the caller can read, newest first. */
+export async function recentRenames(ports: Ports, caller: Caller): Promise<RecentRename[]> {
+  const lineage = await ports.renames.lineage();
+  const mayRead = (name: string) => may(caller, "read", name);
+  const moves = allowedBelow(caller, { action: "read", prefix: "" }).flatMap((prefix) =>
+    lineage.touching(prefix)
+  ).filter(({ to }) => mayRead(to));
+  const renames: RecentRename[] = [];
+  for (
+    const { from, to, movedAt: at, by } of inTimeOrder(new Set(moves)).slice(-changesMax).reverse()
+  ) {
+    const current = lineage.currentName(to, at + 1);
+    if (!mayRead(current) || !await ports.own.facts.existsLocally(current, { isSure: false })) {
+      continue;
+    }
+    const knowsOldName = parentOf(from) === parentOf(to) || mayRead(parentOf(from));
+    renames.push({ from: knowsOldName ? from : undefined, to, current, by, at });
+  }
+  return renames;
+}
+
+async function followFolder(
+  { own: { facts } }: Ports,
+  lineage: Lineage,
+  folder: string,
+): Promise<string | undefined> {
+  const times = lineage.departureTimes(folder).slice(0, candidatesMax);
+  if (times.length === 0 || (await facts.usageOf(folder)).exists) return undefined;
+  // A newer folder of this name was emptied, and its visitors need its trash, not the older folder.
+  const deletedAt = await facts.lastDeletedAt(folder) ?? 0;
+  for (const at of times.filter((time) => time >= deletedAt)) {
+    const current = lineage.currentName(folder, at);
+    if (await facts.existsLocally(current, { isSure: false })) return current;
+  }
+  return undefined;
+}
+
+function followFile(ports: Ports, lineage: Lineage, start: string): string | undefined {
+  const fileId = timelineOf(entryOf(ports, start))[1]?.fileId;
+  const seen = new Set<string>();
+  for (let name: string | undefined = start; name !== undefined && !seen.has(name);) {
+    seen.add(name);
+    const entry = entryOf(ports, name);
+    const states = timelineOf(entry);
+    // Another file may have taken a name in between, so the ID selects the departure to follow.
+    const last: number = fileId === undefined || name === start
+      ? -1
+      : states.findIndex((state) => state.fileId === fileId);
+    const next: NameState | undefined = states[Math.max(0, last - 1)];
+    if (next !== undefined && !hasFile(next)) name = next.other ?? next.keptAt;
+    else if (entry.current !== undefined) return name;
+    // Tombstones expire after a month, but folder renames are remembered for a year.
+    else name = lineage.currentName(name, lineage.departureTimes(name)[0] ?? Infinity);
+  }
+  return undefined;
+}
