@@ -10,7 +10,7 @@ export type LinkedUntil = (
   version: { readonly name: string; readonly fileId: string; readonly cid: Cid },
 ) => number;
 
-/** When a version's retention period starts: when it was replaced, or when its last link expires. */
+/** When a version's retention starts: when it was replaced, or when its last link expires. */
 export function retainedFrom(
   { replacedAt, linkedUntil = 0 }: Pick<ExpiringVersion, "replacedAt" | "linkedUntil">,
 ): number {

@@ -111,6 +111,9 @@ const links: readonly Sample[] = [
   ["POST /api/shares", { name: "$dir/t.txt", expires }, { url: "url", id: "id" }],
   ["POST /api/moves", { from: "$dir/t.txt", to: "$dir/renamed.txt" }],
   ["GET $url"],
+  ["POST /api/links/find", { names: ["$dir/renamed.txt"] }],
+  ["PATCH /api/links/$id", { expires }],
+  ["POST /ui/links/renew", { link: "$id", days: 2 }],
   ["DELETE /api/links/$id"],
   ["POST /api/links", { kind: "folder", names: ["$dir/"], crowd: true, expires }, {
     url: "url",

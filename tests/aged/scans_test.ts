@@ -58,7 +58,6 @@ const allowed: readonly (readonly [request: RegExp, query: RegExp, reason: strin
     "a folder's past has no index, and is computed from all of its names",
   ],
   [/sample/, /RecordIndex.all.. of . user /, "a change to an account recomputes all permissions"],
-  [/sample/, /RecordIndex.all.. of . from,to /, "a folder rename sorts all recent renames again"],
 ];
 
 interface Measurement {

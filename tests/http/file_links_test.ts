@@ -54,7 +54,7 @@ Deno.test("a link keeps its version until it expires, is revoked, or the owner p
     await put(bob, { "bob/b": "edited" });
     await bob(`PATCH /api/links/${one.id}`, { body: { expires: Date.now() + 72 * hourMs } });
     const protectedSizes = (name: string) =>
-      pastContentsOf(ports.catalog.getAny(fileKey(name)), Date.now() - ports.keepVersionsMs).map((
+      pastContentsOf(ports.catalog.getAny(fileKey(name)), Date.now() - hourMs).map((
         { size },
       ) => size);
     clock.aheadMs = 12 * hourMs;

@@ -1,4 +1,4 @@
-// Tells people where a renamed file or folder is now. It never reveals a name that they cannot read.
+// Tells people where a renamed file or folder is now. It never reveals a name they cannot read.
 
 import { hasFile, type NameState } from "../../../shared/files/timeline.ts";
 import { timelineOf } from "../../../shared/files/timeline_changes.ts";

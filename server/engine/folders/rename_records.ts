@@ -28,7 +28,7 @@ const shape = v.object({
   to: v.string(),
   targetHeld: v.picklist(targetContents),
   begunAt: v.number(),
-  /** Nodes of 0.6.0 keep this field through later renames, so `begunAt` says which one it is for. */
+  /** Nodes of 0.6.0 keep this field through later renames, so `begunAt` identifies its rename. */
   author: v.optional(v.object({ name: v.string(), begunAt: v.number() })),
   /** The id of the job that runs it, or that ran it last. */
   job: v.optional(v.string()),

@@ -264,7 +264,7 @@ async function working(ports: LinkPorts, links: readonly ListedLink[]): Promise<
   return links.filter(({ id }, at) => rights[at] !== undefined && !gone.has(id));
 }
 
-/** A link that follows a file is listed under the file's current name, if the caller may know it. */
+/** Lists the link to a followed file under its current name, if the caller may know it. */
 async function withCurrentName(
   { files }: LinkPorts,
   { caller, link }: LinkOwner & { readonly link: ListedLink },

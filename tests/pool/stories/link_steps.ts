@@ -4,9 +4,10 @@ import { sendInParts } from "./api_parts.ts";
 import { crowdBytes } from "./crowd_visits.ts";
 import { type Credential, dayMs, endCredentials, endWithin, isAdmin, isLive } from "./model.ts";
 import { copyOf, inherits, may, type Model, owns, parentOf, token } from "./model.ts";
-import { putFile } from "./model_files.ts";
+import { deleteFile, moveFile, putFile } from "./model_files.ts";
 import { allOf, byQuota, filePath, newContent, pickActor, pickFile, pickFolder } from "./step.ts";
 import { type Act, type Actor, pickTarget, type Step, Violation } from "./step.ts";
+import { isCalm } from "./undo_steps.ts";
 import { Visitor } from "./visitor.ts";
 
 /** It outlasts one short jump of time, and no long one. */
@@ -204,4 +205,41 @@ const upload: Step = {
   },
 };
 
-export const linkSteps = [make, shareWithCrowd, end, upload];
+const followFile: Step = {
+  name: "follow a file with a link",
+  weight: 1,
+  plan(model, dice) {
+    const [from] = pickFile(model, dice) ?? [];
+    if (from === undefined || !isCalm(model, from) || model.stoppedNode !== undefined) return;
+    const [to, content] = [`${parentOf(from)}followed-${model.step}.txt`, newContent(model, dice)];
+    const isAllowed = (who: Credential) => may(model, who, "write", parentOf(from)) && !who.folder;
+    const actor = pickActor(model, dice, { ways: ["api"], isAllowed, isFit: isAllowed });
+    return actor && {
+      ...actor,
+      says: `shares ${from} with a link that follows it, and renames, edits and deletes the file`,
+      names: [from, to],
+      outcome: "done",
+      async perform(visitor) {
+        const wish = { names: [from], follow: true, expires: Date.now() + dayMs };
+        const { id, url } = JSON.parse((await visitor.json("POST", "/api/links", wish)).text);
+        const renewed = await visitor.json("PATCH", `/api/links/${id}`, {
+          expires: wish.expires + dayMs,
+        });
+        await visitor.json("POST", "/api/moves", { from, to });
+        await visitor.api("PUT", filePath(to), { body: content });
+        const isCurrent = (await visitor.api("GET", url)).text.trim() === content.id;
+        await visitor.api("DELETE", filePath(to));
+        const isStopped = (await visitor.api("GET", url)).status === 404;
+        const revoked = await visitor.api("DELETE", `/api/links/${id}`);
+        return { ok: renewed.ok && isCurrent && isStopped && revoked.ok };
+      },
+      apply(model) {
+        moveFile(model, { from, to });
+        putFile(model, to, content);
+        deleteFile(model, to);
+      },
+    };
+  },
+};
+
+export const linkSteps = [make, followFile, shareWithCrowd, end, upload];

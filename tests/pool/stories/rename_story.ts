@@ -15,6 +15,8 @@ const renamesPerStory = 40;
 const skewsMs = [0, 5_000, 30_000];
 /** After this pause, every clock has passed the times of all earlier changes. */
 const pauseMs = 40_000;
+/** Keeps a story within the time for which the fixture retains versions. */
+const pausesMax = 20;
 const tops = ["work/", "bob/"];
 const folders = ["work/a/", "work/b/", "work/c/", "work/a/a/", "work/b/a/", "bob/a/", "bob/b/"];
 const fileNames = ["x", "y", "z"];
@@ -52,7 +54,7 @@ export async function tellRenameStory(seed: number): Promise<void> {
         const snapshot = dice.pick("time", story.model.snapshots.keys());
         if (snapshot !== undefined) await checkPast(story, story.model.snapshots[snapshot]);
       } else await changeFile(story, dice);
-      if (!dice.chance("pause", 0.15)) continue;
+      if (!dice.chance("pause", 0.15) || story.model.snapshots.length === pausesMax) continue;
       clock.aheadMs = elapsedMs += pauseMs;
       story.model.takeSnapshot(Date.now());
       told.push(`time ${story.model.snapshots.at(-1)?.at}`);

@@ -87,20 +87,32 @@ const undoOneAuthor: Step = {
       isFit: isAllowed,
     });
     if (attacker?.user === undefined || actor === undefined || model.wasRestored) return;
+    const colleague =
+      model.credentials.find((one) =>
+        one.kind === "key" && isUser(one) && one.user !== attacker.user
+      ) ?? token;
     const isByKey = attacker.kind === "key" && dice.chance("by key", 0.5);
     const [[damaged, good], [edited]] = [first, second];
     const junk = newContent(model, dice);
     const edit = { ...junk, id: `${junk.id}b` };
     return {
       ...actor,
-      says: `undoes what ${attacker.title} did in ${folder}, and keeps the admin's later edit`,
+      says:
+        `undoes what ${attacker.title} did in ${folder}, and keeps an edit by ${colleague.title}`,
       names: [folder],
       outcome: "done",
-      situations: { "undo by a key": isByKey },
+      situations: {
+        "undo by a key": isByKey,
+        "undo keeps another user's edit": colleague !== token,
+      },
       async perform(visitor) {
         const { stage, url, lines } = visitor;
         const at = await momentBetween();
-        const writes = [[attacker, damaged, junk], [attacker, edited, junk], [token, edited, edit]];
+        const writes = [[attacker, damaged, junk], [attacker, edited, junk], [
+          colleague,
+          edited,
+          edit,
+        ]];
         for (const [who, name, body] of writes as [Credential, string, Content][]) {
           const put = await new Visitor(stage, { who, url, lines }).api("PUT", filePath(name), {
             body,
