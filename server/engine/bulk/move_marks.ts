@@ -18,16 +18,22 @@ export interface MoveMarks {
   readonly markedAt: number | undefined;
 }
 
-/** Reads the current state of both markers. */
-export async function readMarks(pool: Pool, { from, to }: Pair): Promise<MoveMarks> {
-  const { items, stale } = await pool.find([from, to]);
-  // For a decomposed name, find() would also return the marker of its composed form.
-  const isExact = !stale && from === from.normalize("NFC");
-  const marks = await Promise.all(
-    [from, to].map((folder) =>
-      isExact ? items.find(({ name }) => name === folder) : currentOf(pool, folder)
-    ),
-  );
+/**
+ * Reads both markers from the refreshed catalog. If either lacks `expectedId`, a quorum decides,
+ * because a job must not abandon its move over a catalog that is incomplete after a crash.
+ */
+export async function readMarks(
+  pool: Pool,
+  { from, to }: Pair,
+  expectedId?: string,
+): Promise<MoveMarks> {
+  const { stale } = await pool.find([]);
+  const marks = await Promise.all([from, to].map(async (folder) => {
+    const known = await pool.peek(folder);
+    const isExpected = expectedId === undefined || known?.headers?.[moveHeader] === expectedId;
+    if (stale || !isExpected) return await currentOf(pool, folder);
+    return known?.name === folder ? known : undefined;
+  }));
   const ids = marks.map((mark) => mark?.headers?.[moveHeader] ?? null);
   const hasBegun = ids[0] !== null && ids[0] === ids[1];
   const [source, target] = marks;

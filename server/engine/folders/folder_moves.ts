@@ -297,7 +297,7 @@ async function activeMove({ work, plan, folder, rename }: Moving): Promise<Move 
   const { pool, tally, ports } = work;
   const { from, to, id, resumesFrom } = folder;
   for (const name of [from, to]) assertMay(ports.caller, "write", name);
-  const { source, target, ids } = await readMarks(pool, folder);
+  const { source, target, ids } = await readMarks(pool, folder, id);
   // A client may have written the new marker again, without the id.
   if (source !== undefined && ids[0] === id && target !== undefined && (ids[1] ?? id) === id) {
     const times: MoveTimes = {

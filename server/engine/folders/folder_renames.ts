@@ -208,8 +208,8 @@ export class FolderRename {
     const begun = await this.#record();
     const { begunAt: lastChangeAt, hasVersions } = await survey(names, [begun.from], () => false);
     const record = { ...begun, movedAt: Math.max(lastChangeAt, await this.#nextTimestamp()) };
-    // The trash of another rename may still have to pass through this folder.
-    const hasTrash = (await names.renames.pending()).length > 1 ||
+    // Unless this is the only pending rename, another one's trash may still pass through here.
+    const hasTrash = (await names.renames.pending()).length !== 1 ||
       hasVersions;
     const trash = hasTrash ? {} : { trashMovedUntil: record.movedAt };
     await noteRename(own, { ...record, ...trash }, { isFinal: true });

@@ -45,7 +45,8 @@ export function routeLinkPage(app: App, ui: Ui): void {
   form("/ui/links", async ({ fields, request }) => {
     const kind = linkKinds.find((one) => one === fields.get("kind")) ?? "files";
     const typed = (fields.get("name") ?? "").trim().replace(/^\/+/, "");
-    const isFile = kind !== "upload" && (await services.pool.find([typed])).items.length > 0;
+    const isFile = kind !== "upload" && !typed.endsWith("/") &&
+      (await services.pool.find([typed])).items.length > 0;
     const names = [isFile ? typed : typed.replace(/\/?$/, "/")];
     const size = { name: "size", min: 1, max: 1e15 };
     const bytesMax = kind === "upload" ? queryInteger(fields.get("size") ?? "", size) : undefined;
