@@ -1,8 +1,8 @@
 // A file's ID survives overwrites, renames, deletion and restore. A copy, or a new file under a
 // reused name, gets a new ID.
 //
-// Invariant: an ID is stored under one name, except between the two writes of a rename. So the
-// tombstone of a renamed file has none, and restoring it creates a new file.
+// Only an unfinished rename or a restored backup gives one ID to two names. The tombstone of a
+// renamed file therefore has no ID, and restoring it creates a new file.
 
 import { sha256Text, toHex } from "../base/hash.ts";
 import type { Cid } from "../base/ids.ts";

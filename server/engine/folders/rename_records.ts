@@ -63,8 +63,8 @@ export const renameRecords = {
 /** A computer that syncs a folder may be switched off for months. */
 const keepMs = 366 * dayMs;
 const checkedForAge = 8;
-/** With these two limits, a record always fits. */
-const [earlierBytesMax, copiedMax] = [24_000, 3_000];
+/** With these limits, a record always fits. */
+const [earlierBytesMax, authorsMax, copiedMax] = [20_000, 20, 3_000];
 /** Where a forgotten rename leads. Otherwise the next folder of that name would get its past. */
 const nowhere = `${renameRecords.folder}forgotten/`;
 
@@ -190,14 +190,16 @@ export async function noteRename(
     const isSame = last?.to === rename.to && last.begunAt === rename.begunAt;
     const all = isSame ? last.earlier ?? [] : movesIn(last);
     let bytes = 0;
-    const dropped = all.findLastIndex((move) =>
-      (bytes += utf8Of(JSON.stringify(move)).length + 1) > earlierBytesMax
+    const dropped = all.findLastIndex(({ to, movedAt }) =>
+      (bytes += utf8Of(JSON.stringify({ to, movedAt })).length + 1) > earlierBytesMax
     );
     return {
       ...rename,
       movedAt: rename.movedAt ?? (isSame ? last.movedAt : undefined),
       copied: rename.copied?.slice(0, copiedMax),
-      earlier: all.slice(dropped + 1),
+      earlier: all.map((move, index) =>
+        index < all.length - authorsMax ? { ...move, by: undefined } : move
+      ).slice(dropped + 1),
       forgottenUntil: all[dropped]?.movedAt ?? last?.forgottenUntil,
       trashMovedUntil: Math.max(rename.trashMovedUntil ?? 0, last?.trashMovedUntil ?? 0),
     };

@@ -142,7 +142,7 @@ const restoreElsewhere: Step = {
     return backup && {
       ...byOperator,
       says: "restores the backup into a new pool",
-      async perform({ stage }) {
+      async perform({ stage, admin: original }) {
         await using pool = await LocalPool.start({ nodes: backup.nodes });
         const admin = new Visitor(stage, { who: token, url: pool.node(0).url });
         const { ok, text } = await admin.cli("backup", "--restore", ...targetOf(model));
@@ -156,6 +156,14 @@ const restoreElsewhere: Step = {
             continue;
           }
           throw new Violation("kept", `the new pool lacks ${name} with ${id}`, admin.lines);
+        }
+        for (const { name, id } of (await surveyFiles(original)).files) {
+          const isUnchanged =
+            model.files.get(name)?.present?.step === backup.files.get(name)?.present?.step;
+          const restored = survey.files.find((file) => file.name === name);
+          if (isUnchanged && restored && restored.id !== id) {
+            throw new Violation("kept", `${name} has another ID in the new pool`);
+          }
         }
         await checkSettings({ admin, model: backup, survey, names: [] });
         return { ok };

@@ -10,7 +10,7 @@ interface Row {
 
 /** The lists of all names, without the marks of folders. */
 export interface Survey {
-  readonly files: readonly (Row & { readonly modifiedAt: number })[];
+  readonly files: readonly (Row & { readonly id: string; readonly modifiedAt: number })[];
   readonly trash: readonly Row[];
   readonly kept: readonly (Row & { readonly id: string })[];
   /** Keys and links, so that a refused request is seen to make and end none. */
