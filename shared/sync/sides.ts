@@ -50,6 +50,8 @@ export interface CommonFile extends Content, FileIdentity {
   readonly isRecent?: boolean | undefined;
   /** Nobody watched the name for a while, so its absence on one side is no deletion. */
   readonly wasIgnored?: boolean | undefined;
+  /** Flushing the local file failed, so its content may exist only in the page cache. */
+  readonly isUnflushed?: boolean | undefined;
 }
 
 /** Why a name, and all below it, is left as it is on both sides. */

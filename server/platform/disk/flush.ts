@@ -7,7 +7,8 @@ import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { forEachConcurrent } from "../work/semaphore.ts";
 import { syncFile, syncFolder } from "../work/system.ts";
 
-const flushesAtOnce = 32;
+/** The number of concurrent fsync calls, each of which holds a file descriptor and a thread. */
+export const flushesAtOnce = 32;
 /**
  * The errors of file systems that do not implement fsync, such as CD-ROMs and some network shares.
  * EROFS is not among them: ext4 returns it after a write error, when the data is lost.

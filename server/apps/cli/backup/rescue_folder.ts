@@ -18,6 +18,8 @@ import { appendSparse } from "../local/sparse_file.ts";
 const linkBytesMax = 4_095;
 /** A small file is read first, and then written under its name, which takes half as long. */
 const smallBytesMax = 64 * 1024;
+/** FAT rounds modification times to this interval. */
+const fatTickMs = 2_000;
 
 /** The temporary name of the item that is being written. */
 export const partFileName = ".skyring-part";
@@ -48,7 +50,8 @@ export async function writeItem(
   const part = join(folder, partFileName);
   const put: Put = (path) => {
     const present = infoAt(path);
-    if (present === undefined || leftovers?.delete(path)) Deno.renameSync(part, path);
+    const isReplaced = present && leftovers?.delete(path) && !mayBeEdited(present, item);
+    if (present === undefined || isReplaced) Deno.renameSync(part, path);
     else if (!present.isDirectory || kind !== "folder") throw new Deno.errors.AlreadyExists(path);
   };
   try {
@@ -60,6 +63,12 @@ export async function writeItem(
   } finally {
     await removeIfThere(part);
   }
+}
+
+/** A rescued file gets its original date, so another date suggests that the user has saved it. */
+function mayBeEdited({ isFile, size, mtime }: Deno.FileInfo, item: RescuedItem): boolean {
+  if (!isFile || size === 0 || item.mtime === undefined) return false;
+  return Math.abs((mtime?.getTime() ?? 0) - item.mtime) > fatTickMs;
 }
 
 function placeItem(

@@ -8,6 +8,7 @@ import { namesIn, removeIfThere } from "../../../platform/disk/durable_file.ts";
 import { flushFiles, flushNames } from "../../../platform/disk/flush.ts";
 import type { Command } from "../base/command.ts";
 import { type ItemContent, partFileName, writeItem } from "./rescue_folder.ts";
+import { someOf } from "../base/question.ts";
 
 /** Flushing files in batches costs a hard disk one journal commit per batch instead of per file. */
 const unflushedMax = 4_096;
@@ -45,6 +46,10 @@ export async function openOutput(command: Command, folder: string): Promise<Resc
       await flushFiles(unflushed);
       await Deno.remove(marker);
       await flushNames([marker]);
+      if (leftovers.size === 0) return;
+      command.terminal.warn(
+        `not verified, because this run did not write them: ${someOf([...leftovers])}`,
+      );
     },
   };
 }

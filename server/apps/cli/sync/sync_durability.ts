@@ -1,22 +1,25 @@
 // Protects the pool from a power failure on the computer that syncs. If the sync state listed a
 // file that the disk then lost, the next pass would upload that loss as an edit or a deletion.
 //
-// Invariant: the saved state describes only local files and deletions that are already durable.
+// Invariant: the saved state describes only durable files and deletions, or marks them unflushed.
 
 import { sha256 } from "../../../../shared/base/hash.ts";
 import { cidOfDigest } from "../../../../shared/blocks/cid.ts";
 import { lostWriteOf } from "../../../../shared/sync/lost_writes.ts";
 import { bare, type CommonFile, type Sides, topOf } from "../../../../shared/sync/sides.ts";
 import { commonOf } from "../../../../shared/sync/sync_plan.ts";
-import { flushContents, flushNames } from "../../../platform/disk/flush.ts";
+import { flushContents, flushesAtOnce, flushNames } from "../../../platform/disk/flush.ts";
 import type { Command } from "../base/command.ts";
 import { someOf } from "../base/question.ts";
 import { pathFinder } from "../local/local_disk.ts";
 import type { SyncState } from "./sync_state.ts";
+import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
+
+type Entry = readonly [name: string, file: CommonFile];
 
 /**
  * Returns a function that flushes the local files whose entries in the state have changed since
- * its previous call. If the disk fails, it drops those entries and throws `disk_failed`.
+ * its previous call. If the disk fails, it marks those entries and throws `disk_failed`.
  */
 export function createStateFlusher(root: string, { common }: SyncState): () => Promise<void> {
   let durable = new Map(common);
@@ -27,15 +30,22 @@ export function createStateFlusher(root: string, { common }: SyncState): () => P
     // The files of a renamed folder have new names, but their content is already durable.
     const byInode = new Map(removed.map(([, file]) => [file.inode, file]));
     const written = changed.filter(([, file]) => !isSameOnDisk(file, byInode.get(file.inode)));
-    try {
-      await flushContents(pathsOf(root, written));
-      await flushNames(pathsOf(root, [...changed, ...removed]));
-    } catch (error) {
-      for (const [name] of changed) common.delete(name);
-      throw error;
-    } finally {
-      durable = new Map(common);
-    }
+    const pathOf = pathFinder(root);
+    const errors: unknown[] = [];
+    const markUnflushed = (entries: readonly Entry[]) => (error: unknown) => {
+      errors.push(error);
+      for (const [name, file] of entries) {
+        common.set(name, { ...file, ctime: undefined, isUnflushed: true });
+      }
+    };
+    await forEachConcurrent(
+      written,
+      flushesAtOnce,
+      (entry) => flushContents(pathsOf([entry], pathOf)).catch(markUnflushed([entry])),
+    );
+    await flushNames(pathsOf([...changed, ...removed], pathOf)).catch(markUnflushed(changed));
+    durable = new Map(common);
+    if (errors.length > 0) throw errors[0];
   };
 }
 
@@ -72,8 +82,7 @@ function isSameOnDisk(file: CommonFile, other: CommonFile | undefined): boolean 
     file.ctime === other.ctime && file.mode === other.mode;
 }
 
-function pathsOf(root: string, entries: readonly [string, CommonFile][]): string[] {
-  const pathOf = pathFinder(root);
+function pathsOf(entries: readonly Entry[], pathOf: (name: string) => string): string[] {
   return entries.flatMap(([name]) => {
     try {
       return [pathOf(bare(name))];

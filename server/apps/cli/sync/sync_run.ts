@@ -177,7 +177,7 @@ async function runWith(
   const restores = new RestoreGuard(command, { ...session, state });
   const run = { command, session, state, seen, restores, save, attempts: new Map() };
   const result = await runRounds({ ...run, startedAt: command.now() }, bootId);
-  const failed = [...result.failed, ...unflushed, ...problems];
+  const failed = [...unflushed, ...result.failed, ...problems];
   return { ...result, failed, remarks: [...remarks, ...result.remarks] };
 }
 

@@ -74,6 +74,7 @@ const fileShape = v.object({
   modifiedAt: number,
   hash: v.optional(v.string()),
   wasIgnored: v.optional(v.boolean()),
+  isUnflushed: v.optional(v.boolean()),
 });
 const windowShape = v.object({
   openedAt: v.number(),

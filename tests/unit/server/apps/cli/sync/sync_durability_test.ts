@@ -17,7 +17,7 @@ Deno.test("sync downloads a file that lost its content, and uploads one that a u
     assert.match(bench.warnings.join("\n"), /^photo lost content without being edited[^\n]*$/);
   }));
 
-Deno.test("sync does not record a file that the disk cannot flush", () =>
+Deno.test("sync rewrites a file that the disk could not flush", () =>
   withVerbs(async (bench) => {
     const one = join(bench.folder, "one");
     change(one, "photo", "photo");
@@ -29,7 +29,6 @@ Deno.test("sync does not record a file that the disk cannot flush", () =>
       const failure = await failureOf(bench, "sync", "--once", "one", "shared");
       assert.match(failure, /Cannot flush .*photo to disk: Input\/output error/);
     });
-    change(one, "photo", undefined);
-    await syncBoth(bench);
+    assert.match((await bench.run("sync", "--once", "one", "shared")).said, /downloaded photo/);
     assert.deepEqual(textsOf(one), { photo: "photo" });
   }));
