@@ -135,6 +135,8 @@ export class NodeSet {
   readonly #stopping = new AbortController();
   #polling: Promise<void> = Promise.resolve();
   #timer: ReturnType<typeof setTimeout> | undefined;
+  /** The request for the node list whose result no round has used yet. */
+  #netmap: Promise<{ readonly learned: Map<string, string> | undefined }> | undefined;
   #turn = 0;
   readonly #earlyUntil = performance.now() + earlyMs;
   #isTold = true;
@@ -191,7 +193,7 @@ export class NodeSet {
       entry.connections.stop();
     }
     await this.#polling;
-    await Promise.all(this.#entries.values().map(({ polling }) => polling));
+    await Promise.all([this.#netmap, ...this.#entries.values().map(({ polling }) => polling)]);
   }
 
   /** Asks every node now. @throws never */
@@ -413,10 +415,19 @@ export class NodeSet {
     leaving.abort();
   }
 
+  /** Reads the node list. A distant node's late response is kept for a later round. */
   async #netmapOf(node: KnownNode): Promise<Map<string, string> | undefined> {
+    this.#netmap ??= this.#fetchNetmap(node).then((learned) => ({ learned }));
+    const result = await within(this.#netmap, this.#lanTimeoutMs);
+    if (result !== undefined) this.#netmap = undefined;
+    return result?.learned;
+  }
+
+  async #fetchNetmap(node: KnownNode): Promise<Map<string, string> | undefined> {
     try {
       const headers = { authorization: `Bearer ${this.#token}` };
-      const response = await this.#fetch(`${node.base}/api/nodes?limit=1000`, headers);
+      const url = `${node.base}/api/nodes?limit=1000`;
+      const response = await this.#fetch(url, headers, node.deadline.allowanceMs);
       const answer = await response.json();
       if (!response.ok) throw new Error(`it responded with status ${response.status}`);
       const { items } = v.parse(netmapSchema, answer);
