@@ -40,3 +40,25 @@ Deno.test("a silent request continues for as long as the node confirms it", asyn
     await server.stop();
   }
 });
+
+Deno.test("a read leaves a node that is responsive but never completes it", async () => {
+  using _timers = shortenLongTimers();
+  let probes = 0;
+  const options = { host: "127.0.0.1", port: 0, log: unreadLog };
+  const stuck = createHttpServer(
+    ({ url }) =>
+      url.endsWith("/health") ? Promise.resolve(Response.json(++probes)) : new Promise(() => {}),
+    options,
+  );
+  const healthy = createHttpServer(() => Promise.resolve(Response.json({ ok: true })), options);
+  const ports = [await stuck.start(), await healthy.start()];
+  try {
+    const connection = connect(ports.map((port) => `http://127.0.0.1:${port}`), {});
+    assert.deepEqual((await connection.askJson("GET", "/a", { insists: true })).value, {
+      ok: true,
+    });
+    assert.equal(probes, 0);
+  } finally {
+    await Promise.all([stuck.stop(), healthy.stop()]);
+  }
+});

@@ -167,8 +167,11 @@ async function askAny(nodes: Nodes, given: Request): Promise<WholeAnswer> {
   let doubt = given.doubt && mayHaveHappened(given.doubt) ? given.doubt : undefined;
   for (;;) {
     let last: Failure | undefined;
-    for (const base of nodes.inOrder(request.except)) {
-      const answer = await askOne(base, request);
+    const bases = nodes.inOrder(request.except);
+    for (const base of bases) {
+      // A node with a hung disk confirms its requests too, and a read is cheap to repeat elsewhere.
+      const mayExtend = !isRead(request) || base === bases.at(-1);
+      const answer = await askOne(base, request, { mayExtend });
       if ("response" in answer) {
         nodes.answered(base);
         return answer;
@@ -197,17 +200,24 @@ interface Failure {
   readonly waitMs: number | undefined;
 }
 
-async function askOne(base: string, request: Request): Promise<WholeAnswer | Failure> {
+/**
+ * With `mayExtend`, the timeout restarts whenever the node confirms that the request is pending.
+ */
+async function askOne(
+  base: string,
+  request: Request,
+  { mayExtend }: { readonly mayExtend: boolean },
+): Promise<WholeAnswer | Failure> {
   const quietMs = request.quietMs ?? (isRead(request) ? readQuietMs : request.body && writeQuietMs);
-  const label = labelRequest(base);
-  const headers = { ...request.headers, ...label.headers };
-  const watch = startWatch(quietMs, request.signal, label.isPending);
+  const label = mayExtend ? labelRequest(base) : undefined;
+  const headers = { ...request.headers, ...label?.headers };
+  const watch = startWatch(quietMs, request.signal, label?.isPending);
   const startedAt = performance.now();
   try {
     const response = await send(base, { ...request, headers }, watch);
     if (response.ok) {
       if (request.isWhole) return { response, bytes: await readBody(response, watch) };
-      probeOfResponse.set(response, label.isPending);
+      if (label) probeOfResponse.set(response, label.isPending);
       return { response, bytes: new Uint8Array() };
     }
     const error = errorOfAnswer(response.status, await response.text());

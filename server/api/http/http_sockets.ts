@@ -27,7 +27,7 @@ export interface HttpSocket extends Connection {
   end(answer: ServerResponse): void;
   /** Whether a request waits for its answer, or for the rest of it. */
   isAnswered(): boolean;
-  /** Whether its request with this client-chosen ID waits for the server, not for the client. */
+  /** Whether a request with this ID is open, and its response is not waiting to be read. */
   isWorkingOn(requestId: string): boolean;
   /** The socket has closed or becomes a WebSocket, which the limits of libp2p count. */
   release(): void;
