@@ -51,7 +51,7 @@ export interface BlockExchange {
       readonly code: "busy" | "unreachable" | "timeout";
     }
   >;
-  /** The round trip to the peer without queueing; undefined until it is measured. */
+  /** The current round trip to a distant or congested peer. Zero on a LAN. */
   roundTripMs?(peer: NodeId): number | undefined;
   /**
    * How long requests to the peer have made no progress, beyond what its round trip explains.

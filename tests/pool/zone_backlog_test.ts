@@ -31,7 +31,7 @@ Deno.test({
     await home.start();
     const bytes = await until("a backlog", async () => await backlog() > 16 * MiB && backlog());
     assert.ok(bytes <= 24 * MiB);
-    await until("the overview", async () => /MB is waiting to be copied/.test(await text("/ui")));
+    await until("the overview", async () => /MB is waiting to be copied/.test(await text("/")));
     await until("the metrics", async () => {
       const metrics = await text("/metrics");
       return /^skyring_zone_backlog_bytes [1-9]/m.test(metrics) &&

@@ -221,11 +221,10 @@ export class BlockDriver implements BlockExchange, TabExchange {
     return haveOutcome(answer);
   }
 
-  roundTripMs(peer: NodeId): number | undefined {
+  roundTripMs(peer: NodeId): number {
     const { streams } = this.#options;
-    const roundTrip = streams.timing.roundTrip(peer);
     // On a busy machine, even the round trip to a local process can be long.
-    return roundTrip?.isDistant && streams.firstHop?.(peer) === undefined ? 0 : roundTrip?.minMs;
+    return streams.firstHop?.(peer) === undefined ? 0 : streams.timing.distanceMs(peer);
   }
 
   stalledMs(peer: NodeId): number | undefined {
@@ -249,7 +248,7 @@ export class BlockDriver implements BlockExchange, TabExchange {
     const move = () => this.#withLink(block, use);
     const hop = this.#tabs.has(peer) ? undefined : this.#options.streams.firstHop?.(peer);
     if (hop === undefined) return move();
-    const roundTripMs = () => this.roundTripMs(hop) ?? 0;
+    const roundTripMs = () => this.#options.streams.timing.roundTrip(hop)?.minMs ?? 0;
     const line = this.#lines.get(hop) ??
       { up: new LineQueue(roundTripMs), down: new LineQueue(roundTripMs) };
     this.#lines.set(hop, line);
