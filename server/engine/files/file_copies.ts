@@ -3,6 +3,7 @@
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
+import { haveCidsMax } from "../../../shared/base/limits.ts";
 import { needOf, storedIdOf } from "../../../shared/blocks/shard_id.ts";
 import { copiesOf } from "../../../shared/replication/shard_rule.ts";
 import { piecesOf } from "../blocks/dag_blocks.ts";
@@ -17,6 +18,8 @@ const countBlocksMax = 20_000;
 const fileBlocksMax = 100_000;
 /** The limit of sections into which a file is divided for the count. */
 const stretchesMax = 48;
+/** A listing shows too few copies rather than wait behind the blocks on a slow connection. */
+const countMsMax = 5_000;
 
 export type FileCopies = CopyCount & { readonly pieces: PiecesInShort };
 
@@ -58,7 +61,8 @@ export async function countFiles(
     }
     spans.push({ from, to: cids.length, leaves });
   }
-  const holders = await holdersOf(ports, cids, { lease: false });
+  const signal = AbortSignal.timeout(countMsMax * Math.ceil(cids.length / haveCidsMax));
+  const holders = await holdersOf(ports, cids, { lease: false, signal });
   const copiesAt = (place: number) =>
     copiesOf({ need: needOf(cids[place] as Cid) }, holders[place]?.length ?? 0);
   return spans.map(({ from, to, leaves }) => ({

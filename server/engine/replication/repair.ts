@@ -171,7 +171,7 @@ export class Repair {
     const places = new Semaphore(() => activity.busy ? repairFetchesBusyMax : repairFetchesMax);
     let room = true;
     const { extra: _tabs, ...members } = this.#options;
-    const pacing = new Map(jobs.map((job) => [job.block.cid, pacingOf(job)]));
+    const pacing = new Map(jobs.map((job) => [job.block.cid, this.#pacingOf(job)]));
     const fetcher = new BlockFetcher(members, { repairOf: (id) => pacing.get(id) });
     const stop = () => void fetcher.stop();
     signal.addEventListener("abort", stop);
@@ -352,6 +352,12 @@ export class Repair {
     this.#budget.take(bytes);
   }
 
+  /** Repair yields to other traffic, unless a block has only one of three or more copies. */
+  #pacingOf({ block, holders, need = 1 }: Job): ExchangeOptions["repair"] {
+    const possible = Math.min(block.replicas, this.#options.ring.placement().members.length);
+    return holders.length <= need && possible > 2 ? undefined : { bytes: block.bytes };
+  }
+
   #sourceOf(holders: readonly NodeId[]): NodeId | undefined {
     const { exchange } = this.#options;
     return fastestSource(holders, {
@@ -366,7 +372,7 @@ export class Repair {
   async #want(peer: NodeId, job: Job, signal: AbortSignal): Promise<Uint8Array | undefined> {
     this.#inFlight.set(peer, (this.#inFlight.get(peer) ?? 0) + 1);
     try {
-      const options = { timeoutMs: wantTimeoutMs, signal, repair: pacingOf(job) };
+      const options = { timeoutMs: wantTimeoutMs, signal, repair: this.#pacingOf(job) };
       const outcome = await this.#options.exchange.want(peer, job.block.cid, options);
       return outcome.ok ? outcome.bytes : undefined;
     } finally {
@@ -410,9 +416,4 @@ export class Repair {
     const left = missing === 0 ? "none wanted" : `${missing} wanted`;
     return `${left}, ${counted(blocks, "block")} (${bytes} bytes) restored`;
   }
-}
-
-/** Repair yields to other traffic, unless a block is down to the last of three or more copies. */
-function pacingOf({ block, holders, need = 1 }: Job): ExchangeOptions["repair"] {
-  return holders.length <= need && block.replicas > 2 ? undefined : { bytes: block.bytes };
 }
