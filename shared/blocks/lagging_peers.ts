@@ -10,6 +10,8 @@ const graceMsMax = 10_000;
 const noiseMs = 15;
 /** A late copy adds one to a peer's score. A timely one subtracts `recovery`. */
 const score = { lagging: 4, max: 6, recovery: 2 } as const;
+/** How long even a copy in a second zone is not awaited after its peer missed a grace period. */
+const missedMs = 30_000;
 
 /** One confirmed copy. All times are milliseconds of one clock. */
 export interface CopyTiming {
@@ -20,23 +22,33 @@ export interface CopyTiming {
   readonly confirmedAt: number;
 }
 
+/** A response that is still pending after a quorum has responded. */
+export interface PendingResponse {
+  readonly now: number;
+  /** How long the quorum took. Peers that share a slow uplink differ by about this much. */
+  readonly quorumMs: number;
+  readonly roundTripMs: number;
+  /** The longest round trip to a member of the quorum. */
+  readonly quorumRoundTripMs: number;
+  /** Whether it would be the first copy in a second zone, which is worth a slow disk's delay. */
+  readonly addsZone: boolean;
+  /** Whether the peer does not own the block, so that repair would not complete its copy. */
+  readonly isStandIn: boolean;
+}
+
 /** What a node has learned from all its writes. No method throws. */
 export class LaggingPeers {
   readonly #scores = new Map<NodeId, { readonly value: number; readonly at: number }>();
+  readonly #missedAt = new Map<NodeId, number>();
 
-  /**
-   * How long to wait for `peer` after a quorum has responded.
-   * @param quorumMs how long the quorum took. Peers that share a slow uplink differ by about this
-   * @param quorumRoundTripMs the longest round trip to a member of the quorum
-   */
-  graceMs(
-    peer: NodeId,
-    { quorumMs, roundTripMs, quorumRoundTripMs }: Readonly<
-      Record<"quorumMs" | "roundTripMs" | "quorumRoundTripMs", number>
-    >,
-  ): number {
+  /** How long to wait for `peer` after the quorum. */
+  graceMs(peer: NodeId, pending: PendingResponse): number {
+    const { now, quorumMs, roundTripMs, quorumRoundTripMs, addsZone, isStandIn } = pending;
     const isDistant = roundTripMs > 2 * quorumRoundTripMs + noiseMs;
-    if (isDistant || (this.#scores.get(peer)?.value ?? 0) >= score.lagging) return 0;
+    if (isDistant && !(addsZone && isStandIn)) return 0;
+    const isLagging = (this.#scores.get(peer)?.value ?? 0) >= score.lagging;
+    const hasMissed = Math.abs(now - (this.#missedAt.get(peer) ?? -Infinity)) < missedMs;
+    if (isLagging && (hasMissed || !addsZone)) return 0;
     return Math.min(graceMsMax, Math.max(graceMsMin, quorumMs));
   }
 
@@ -57,5 +69,6 @@ export class LaggingPeers {
   /** Records that a write waited for the peer's whole grace period in vain. */
   missed(peer: NodeId, now: number): void {
     this.#scores.set(peer, { value: score.lagging, at: now });
+    this.#missedAt.set(peer, now);
   }
 }

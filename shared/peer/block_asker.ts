@@ -153,6 +153,11 @@ export class BlockAsker {
     return this.#asks.size;
   }
 
+  /** False for releases up to 0.6.0, which are silent while they receive a block. */
+  get reportsProgress(): boolean {
+    return this.#reportsProgress;
+  }
+
   /** How long requests have been pending without progress. */
   get stalledMs(): number {
     if (this.#asks.size === 0) return 0;

@@ -1,6 +1,6 @@
 // Limits the repair bytes in flight from one peer, so that repair adds little queueing delay. It
 // fills an idle connection. When other traffic builds a queue, response times rise and the window
-// shrinks, leaving the connection to that traffic. It never reaches zero, so repair always ends.
+// shrinks, leaving the connection to that traffic. It never reaches zero, so repair completes.
 // Source: LEDBAT, RFC 6817, with round trips in place of one-way delays.
 
 import { creditWindowBytes, KiB } from "../base/limits.ts";

@@ -228,8 +228,12 @@ export class BlockDriver implements BlockExchange, TabExchange {
   }
 
   stalledMs(peer: NodeId): number | undefined {
-    const stalledMs = this.#links.peek(peer)?.stalledMs;
-    return stalledMs && Math.max(0, stalledMs - this.#options.streams.timing.allowanceMs(peer));
+    const { timing } = this.#options.streams;
+    const link = this.#links.peek(peer);
+    if (link === undefined) return undefined;
+    const mayBeReceiving = !link.reportsProgress && timing.distanceMs(peer) > 0;
+    if (mayBeReceiving && !timing.isStalled(peer, 0)) return 0;
+    return Math.max(0, link.stalledMs - timing.allowanceMs(peer));
   }
 
   rating(peer: NodeId): ReturnType<BlockExchange["rating"]> {

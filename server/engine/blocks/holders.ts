@@ -152,7 +152,7 @@ async function askPeer(
     const asked = untilAborted(exchange.have(peer, cids, options), signal);
     const answer = await whileUsable(ring, peer, asked);
     if (answer?.ok) return answer.held;
-    // A lease waits for the disk, so a peer that is busy with leases gets the time of a slow disk.
+    // A lease waits for the disk, so a peer that is busy with leases gets the longer timeout.
     const busyMsMax = lease ? livePeerTimeouts * timeoutMs : timeoutMs;
     if (answer?.code !== "busy" || busyMs + pause >= busyMsMax) return undefined;
     busyMs += pause;

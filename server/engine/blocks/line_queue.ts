@@ -118,7 +118,7 @@ export class LineQueue {
     return turn.ticket;
   }
 
-  /** Starts what may start. Behind a relay, a peer that must wait does not block the others. */
+  /** Starts the blocks that fit the window. A relayed peer that must wait blocks no other peer. */
   #next(): void {
     clearTimeout(this.#timer);
     const waits = new Map<NodeId, number>();

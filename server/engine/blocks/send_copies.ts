@@ -248,16 +248,37 @@ export class SentCopies {
         this.#ledger.confirm(row, peer);
         this.#checkQuorum(attempt);
       };
-      const copy = { peer, round, block: { ...block, bytes }, isReplaceable, onStored };
-      const outcome = await this.#lanes.send(copy);
+      const isStandIn = !this.#isOwner(peer, block.cid);
+      const addsZone = () => this.#addsZone(peer, row);
+      const outcome = await this.#lanes.send({
+        peer,
+        round,
+        block: { ...block, bytes },
+        isStandIn,
+        addsZone,
+        isReplaceable,
+        onStored,
+      });
       if (outcome !== "stored") isFree = isCoded;
-      if (outcome !== "failed") break;
+      // Only an owner fetches a deferred copy by repair.
+      if (outcome === "stored" || outcome === "deferred" && !isStandIn) break;
     }
     return isFree;
   }
 
   #isDeferredOwner(peer: NodeId, cid: Cid): boolean {
-    if (!this.#stragglers.deferred.has(peer)) return false;
+    return this.#stragglers.deferred.has(peer) && this.#isOwner(peer, cid);
+  }
+
+  #addsZone(peer: NodeId, row: number): boolean {
+    const { members } = this.#ports.ring.placement();
+    const zones = new Set(
+      members.filter(({ id }) => this.#ledger.has(row, id)).map(({ zone }) => zone),
+    );
+    return zones.size === 1 && members.some(({ id, zone }) => id === peer && !zones.has(zone));
+  }
+
+  #isOwner(peer: NodeId, cid: Cid): boolean {
     const place = { slot: slotOfCid(cid), replicas: holdersWanted(cid, this.#options.replicas) };
     return this.#ports.ring.placement().isOwner(peer, place);
   }
@@ -272,7 +293,7 @@ export class SentCopies {
     return waitsForAll ? need + replicas - 1 : holdersQuorum({ need, replicas });
   }
 
-  /** So that no single machine has all copies of a new block. @returns as #sendOne() */
+  /** Sends one more copy if stand-ins have put all copies in one zone. @returns as #sendOne() */
   #toSecondZone(attempt: Attempt): Promise<boolean> | boolean {
     const { row, block: { cid } } = attempt;
     const { replicas } = this.#options;
@@ -353,12 +374,19 @@ export class SentCopies {
     }
   }
 
-  /** Above the quorum, the copies that were left to repair count towards `needed`. */
+  /** Above the quorum, the copies that owners will fetch by repair count towards `needed`. */
   #isWeak(row: number, needed: number): boolean {
     const count = this.#ledger.countOf(row);
     if (count >= needed) return false;
-    const deferred = [...this.#stragglers.deferred].filter((id) => !this.#ledger.has(row, id));
-    return count < this.#quorum(this.#ledger.needAt(row)) || count + deferred.length < needed;
+    if (count < this.#quorum(this.#ledger.needAt(row))) return true;
+    const { ring } = this.#ports;
+    const cid = this.#ledger.cidAt(row);
+    const { deferred } = this.#stragglers;
+    const lacking = [...deferred].filter((id) => !this.#ledger.has(row, id));
+    if (count + lacking.filter((id) => this.#isOwner(id, cid)).length >= needed) return false;
+    // A slow stand-in would only be deferred again.
+    return lacking.length === 0 ||
+      targetsOf(ring, cid).some((id) => !deferred.has(id) && this.#mayGet(id, row));
   }
 
   /** Fetches and sends again all blocks with too few holders. */

@@ -26,6 +26,10 @@ export interface RoundRequest {
   readonly peer: NodeId;
   readonly round: Round;
   readonly isReplaceable: () => boolean;
+  /** Whether the request stores a copy on a node that does not own the block. */
+  readonly isStandIn?: boolean;
+  /** Whether it stores a copy in another zone, while all confirmed copies share one. */
+  readonly addsZone?: () => boolean;
   /** Since when the peer has rejected this request as busy, which is not progress. */
   busySince?: number;
 }
@@ -80,7 +84,8 @@ export class Stragglers {
     },
   ): Promise<ReadonlyMap<NodeId, T>> {
     const round: Round = { startedAt: this.#ports.clock.now() };
-    const isReplaceable = () => round.quorum !== undefined;
+    // A peer that is slow to respond still has its blocks. Replacing it would resend them all.
+    const isReplaceable = () => false;
     const responses = new Map<NodeId, T>();
     await Promise.all(peers.map(async (peer) => {
       const response = await this.wait({ peer, round, isReplaceable }, ask(peer));
@@ -122,6 +127,9 @@ export class Stragglers {
     const { peer, round: { quorum, startedAt }, isReplaceable, busySince } = wait.request;
     const now = this.#ports.clock.now();
     const graceMs = quorum === undefined ? Infinity : this.#lagging.graceMs(peer, {
+      now,
+      addsZone: wait.request.addsZone?.() ?? false,
+      isStandIn: wait.request.isStandIn ?? false,
       quorumMs: quorum.at - startedAt,
       roundTripMs: this.#roundTripMs(peer),
       quorumRoundTripMs: quorum.roundTripMs,

@@ -68,6 +68,8 @@ const everyMs = 2_000;
 /** While nothing is wanted. The next wanted block wakes the loop. */
 const restMs = 60_000;
 const wantTimeoutMs = 15_000;
+/** After this time, repair looks up the holders again: other blocks may have become urgent. */
+const windowMsMax = 60_000;
 /** Asking all tabs is costly, and a lost block mostly stays lost. */
 const rescueAgainMs = 60_000;
 /** Tabs may be silent, and other blocks wait for the next window. */
@@ -151,7 +153,7 @@ export class Repair {
   }
 
   async #fetchWindow(blocks: readonly WantedBlock[], signal: AbortSignal): Promise<void> {
-    const { ring, store, activity, writable } = this.#options;
+    const { ring, store, activity, writable, clock } = this.#options;
     const cids = blocks.map(({ cid }) => cid);
     const { holders, silent } = await searchHolders(this.#options, cids, { lease: false, signal });
     await this.#options.incoming?.settled(signal);
@@ -168,6 +170,7 @@ export class Repair {
       if (others.length >= need && !replaces) jobs.push({ block, holders: others, need });
       else if (this.#isMissing(block)) orphans.push(block);
     });
+    const endsAt = clock.now() + windowMsMax;
     const places = new Semaphore(() => activity.busy ? repairFetchesBusyMax : repairFetchesMax);
     let room = true;
     const { extra: _tabs, ...members } = this.#options;
@@ -179,7 +182,7 @@ export class Repair {
       await forEachConcurrent(rarestFirst(jobs), repairFetchesMax, async (job) => {
         const release = await places.take();
         try {
-          if (!room || signal.aborted || !writable()) return;
+          if (!room || signal.aborted || !writable() || clock.now() > endsAt) return;
           const work = isShardId(job.block.cid)
             ? this.#rebuild(job, { fetcher, orphans, signal })
             : this.#fetch(job, signal);
@@ -354,8 +357,10 @@ export class Repair {
 
   /** Repair yields to other traffic, unless a block has only one of three or more copies. */
   #pacingOf({ block, holders, need = 1 }: Job): ExchangeOptions["repair"] {
-    const possible = Math.min(block.replicas, this.#options.ring.placement().members.length);
-    return holders.length <= need && possible > 2 ? undefined : { bytes: block.bytes };
+    const { ring } = this.#options;
+    const usable = holders.filter((id) => ring.isUsable(id));
+    const possible = Math.min(block.replicas, ring.placement().members.length);
+    return usable.length <= need && possible > 2 ? undefined : { bytes: block.bytes };
   }
 
   #sourceOf(holders: readonly NodeId[]): NodeId | undefined {

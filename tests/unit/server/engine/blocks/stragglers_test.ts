@@ -5,6 +5,7 @@ import type { NodeId } from "../../../../../shared/base/ids.ts";
 import { MiB } from "../../../../../shared/base/limits.ts";
 import { LaggingPeers } from "../../../../../shared/blocks/lagging_peers.ts";
 import type { BlockExchange } from "../../../../../shared/peer/block_exchange.ts";
+import { slotOfCid } from "../../../../../shared/ring/slot.ts";
 import { linkContent } from "../../../../../server/engine/blocks/link.ts";
 import { pushBytes } from "../../../../../server/engine/blocks/push.ts";
 import { Stragglers } from "../../../../../server/engine/blocks/stragglers.ts";
@@ -19,8 +20,8 @@ interface Path {
 }
 
 /** A pool in which node 0 reaches each other node over one of `paths`. */
-function poolWith(clock: Clock, paths: readonly Path[]) {
-  const pool = createTestPool({ nodes: paths.length + 1, clock, coded: true });
+function poolWith(clock: Clock, paths: readonly Path[], zones = paths.length + 1) {
+  const pool = createTestPool({ nodes: paths.length + 1, zones, clock, coded: true });
   const direct = pool.ports(0).exchange;
   const pathOf = (peer: NodeId) => paths[pool.nodes.findIndex(({ id }) => id === peer) - 1] ?? {};
   const delay = (peer: NodeId) => clock.sleep(pathOf(peer).responseMs ?? 1);
@@ -100,6 +101,36 @@ Deno.test("a stand-in replaces a frozen peer within seconds", () =>
     const { write } = poolWith(clock, [{}, {}, { responseMs: 1e6, isSilent: true }]);
     const { least, ms } = await write(MiB - 1);
     assert.ok(least === 3 && ms <= 2_300, `${least} copies after ${ms} ms`);
+  }));
+
+Deno.test("a write waits for a slow disk nearby that holds its only copy in a second zone", () =>
+  inVirtualTime(async (clock) => {
+    const { write } = poolWith(clock, [{ responseMs: 200 }, {}], 2);
+    for (let count = 0; count < 10; count++) assert.equal((await write(100)).zones, 2);
+  }));
+
+Deno.test("a rename sends nothing again when one holder's disk pauses", () =>
+  inVirtualTime(async (clock) => {
+    const pausing: Path = { isSilent: true };
+    const { pool, ports, write } = poolWith(clock, [{}, {}, pausing]);
+    const { root: cid } = await write(MiB - 1);
+    pausing.responseMs = 5_000;
+    await linkContent(ports, { cid, replicas: 3 });
+    assert.equal(pool.nodes.reduce((sum, { store }) => sum + store.use().blocks, 0), 3 * 5);
+  }));
+
+Deno.test("a nearby stand-in replaces an offline owner if the first stand-in is distant", () =>
+  inVirtualTime(async (clock) => {
+    const { pool, ports, write } = poolWith(clock, [{}, {}, {}, {
+      responseMs: 900,
+      roundTripMs: 100,
+    }]);
+    pool.node(1).manner = "dead";
+    for (let count = 0; count < 30; count++) {
+      const { root, least } = await write(100);
+      const owners = ports.ring.placement().ownersOf(slotOfCid(root), 3);
+      assert.equal(least, owners.includes(pool.node(4).id) ? 2 : 3);
+    }
   }));
 
 Deno.test("Stragglers does not count a pause of this process against a peer", async () => {

@@ -2,6 +2,7 @@
 // of them stopped in the middle of a pull.
 
 import assert from "node:assert/strict";
+import { LaggingPeers } from "../../../../../shared/blocks/lagging_peers.ts";
 import type { Cid } from "../../../../../shared/base/ids.ts";
 import { createMemoryStore } from "../../../shared/blocks/memory_store.ts";
 import { placement } from "../../../../../shared/ring/placement.ts";
@@ -53,9 +54,10 @@ Deno.test("pushBytes() and openDag() work over libp2p, also when a holder stops 
     };
     const content = testBytes(48 * MiB + 11);
     const pushAt = performance.now();
-    const result = await pushBytes(portsOf(0), pieces(content));
-    assert.ok(result.least >= 2);
-    assert.deepEqual([result.zones, result.blocks], [result.least, 49]);
+    // These nodes run no repair, so the upload waits for the third copy even on a loaded machine.
+    const lagging = Object.assign(new LaggingPeers(), { graceMs: () => Infinity });
+    const result = await pushBytes({ ...portsOf(0), lagging }, pieces(content));
+    assert.deepEqual([result.least, result.zones, result.blocks], [3, 3, 49]);
     const pullAt = performance.now();
     const file = await openDag(portsOf(3), result.root);
     const parts: Uint8Array[] = [];
