@@ -275,7 +275,7 @@ function wholePoolServices(
       ...ports,
       self: asNodeId(node.id),
       signingKey: () => new Uint8Array(32).fill(7),
-      isOffline: () => true,
+      offlineSince: () => 0,
       readPeer: () => Promise.reject(new SkyringError("unreachable", "Cannot dial: no network")),
     }),
     fileIndex: ports.catalog.index,

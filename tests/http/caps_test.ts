@@ -1,9 +1,10 @@
-// Expired and deleted things do not count toward a limit, and a refusal names the remedy.
+// Expired and deleted things do not count toward a limit, a refusal names the remedy, and a partial
+// result says that it is partial.
 
 import assert from "node:assert/strict";
 import { withOffice } from "./office.ts";
 import { MovedClock } from "../pool/stories/moved_clock.ts";
-import type { Ask } from "./team.ts";
+import { type Ask, withTeam } from "./team.ts";
 
 Deno.test("a new share replaces one whose folder has left the trash, and no other", () =>
   withOffice(async ({ bob, carl, anna, order }) => {
@@ -41,3 +42,13 @@ Deno.test("expired keys do not prevent a new one", async () => {
     assert.equal((await anna("GET /api/users/anna/keys")).json.items.length, 2);
   });
 });
+
+Deno.test("an incomplete trash is neither restored nor reported as emptied", () =>
+  withTeam(async ({ admin }) => {
+    await admin("PUT /api/files/a", { body: "a" });
+    await admin("DELETE /api/files/a");
+    assert.equal((await admin("POST /api/trash")).status, 503);
+    assert.equal((await admin("GET /api/trash")).json.items.length, 1);
+    assert.equal((await admin("DELETE /api/trash")).status, 503);
+    assert.deepEqual((await admin("GET /api/trash")).json.items, [], "the space is still freed");
+  }, { freshCatalog: () => Promise.resolve(false) }));

@@ -5,6 +5,10 @@ import { ChangeFeed } from "../../server/engine/changes/change_feed.ts";
 import type { ChangePage } from "../../web/client/changes.ts";
 import { rename, withOffice } from "./office.ts";
 import type { Ask } from "./team.ts";
+import { SkyringError } from "../../shared/base/errors.ts";
+import { asNodeId } from "../../shared/base/ids.ts";
+import { tokenHolder } from "../../shared/people/rights.ts";
+import { createPoolPorts } from "../unit/server/engine/files/real_pool.ts";
 
 /** Returns a function that reads the changes since its previous call. */
 async function follow(ask: Ask, query = ""): Promise<() => Promise<ChangePage>> {
@@ -95,3 +99,32 @@ Deno.test("a long poll ends with a visible change, a changed share or a revoked 
     await order(`DELETE /api/users/anna/keys/${anna.key.id}`);
     assert.equal((await poll.response).status, 401);
   }));
+
+Deno.test("a cursor expires only after its issuer has been unreachable for two minutes", async () => {
+  const state = { now: 1e12, offlineSince: undefined as number | undefined };
+  const feedOf = (self: string) =>
+    new ChangeFeed({
+      ...createPoolPorts(() => state.now),
+      self: asNodeId(self),
+      signingKey: () => new Uint8Array(32),
+      offlineSince: () => state.offlineSince,
+      readPeer: () => Promise.reject(new SkyringError("timeout", "Cannot read: no response")),
+    });
+  const query = {
+    prefix: "",
+    cursor: undefined,
+    limit: 1,
+    waitMs: 0,
+    signal: new AbortController().signal,
+  };
+  const [{ cursor }, other] = [await feedOf("a").read(tokenHolder, query), feedOf("b")];
+  const failsAfter = (seconds: number, code: string) => {
+    state.now += seconds * 1_000;
+    return assert.rejects(other.read(tokenHolder, { ...query, cursor }), { code });
+  };
+  for (const seconds of [0, 3_600, 60]) await failsAfter(seconds, "not_ready");
+  await failsAfter(60, "cursor_expired");
+  state.offlineSince = state.now;
+  await failsAfter(119, "not_ready");
+  await failsAfter(1, "cursor_expired");
+});

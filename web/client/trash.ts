@@ -8,6 +8,7 @@ import type { CallOptions, Connection } from "./connection.ts";
 import type { NameCipher } from "./hidden_names.ts";
 import { pagesOf } from "./pages.ts";
 import { type DeletedFile, readDeleted, readTrashChange, type TrashChange } from "./past_files.ts";
+import { type Doubts, doubtsOf } from "./file_info.ts";
 
 /** Files that one request changes: it then ends within seconds. */
 const filesAtOnce = 200;
@@ -39,10 +40,14 @@ export class Trash {
   }
 
   /** Deleted files whose names begin with `prefix`, the last deleted first. */
-  async *list(prefix = "", call: CallOptions = {}): AsyncGenerator<DeletedFile> {
+  async *list(
+    prefix = "",
+    { onDoubts, ...call }: CallOptions & { readonly onDoubts?: (doubts: Doubts) => void } = {},
+  ): AsyncGenerator<DeletedFile> {
     const names = await this.#names();
     const query = { prefix: hiddenPrefix(names, prefix) };
     for await (const page of pagesOf(this.#connection, "/api/trash", { ...call, query })) {
+      onDoubts?.(doubtsOf(page.headers));
       for (const file of page.items.map(readDeleted)) {
         const name = names === undefined ? file.name : names.show(file.name);
         if (name?.startsWith(prefix)) yield { ...file, name };

@@ -30,6 +30,7 @@ import type { RecordKey } from "../../../shared/consensus/value.ts";
 import { unlessStalled } from "../../platform/net/timing_driver.ts";
 import { type IndexFile, indexFileName } from "../../engine/file_index/file_index.ts";
 import { cutoffsOf } from "../../engine/files/past_files.ts";
+import { openSweepFile } from "../../engine/names/sweep_file.ts";
 
 const catalogChannel = {
   messageBytesMax: recordMessageBytesMax,
@@ -82,7 +83,8 @@ export async function makeCatalog(options: EngineParts): Promise<NodeCatalog> {
     mayVote: options.disk.check.mayVote,
     read: (key) => records.read(key, { settle: true }),
   });
-  await recovery.prepare(options.disk.runs);
+  const sweepFile = await openSweepFile({ folder: options.seat.lock.folder, ...options.disk.runs });
+  await recovery.prepare({ ...options.disk.runs, unswept: sweepFile.rows });
   const offered: CatalogSyncOptions["offered"] = (key) => offers.left(key);
   const sync = makeSync(options, { catalog, channel, settle, recovery, offered });
   const offers = makeOffers(options, { catalog, sync });

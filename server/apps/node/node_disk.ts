@@ -72,8 +72,6 @@ export interface NodeDisk {
     readonly previous: string;
     /** The previous run, if the database is exactly as that run left it. */
     readonly last: LastRun | undefined;
-    /** Whether the previous run also shut down cleanly. */
-    readonly wasClean: boolean;
   };
   stop(): Promise<void>;
 }
@@ -198,7 +196,7 @@ async function openFiles(options: NodeDiskOptions): Promise<NodeDisk> {
       await database.stop();
       await opened.stopped();
     };
-    const runs = { run, last, previous: runName(id, starts), wasClean: !!last && !wasUnclean };
+    const runs = { run, last, previous: runName(id, starts) };
     return { database, blocks, buffers, identity, returns, brake, check, awake, runs, stop };
   } catch (error) {
     await database.stop();

@@ -169,8 +169,19 @@ async function makeChangeFeed(
   const source = { ...names, changeLog: new ChangeLog(disk.database, disk.runs) };
   await source.changeLog.start();
   const readPeer = connectChangeChannel(host.channel("changes", changeChannelLimits), source);
-  const isOffline = (node: NodeId): boolean => isGone(netmap.stateOf(node));
-  return new ChangeFeed({ ...source, self, isOffline, readPeer, signingKey: shareKey });
+  const offlineSince = (node: NodeId): number | undefined => {
+    if (!netmap.roster()?.members.some(({ id }) => id === node)) return 0;
+    if (!isGone(netmap.stateOf(node))) return undefined;
+    return netmap.snapshot().find(({ id }) => id === node)?.lastSeenAt ?? 0;
+  };
+  return new ChangeFeed({
+    ...source,
+    self,
+    offlineSince,
+    now: Date.now,
+    readPeer,
+    signingKey: shareKey,
+  });
 }
 
 function makeLinks(

@@ -13,6 +13,7 @@ import { nameTaken } from "./file_transfer.ts";
 import { assertMay } from "../people/guarded_pool.ts";
 import { purgeFiles, type Purger } from "./purges.ts";
 import { changeEach, isCounted, type Work } from "./work.ts";
+import { requireWhole } from "../files/pool_reads.ts";
 
 /** What to do with which page. */
 export interface TrashPageChange extends TrashSelection {
@@ -54,7 +55,7 @@ export async function changeTrashPage(
 ): Promise<TrashCursor | null> {
   const { kind, prefix, purger, obeysHolds, after, onTaken, isLater, isWithheld } = change;
   const { pool, tally, signal, pageSize: limit } = work;
-  const { items, next } = await pool.deleted({ prefix, limit, after, fresh: true });
+  const { items, next, stale = false } = await pool.deleted({ prefix, limit, after, fresh: true });
   const restore = async ({ name, cid }: DeletedFile): Promise<boolean> => {
     try {
       await pool.restore(name, { cid }, { condition: { kind: "absent" }, signal });
@@ -78,9 +79,12 @@ export async function changeTrashPage(
     const files = due.filter((file) => mayPurge(caller, file))
       .map(({ name, size, deletedAt }) => ({ name, size, until: deletedAt }));
     await purgeFiles(work, { purger, prefix, files, obeysHolds });
+    // This comes after the purge, so that an incomplete listing still frees what it can.
+    requireWhole({ stale });
     tally.foreign = (tally.foreign ?? 0) + due.length - files.length;
     return next;
   }
+  requireWhole({ stale });
   await changeEach(work, due, async (file) => {
     if (await isWithheld?.(file) || !await restore(file)) return;
     // "Undo" compares its count with that of the deletion, which leaves out folder markers.

@@ -32,7 +32,9 @@ export interface ChangeFeedPorts extends ChangeSourcePorts {
   readonly self: NodeId;
   readonly catalog: ChangeSourcePorts["catalog"] & Pick<Catalog, "onChange">;
   readonly readPeer: ReadPeerChanges;
-  readonly isOffline: (node: NodeId) => boolean;
+  /** When an offline node was last seen: 0 if it has left the pool, undefined if it is online. */
+  readonly offlineSince: (node: NodeId) => number | undefined;
+  readonly now: () => number;
   /** A secret that all nodes of the pool share. */
   readonly signingKey: () => Uint8Array;
 }
@@ -58,10 +60,15 @@ interface Poll {
   wake: AbortController;
 }
 
+/** Longer than a restart or a disk stall, which must not make every client list again. */
+const outageMsMax = 120_000;
+
 /** The feed of one node. */
 export class ChangeFeed {
   readonly #ports: ChangeFeedPorts;
   readonly #polls = new Set<Poll>();
+  /** The first and the latest of each peer's consecutive failures. */
+  readonly #failures = new Map<NodeId, { readonly firstAt: number; readonly lastAt: number }>();
   #isStopped = false;
 
   constructor(ports: ChangeFeedPorts) {
@@ -131,16 +138,26 @@ export class ChangeFeed {
     request: SourceRequest,
     signal: AbortSignal,
   ): Promise<SourcePage | null> {
-    const { isOffline, readPeer, freshCatalog } = this.#ports;
-    try {
-      if (!isOffline(node)) return await readPeer(node, request, signal);
-    } catch (error) {
-      if (!hasCode(error, "unreachable", "timeout")) throw error;
+    const { offlineSince, readPeer, freshCatalog, now } = this.#ports;
+    let since = offlineSince(node);
+    if (since === undefined) {
+      try {
+        const page = await readPeer(node, request, signal);
+        this.#failures.delete(node);
+        return page;
+      } catch (error) {
+        if (!hasCode(error, "unreachable", "timeout")) throw error;
+      }
+      // An online node can fail indefinitely, for example after a downgrade.
+      const earlier = this.#failures.get(node);
+      since = earlier && now() - earlier.lastAt < outageMsMax ? earlier.firstAt : now();
+      this.#failures.set(node, { firstAt: since, lastAt: now() });
     }
     // If this node is the one that is cut off, listing again would not help the client.
-    if (await freshCatalog()) throw cursorExpired("node");
-    const text = "Cannot read changes: too few nodes are responding";
-    throw new SkyringError("no_quorum", text, { retriable: true });
+    if (now() - since >= outageMsMax && await freshCatalog()) throw cursorExpired("node");
+    const text =
+      "Cannot read changes: the node that issued the cursor is not responding; try again";
+    throw new SkyringError("not_ready", text, { retriable: true });
   }
 }
 

@@ -15,6 +15,7 @@ import { scanCatalog } from "../names/catalog_scan.ts";
 import type { FolderPorts } from "./attachments.ts";
 import { type FolderWork, type OperationKind, type Plan, shownNames } from "./operation_kind.ts";
 import { assertNoObstacles, RestoreAccess } from "./restore_access.ts";
+import { requireWhole } from "../files/pool_reads.ts";
 
 /** Which part of the trash to restore, or to delete permanently. */
 export interface TrashRequest extends TrashSelection {
@@ -41,7 +42,12 @@ function trashKind(verb: string): TrashKind {
     verb,
     async plan({ ports, ports: { pool }, names }, request) {
       const { kind, prefix, picks, since, by, includesVersions } = request;
-      const { items: [last] } = await pool.deleted({ prefix, limit: 1, fresh: true });
+      const { items: [last], stale = false } = await pool.deleted({
+        prefix,
+        limit: 1,
+        fresh: true,
+      });
+      if (kind === "restore") requireWhole({ stale });
       if (kind === "restore" && !request.isConfirmed) {
         assertNoObstacles("these files", await findObstacles(ports, request));
       }

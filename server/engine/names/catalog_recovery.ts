@@ -19,6 +19,7 @@ import type { StepReport, Workers } from "../../platform/work/workers.ts";
 import { readRegisterPage } from "../consensus/committed_rows.ts";
 import type { Catalog } from "./catalog.ts";
 import { claimVoteLog, readVoteLogRun, readVotePage } from "./vote_log.ts";
+import type { RegisterHead } from "../consensus/written_rows.ts";
 
 export interface CatalogRecoveryOptions {
   readonly database: Database;
@@ -59,15 +60,17 @@ export class CatalogRecovery {
    * @throws as Database.read() and write()
    */
   async prepare(
-    { run, previous, wasClean }: {
+    { run, previous, unswept }: {
       readonly run: string;
       readonly previous: string;
-      readonly wasClean: boolean;
+      /** The registers that the previous run left unchecked, if it saved them at a clean stop. */
+      readonly unswept: readonly RegisterHead[] | undefined;
     },
   ): Promise<void> {
     const { database } = this.#options;
-    const isLogReliable = wasClean || readVoteLogRun(database) === previous;
-    const readPage = isLogReliable ? readVotePage : readRegisterPage;
+    const isLogReliable = readVoteLogRun(database) === previous;
+    const readUnlogged = unswept ? () => ({ rows: unswept, next: undefined }) : readRegisterPage;
+    const readPage = isLogReliable ? readVotePage : readUnlogged;
     const compare = (after: number): number | undefined => {
       const { rows, next } = readPage(database, { after, limit: pageRows });
       for (const { key: register, version } of rows) {

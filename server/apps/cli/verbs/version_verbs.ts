@@ -191,7 +191,10 @@ async function trash(command: Command): Promise<ExitCode | void> {
     const isFile = folder !== "" && !await hasDeleted(client, folder);
     return isFile ? await restore(command) : await restoreBelow(command, folder);
   }
-  const deleted = await Array.fromAsync(client.files.trash.list(folder));
+  const onDoubts = ({ stale }: { readonly stale: boolean }): void => {
+    if (stale) terminal.warn("some nodes are not responding, so this list may be incomplete");
+  };
+  const deleted = await Array.fromAsync(client.files.trash.list(folder, { onDoubts }));
   const rows = deleted.map((file) => [
     formatSize(file.size),
     timeBy(file.deletedAt, file.deletedBy),
