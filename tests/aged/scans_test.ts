@@ -23,44 +23,45 @@ const small: Age = { files: 1_200, deleted: 600, links: 120, renames: 20, users:
 const slowPages = /^\/ui\/(past|part\/times|undo)$/;
 const isGrowth = (rows: number, before: number) => rows > 1.5 * before + 60;
 
-/** Reads that may grow with the pool: the request, the query, the reason, and any bound. */
-const allowed:
-  readonly (readonly [request: RegExp, query: RegExp, reason: string, rowsMax?: number])[] = [
-    [
-      /^(S3 GET \/|POST \/ui\/access|GET \/\w+\/(access|audit\/export|buckets|users|people)) .*boss/,
-      /./,
-      "it returns a row for each account, key, bucket or audit entry",
-      8 * 10 * small.users,
-    ],
-    [
-      /^GET \/ui\/(part\/)?files (without|for a file).* boss/,
-      /getAny|FROM folders|RecordIndex.below/,
-      "an admin's top folder has a row for each home folder, up to a page",
-    ],
-    [
-      /^GET \/ui\/(part\/)?recent /,
-      /FROM folders .*LIMIT 100/,
-      "the small pool does not reach the limit",
-    ],
-    [
-      /files for a long folder/,
-      /FROM names .*OFFSET/,
-      "the sample that detects an album has a bounded offset",
-    ],
-    [
-      /^POST \/ui\/trash\/empty .* anna/,
-      /FROM catalog WHERE .kind, name. >/,
-      "the first purge after a start checks its top folder for a mass change",
-    ],
-    [/ for a search /, /json_group_array/, "the small pool does not fill the search's first batch"],
-    [/^GET \/api\/folders for a large/, /RecordIndex.below/, "it returns every link in the folder"],
-    [
-      /^GET \/ui\/(past|part\/times|undo) for a long/,
-      /./,
-      "a folder's past has no index, and is computed from all of its names",
-    ],
-    [/sample/, /RecordIndex.all.. of . user /, "a change to an account recomputes all permissions"],
-  ];
+type Allowance = readonly [request: RegExp, query: RegExp, reason: string, rowsMax?: number];
+
+/** Reads that may grow with the pool. */
+const allowed: readonly Allowance[] = [
+  [
+    /^(S3 GET \/|POST \/ui\/access|GET \/\w+\/(access|audit\/export|buckets|users|people)) .*boss/,
+    /./,
+    "it returns a row for each account, key, bucket or audit entry",
+    8 * 10 * small.users,
+  ],
+  [
+    /^GET \/ui\/(part\/)?files (without|for a file).* boss/,
+    /getAny|FROM folders|RecordIndex.below/,
+    "an admin's top folder has a row for each home folder, up to a page",
+  ],
+  [
+    /^GET \/ui\/(part\/)?recent /,
+    /FROM folders .*LIMIT 100/,
+    "the small pool does not reach the limit",
+  ],
+  [
+    /files for a long folder/,
+    /FROM names .*OFFSET/,
+    "the sample that detects an album has a bounded offset",
+  ],
+  [
+    /^POST \/ui\/trash\/empty .* anna/,
+    /FROM catalog WHERE .kind, name. >/,
+    "the first purge after a start checks its top folder for a mass change",
+  ],
+  [/ for a search /, /json_group_array/, "the small pool does not fill the search's first batch"],
+  [/^GET \/api\/folders for a large/, /RecordIndex.below/, "it returns every link in the folder"],
+  [
+    /^GET \/ui\/(past|part\/times|undo) for a long/,
+    /./,
+    "a folder's past has no index, and is computed from all of its names",
+  ],
+  [/sample/, /RecordIndex.all.. of . user /, "a change to an account recomputes all permissions"],
+];
 
 interface Measurement {
   readonly route: string | undefined;

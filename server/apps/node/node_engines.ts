@@ -169,10 +169,11 @@ async function makeChangeFeed(
   const source = { ...names, changeLog: new ChangeLog(disk.database, disk.runs) };
   await source.changeLog.start();
   const readPeer = connectChangeChannel(host.channel("changes", changeChannelLimits), source);
+  const startedAt = Date.now();
   const offlineSince = (node: NodeId): number | undefined => {
     if (!netmap.roster()?.members.some(({ id }) => id === node)) return 0;
     if (!isGone(netmap.stateOf(node))) return undefined;
-    return netmap.snapshot().find(({ id }) => id === node)?.lastSeenAt ?? 0;
+    return netmap.snapshot().find(({ id }) => id === node)?.lastSeenAt || startedAt;
   };
   return new ChangeFeed({
     ...source,

@@ -1,12 +1,10 @@
 // Reads one page of changes from this node's log. The request comes from this node's feed or from a
 // peer's, so requests and pages are plain JSON. It knows nothing about callers or permissions.
 
-import { setImmediate as turn } from "node:timers/promises";
 import * as v from "valibot";
 import { changesAnswer } from "../../../shared/api/change_answers.ts";
 import { count, text, texts } from "../../../shared/api/fields.ts";
 import { decodeCurrent } from "../../../shared/files/file_entry.ts";
-import { fileKey } from "../../../shared/files/file_record.ts";
 import { knownOf } from "../files/file_info.ts";
 import { isImpliedRecord } from "../files/folder_marks.ts";
 import { renamesBetween } from "../folders/rename_records.ts";
@@ -37,7 +35,7 @@ export type SourcePage = NonNullable<v.InferOutput<typeof sourcePage>>;
 
 export interface ChangeSourcePorts {
   readonly changeLog: ChangeLog;
-  readonly catalog: Pick<Catalog, "get" | "isSaved" | "betweenMerges">;
+  readonly catalog: Pick<Catalog, "isSaved">;
   readonly freshCatalog: FreshCatalog;
   readonly assertReadable: () => Promise<void>;
 }
@@ -62,10 +60,7 @@ export async function readChanges(
   if (!changeLog.covers(after)) return null;
   const end = Math.min(head.seq, after.seq + entriesPerRequestMax);
   const { names, renames, seq } = await scanLog(changeLog, { ...request, start: after.seq, end });
-  // A commit is visible in the log slightly before the catalog's cache has it.
-  const items = names.size === 0
-    ? []
-    : await catalog.betweenMerges(() => [...names].map((name) => currentState(catalog, name)));
+  const items = names.size === 0 ? [] : await readCurrentStates(changeLog, [...names]);
   // The log may have been trimmed or reset during the scan.
   if (!changeLog.covers(after)) return null;
   const page = { items, renames, position: { ...head, seq }, more: seq < head.seq, stale };
@@ -84,9 +79,9 @@ async function scanLog(
   const names = new Set<string>();
   const renames: SourcePage["renames"] = [];
   let characters = 0;
-  for (let after = start; after < end; after += entriesPerRead, await turn()) {
+  for (let after = start; after < end; after += entriesPerRead) {
     const through = Math.min(end, after + entriesPerRead);
-    for (const { seq, name, oldBody, newBody } of changeLog.read({ after, through })) {
+    for (const { seq, name, oldBody, newBody } of await changeLog.read({ after, through })) {
       if (newBody !== null) {
         for (const rename of renamesBetween({ oldBody, newBody })) {
           if (!overlapsAny(rename.from, prefixes) && !overlapsAny(rename.to, prefixes)) continue;
@@ -104,9 +99,17 @@ async function scanLog(
   return { names, renames, seq: end };
 }
 
-function currentState(catalog: Pick<Catalog, "get">, name: string): SourcePage["items"][number] {
-  const value = catalog.get(fileKey(name))?.value;
-  const isListed = value !== undefined && !isImpliedRecord({ name, body: value.body });
-  const file = isListed ? decodeCurrent(value.body) : undefined;
-  return { name, file: file === undefined ? null : knownOf(name, { file, value }) };
+async function readCurrentStates(
+  changeLog: ChangeLog,
+  names: readonly string[],
+): Promise<SourcePage["items"]> {
+  const rows = new Map((await changeLog.readFiles(names)).map((row) => [row.name, row]));
+  return names.map((name) => {
+    const row = rows.get(name);
+    const file = row && decodeCurrent(row.body);
+    if (row === undefined || file === undefined || isImpliedRecord(row)) {
+      return { name, file: null };
+    }
+    return { name, file: knownOf(name, { file, value: { stamp: [row.changedAt, 0] } }) };
+  });
 }

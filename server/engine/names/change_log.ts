@@ -10,6 +10,7 @@ import { randomBytes } from "node:crypto";
 import { undefinedIf } from "../../../shared/base/errors.ts";
 import { ownFolder, renameFolder } from "../../../shared/names/own_names.ts";
 import type { Database, Migrations } from "../../platform/disk/database.ts";
+import type { ListedName } from "./name_search.ts";
 
 /** Takes about 20 MB. A client that has missed more changes than this must list again. */
 export const changesKept = 250_000;
@@ -110,10 +111,19 @@ export class ChangeLog {
   }
 
   /** The entries with sequence numbers in (after, through], oldest first. */
-  read({ after, through }: Readonly<Record<"after" | "through", number>>): LoggedChange[] {
+  read({ after, through }: Readonly<Record<"after" | "through", number>>): Promise<LoggedChange[]> {
     const sql = `SELECT seq, name, old_body AS oldBody, new_body AS newBody FROM change_log
                    WHERE seq > ? AND seq <= ? ORDER BY seq`;
-    return this.#database.read<LoggedChange>(sql, after, through);
+    return this.#database.readAsync<LoggedChange>(sql, after, through);
+  }
+
+  /**
+   * The live files among `names`. It bypasses the catalog's cache, which can lag behind the log.
+   */
+  readFiles(names: readonly string[]): Promise<ListedName[]> {
+    const sql = `SELECT name, stamp_ms AS changedAt, body FROM json_each(?) AS asked
+                   CROSS JOIN catalog ON kind = 'file' AND name = asked.value WHERE deleted = 0`;
+    return this.#database.readAsync<ListedName>(sql, JSON.stringify(names));
   }
 
   #bounds(): { readonly first: number; readonly last: number } {

@@ -105,7 +105,9 @@ export function memoryDatabase({ steps }: Migrations = catalogMigrations): Datab
   const prepare = cacheStatements(sqlite);
   const bound = (params: readonly SqlValue[]) =>
     params.map((value) => Number.isSafeInteger(value) ? BigInt(value as number) : value);
-  const used: Pick<Database, "read" | "readOne" | "write" | "whenCached"> = {
+  const used: Pick<Database, "read" | "readOne" | "write" | "whenCached" | "readAsync"> = {
+    readAsync: <Row>(sql: string, ...params: SqlValue[]) =>
+      Promise.resolve(used.read<Row>(sql, ...params)),
     whenCached: (reads) => reads(),
     read: <Row>(sql: string, ...params: SqlValue[]) => prepare(sql).all(...bound(params)) as Row[],
     readOne: <Row>(sql: string, ...params: SqlValue[]) => used.read<Row>(sql, ...params)[0],

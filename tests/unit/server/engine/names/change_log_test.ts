@@ -62,5 +62,5 @@ Deno.test("ChangeLog keeps only the documented number of changes", async () => {
   assert.ok(log.covers(position));
   await append(1_000);
   assert.ok(!log.covers(position));
-  assert.deepEqual(log.read({ after: 0, through: 1_000 }), []);
+  assert.deepEqual(await log.read({ after: 0, through: 1_000 }), []);
 });
