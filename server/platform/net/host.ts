@@ -47,6 +47,9 @@ import type { StreamPort } from "./stream_port.ts";
 import type { UpgradePort } from "./upgrade_listener.ts";
 import type { PeerTiming } from "../../../shared/peer/peer_timing.ts";
 
+/** Listing the network interfaces is expensive, and the profile needs them twice a second. */
+const addressesCacheMs = 5_000;
+
 /** The network settings of a node. */
 export interface HostOptions
   extends
@@ -102,6 +105,7 @@ export class Host implements Network {
   /** Members that were ever connected. libp2p forgets all other peers that have gone. */
   readonly #members = new Set<string>();
   readonly #now: () => number;
+  #addresses: { readonly list: readonly string[]; readonly at: number } | undefined;
   #node: SkyringLibp2p | undefined;
 
   constructor(
@@ -184,13 +188,14 @@ export class Host implements Network {
     const scope = this.#keys.proofs.length === 0 ? "loopback" : "lan";
     const handshakes = createHandshakePlaces((ip) => this.#keeper.isAt(ip));
     const onAnnounced = (announced: Announced) => this.#onAnnounced(announced);
+    const isComplete = () => this.#keeper.isComplete();
     const node = await createNode({
       privateKey: this.#options.privateKey,
       listen: this.#options.listen,
       announce: this.#options.announce,
       upgrade: this.#options.upgrade,
       profile: this.#options.profile,
-      discovery: mdns ? { tag: discoveryTag(group), scope, onAnnounced } : undefined,
+      discovery: mdns ? { tag: discoveryTag(group), scope, onAnnounced, isComplete } : undefined,
       gossipGate: async (connection) => {
         const standing = await this.#admission.settled(connection);
         return standing.kind === "admitted" && standing.role === "member";
@@ -223,9 +228,17 @@ export class Host implements Network {
   }
 
   addresses(): readonly string[] {
-    this.#node?.services.inner.confirmAddresses(); // the machine may have got another one
-    const own = this.#node?.getMultiaddrs().map((address) => address.toString()) ?? [];
-    return ownAddresses(own, { announced: this.#options.announce, listen: this.#options.listen });
+    const at = performance.now();
+    if (this.#addresses && at - this.#addresses.at < addressesCacheMs) return this.#addresses.list;
+    if (this.#node === undefined) return [];
+    this.#node.services.inner.confirmAddresses(); // the machine may have a new address
+    const own = this.#node.getMultiaddrs().map((address) => address.toString());
+    const list = ownAddresses(own, {
+      announced: this.#options.announce,
+      listen: this.#options.listen,
+    });
+    this.#addresses = { list, at };
+    return list;
   }
 
   connected(): readonly NodeId[] {

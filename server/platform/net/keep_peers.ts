@@ -27,6 +27,8 @@ export interface KeepPeers {
   forget(id: NodeId): void;
   /** Whether a kept peer has this IP address. */
   isAt(ip: string): boolean;
+  /** Whether at least one peer is kept, and all of them are connected. */
+  isComplete(): boolean;
   onEvent(event: PeerEvent): void;
   stop(): Promise<void>;
 }
@@ -116,6 +118,7 @@ export function createKeepPeers(options: {
       clearTimeout(kept.get(id)?.timer);
       kept.delete(id);
     },
+    isComplete: () => kept.size > 0 && kept.keys().every((id) => options.isConnected(id, [])),
     isAt: (ip) =>
       [...kept.values()].some(({ addresses }) =>
         addresses.some((address) => address.split("/")[2] === ip)

@@ -8,12 +8,15 @@ import { mdns } from "@libp2p/mdns";
 import type { OnAnnounced } from "./found_peers.ts";
 
 const intervalMs = 5_000;
+/** A new or disconnected node sends its own queries, so a connected pool needs few. */
+const intervalsWhenComplete = 12;
 
 type Components = Parameters<ReturnType<typeof mdns>>[0];
 
 /** A private field of the library's discovery: its socket, once it has started. */
 interface WithSocket {
   readonly mdns?: {
+    query(packet: unknown): void;
     prependListener(event: "response", listener: (packet: unknown, from: Sender) => void): void;
   };
 }
@@ -26,8 +29,9 @@ interface Sender {
 export function lanDiscovery(
   tag: string,
   onAnnounced: OnAnnounced,
+  isComplete: () => boolean = () => false,
 ): (components: Components) => PeerDiscovery {
-  return (components) => new LanDiscovery(components, { tag, onAnnounced });
+  return (components) => new LanDiscovery(components, { tag, onAnnounced, isComplete });
 }
 
 class LanDiscovery extends TypedEventEmitter<PeerDiscoveryEvents>
@@ -37,9 +41,14 @@ class LanDiscovery extends TypedEventEmitter<PeerDiscoveryEvents>
   readonly #library: PeerDiscovery & Startable & WithSocket;
   /** The sender of the packet that is being read; the library reads each one without a pause. */
   #from = "";
+  readonly #isComplete: () => boolean;
 
-  constructor(components: Components, options: { tag: string; onAnnounced: OnAnnounced }) {
+  constructor(
+    components: Components,
+    options: { tag: string; onAnnounced: OnAnnounced; isComplete: () => boolean },
+  ) {
     super();
+    this.#isComplete = options.isComplete;
     const serviceTag = `${options.tag}._udp.local`;
     this.#library = mdns({ serviceTag, interval: intervalMs })(components) as
       & PeerDiscovery
@@ -52,7 +61,15 @@ class LanDiscovery extends TypedEventEmitter<PeerDiscoveryEvents>
 
   async start(): Promise<void> {
     await this.#library.start();
-    this.#library.mdns?.prependListener("response", (_packet, { address }) => {
+    const socket = this.#library.mdns;
+    if (socket === undefined) return;
+    const query = socket.query.bind(socket);
+    // A random start spreads the queries of nodes that started together.
+    let intervals = Math.floor(Math.random() * intervalsWhenComplete);
+    socket.query = (packet) => {
+      if (++intervals % intervalsWhenComplete === 0 || !this.#isComplete()) query(packet);
+    };
+    socket.prependListener("response", (_packet, { address }) => {
       this.#from = address;
     });
   }

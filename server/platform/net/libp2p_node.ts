@@ -60,6 +60,8 @@ export interface Libp2pOptions {
     readonly tag: string;
     readonly scope: "lan" | "loopback";
     readonly onAnnounced: OnAnnounced;
+    /** Whether all known members are connected. */
+    readonly isComplete: () => boolean;
   } | undefined;
   /** `local`: all nodes share one address, so limits per address are higher. */
   readonly profile: "local" | "normal";
@@ -197,8 +199,12 @@ function discoveryOf(
   discovery: Libp2pOptions["discovery"],
 ): ((components: DiscoveryComponents) => PeerDiscovery)[] {
   if (discovery === undefined) return [];
-  const { tag, scope, onAnnounced } = discovery;
-  return [scope === "lan" ? lanDiscovery(tag, onAnnounced) : loopbackDiscovery(tag, onAnnounced)];
+  const { tag, scope, onAnnounced, isComplete } = discovery;
+  return [
+    scope === "lan"
+      ? lanDiscovery(tag, onAnnounced, isComplete)
+      : loopbackDiscovery(tag, onAnnounced),
+  ];
 }
 
 const tcpTransport = tcp({
