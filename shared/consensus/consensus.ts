@@ -374,6 +374,7 @@ function councilHost(core: Core): Omit<CouncilHost, "better" | "decided"> {
     settings,
     history: () => core.history,
     alive: () => core.alive,
+    distanceMs: (id) => core.paths.distanceMs(id),
     followers: () => core.followers,
     isCalm: () => [...core.followers].every((id) => core.settled.has(id)),
     send: (to, body) => core.send(to, body),

@@ -14,6 +14,8 @@ import type { CouncilBallot, RosterBody, RosterChange } from "./roster_message.t
 
 /** What the proposer needs from its node. */
 export interface CouncilHost {
+  /** The round trip to a distant member, or 0. */
+  readonly distanceMs: (id: NodeId) => number;
   readonly self: NodeId;
   readonly boot: number;
   readonly prng: Prng;
@@ -140,7 +142,7 @@ export function createCouncilProposer(host: CouncilHost): CouncilProposer {
     const since = [...wanted.values()].map((pending) => pending.firstAt);
     const oldest = Math.min(dueSince, ...since);
     if (now - oldest < settings.batchMs) return false;
-    return firstLive(roster) === self || now - oldest >= 2 * settings.rosterAttemptMs;
+    return firstLive(roster) === self || now - oldest >= 2 * attemptMs(host, roster);
   }
 
   function begin(roster: Roster, now: number): void {
@@ -149,7 +151,7 @@ export function createCouncilProposer(host: CouncilHost): CouncilProposer {
     const patience = 2 ** Math.min(failures, attemptDoublingsMax);
     attempt = {
       ballot: [round, self, host.boot],
-      until: now + settings.rosterAttemptMs * patience,
+      until: now + attemptMs(host, roster) * patience,
       promises: new Map(),
       accepted: new Set(),
       proposed: undefined,
@@ -240,4 +242,10 @@ export function createCouncilProposer(host: CouncilHost): CouncilProposer {
       prune(now);
     },
   };
+}
+
+/** The time for one attempt: two round trips to a majority, and a third as a margin for jitter. */
+function attemptMs({ settings, distanceMs }: CouncilHost, { council }: Roster): number {
+  const distances = council.map(distanceMs).sort((one, other) => one - other);
+  return settings.rosterAttemptMs + 3 * (distances[majority(council.length) - 1] ?? 0);
 }

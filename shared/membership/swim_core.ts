@@ -141,7 +141,7 @@ export function stretchFor(core: SwimCore, member: MemberView | undefined): numb
 }
 
 /** Whether a member is healthy and distant. Routine messages to it are sent less often. */
-export function isSpared(core: SwimCore, { id, state }: MemberView): boolean {
+export function isHealthyAndDistant(core: SwimCore, { id, state }: MemberView): boolean {
   return state === "alive" && core.timing.roundTrip(id)?.isDistant === true;
 }
 

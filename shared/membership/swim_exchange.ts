@@ -15,7 +15,14 @@ import {
   swimExchangeMsPerMember,
   swimLonelyMs,
 } from "../base/limits.ts";
-import { isSpared, membersIn, send, type SwimCore, tellProfile, updateBytes } from "./swim_core.ts";
+import {
+  isHealthyAndDistant,
+  membersIn,
+  send,
+  type SwimCore,
+  tellProfile,
+  updateBytes,
+} from "./swim_core.ts";
 import {
   isNewerProfile,
   type Known,
@@ -35,7 +42,7 @@ export function runExchanges(core: SwimCore): void {
   const paused = core.pausedAt !== undefined;
   core.due.exchange = core.clock + (paused ? pausedRetryMs : exchangeInterval(core));
   const partners = membersIn(core, ["alive", "suspect"]).filter((member) =>
-    paused || !isSpared(core, member) || member.profile === undefined ||
+    paused || !isHealthyAndDistant(core, member) || member.profile === undefined ||
     core.clock - member.exchangedClock >= swimDistantExchangeMs
   );
   for (const member of core.prng.shuffle(partners).slice(0, paused ? pausedPartners : 1)) {

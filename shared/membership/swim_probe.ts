@@ -20,7 +20,7 @@ import {
 } from "../base/limits.ts";
 import {
   adjustHealth,
-  isSpared,
+  isHealthyAndDistant,
   membersIn,
   type Probe,
   send,
@@ -63,7 +63,9 @@ export function runProbes(core: SwimCore): void {
 function probeRoutinely(core: SwimCore, target: NodeId | undefined): void {
   const member = target && core.members.get(target);
   if (!member) return;
-  if (isSpared(core, member) && core.clock - member.probedClock < swimDistantProbeMs) return;
+  if (isHealthyAndDistant(core, member) && core.clock - member.probedClock < swimDistantProbeMs) {
+    return;
+  }
   member.probedClock = core.clock;
   probe(core, { target: member.id, now: core.lastNow ?? 0 });
 }
@@ -205,7 +207,7 @@ function neighbour(core: SwimCore): NodeId | undefined {
   let next: NodeId | undefined;
   for (const member of core.members.values()) {
     const { id, state } = member;
-    if (state === "dead" || state === "left" || isSpared(core, member)) continue;
+    if (state === "dead" || state === "left" || isHealthyAndDistant(core, member)) continue;
     if (least === undefined || id < least) least = id;
     if (id > core.self && (next === undefined || id < next)) next = id;
   }

@@ -85,3 +85,14 @@ Deno.test("a deadline is not extended while most voters are frozen", () => {
   stage.pass(3_100);
   assert.equal(put.outcome, "unsent");
 });
+
+Deno.test("the roster changes although every uplink has a 2 s queue", () => {
+  for (const seed of seeds) {
+    const stage = stageOf(seed);
+    for (const node of voters) stage.node(node).delayMs = 1_075;
+    const before = stage.epoch(1);
+    stage.newRoster(1);
+    stage.pass(20_000);
+    assert.deepEqual(voters.map(stage.epoch), voters.map(() => before + 1));
+  }
+});

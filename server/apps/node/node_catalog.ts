@@ -75,6 +75,7 @@ export async function makeCatalog(options: EngineParts): Promise<NodeCatalog> {
     const { stale } = await records.read(key, { settle: true });
     requireCurrent({ name: key.name, stale });
   };
+  votes.useCatalog(catalog);
   const settle: Settle = (makers) => votes.settle(makers, { catalog, read });
   const recovery: CatalogRecovery = new CatalogRecovery({
     database,

@@ -56,6 +56,7 @@ import { changeChannelLimits, connectChangeChannel } from "../../engine/changes/
 import { ChangeFeed, type ChangeFeedPorts } from "../../engine/changes/change_feed.ts";
 import { ChangeLog } from "../../engine/names/change_log.ts";
 import { isGone } from "../../../shared/membership/status.ts";
+import { waitUntilResumed } from "../../engine/membership/netmap.ts";
 
 export interface NodeEngines extends NodeCatalog {
   readonly store: BlockStore;
@@ -105,8 +106,11 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     activity,
     replicas: config.replicas,
     policyReplicas: () => policies.policyFor("")?.replicas,
-    assertReadable: () =>
-      assertRoster(network.netmap, joinsUntil).then(() => named.recovery.assertAttempted()),
+    async assertReadable() {
+      await assertRoster(network.netmap, joinsUntil);
+      await named.recovery.assertAttempted();
+      await waitUntilResumed(network.netmap);
+    },
     assertWritable: options.assertWritable,
     assertRoom: (contentLength: number | undefined) =>
       assertRoom(contentLength ?? 0, {

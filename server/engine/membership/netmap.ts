@@ -18,6 +18,7 @@ import { hostsOf, httpAt } from "../../platform/net/http_address.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import type { PeerInfo } from "../../platform/net/network.ts";
 import type { RingView } from "../blocks/place.ts";
+import { within } from "../../platform/work/until_aborted.ts";
 
 /** Events for engines. */
 export type NetmapEvent = LivenessEvent | { readonly kind: "roster"; readonly roster: Roster };
@@ -93,6 +94,7 @@ export interface NetmapOptions {
 
 /** A member that is silent for so long does not only start again. */
 const missedMs = 30_000;
+const resumeWaitMs = 5_000;
 
 /** A netmap over a running SWIM driver. @throws never */
 export function createNetmap(options: NetmapOptions): Netmap {
@@ -206,6 +208,18 @@ export function createNetmap(options: NetmapOptions): Netmap {
       return () => listeners.delete(listener);
     },
   };
+}
+
+/**
+ * Waits briefly until a node that was paused has caught up. An overloaded machine pauses its node
+ * often, and catching up takes one round trip, so a request should not fail because of it.
+ */
+export async function waitUntilResumed(netmap: Pick<Netmap, "paused" | "onEvent">): Promise<void> {
+  if (!netmap.paused()) return;
+  const resumed = Promise.withResolvers<void>();
+  const stopListening = netmap.onEvent(({ kind }) => kind === "resumed" && resumed.resolve());
+  await within(resumed.promise, resumeWaitMs);
+  stopListening();
 }
 
 function isOutside(roster: Roster | undefined, self: NodeId): boolean {

@@ -66,7 +66,7 @@ export interface CatalogSyncOptions extends CatalogComparisonOptions {
 }
 
 const everyMs = 5_000;
-/** A distant peer is compared this seldom while nothing changes, to save traffic. */
+/** The interval of comparisons with a distant peer while nothing changes. It saves traffic. */
 const distantEveryMs = 30_000;
 /** An idle node stores the time of its last comparison daily, so that its disk can sleep (T4). */
 const comparedNoteMs = catalogStaleMsMax / 15;

@@ -31,7 +31,7 @@ export interface CatalogWitnessOptions {
 
 /** Entries in one answer: a few megabytes at most. */
 const rowsMax = 4_096;
-/** Longest wait for a living member that does not answer, since names wait with it. */
+/** How long failed comparisons are retried. One that makes progress is never interrupted. */
 const compareMsMax = 15_000;
 const compareAgainMs = 250;
 const recentMs = 1_000;
@@ -53,7 +53,7 @@ export function createCatalogWitness(options: CatalogWitnessOptions): CatalogWit
     const signal = AbortSignal.timeout(compareMsMax);
     while (!signal.aborted) {
       if (await sync.renewOld(signal)) {
-        const asked = living().map((peer) => sync.compareWith(peer, signal));
+        const asked = living().map((peer) => sync.compareWith(peer, undefined));
         const answers = await Promise.allSettled(asked);
         if (answers.every(({ status }) => status === "fulfilled")) return;
       }

@@ -15,6 +15,7 @@ import type { Catalog } from "./catalog.ts";
 import { createFreshness, type QueryResult } from "./catalog_freshness.ts";
 import type { CatalogSync, CatalogSyncOptions } from "./catalog_sync.ts";
 import type { FreshCatalog } from "./fresh_page.ts";
+import { version } from "../../../shared/base/version.ts";
 
 interface FreshCatalogPorts extends Pick<CatalogSyncOptions, "settle"> {
   readonly netmap: Netmap;
@@ -39,11 +40,13 @@ export function createFreshCatalog(ports: FreshCatalogPorts): FreshCatalog {
   function plan(excluded: ReadonlySet<NodeId>): ListingPlan {
     const { self } = netmap;
     const roster = netmap.roster() ?? { members: [], council: [] };
+    // Older releases can drop a vote without noticing, so their votes cannot replace a query.
+    const isUniform = netmap.aliveOthers().every((id) => netmap.profileOf(id)?.version === version);
     const others = roster.members.filter(({ id }) => id !== self).map(({ id }) => ({
       id,
       state: netmap.stateOf(id),
       isSilent: reach.isSilent(id),
-      isSkippable: timing.distanceMs(id) > 0 && coverage.has(id),
+      isSkippable: isUniform && timing.distanceMs(id) > 0 && coverage.has(id),
     }));
     return planListing(others, { council: roster.council, voters: voterCount(roster), excluded });
   }
@@ -73,7 +76,15 @@ export function createFreshCatalog(ports: FreshCatalogPorts): FreshCatalog {
   return async (isNeeded) => {
     const { failures } = catalog;
     const lacksOffers = netmap.roster()?.members.some(({ offers }) => offers === true);
-    const isFresh = await refresh();
+    const maySkip = netmap.aliveOthers().some((id) =>
+      timing.distanceMs(id) > 0 && coverage.has(id)
+    );
+    let isFresh = await refresh();
+    if (!isFresh && maySkip) {
+      // The near members may have been unable to vouch for a skipped one.
+      coverage.clear();
+      isFresh = await refresh();
+    }
     if (await isNeeded?.() ?? true) await catalog.settled();
     return isFresh && failures === catalog.failures && !lacksOffers;
   };
@@ -93,6 +104,7 @@ function trackCoverage({ streams, netmap, catalog, settledEpoch }: FreshCatalogP
   const basis = () => `${netmap.roster()?.epoch} ${connections} ${catalog.era} ${catalog.failures}`;
   return {
     has: (peer: NodeId): boolean => queriedIn.get(peer) === basis(),
+    clear: (): void => queriedIn.clear(),
     /** Starts a direct query. @returns a function to call if it succeeds */
     begin(peer: NodeId): () => void {
       const began = basis();

@@ -302,7 +302,7 @@ export class Records {
     try {
       const sql = "INSERT OR REPLACE INTO clock_mark (one, ms) VALUES (1, ?)";
       // Without the mark, stamps go back only if the clock is set back before the next start.
-      // That does not justify an fsync: the next vote on this node makes the mark durable.
+      // So it gets no fsync of its own, and a power failure before this node's next vote loses it.
       const written = this.#options.database.write([{ sql, params: [ms] }], { synced: false });
       await undefinedIf("metadata_full", written);
       this.#reserved = ms;

@@ -13,9 +13,11 @@ import { recordKeyOf, registerKey } from "../../../shared/consensus/register_key
 import type { Ballot, RecordKey } from "../../../shared/consensus/value.ts";
 import type { Catalog } from "./catalog.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
+import { SkyringError } from "../../../shared/base/errors.ts";
 
 /** Well below the number of operations that consensus accepts at once. */
 const readsAtOnce = 512;
+const evictedAtOnce = 32;
 
 interface Vote {
   readonly register: string;
@@ -30,8 +32,11 @@ export class VotedChanges {
   readonly #isDistant: (id: NodeId) => boolean;
   /** The last vote for each proposer and register. A rival's later vote must not hide a change. */
   readonly #near = new RecentMap<string, Vote>(votedChangesMax);
-  /** Listings rely on votes for distant proposers, so a burst of local writes cannot evict them. */
-  readonly #distant = new RecentMap<string, Vote>(votedChangesMax);
+  /** Listings rely on the votes for distant proposers, so these never expire or vanish silently. */
+  readonly #distant = new Map<string, Vote>();
+  /** When a distant proposer's vote was last evicted although the catalog lacked its change. */
+  readonly #evictedAt = new Map<NodeId, number>();
+  #catalog: Pick<Catalog, "versionOf"> | undefined;
   #lastAt = -Infinity;
 
   /** @param now milliseconds that never go back */
@@ -40,16 +45,31 @@ export class VotedChanges {
     this.#now = now;
   }
 
+  /** Sets the catalog, which is opened after this object is created. */
+  useCatalog(catalog: Pick<Catalog, "versionOf">): void {
+    this.#catalog = catalog;
+  }
+
   /** Notes a change that another member asked this node to accept. */
   note(register: string, { proposer, version }: Pick<Vote, "proposer" | "version">): void {
     this.#lastAt = this.#now();
     const votes = this.#isDistant(proposer) ? this.#distant : this.#near;
+    votes.delete(proposer + register); // the newest vote is evicted last
     votes.set(proposer + register, { register, proposer, version, at: this.#lastAt });
+    if (this.#distant.size <= votedChangesMax) return;
+    for (const [id, vote] of this.#distant.entries().take(evictedAtOnce)) {
+      this.#distant.delete(id);
+      const key = recordKeyOf(vote.register);
+      if (key && compareBallots(this.#catalog?.versionOf(key) ?? null, vote.version) < 0) {
+        this.#evictedAt.set(vote.proposer, this.#lastAt);
+      }
+    }
   }
 
   /**
    * Reads the unlisted names of these members, and then forgets their votes. Otherwise a change
-   * that lost would cost every later listing a read. @throws as `read` does
+   * that lost would cost every later listing a read.
+   * @throws {SkyringError} not_ready, until the sweep has had time to find evicted votes; as `read`
    */
   async settle(
     makers: readonly NodeId[],
@@ -68,6 +88,10 @@ export class VotedChanges {
         }
       }
     });
+    if (makers.some((id) => beganAt - (this.#evictedAt.get(id) ?? -Infinity) < votedChangesMs)) {
+      const text = "Cannot list another node's changes: too many have not been synchronized yet";
+      throw new SkyringError("not_ready", text, { retriable: true });
+    }
   }
 
   /** Names that these members changed and this node's catalog lacks. */
@@ -75,7 +99,7 @@ export class VotedChanges {
     const keys = new Map<string, RecordKey>();
     for (const votes of [this.#near, this.#distant]) {
       for (const [id, { register, proposer, version, at }] of votes.entries()) {
-        const isRecent = this.#lastAt - at < votedChangesMs;
+        const isRecent = votes === this.#distant || this.#lastAt - at < votedChangesMs;
         if (isRecent && !makers.includes(proposer)) continue;
         const key = isRecent ? recordKeyOf(register) : undefined;
         if (key && compareBallots(catalog.versionOf(key) ?? null, version) < 0) {

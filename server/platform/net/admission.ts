@@ -269,7 +269,7 @@ export class Admission {
       over: new AbortController(),
       timer: setTimeout(
         () => this.#onDeadline(connection),
-        this.#options.deadlineMs ?? admissionDeadlineMs + 2 * handshakeMs,
+        (this.#options.deadlineMs ?? admissionDeadlineMs) + 2 * handshakeMs,
       ),
     };
     this.#entries.set(connection, entry);

@@ -8,7 +8,7 @@ import { handshakeMsMax } from "../../../shared/base/connection_limits.ts";
 /** A handshake that is aborted earlier than this was cancelled, rather than timed out. */
 const slowMsMin = 2_000;
 
-/** Returns the same transport, with patient outbound handshakes. */
+/** Patches a transport, so that a dial timeout does not abort a handshake in progress. */
 export function allowSlowHandshakes<T extends Transport>(transport: T): T {
   const dial = transport.dial.bind(transport);
   transport.dial = (address, options) => {

@@ -1,7 +1,7 @@
 // The live netmap: owners from the roster, usability from liveness, rows from both.
 
 import { deepStrictEqual, ok, strictEqual, throws } from "node:assert/strict";
-import { createNetmap } from "../../../../../server/engine/membership/netmap.ts";
+import { createNetmap, waitUntilResumed } from "../../../../../server/engine/membership/netmap.ts";
 import { asLineage, asSlot, type NodeId } from "../../../../../shared/base/ids.ts";
 import { GiB } from "../../../../../shared/base/limits.ts";
 import type { Roster } from "../../../../../shared/ring/roster.ts";
@@ -116,4 +116,18 @@ Deno.test("names are lost with most deciders, and in a pool of two with its elde
     strictEqual(netmap.undecided().share, isLost ? 1 : 0);
     await hub.stop();
   }
+});
+
+Deno.test("waitUntilResumed() holds a request until the node has caught up", async () => {
+  const listeners = new Set<(event: { kind: "resumed" }) => void>();
+  const steps: string[] = [];
+  const waiting = waitUntilResumed({
+    paused: () => true,
+    onEvent: (listener) => listeners.add(listener) && (() => listeners.delete(listener)),
+  }).then(() => steps.push("request"));
+  await new Promise((resolve) => setTimeout(resolve));
+  steps.push("resumed");
+  for (const listener of listeners) listener({ kind: "resumed" });
+  await waiting;
+  deepStrictEqual([steps, listeners.size], [["resumed", "request"], 0]);
 });

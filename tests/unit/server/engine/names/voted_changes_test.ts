@@ -57,3 +57,14 @@ Deno.test("VotedChanges keeps a distant member's vote until it is settled", asyn
   }
   assert.deepEqual(names, ["f0", "f0"]);
 });
+
+Deno.test("VotedChanges refuses to settle after evicting a distant change that is unlisted", async () => {
+  for (const isListed of [true, false]) {
+    const votes = new VotedChanges(() => 0, () => true);
+    const catalog = { failures: 0, versionOf: () => isListed ? by(gone, 1).version : undefined };
+    votes.useCatalog(catalog);
+    for (let at = 0; at <= votedChangesMax; at++) votes.note(register(`f${at}`), by(gone, 1));
+    const settled = votes.settle([gone], { catalog, read: () => Promise.resolve() });
+    assert.equal(await settled.then(() => true, () => false), isListed);
+  }
+});
