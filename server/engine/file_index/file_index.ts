@@ -8,12 +8,13 @@
 // file is trusted at startup only if its fingerprint equals the catalog's. Otherwise, as after a
 // crash or a run of an earlier release, it is compared with the catalog (index_build.ts).
 
-import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
+import { messageOf, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { MiB } from "../../../shared/base/limits.ts";
-import { IndexBuild, type IndexCall, type IndexSource } from "./index_build.ts";
+import { IndexBuild, type IndexCall, type IndexSource, noSpaceWords } from "./index_build.ts";
 import { type IndexFault, IndexStore } from "./index_store.ts";
 import { IndexThread } from "./index_thread.ts";
 import type { Cutoffs, IndexChange } from "./index_writer.ts";
+import { findInconsistency } from "./index_check.ts";
 
 /** The name of the index in a data folder. */
 export const indexFileName = "index.db";
@@ -31,7 +32,7 @@ export interface IndexStatus {
   readonly problem?: string;
 }
 
-/** The time between opening the file and its next failure. */
+/** The state of one open connection. It is replaced after a failure. */
 interface Session {
   opened: Promise<void>;
   /** Undefined if the file matched the catalog when it was opened. */
@@ -43,8 +44,8 @@ const commitDelayMs = 5_000;
 /** If the worker falls further behind, changes are dropped and recovered by a comparison. */
 const backlogBytesMax = 16 * MiB;
 const changeOverheadBytes = 400;
-/** A request that accepts partial results waits for this much of a build: about half a second. */
-const awaitedPagesMax = 10;
+/** Shorter than the timeouts of S3 clients and proxies, so that callers can retry. */
+const buildWaitMs = 45_000;
 /** After this many failures within `retryMs`, requests fail without reopening the file. */
 const attemptsMax = 3;
 const retryMs = 30_000;
@@ -64,6 +65,7 @@ export class FileIndex {
   #failures: { readonly at: number; readonly message: string }[] = [];
   #checking: Promise<void> | undefined;
   #finding: string | undefined;
+  #checkError: string | undefined;
   #isClosed = false;
   #generation = 0;
 
@@ -111,15 +113,32 @@ export class FileIndex {
     prefixes: readonly string[],
     query: (call: IndexCall, isWhole: boolean) => Promise<Result>,
   ): Promise<Result> {
-    return this.#query({ prefixes, pagesMax: awaitedPagesMax }, query);
+    return this.#query({ prefixes, deadline: 0 }, query);
   }
 
-  /** Runs queries once the index is complete below the prefixes, however long that takes. */
+  /** For queries with a fallback. @returns undefined if the index is partial or has failed */
+  tryRead<Result>(
+    prefix: string,
+    query: (call: IndexCall) => Promise<Result>,
+  ): Promise<Result | undefined> {
+    const result = this.read(
+      [prefix],
+      async (call, isWhole) => isWhole ? await query(call) : undefined,
+    );
+    return undefinedIf("unavailable", result);
+  }
+
+  /** Waits until the index is complete below the prefixes. @throws not_ready after `waitMs` */
   readComplete<Result>(
     prefixes: readonly string[],
     query: (call: IndexCall) => Promise<Result>,
+    waitMs = buildWaitMs,
   ): Promise<Result> {
-    return this.#query({ prefixes, pagesMax: Infinity }, query);
+    return this.#query({ prefixes, deadline: performance.now() + waitMs }, (call, isWhole) => {
+      if (isWhole) return query(call);
+      const text = "Cannot answer yet: this node is still indexing its files; try again shortly";
+      throw new SkyringError("not_ready", text, { retriable: true });
+    });
   }
 
   /** Indexes one name per child of a folder, so that a partial listing shows every child. */
@@ -133,6 +152,8 @@ export class FileIndex {
     if (this.#checking) return { state: "checking" };
     try {
       const isWhole = await this.read([""], (_, isWhole) => Promise.resolve(isWhole));
+      const failure = this.#session?.build?.needsSpace ? noSpaceWords : this.#checkError;
+      if (failure !== undefined) return { state: "failed", problem: failure };
       const state = isWhole ? "ready" : "building";
       return { state, ...this.#finding !== undefined && { problem: this.#finding } };
     } catch (error) {
@@ -142,23 +163,23 @@ export class FileIndex {
 
   /** Compares everything with the catalog and repairs it. Never rejects; see status(). */
   check(): Promise<void> {
-    this.#finding = undefined;
+    this.#finding = this.#checkError = undefined;
     return this.#checking ??= this.readComplete([""], async (call) => {
       const comparison = new IndexBuild(this.#source, call);
-      await comparison.cover("");
-      const inconsistency = await call("findInconsistency", undefined);
+      await comparison.cover("", Infinity);
+      const inconsistency = await findInconsistency((slice) => call("checkSlice", slice));
       if (inconsistency !== undefined) this.rebuild();
       this.#generation++;
       const differs = comparison.corrected > 0 ? "some names were outdated" : undefined;
       this.#finding ??= inconsistency ?? differs;
-    }).catch((error) => void (this.#finding = messageOf(error)))
+    }, Infinity).catch((error) => void (this.#checkError = messageOf(error)))
       .finally(() => this.#checking = undefined);
   }
 
   /** Deletes the file, and builds it again in the background. Never throws. */
   rebuild(): void {
     [this.#session, this.#fault, this.#finding] = [undefined, "damaged", undefined];
-    this.#failures = [];
+    [this.#failures, this.#checkError] = [[], undefined];
     this.invalidate();
   }
 
@@ -180,23 +201,23 @@ export class FileIndex {
   }
 
   async #query<Result>(
-    { prefixes, pagesMax }: { readonly prefixes: readonly string[]; readonly pagesMax: number },
+    { prefixes, deadline }: { readonly prefixes: readonly string[]; readonly deadline: number },
     query: (call: IndexCall, isWhole: boolean) => Promise<Result>,
   ): Promise<Result> {
-    while (true) {
+    for (let attempt = 1;; attempt++) {
       const session = this.#currentSession();
       try {
         await session.opened;
         const { build } = session;
         let isWhole = true;
         if (build?.isDone === false) {
-          for (const prefix of prefixes) isWhole &&= await build.cover(prefix, pagesMax);
+          for (const prefix of prefixes) isWhole &&= await build.cover(prefix, deadline);
         }
         const isCurrent = build === session.build;
-        if (!isCurrent && pagesMax === Infinity) continue;
+        if (!isCurrent && performance.now() < deadline) continue;
         return await query(this.#callIn(session), isWhole && isCurrent);
       } catch (error) {
-        if (session === this.#session) throw error;
+        if (session === this.#session || attempt >= attemptsMax) throw error;
       }
     }
   }
@@ -271,19 +292,22 @@ export class FileIndex {
   /** @returns whether the file now matches the catalog */
   async #commitAndBuild(): Promise<boolean> {
     const session = this.#currentSession();
-    const isSaved = await this.#commit(session);
+    const { isSaved, isComplete } = await this.#commit(session);
     const { build } = session;
-    // A failed build continues after the next commit.
-    build?.runWhile(() => build === session.build && !this.#isClosed).catch(alreadyReported);
-    return isSaved;
+    if (build === undefined) return isSaved;
+    const isNeeded = () => build === session.build && !this.#isClosed;
+    // A build that failed or paused continues after the next commit.
+    build.runWhile(isNeeded).catch(alreadyReported);
+    return isSaved && isComplete;
   }
 
-  async #commit(session: Session): Promise<boolean> {
+  async #commit(session: Session): Promise<Record<"isSaved" | "isComplete", boolean>> {
     await session.opened;
     const call = this.#callIn(session);
     if (this.#file) await call("expire", this.#file.cutoffs());
     const isComplete = session.build?.isDone ?? true;
-    return await call("commit", isComplete ? this.#source.fingerprint() : null) && isComplete;
+    const isSaved = await call("commit", isComplete ? this.#source.fingerprint() : null);
+    return { isSaved, isComplete };
   }
 }
 

@@ -32,6 +32,8 @@ interface RecentGroup extends Pick<RecentChange, "folder" | "files" | "at"> {
 }
 
 const orders = { name: "sort", size: "size DESC, sort", changed: "changed DESC, sort" } as const;
+/** The search for the next picture gives up after about this many other files. */
+const pictureGapMax = 2_048;
 const inRange = "AND name >= ? AND name < ?";
 
 /** The queries of this file, by their operation names. */
@@ -99,9 +101,10 @@ function readAdjacentPictures(
   const select = `SELECT name, size, parent, sort FROM names
     WHERE kind = ${kinds.file} AND tree = ${trees.live}`;
   const nearest = (direction: string): string | undefined => {
-    const sql = `${select} AND parent = ? AND sort ${direction} LIMIT 20`;
-    for (let last = tables.get<Row>(`${select} AND name = ?`, name); last !== undefined;) {
-      const rows = tables.all<Row>(sql, last.parent, last.sort);
+    const sql = `${select} AND parent = ? AND sort ${direction} LIMIT ?`;
+    let last = tables.get<Row>(`${select} AND name = ?`, name);
+    for (let limit = 8; last !== undefined && limit <= pictureGapMax; limit *= 4) {
+      const rows = tables.all<Row>(sql, last.parent, last.sort, limit);
       const picture = rows.find(isShownPicture);
       if (picture !== undefined) return picture.name;
       last = rows.at(-1);

@@ -35,7 +35,7 @@ export interface OpenFolder extends Record<typeof sums[number], number> {
   readonly name: string;
   readonly tree: Tree;
   readonly parent: OpenFolder | undefined;
-  /** Differences for the tables of the same names. */
+  /** Unwritten changes to this folder's rows in the `recent` and `deleters` tables. */
   readonly recent: Map<string, { readonly author: string; readonly hour: number; files: number }>;
   readonly deleters: Map<string, { names: number; size: number }>;
 }

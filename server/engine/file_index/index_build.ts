@@ -8,6 +8,7 @@ import { RecentMap } from "../../../shared/base/recent_map.ts";
 import type { IndexOperations, NameRange } from "./index_store.ts";
 import { prefixRange } from "./index_tables.ts";
 import type { IndexedRecord } from "./record_facts.ts";
+import { SkyringError } from "../../../shared/base/errors.ts";
 
 /** Runs an operation after all earlier changes. @throws {SkyringError} unavailable, internal */
 export type IndexCall = <Name extends keyof IndexOperations>(
@@ -22,6 +23,8 @@ export interface IndexSource {
   /** The concatenated marks of a range's first page; undefined if they cannot be read cheaply. */
   marks(range: NameRange): Promise<{ marks: string; last: string | undefined } | undefined>;
   page(prefix: string, after?: string): { records: IndexedRecord[]; last: string | undefined };
+  /** Reads what page() needs from the disk, without blocking the main thread. */
+  preloadPage(prefix: string, after?: string): unknown;
   /** The first name below each of a folder's first children. */
   children(prefix: string): Promise<string[]>;
   records(names: readonly string[]): IndexedRecord[];
@@ -37,8 +40,15 @@ interface Pass {
   running?: Promise<void> | undefined;
 }
 
+/** Why a build has paused. */
+export const noSpaceWords = "Cannot finish indexing this node's files: its disk is full";
+
 const matchingPageEffort = 0.1;
+/** A request that accepts partial results waits for this many pages: about half a second. */
+const awaitedPagesMax = 10;
 const passesMax = 1_000;
+/** On a full disk, more uncommitted names would exceed the cache and restart the build. */
+const unsavedNamesMax = 100_000;
 
 /** One comparison of an index with its catalog. Methods throw as the source and the index do. */
 export class IndexBuild {
@@ -48,6 +58,9 @@ export class IndexBuild {
   readonly #ahead = new RecentMap<string, Pass>(passesMax);
   /** How many names were missing, outdated or surplus. */
   corrected = 0;
+  /** Whether the build is paused because its disk is full. */
+  needsSpace = false;
+  #saved = 0;
 
   constructor(source: IndexSource, call: IndexCall) {
     this.#source = source;
@@ -58,14 +71,17 @@ export class IndexBuild {
     return this.#all.isDone;
   }
 
-  /** Compares a prefix, with about `pagesMax` pages of work. @returns whether it is complete */
-  async cover(prefix: string, pagesMax = Infinity): Promise<boolean> {
+  /**
+   * Compares a prefix until a `performance.now()` deadline, or without one, only its first pages.
+   * @returns whether the prefix is complete
+   */
+  async cover(prefix: string, deadline = 0): Promise<boolean> {
     const pass = prefix === ""
       ? this.#all
       : this.#ahead.get(prefix) ?? { after: undefined, isDone: false, effort: 0 };
     this.#ahead.set(prefix, pass);
     while (!pass.isDone && !this.isDone) {
-      if (pass.effort >= pagesMax) return false;
+      if (pass.effort >= awaitedPagesMax && performance.now() >= deadline) return false;
       await this.#step(prefix, pass);
     }
     return true;
@@ -81,6 +97,11 @@ export class IndexBuild {
   }
 
   async #comparePage(prefix: string, pass: Pass): Promise<void> {
+    if (pass.effort >= awaitedPagesMax && this.corrected - this.#saved >= unsavedNamesMax) {
+      this.needsSpace = !await this.#call("commit", null);
+      if (this.needsSpace) throw new SkyringError("unavailable", noSpaceWords, { retriable: true });
+      this.#saved = this.corrected;
+    }
     // Names never contain NUL, so this suffix gives the next possible name.
     const rangeTo = (last: string | undefined): NameRange => ({
       from: pass.after === undefined ? prefix : `${pass.after}\x01`,
@@ -93,6 +114,7 @@ export class IndexBuild {
     if (expected && expected.marks === await this.#call("readMarks", rangeTo(expected.last))) {
       return advance(expected.last, matchingPageEffort);
     }
+    await this.#source.preloadPage(prefix, pass.after);
     // The reply is awaited outside, so that catalog writes never wait for the index.
     const { last, replaced } = await this.#source.betweenMerges(() => {
       const { records, last } = this.#source.page(prefix, pass.after);

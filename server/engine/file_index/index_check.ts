@@ -1,6 +1,6 @@
-// Checks the derived tables of the index against the records that it stores.
+// Checks the derived tables of the index against the records that it stores. The check runs in
+// slices, so that other queries and changes continue in between.
 
-import { countedIn, quotaPrefixOf } from "../../../shared/files/quota.ts";
 import { type IndexTables, kinds, trees } from "./index_tables.ts";
 import { factsOf, type IndexedRecord } from "./record_facts.ts";
 
@@ -9,7 +9,7 @@ const sum = (value: string, table: string, column = "parent"): string =>
 const isFile = `kind <> ${kinds.marker}`;
 
 const wrongFolder = `SELECT name FROM folders AS folder
-  WHERE names <> ${sum("1", "names")} + ${sum("names", "folders")}
+  WHERE id > ? AND id <= ? AND (names <> ${sum("1", "names")} + ${sum("names", "folders")}
     OR files <> ${sum(isFile, "names")} + ${sum("files", "folders")}
     OR size <> ${sum("size", "names")} + ${sum("size", "folders")}
     OR child_files <> ${sum(`kind = ${kinds.file}`, "names")}
@@ -18,42 +18,66 @@ const wrongFolder = `SELECT name FROM folders AS folder
     OR tree = ${trees.trash} AND (
       names <> ${sum("1", "trash", "trash.folder")}
       OR size <> ${sum("size", "deleters", "deleters.folder")})
-  LIMIT 1`;
+  ) LIMIT 1`;
 
-/** Reads the whole index. @returns a description of the first error, if there is one */
-export function findInconsistency(tables: IndexTables): string | undefined {
-  const pages = tables.get<{ quick_check: string }>("PRAGMA quick_check(1)")?.quick_check;
-  if (pages !== "ok") return `the file is damaged (${pages})`;
-  const folder = tables.get<{ name: string }>(wrongFolder);
-  if (folder !== undefined) return `the totals of ${folder.name || "the top folder"} are wrong`;
-  const unexplained = new Map(
-    tables.all<{ prefix: string; bytes: number }>("SELECT prefix, bytes FROM usage")
-      .map(({ prefix, bytes }) => [prefix, bytes]),
-  );
-  const counted = new Set<string>();
-  for (const record of allRecords(tables)) {
-    const { entry, contentHashes } = factsOf(record, 0);
-    const sql = "SELECT 1 FROM contents WHERE hash = ? AND file = ?";
-    if ([...contentHashes].some((hash) => !tables.get(sql, hash, record.id))) {
-      return `a CID of ${record.name} is missing`;
-    }
-    const prefix = quotaPrefixOf(record.name);
-    if (prefix === undefined) continue;
-    const { bytes, renamed } = countedIn(entry);
-    const total = renamed
-      .filter(({ cid }) => !counted.has(prefix + cid) && counted.add(prefix + cid))
-      .reduce((all, { size }) => all + size, bytes);
-    unexplained.set(prefix, (unexplained.get(prefix) ?? 0) - total);
-  }
-  const [prefix] = [...unexplained].find(([, bytes]) => bytes !== 0) ?? [];
-  return prefix && `the quota usage of ${prefix} is wrong`;
+/** Without object versions and shared renamed contents, a quota counts its folder's size. */
+const wrongUsage = `SELECT prefix FROM usage
+  LEFT JOIN folders ON folders.name = prefix AND tree = ${trees.live}
+  WHERE bytes <> ifnull(size, 0)
+    AND NOT EXISTS (SELECT 1 FROM renamed WHERE renamed.prefix = usage.prefix AND count > 1)
+    AND NOT EXISTS (SELECT 1 FROM names INDEXED BY names_versioned
+      WHERE versioned = 1 AND names.name >= prefix AND names.name < prefix || char(1114111))`;
+
+const sliceRows = 1_000;
+
+/** The rows of a table after an ID. */
+export interface CheckSlice {
+  readonly table: "folders" | "names";
+  readonly afterId: number;
 }
 
-function* allRecords(tables: IndexTables): Generator<IndexedRecord & { readonly id: number }> {
-  const sql = "SELECT id, name, mark, stamp, deleted, body FROM names WHERE id > ? LIMIT 500";
-  for (let after: number | undefined = 0; after !== undefined;) {
-    const page: (IndexedRecord & { id: number })[] = tables.all(sql, after);
-    yield* page;
-    after = page.at(-1)?.id;
+interface SliceResult {
+  readonly error: string | undefined;
+  readonly isLast: boolean;
+}
+
+/** Checks all slices. @returns a description of the first error, if there is one */
+export async function findInconsistency(
+  check: (slice: CheckSlice) => Promise<SliceResult>,
+): Promise<string | undefined> {
+  for (const table of ["folders", "names"] as const) {
+    for (let afterId = 0;; afterId += sliceRows) {
+      const { error, isLast } = await check({ table, afterId });
+      if (error !== undefined) return error;
+      if (isLast) break;
+    }
   }
+  return undefined;
+}
+
+/** Checks one slice, in the index's thread. */
+export function checkSlice(tables: IndexTables, { table, afterId }: CheckSlice): SliceResult {
+  const ids = [afterId, afterId + sliceRows];
+  const isLast = !tables.get(`SELECT 1 FROM ${table} WHERE id > ?`, afterId + sliceRows);
+  if (table === "folders") {
+    const name = tables.get<{ name: string }>(wrongFolder, ...ids)?.name;
+    const error = `the totals of ${name || "the top folder"} are wrong`;
+    return { error: name === undefined ? undefined : error, isLast };
+  }
+  const sql = "SELECT * FROM names WHERE id > ? AND id <= ?";
+  const wrong = tables.all<NameRow>(sql, ...ids).find((row) => !matchesRecord(tables, row));
+  if (wrong) return { error: `the size or CID of ${wrong.name} is wrong`, isLast };
+  const usage = isLast ? tables.get<{ prefix: string }>(wrongUsage) : undefined;
+  return { error: usage && `the quota usage of ${usage.prefix} is wrong`, isLast };
+}
+
+type NameRow =
+  & IndexedRecord
+  & Readonly<Record<"id" | "size" | "tree" | "last_expired", number | null>>;
+
+function matchesRecord(tables: IndexTables, row: NameRow): boolean {
+  const { item, contentHashes } = factsOf(row, row.last_expired ?? -1);
+  const sql = "SELECT 1 FROM contents WHERE hash = ? AND file = ?";
+  return row.size === (item?.size ?? null) && row.tree === (item?.tree ?? null) &&
+    [...contentHashes].every((hash) => tables.get(sql, hash, row.id));
 }

@@ -12,7 +12,7 @@ import { freeBytes } from "../../platform/disk/disk_space.ts";
 import { inMemoryBytesMax } from "../../platform/disk/memory_tables.ts";
 import { failureOf, isFailedWrite } from "../../platform/disk/sqlite_failure.ts";
 import { folderQueries } from "./folder_queries.ts";
-import { findInconsistency } from "./index_check.ts";
+import { checkSlice } from "./index_check.ts";
 import { IndexTables } from "./index_tables.ts";
 import { type Cutoffs, type IndexChange, IndexWriter } from "./index_writer.ts";
 import { nameQueries } from "./name_queries.ts";
@@ -28,7 +28,7 @@ export interface NameRange {
 /** Why an operation failed. Only `query` leaves the index usable. */
 export type IndexFault = "query" | "full" | "damaged";
 
-const queries = { ...folderQueries, ...trashQueries, ...nameQueries, findInconsistency, readMarks };
+const queries = { ...folderQueries, ...trashQueries, ...nameQueries, checkSlice, readMarks };
 
 type Command = "open" | "apply" | "replaceRange" | "expire" | "commit" | "close";
 
@@ -88,7 +88,7 @@ export class IndexStore {
     try {
       tables = new IndexTables(path ?? ":memory:");
     } catch (thrown) {
-      // Damage was just deleted, so a failure now means that no file can be created.
+      // The damaged file was just deleted, so a failure now means that no file can be created.
       if (!isFull(thrown) && fault !== "damaged") throw thrown;
       [tables, this.#path] = [new IndexTables(":memory:"), undefined];
       tables.exec(`PRAGMA max_page_count = ${inMemoryBytesMax / (4 * KiB)}`);
@@ -122,7 +122,7 @@ export class IndexStore {
 
   /**
    * Saves all changes, unless the disk is nearly full. @returns whether it did
-   * @param fingerprint the state of the catalog that the index equals; null during a build
+   * @param fingerprint the catalog's current fingerprint; null while the index is incomplete
    */
   commit(fingerprint: string | null): boolean {
     const { tables } = this.#opened();

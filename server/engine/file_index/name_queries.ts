@@ -47,7 +47,12 @@ function scanNames(
   const sql = `SELECT json_group_array(name) FILTER (WHERE ${mayMatch}) AS names, count(*) AS count,
     max(name) AS last FROM (SELECT name, tree FROM ${table} INDEXED BY ${table}_path
       WHERE name >= max(?1, ?3) AND name < ?2 AND name <> ?3 ORDER BY name LIMIT ?4)`;
-  return sliceOf(tables.get(sql, from, to, after, rows, tree, `%${longest}%`), query);
+  const slice = sliceOf<string>(
+    tables.get(sql, from, to, after, rows, tree, `%${longest}%`),
+    query,
+  );
+  const [hidden, afterHidden] = prefixRange(hiddenFrom(prefix));
+  return slice.next?.startsWith(hidden) ? { ...slice, next: afterHidden } : slice;
 }
 
 /**

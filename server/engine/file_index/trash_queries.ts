@@ -17,6 +17,7 @@ export type FoundRecord = Pick<IndexedRecord, "name" | "stamp" | "body">;
 
 type DatedName = Pick<TrashRow<never>, "name" | "deletedAt">;
 
+const sortedMax = 2_000;
 const byName = `names INDEXED BY names_trash
   WHERE tree = ${trees.trash} AND name >= ? AND name < ? AND NOT (name >= ? AND name < ?)`;
 
@@ -41,11 +42,14 @@ function readTombstones(tables: IndexTables, { prefix, after, limit }: {
   readonly limit: number;
 }): FoundRecord[] {
   const [stamp, name] = after ?? [Number.MAX_SAFE_INTEGER, ""];
-  const [time, rows, params] = prefix === folderPart(prefix)
+  // If a prefix ends inside a name, a few matches are sorted. Many are filtered from their folder.
+  const isByTime = prefix === folderPart(prefix) ||
+    tables.get(`SELECT 1 FROM ${byName} LIMIT 1 OFFSET ${sortedMax}`, ...visibleRange(prefix));
+  const [time, rows, params] = isByTime
     ? [
       "trash.stamp",
-      "trash CROSS JOIN names ON id = file WHERE folder = ?",
-      [tables.folder(trees.trash, prefix)?.id ?? -1],
+      "trash CROSS JOIN names ON id = file WHERE folder = ? AND name >= ? AND name < ?",
+      [tables.folder(trees.trash, folderPart(prefix))?.id ?? -1, ...prefixRange(prefix)],
     ]
     : ["stamp", byName, visibleRange(prefix)];
   const sql = `SELECT name, ${time} AS stamp, body FROM ${rows}

@@ -134,20 +134,20 @@ export async function listTrash(
   }
 }
 
-/** Restores and purges need complete pages, so the catalog answers while the index is partial. */
-function readTombstones(
+/** Restores and purges need complete pages, so the catalog answers if the index cannot. */
+async function readTombstones(
   ports: PastFilesPorts,
   page: Pick<DeletedPage, "prefix" | "after" | "limit">,
 ): Promise<readonly FoundRecord[]> {
   const [{ catalog }, cutoffs] = [ports, cutoffsOf(ports)];
-  return catalog.index.read([page.prefix], async (call, isWhole) => {
-    if (isWhole) {
-      return (await Promise.all([call("expire", cutoffs), call("readTombstones", page)]))[1];
-    }
-    const range = { ...page, afterMs: cutoffs.live, hidden: hiddenFrom(page.prefix) };
-    return catalog.deleted("file", range)
-      .map(({ key: { name }, value: { stamp: [stamp], body } }) => ({ name, stamp, body }));
-  });
+  const indexed = await catalog.index.tryRead(
+    page.prefix,
+    (call) => Promise.all([call("expire", cutoffs), call("readTombstones", page)]),
+  );
+  if (indexed !== undefined) return indexed[1];
+  const range = { ...page, afterMs: cutoffs.live, hidden: hiddenFrom(page.prefix) };
+  return catalog.deleted("file", range)
+    .map(({ key: { name }, value: { stamp: [stamp], body } }) => ({ name, stamp, body }));
 }
 
 /** The times up to which replaced and deleted versions have expired by now. */

@@ -39,13 +39,17 @@ interface Candidate {
 }
 
 /** What one prefix contributes to a page: its newest rows, and the number of older ones. */
-interface Share {
+interface Section {
   readonly rows: readonly Candidate[];
   readonly omitted: number;
+  /** True if a limit was reached, so that further rows are not counted. */
+  readonly isCut?: boolean;
 }
 
 /** Search results are sorted in memory. */
 const resultsMax = 10_000;
+/** The files that a page reads one by one where the index cannot answer. */
+const filteredMax = 50_000;
 const pageFiles = 500;
 
 /** Creates the reads. They throw as Pool. */
@@ -54,16 +58,18 @@ export function createTrashViews(ports: Ports): TrashViews {
     async trashSize(prefix, { mayRead, ...selection } = {}) {
       await ports.assertReadable();
       await ports.trashMoves.tryToFollow(prefix);
-      return await readIndex(ports, { prefixes: [prefix], mayRead }, async (index) => {
-        if (index.isWhole && index.seesAll(prefix)) {
-          return await index.call("readTrashSize", { ...selection, prefix });
-        }
-        const [size, isSelected] = [{ files: 0, bytes: 0 }, trashFilter(selection)];
-        for await (const file of deletedFiles(ports, { prefix, mayRead })) {
-          if (isSelected(file)) [size.files, size.bytes] = [size.files + 1, size.bytes + file.size];
-        }
-        return size;
-      });
+      const query = { ...selection, prefix };
+      const indexed = (await visibilityFor(ports, mayRead))(prefix) &&
+        await ports.catalog.index.tryRead(
+          prefix,
+          (call) => Promise.all([call("expire", cutoffsOf(ports)), call("readTrashSize", query)]),
+        );
+      if (indexed) return indexed[1];
+      const [size, isSelected] = [{ files: 0, bytes: 0 }, trashFilter(selection)];
+      for await (const file of deletedFiles(ports, { prefix, mayRead })) {
+        if (isSelected(file)) [size.files, size.bytes] = [size.files + 1, size.bytes + file.size];
+      }
+      return size;
     },
 
     async trashLevel(prefixes, query) {
@@ -98,13 +104,20 @@ interface OpenIndex {
   readonly seesAll: (prefix: string) => boolean;
 }
 
+async function visibilityFor(
+  ports: Ports,
+  mayRead: Viewer["mayRead"],
+): Promise<OpenIndex["seesAll"]> {
+  const viewer = mayRead && { mayRead, lineage: await ports.renames.lineage() };
+  return (prefix: string) => viewer === undefined || seesAllVersions(prefix, viewer);
+}
+
 async function readIndex<Result>(
   ports: Ports,
   { prefixes, mayRead }: Viewer & { readonly prefixes: readonly string[] },
   query: (index: OpenIndex) => Promise<Result>,
 ): Promise<Result> {
-  const viewer = mayRead && { mayRead, lineage: await ports.renames.lineage() };
-  const seesAll = (prefix: string) => viewer === undefined || seesAllVersions(prefix, viewer);
+  const seesAll = await visibilityFor(ports, mayRead);
   return await ports.catalog.index.read(prefixes, async (call, isWhole) => {
     await call("expire", cutoffsOf(ports));
     return await query({ call, isWhole, seesAll });
@@ -115,10 +128,10 @@ async function readLevel(
   index: OpenIndex & { readonly ports: Ports },
   { prefixes, ...query }: TrashLevelQuery & { readonly prefixes: readonly string[] },
 ): Promise<TrashLevel> {
-  const shares = await Promise.all(prefixes.map((prefix) => readShare(index, prefix, query)));
+  const sections = await Promise.all(prefixes.map((prefix) => readSection(index, prefix, query)));
   // Several shared folders can be below one row.
   const groups = Map.groupBy(
-    shares.flatMap(({ rows }) => rows),
+    sections.flatMap(({ rows }) => rows),
     ({ name }) => trashRowName(name, query),
   );
   const newest = (parts: readonly Candidate[]) => Math.max(...parts.map((one) => one.deletedAt));
@@ -128,38 +141,44 @@ async function readLevel(
     const loaded = await Promise.all(parts.map((part) => part.row ?? loadRow(index, part.name)));
     return joinTrashRows(name, loaded.flat());
   }));
-  const isCut = query.words.length > 0 && shares.some(({ rows }) => rows.length === resultsMax);
+  const isCut = sections.some((one) => one.isCut);
   return {
     rows: rows.flat(),
-    rowCount: shares.reduce((sum, { omitted }) => sum + omitted, groups.size),
+    rowCount: sections.reduce((sum, { omitted }) => sum + omitted, groups.size),
     gap: !index.isWhole ? "indexing" : isCut ? "too many results" : undefined,
   };
 }
 
-async function readShare(
+async function readSection(
   index: OpenIndex & { readonly ports: Ports },
   prefix: string,
   query: TrashLevelQuery,
-): Promise<Share> {
+): Promise<Section> {
   const { call, seesAll, ports } = index;
   const { words, folder, home, mayRead } = query;
-  const whole = (rows: readonly TrashRow<DeletedFile>[]): Share => (
+  const whole = (rows: readonly TrashRow<DeletedFile>[]): Section => (
     { rows: rows.map((row) => ({ ...row, row })), omitted: 0 }
   );
   if (!seesAll(prefix) || prefix !== folderPart(prefix)) {
-    return whole(trashRows(await Array.fromAsync(deletedFiles(ports, { prefix, mayRead })), query));
+    const files: DeletedFile[] = [];
+    for await (const file of deletedFiles(ports, { prefix, mayRead })) {
+      if (files.push(file) === filteredMax) break;
+    }
+    return { ...whole(trashRows(files, query)), isCut: files.length === filteredMax };
   }
   if (words.length > 0) {
     const search = { table: "names", tree: trees.trash, prefix, words, limit: resultsMax } as const;
-    return { rows: await call("readDeletionTimes", await searchWords(call, search)), omitted: 0 };
+    const names = await searchWords(call, search);
+    const isCut = names.length === resultsMax;
+    return { rows: await call("readDeletionTimes", names), omitted: 0, isCut };
   }
   if (prefix !== folder && prefix !== home) return whole(await loadRow(index, prefix));
   const except = prefix === "" ? home : undefined;
   const limit = query.from + query.limit;
-  const share = await call("readTrashChildren", { folder: prefix, except, limit });
-  if (except === undefined) return share;
-  const inHome = await readShare(index, except, query);
-  return { rows: [...share.rows, ...inHome.rows], omitted: share.omitted + inHome.omitted };
+  const section = await call("readTrashChildren", { folder: prefix, except, limit });
+  if (except === undefined) return section;
+  const inHome = await readSection(index, except, query);
+  return { rows: [...section.rows, ...inHome.rows], omitted: section.omitted + inHome.omitted };
 }
 
 async function loadRow(

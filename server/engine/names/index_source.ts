@@ -16,6 +16,9 @@ const pageRows = 500;
 const selectMarks = `SELECT lower(group_concat(hex(substr(id, 1, ${markBytes})), '')) AS marks,
   max(name) AS last FROM (SELECT id, name FROM catalog
     WHERE kind = 'file' AND name >= ? AND name < ? ORDER BY name LIMIT ${pageRows})`;
+/** The end of a large body is on an overflow page, which reading the marks does not load. */
+const touchBodies = `SELECT max(substr(body, -1)) FROM (SELECT body FROM catalog
+  WHERE kind = 'file' AND name >= ? ORDER BY name LIMIT ${pageRows + 1})`;
 
 /** Converts an entry for the index. Secret records lose their body, so no query can find them. */
 export function indexedRecord(entry: CatalogEntry, mark: EntryMark = markOf(entry)): IndexedRecord {
@@ -50,6 +53,8 @@ export function indexSourceOf({ rows, database, fingerprint, betweenMerges }: {
       const marks = row?.marks ?? "";
       return { marks, last: marks.length < 2 * markBytes * pageRows ? undefined : row?.last };
     },
+    preloadPage: (prefix, after = prefix) =>
+      database.whenCached(() => database.readOne(touchBodies, after)),
     page(prefix, after) {
       // The prefix itself can be a name, such as a folder's marker.
       const first = after === undefined ? rows.entry(fileKey(prefix)) : undefined;

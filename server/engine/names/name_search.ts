@@ -61,14 +61,14 @@ export async function findNames(
     const shown = entries.slice(0, limit);
     return { entries: shown, next: entries.length > limit ? shown.at(-1)?.name ?? null : null };
   }
-  const indexed = await catalog.index.read([prefix], async (call, isWhole) => {
-    if (!isWhole) return undefined;
+  const indexed = await catalog.index.tryRead(prefix, async (call) => {
     const search = { table: "names", tree: trees.live, prefix, words: folded } as const;
     const entries: ListedName[] = [];
     for (let last = after;;) {
       const wanted = limit - entries.length;
       const names = await searchWords(call, { ...search, after: last, limit: wanted });
-      entries.push(...(await call("readFiles", names)).filter((entry) => !skips(entry)));
+      const files = names.length > 0 ? await call("readFiles", names) : [];
+      entries.push(...files.filter((entry) => !skips(entry)));
       last = names[wanted - 1];
       if (last === undefined || entries.length === limit) return { entries, next: last ?? null };
     }

@@ -119,3 +119,14 @@ Deno.test("a selection is copied, and no file is overwritten", async () => {
   await order(fixture, "copy", ["c.txt"], { into: "" });
   assert.ok(namesOf(fixture).includes("c copy.txt"), "a copy in the same folder gets a free name");
 });
+
+Deno.test("the folder picker pages through all folders, and a search reports its limit", async () => {
+  const fixture = await fixtureWith(Array.from({ length: 201 }, (_, at) => `case-${at}/a`));
+  const picker = async (query: string) =>
+    await (await order(fixture, `move?open=${query}`, ["case-0/a"])).text();
+  assert.match(await picker(""), /case-9<.*case-10<.*case-199<.*from=200.*More folders/s);
+  const last = await picker("&from=200");
+  assert.match(last, /Previous folders.*case-200</s);
+  assert.doesNotMatch(last, /More folders|case-199/);
+  assert.match(await (await fixture.ask("/ui/files?q=case")).text(), /Only the first 100 folders/);
+});

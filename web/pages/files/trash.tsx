@@ -26,7 +26,7 @@ import { Icon } from "./photo_grid.tsx";
 const gapWords = {
   indexing: indexingWords,
   stale: "A node did not respond, so the latest deletions may be missing.",
-  "too many results": "More files match than can be listed. Add a word, or search in a folder.",
+  "too many results": "More files match than can be listed. Open a folder, or narrow the search.",
 } as const;
 
 export interface TrashView extends Pick<FilesView, "now" | "query" | "from" | "home" | "people"> {

@@ -154,9 +154,10 @@ async function sharedView(services: Services): Promise<Omit<SharedView, "told" |
   const unseen = await unseenShares(services);
   await unlessRefused(markSharesSeen(services));
   const folders: SharedView["folders"][number][] = [];
-  for (const prefix of sharedFolders(caller)) {
+  for (const totals of await Promise.all(sharedFolders(caller).map((one) => pool.totals(one)))) {
+    const { prefix } = totals;
     folders.push({
-      ...await pool.totals(prefix),
+      ...totals,
       access: may(caller, "write", prefix) ? "write" : "read",
       owner: owns(caller, prefix) ? caller.name : users.get(topOf(prefix))?.name,
     });

@@ -4,6 +4,11 @@ import { createPrng } from "../../../../../shared/base/prng.ts";
 import { memoryDatabase } from "../files/real_pool.ts";
 import { assertMatchesScan } from "./full_scan.ts";
 import { entryOf, fileOfSize, type IndexedNode, openNode, randomEntry } from "./indexed_node.ts";
+import {
+  IndexBuild,
+  type IndexCall,
+  type IndexSource,
+} from "../../../../../server/engine/file_index/index_build.ts";
 
 const start = 1_700_000_000_000;
 
@@ -73,6 +78,8 @@ Deno.test("during a build, results are exact or marked as partial", async () => 
     (await pool.list({ prefix: "", words, after: undefined, limit: 2, counted: false }))
       .items.map(({ name }) => name);
   assert.deepEqual(await search("-9999."), ["big/scan-9999.jpg"]);
+  const impatient = node.catalog.index.readComplete(["big/"], () => Promise.resolve(), 0);
+  await assert.rejects(impatient, { code: "not_ready" });
   assert.equal((await usage.of("big")).bytes, 12_000);
 
   await node.catalog.index.check();
@@ -120,4 +127,35 @@ Deno.test("an index file that cannot be created is replaced by one in memory", a
   await fill(node, numbered("a/", 3));
   assert.equal((await node.pool.totals("a/")).files, 3);
   await node.catalog.close();
+});
+
+Deno.test("the trash and file search work while the index has failed", async () => {
+  using file = temporaryIndex();
+  // A directory can be neither opened nor deleted as a database.
+  Deno.mkdirSync(`${file.path}/blocked`, { recursive: true });
+  const node = await openNode(memoryDatabase(), file);
+  const expiring = [{ ...fileOfSize(2), writtenAt: 1, replacedAt: start }];
+  await node.catalog.merge([entryOf("a/gone", { expiring, changedAt: start })]);
+  await fill(node, ["a/here"]);
+  assert.equal((await node.catalog.index.status()).state, "failed");
+  assert.deepEqual(await node.pool.trashSize("a/"), { files: 1, bytes: 2 });
+  const search = { prefix: "", words: ["here"], after: undefined, limit: 9, counted: false };
+  assert.equal((await node.pool.list(search)).items.length, 1);
+  await node.catalog.close();
+});
+
+Deno.test("a large build pauses on a full disk, and resumes where it stopped", async () => {
+  let [pages, hasSpace] = [0, false];
+  const source = {
+    marks: () => undefined,
+    preloadPage: () => {},
+    betweenMerges: (read: () => unknown) => read(),
+    page: () => ({ records: [], last: ++pages < 300 ? `${pages}` : undefined }),
+  } as unknown as IndexSource;
+  const call = (operation: string) => Promise.resolve(operation === "commit" ? hasSpace : 500);
+  const build = new IndexBuild(source, call as IndexCall);
+  await assert.rejects(build.cover("", Infinity), /disk is full/);
+  assert.deepEqual([pages, build.needsSpace, await build.cover("")], [200, true, false]);
+  hasSpace = true;
+  assert.deepEqual([await build.cover("", Infinity), pages, build.needsSpace], [true, 300, false]);
 });

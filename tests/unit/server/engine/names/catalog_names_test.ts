@@ -4,12 +4,17 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { findNames } from "../../../../../server/engine/names/name_search.ts";
 import { entry, openNode, Wire } from "./catalog_nodes.ts";
+import { encodeEntry, noEntry } from "../../../../../shared/files/file_entry.ts";
+import { fileOfSize } from "../file_index/indexed_node.ts";
 
 Deno.test("a catalog gives names in order, and deleted files with the newest first", async () => {
   const node = await openNode("a", { wire: new Wire(), peers: [], start: false });
   try {
     const names = ["b/Zug.txt", "b/anker.txt", "c.txt", "ä.txt"];
-    await node.catalog.merge(names.map((name) => entry(name, 1)));
+    await node.catalog.merge(names.map((name) => {
+      const { key, value } = entry(name, 1);
+      return { key, value: { ...value, ...encodeEntry({ ...noEntry, current: fileOfSize(1) }) } };
+    }));
     const page = { prefix: "b/", after: undefined, limit: 10 };
     assert.deepEqual(node.catalog.namesOnly("file", page), ["b/Zug.txt", "b/anker.txt"]);
     const then = Date.now() - 60_000;

@@ -6,9 +6,7 @@ import { findNames } from "../../../../../server/engine/names/name_search.ts";
 
 const value = { stamp: [0, 0], body: new Uint8Array() };
 /** These tests cover the scan that answers while the file index is being built. */
-const index = {
-  read: (_: unknown, query: (call: unknown, isWhole: boolean) => unknown) => query(null, false),
-};
+const index = { tryRead: () => undefined };
 
 /** A catalog that has only names, sorted like the table. */
 function shelf(names: readonly string[]) {
