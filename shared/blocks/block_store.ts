@@ -54,10 +54,13 @@ export interface BlockStore {
   /** Whether the store wants more blocks before it acknowledges any, so that they share a sync. */
   wantsMorePuts?(): boolean;
   /**
-   * Calls `reads`, which may use the synchronous methods, without blocking on the disk. It may be
-   * called several times. Stores in memory do not need this method.
+   * Ensures that the synchronous calls that `read` makes for each item do not block on the disk
+   * afterwards. It calls `read` any number of times. @returns undefined if no wait is needed
    */
-  whenCached?<Result>(reads: () => Result): Result | Promise<Result>;
+  preload?<Item>(
+    items: Iterable<Item>,
+    read: (item: Item) => unknown,
+  ): Promise<unknown> | undefined;
   /** Whether the block is held and durable. This only reads an index. */
   has(cid: Cid): boolean;
   /** Size in bytes, or undefined when not held. */

@@ -123,7 +123,8 @@ function away(pool: Survey, node: MemberFacts): Problem {
     message: lastSeenAt > 0
       ? `${name} has not responded for ${sinceText(pool.now - lastSeenAt)}.`
       : `${name} is not responding.`,
-    action: `Start ${name} again, or fix its network connection.${otherwise}`,
+    action: `If ${name} has exited, check its log for a disk error, and start it again. ` +
+      `Otherwise fix its network connection.${otherwise}`,
   });
 }
 

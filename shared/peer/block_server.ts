@@ -58,7 +58,10 @@ const creditMax = 64 * creditWindowBytes;
 const progressEveryMs = 250;
 
 /** The store behind the answers: a node's or a tab's. */
-export type ServedBlocks = Pick<BlockStore, "put" | "get" | "has" | "sizeOf" | "touch">;
+export type ServedBlocks = Pick<
+  BlockStore,
+  "put" | "get" | "has" | "sizeOf" | "touch" | "preload" | "wantsMorePuts"
+>;
 
 export interface BlockServerOptions {
   readonly caller: Caller;
@@ -94,6 +97,8 @@ interface Want {
   readonly cid: Cid;
   /** Undefined for the whole block. */
   readonly part?: BlockPart | undefined;
+  /** Whether the block's index entry is still being read from the disk. */
+  readonly isLoading: boolean;
 }
 
 interface Arriving {
@@ -215,7 +220,16 @@ class BlockServer {
   #takeWant(id: number, cid: Cid | undefined, part?: BlockPart): boolean {
     if (cid === undefined || !this.#mayName(cid)) return false;
     if (this.#wants.size >= exchangePendingMax) this.#say(blockFrame.busy, id);
-    else this.#wants.set(id, { id, cid, part });
+    else {
+      const { store } = this.#options;
+      const loading = store.preload?.([cid], (one) => store.sizeOf(one));
+      const want = { id, cid, part, isLoading: loading !== undefined };
+      this.#wants.set(id, want);
+      loading?.then(() => {
+        want.isLoading = false;
+        this.#serveNext();
+      }).catch(this.#options.onFailure);
+    }
     this.#serveNext();
     return true;
   }
@@ -223,6 +237,7 @@ class BlockServer {
   #serveNext(): void {
     for (const want of this.#wants.values()) {
       if (this.#reading >= this.#readsMax) return;
+      if (want.isLoading) continue;
       const { cid, part } = want;
       const bytes = part === undefined ? this.#options.store.sizeOf(cid) : part.to - part.from;
       if (bytes === undefined) {
@@ -321,6 +336,9 @@ class BlockServer {
     const { header, head } = put;
     const said = decodePutHeader(head);
     const bytes = await put.block?.finish();
+    // Credit that waited for the sync would limit how many blocks can share it.
+    const regrantsEarly = this.#options.store.wantsMorePuts?.() === true;
+    if (regrantsEarly) this.#regrant(header.payloadBytes - putHeaderBytes);
     let outcome: StoredOutcome = "refused";
     if (said !== undefined && bytes !== undefined) {
       try {
@@ -334,7 +352,7 @@ class BlockServer {
     if (bytes !== undefined) this.#options.rooms?.free(bytes);
     this.#options.incoming?.end();
     this.#say(blockFrame.stored, header.id, encodeStored(outcome));
-    this.#regrant(header.payloadBytes - putHeaderBytes);
+    if (!regrantsEarly) this.#regrant(header.payloadBytes - putHeaderBytes);
   }
 
   #regrant(bytes: number): void {

@@ -11,11 +11,12 @@ const lookupsPerTurn = 128;
 
 /** Looks up blocks. With `lease`, it renews the leases of held ones first. @throws as the store */
 export async function heldIn(
-  store: Pick<BlockStore, "has" | "sizeOf" | "touch">,
+  store: Pick<BlockStore, "has" | "sizeOf" | "touch" | "preload">,
   cids: readonly Cid[],
   { lease, anyPoint }: Omit<Have, "cids">,
 ): Promise<readonly boolean[]> {
   const has = (cid: Cid) => anyPoint ? store.sizeOf(cid) !== undefined : store.has(cid);
+  await store.preload?.(cids, has);
   const held = await lookUp(has, cids);
   if (!lease || !held.includes(true)) return held;
   const renewed = cids.filter((_, at) => held[at]);

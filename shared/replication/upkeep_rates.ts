@@ -4,6 +4,8 @@
 import { KiB, MiB, scrubAgainMs, sweepEveryMs, trimApartMs } from "../base/limits.ts";
 
 const daySeconds = 86_400;
+/** Maintenance runs this much faster when nothing else keeps the disk from spinning down. */
+const restingSpeedUp = 16;
 
 /** The pauses of a round take two thirds of its week. Reading takes the rest. */
 export function scrubRate(heldBytes: number): number {
@@ -21,12 +23,18 @@ const busyPauseMs = 500;
  */
 export function scrubPauseMs(
   { bytes, read, skipped }: Readonly<Record<"bytes" | "read" | "skipped", number>>,
-  node: { readonly blocks: number; readonly blockBytes: number; readonly isBusy: boolean },
+  node: {
+    readonly blocks: number;
+    readonly blockBytes: number;
+    readonly isBusy: boolean;
+    readonly isDiskResting?: boolean;
+  },
 ): number {
   const heldCost = node.blockBytes + node.blocks * blockCostBytes;
   const cost = bytes + read * blockCostBytes;
   const skipsPerSecond = Math.max(250, node.blocks / (daySeconds / 2));
   const pauseMs = 1_000 * (cost / scrubRate(heldCost) + skipped / skipsPerSecond);
+  if (node.isDiskResting && !node.isBusy) return pauseMs / restingSpeedUp;
   // A large node cannot afford longer pauses: it may be busy all week.
   return pauseMs + (node.isBusy ? Math.min(busyPauseMs, pauseMs / 8) : 0);
 }
@@ -48,8 +56,8 @@ export function busyRepairRate(capacityBytes: number): number {
 }
 
 /** The rest after a step of the check of references: it takes a 500th of the time at any size. */
-export function checkRestMs(stepMs: number): number {
-  return Math.min(500 * stepMs, 60_000);
+export function checkRestMs(stepMs: number, isDiskResting = false): number {
+  return Math.min(500 * stepMs, 60_000) / (isDiskResting ? restingSpeedUp : 1);
 }
 
 /** The rest after a walk of the collector. It adds little to the keep time, or to the load. */

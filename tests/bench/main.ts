@@ -14,6 +14,7 @@ import { backupRates, listRates } from "./backup_rates.ts";
 import { changedBlocks } from "./changed_blocks.ts";
 import { coderRates } from "./coder_rates.ts";
 import { crowdCosts } from "./crowd_bench.ts";
+import { diskCosts } from "./disks.ts";
 import { distanceCosts } from "./distance.ts";
 import { erasureCost } from "./erasure_cost.ts";
 import { folderCosts } from "./folder_costs.ts";
@@ -120,6 +121,12 @@ const longParts: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
       rows: args.rows?.split(","),
       visitors: Number(args.visitors),
       mbit: Number(args.mbit ?? 1),
+    }),
+  disks: async (bench) =>
+    diskCosts(bench, {
+      rows: args.rows?.split(","),
+      program: args["last-release"] ? await programOf(lastRelease) : presentProgram,
+      idleMs: 1_000 * Number(args.rest),
     }),
   distance: async ({ report }) =>
     distanceCosts(report, {

@@ -34,6 +34,7 @@ export interface S3Store {
 
 interface Site {
   readonly folder: string;
+  readonly disks: readonly string[];
   readonly key: Omit<S3Door, "port">;
   readonly start: (command: readonly string[], env?: Record<string, string>) => void;
 }
@@ -60,8 +61,12 @@ export function isInstalled(name: StoreName): Promise<boolean> {
   return areInstalled("setpriv", ...rivals, ...name.endsWith("TLS") ? ["openssl"] : []);
 }
 
-/** Starts a new store below a folder. */
-export async function startStore(name: StoreName, below: string): Promise<S3Store> {
+/** Starts a new store below a folder. A rival keeps the data of its nodes on `disks`, if given. */
+export async function startStore(
+  name: StoreName,
+  below: string,
+  disks: readonly string[] = [],
+): Promise<S3Store> {
   const folder = await Deno.makeTempDir({ dir: below, prefix: "store-" });
   // Garage takes only keys of this form.
   const key = {
@@ -76,7 +81,7 @@ export async function startStore(name: StoreName, below: string): Promise<S3Stor
   const start: Site["start"] = (command, env = {}) => processes.push(startRival(command, { env }));
   try {
     const startMs = performance.now();
-    const { port, gateway, certificate } = await starters[name]({ folder, key, start });
+    const { port, gateway, certificate } = await starters[name]({ folder, disks, key, start });
     const door = { ...key, port, certificate };
     await untilReady(name, () => takesWrite(door));
     const startSeconds = (performance.now() - startMs) / 1_000;
@@ -146,7 +151,7 @@ async function startSkyring(
 }
 
 async function startMinio(
-  { folder, key, start }: Site,
+  { folder, disks, key, start }: Site,
   { hasTls, processes = 4 }: { hasTls: boolean; processes?: number },
 ): Ports {
   // In a container, MinIO waits for ever for members on loopback.
@@ -157,8 +162,8 @@ async function startMinio(
   const certificate = hasTls
     ? await makeCertificate(join(folder, ".minio/certs"), host)
     : undefined;
-  const drives = ports.map((port) =>
-    `http${hasTls ? "s" : ""}://${host}:${port}${join(folder, `${port}`)}`
+  const drives = ports.map((port, at) =>
+    `http${hasTls ? "s" : ""}://${host}:${port}${join(disks[at] ?? folder, `${port}`)}`
   );
   for (const port of ports) {
     const address = `${host === "127.0.0.1" ? host : ""}:${port}`;
@@ -188,11 +193,11 @@ async function makeCertificate(folder: string, host: string): Promise<string> {
   return await Deno.readTextFile(join(folder, "public.crt"));
 }
 
-async function startGarage({ folder, key, start }: Site): Ports {
+async function startGarage({ folder, disks, key, start }: Site): Ports {
   const port = freePort();
   const nodes = ["a", "b", "c"].map((zone, at) => ({
     zone,
-    folder: join(folder, zone),
+    folder: join(disks[at] ?? folder, zone),
     s3Address: `127.0.0.1:${at === 0 ? port : freePort()}`,
     rpcAddress: `127.0.0.1:${freePort()}`,
     start,

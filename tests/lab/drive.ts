@@ -120,9 +120,19 @@ export class Drive implements AsyncDisposable {
     await Deno.writeTextFile(device, "");
     const main = fileURLToPath(new URL("./drive_main.ts", import.meta.url));
     const args = [`${this.#folder}/image`, device, this.path, String(seed + boot)];
-    // In its own session, the process survives a Ctrl-C of the test and can still unmount.
+    // Detached, the process survives a crash or Ctrl-C of the test, and can still unmount.
     this.#server = new Deno.Command("setsid", {
-      args: [Deno.execPath(), "run", "--quiet", "--no-config", "-A", main, ...args],
+      args: [
+        "--fork",
+        "--wait",
+        Deno.execPath(),
+        "run",
+        "--quiet",
+        "--no-config",
+        "-A",
+        main,
+        ...args,
+      ],
       stdin: "piped",
       stdout: "piped",
     }).spawn();

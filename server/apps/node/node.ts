@@ -30,6 +30,7 @@ import { startHistory } from "../../engine/membership/history_loop.ts";
 import { withSingles } from "../../../shared/replication/copy_count.ts";
 import { PoolHistory } from "../../../shared/membership/pool_history.ts";
 import { createSetBackCheck, every } from "../../platform/work/clock.ts";
+import { withDiskAdvice } from "../../platform/disk/disk_failure.ts";
 import { Workers } from "../../platform/work/workers.ts";
 import { createEventHub } from "../../api/app/event_hub.ts";
 import { LoginCodes } from "../../api/http/login_codes.ts";
@@ -80,7 +81,7 @@ export async function startNode(
 ): Promise<RunningNode & { readonly features: Features }> {
   const exit = Promise.withResolvers<number | "again">();
   const fail = (error: unknown) => {
-    options.log.error("node_failed", { error });
+    options.log.error("node_failed", { error: withDiskAdvice(error, options.seat.lock.folder) });
     exit.resolve(1);
   };
   const disk = await openNodeDisk({
@@ -167,7 +168,9 @@ async function makeParts(
   const reach: NodeParts["reach"] = { http: null, local: "", line: null };
   const sweeping: NodeParts["sweeping"] = { records: undefined, contents: undefined };
   const prng = createPrng(crypto.getRandomValues(new Int32Array(1))[0] ?? 1);
-  const workers = new Workers((name, error) => log.warn("worker_failed", { name, error }));
+  const workers = new Workers((name, error) =>
+    log.warn("worker_failed", { name, error: withDiskAdvice(error, options.seat.lock.folder) })
+  );
   const clockIsRight = (): boolean => control.clock.fault() === undefined;
   const network = await makeNetwork({ ...options, disk, prng, fail, clockIsRight });
   const shared = { ...options, disk, network, workers, timings: createTimings() };
@@ -316,6 +319,7 @@ async function startLoops(parts: NodeParts): Promise<void> {
   parts.tokenTalk.start(workers);
   engines.chord.start();
   await engines.sync.start();
+  engines.catalog.onChange(() => workers.noteDiskUse());
   engines.recovery.start(workers);
   engines.repair.start();
   engines.sets.start();

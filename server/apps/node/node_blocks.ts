@@ -75,9 +75,9 @@ export function makeBlocks(options: EngineParts, repair: () => RepairService) {
     exchange,
     clock: systemClock,
     extra: createExtraCopies({ ring, exchange: driver, tabs, clock: systemClock }),
-    shares: createTransferShares(),
     lagging: new LaggingPeers(),
     incoming: driver.incoming,
+    shares: createTransferShares(options.disk.database.syncs),
     batches: new HaveBatches(),
     buffers,
     onWrongShard: (holder: NodeId, id: Cid) => {

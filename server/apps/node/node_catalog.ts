@@ -8,6 +8,7 @@ import {
   recordMessageBytesMax,
   tombstoneAgeMs,
 } from "../../../shared/base/limits.ts";
+import { dailyMaintenanceBefore } from "../../../shared/base/maintenance_window.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
 import { requireCurrent } from "../../engine/files/pool_reads.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
@@ -69,7 +70,12 @@ export async function makeCatalog(options: EngineParts): Promise<NodeCatalog> {
   };
   // The brake must count before it takes the lower number of names for the usual one.
   const saved = { summaryFile, indexFile, onRowsDiffer: options.disk.brake.countNames };
-  const catalog = await Catalog.open({ database, tombstoneAgeMs, now: Date.now, ...saved });
+  // Tombstones expire once a day, on all nodes at once, so that they do not keep the disks awake.
+  // Before 0.7 they expired continuously, and such a member would keep fetching the difference.
+  const isOld = (id: NodeId) => /^0\.[0-6]\./.test(netmap.profileOf(id)?.version ?? "");
+  const now = () =>
+    netmap.aliveOthers().some(isOld) ? Date.now() : dailyMaintenanceBefore(Date.now());
+  const catalog = await Catalog.open({ database, tombstoneAgeMs, now, ...saved });
   const channel = host.channel("catalog", catalogChannel);
   const read = async (key: RecordKey) => {
     const { stale } = await records.read(key, { settle: true });

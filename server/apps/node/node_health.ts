@@ -80,6 +80,8 @@ export function makeHealth(parts: HealthParts): NodeHealth {
     roomChange: (id, capacity) => watch.roomChange(id, capacity),
     accept: (isOn) => watch.accept(isOn),
     start: () => {
+      // The first call of each reads the database, and a later report must not wait for the disk.
+      for (const load of [backups, jobs, renames]) load();
       watch.start();
       notifier.start();
     },

@@ -8,7 +8,7 @@
 import { type ErrorCode, hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { type Config, settingsHelp } from "../launch/config.ts";
 import type { ServedCertificate } from "../../api/http/served_certificate.ts";
-import { isDiskFull } from "../../platform/disk/disk_errors.ts";
+import { withDiskAdvice } from "../../platform/disk/disk_failure.ts";
 import type { Log } from "../../platform/work/log.ts";
 import type { CommonParts } from "./engine_parts.ts";
 import { sayFailure } from "../launch/plain_or_json.ts";
@@ -75,7 +75,7 @@ export async function runNodeProcess(start: StartNode, args: readonly string[]):
     return code;
   } catch (error) {
     log.debug("start_failed", { error });
-    sayFailure(withRemedy(error), args);
+    sayFailure(withRemedy(withDiskAdvice(error, config.data ?? "the data folder")), args);
     const refused = hasCode(error, ...refusals);
     return refused ? refusedCode : 1;
   }
@@ -84,7 +84,7 @@ export async function runNodeProcess(start: StartNode, args: readonly string[]):
 /** A node frees a reserve when its disk is full. Without that reserve it cannot start. */
 function withRemedy(error: unknown): unknown {
   if (!(error instanceof SkyringError)) return error;
-  if (error.code !== "metadata_full" && !isDiskFull(error.cause)) return error;
+  if (error.code !== "metadata_full") return error;
   const text =
     `${error.message}. Free some space on this disk and start the node again; no blocks ` +
     "were deleted";

@@ -137,6 +137,7 @@ async function innerOf(
   fetch: () => Promise<Uint8Array>,
 ): Promise<FileNodeOutcome> {
   const kept = keptBlock(cid);
+  if (kept !== undefined) await store.preload?.([cid], store.has);
   return kept !== undefined && store.has(cid) ? kept : decodedBlock(cid, await fetch());
 }
 

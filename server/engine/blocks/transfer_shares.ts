@@ -6,6 +6,7 @@
 // Invariant: all windows together stay within the limit, unless each has only the minimum.
 
 import { assert } from "../../../shared/base/assert.ts";
+import { syncGroupBytesMax } from "../../../shared/base/disk_limits.ts";
 import { transferWindowBytes, transferWindowBytesMin } from "../../../shared/base/limits.ts";
 
 /** One transfer's part. Always call leave() at its end. */
@@ -21,8 +22,8 @@ export interface TransferShares {
   join(): TransferShare;
 }
 
-/** Creates the shares of a node without transfers. @throws never */
-export function createTransferShares(): TransferShares {
+/** With costly syncs, the limit grows to what receivers write before one sync. @throws never */
+export function createTransferShares(syncs?: { readonly areCostly: boolean }): TransferShares {
   let transfers = 0;
   return {
     join() {
@@ -31,7 +32,8 @@ export function createTransferShares(): TransferShares {
       return {
         windowBytes: () => {
           assert(!hasLeft, "a transfer that has ended moves nothing");
-          return Math.max(transferWindowBytesMin, transferWindowBytes / transfers);
+          const totalBytes = syncs?.areCostly ? syncGroupBytesMax : transferWindowBytes;
+          return Math.max(transferWindowBytesMin, totalBytes / transfers);
         },
         leave: () => {
           if (!hasLeft) transfers--;

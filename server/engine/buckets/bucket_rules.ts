@@ -56,7 +56,9 @@ export function createBucketRules(ports: BucketRulesPorts): BucketRules & Bucket
   const usage = new BucketUsage(catalog);
   const cache = new RecentMap<string, readonly [Ballot, VersioningSettings]>(cachedBucketsMax);
   const known = async (bucket: string): Promise<VersioningSettings> => {
-    const version = catalog.get(fileKey(bucketRecords.folder + bucket))?.value.version;
+    const version =
+      (await catalog.whenCached(() => catalog.get(fileKey(bucketRecords.folder + bucket))))?.value
+        .version;
     if (version === undefined) return {};
     const [cachedAt, cached] = cache.get(bucket) ?? [];
     if (cachedAt && cached && sameBallot(cachedAt, version)) return cached;

@@ -11,7 +11,7 @@ import {
   reportedKeysMax,
 } from "../../../shared/membership/node_report.ts";
 import { formatCount } from "../../../shared/base/units.ts";
-import type { StepReport, Workers } from "../../platform/work/workers.ts";
+import type { StepReport, WorkerOptions, Workers } from "../../platform/work/workers.ts";
 import { keysOfOldSecrets, resealSecrets } from "../auth/stored_keys.ts";
 import { expireIn, type ExpiryPorts } from "./expiry.ts";
 import { dropIdleUploads } from "./uploads.ts";
@@ -45,15 +45,20 @@ export function startBucketWork(options: BucketWorkOptions): void {
   options.workers.start({ name: "buckets", everyMs: createMs, step });
 }
 
-function createExpiry(options: BucketWorkOptions): (signal: AbortSignal) => Promise<StepReport> {
+function createExpiry(options: BucketWorkOptions): WorkerOptions["step"] {
   const { own, now } = options;
   const walked = new Map<
     string,
     { readonly rules: string; readonly at: number; readonly tookMs: number }
   >();
   let ended = 0;
-  return async (signal) => {
+  const report = () => ({
+    more: false,
+    progress: `${formatCount(ended, "file")} expired since startup`,
+  });
+  return async (signal, isDiskResting) => {
     if (!options.isOnDuty()) return { more: false, progress: "another node is responsible" };
+    if (isDiskResting) return report();
     const failures: unknown[] = [];
     // After a refusal, such as that of a pool that is read-only, the next step tries again.
     await dropIdleUploads(own, now()).catch((error) => isRefusal(error) || failures.push(error));
@@ -71,7 +76,7 @@ function createExpiry(options: BucketWorkOptions): (signal: AbortSignal) => Prom
       }
     }
     if (failures.length > 0) throw failures[0];
-    return { more: false, progress: `${formatCount(ended, "file")} expired since startup` };
+    return report();
   };
 }
 

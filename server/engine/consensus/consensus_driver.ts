@@ -17,6 +17,7 @@ import type {
   ConsensusStatus,
   Outcome,
   Proposal,
+  RegisterRows,
   VoterPaths,
 } from "../../../shared/consensus/consensus_port.ts";
 import { questions } from "../../../shared/consensus/acceptor.ts";
@@ -28,6 +29,7 @@ import type { Ballot, RecordKey, Value } from "../../../shared/consensus/value.t
 import type { Roster } from "../../../shared/ring/roster.ts";
 import { toBeat } from "../../platform/work/clock.ts";
 import type { Database } from "../../platform/disk/database.ts";
+import { withDailyTombstones } from "./daily_tombstones.ts";
 import { createRegisterTable } from "./register_rows.ts";
 import { loadConsensus } from "./roster_table.ts";
 import type { Network } from "../../platform/net/network.ts";
@@ -145,6 +147,8 @@ export interface ConsensusDriver {
 }
 
 const opinionsMs = 1_000;
+/** Requests that may wait for their rows. More are dropped, and their senders retry. */
+const loadingMessagesMax = 4_096;
 /** What deciders answer to a proposer. */
 const replies: ReadonlySet<string> = new Set(["have", "promise", "accepted", "no", "arriving"]);
 
@@ -157,6 +161,7 @@ class Driver implements ConsensusDriver {
   readonly #options: ConsensusDriverOptions;
   readonly #machine: Consensus;
   readonly #outbox: ReturnType<typeof createOutbox>;
+  readonly #rows: RegisterRows;
   readonly #written: WrittenRows;
   readonly #sendTo: ReturnType<typeof openConsensusChannels>;
   readonly #inbox: ConsensusInput[] = [];
@@ -167,7 +172,9 @@ class Driver implements ConsensusDriver {
   readonly #timer: TickTimer;
   #opinionsAt = 0;
   #inTouchSince: number;
+  readonly #loadingOperations = new Set<(outcome: Outcome) => void>();
   #nextId = 1;
+  #loadingMessages = 0;
   #stepping = false;
   #ended = false;
   #stopping: Promise<void> | undefined;
@@ -182,13 +189,14 @@ class Driver implements ConsensusDriver {
     this.#timer = new TickTimer({ tick, isAwaited, isMoving, now: options.now, later });
     const table = createRegisterTable(database);
     this.#written = table.written;
+    this.#rows = withDailyTombstones(table.rows, database);
     this.#machine = createConsensus({
       self,
       boot,
       prng: createPrng(seed),
       placement: ringPlacement,
       paths: options.paths,
-      disk: { saved: loadConsensus(database), rows: table.rows },
+      disk: { saved: loadConsensus(database), rows: this.#rows },
       settings: { ...consensusSettings, ...options.settings },
     });
     this.#outbox = createOutbox({
@@ -221,6 +229,37 @@ class Driver implements ConsensusDriver {
     change: Change,
     { deadlineMs = operationDeadlineMs }: { readonly deadlineMs?: number } = {},
   ): Promise<Outcome> {
+    const { now } = this.#options;
+    const loading = this.roster() && this.#preload(registerKey(key), key);
+    if (loading === undefined) return this.#begin(key, change, deadlineMs);
+    const calledAt = now();
+    const { promise, resolve } = Promise.withResolvers<Outcome>();
+    this.#loadingOperations.add(resolve);
+    loading.then(() => {
+      if (!this.#loadingOperations.delete(resolve)) return;
+      // The collector relies on a change being decided within its deadline. A read may start late.
+      const leftMs = deadlineMs - (change.kind === "get" ? 0 : now() - calledAt);
+      resolve(leftMs > 0 ? this.#begin(key, change, leftMs) : { kind: "busy" });
+    }).catch(() => resolve({ kind: "no_quorum" }));
+    return promise;
+  }
+
+  /** Fails waiting operations when the node leaves its pool, so that none runs in a merged pool. */
+  #abandonLoadingOperations(): void {
+    for (const resolve of this.#loadingOperations) resolve({ kind: "no_quorum" });
+    this.#loadingOperations.clear();
+  }
+
+  /** Loads what the machine will read for a register, since its steps cannot wait for the disk. */
+  #preload(register: string, key?: RecordKey): Promise<unknown> | undefined {
+    return this.#options.database.preload([register], () => {
+      if (key !== undefined) this.#catalog?.known(key);
+      const slot = ringPlacement.slotOf(register);
+      return this.#rows.get(slot, register) ?? this.#rows.floor(slot);
+    });
+  }
+
+  #begin(key: RecordKey, change: Change, deadlineMs: number): Promise<Outcome> {
     if (this.#ended || this.#isBlocked() || this.#isHeld()) {
       return Promise.resolve({ kind: "no_quorum" });
     }
@@ -350,7 +389,18 @@ class Driver implements ConsensusDriver {
       this.#options.onBadMessage?.(from, `clock off: its timestamp ${made.stamp[0]} is far ahead`);
       return;
     }
-    this.#input({ kind: "message", from, message });
+    const { body } = message;
+    const needsRow = "key" in body && !replies.has(body.kind);
+    if (needsRow && this.#loadingMessages >= loadingMessagesMax) return;
+    const loading = needsRow ? this.#preload(body.key) : undefined;
+    if (loading === undefined) return this.#input({ kind: "message", from, message });
+    const expiresAt = this.#options.now() + operationDeadlineMs;
+    this.#loadingMessages++;
+    void loading.then(() => {
+      this.#loadingMessages--;
+      const isWanted = this.#options.now() < expiresAt && this.#takes(message);
+      if (isWanted) this.#input({ kind: "message", from, message });
+    });
   }
 
   /** Runs one input at a time. A message to this node itself waits for the end of the step. */
@@ -364,6 +414,7 @@ class Driver implements ConsensusDriver {
         const now = this.#options.now();
         const outputs = this.#machine.step(next, now);
         if (!isRoutine(next, outputs)) this.#timer.stir(now);
+        if (this.#loadingOperations.size > 0 && !this.roster()) this.#abandonLoadingOperations();
         this.#outbox.put(outputs);
         if (next.kind !== "message" || next.from === this.#options.self) continue;
         const voted = acceptedChange(next, outputs);

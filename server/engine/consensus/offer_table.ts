@@ -78,6 +78,7 @@ export function readOffer(database: Database, key: string): OfferedValue[] {
 
 /** Some key with an offer; undefined when none is left. `part`, from 0 to 1, says where to look. */
 export function someOffer(database: Database, part: number): string | undefined {
+  if (database.readMemoized("SELECT 1 AS one FROM offer LIMIT 1").length === 0) return undefined;
   const row = database.readOne<{ key: Uint8Array }>(
     `SELECT key FROM offer WHERE id >= (SELECT min(id) + (max(id) - min(id)) * ? FROM offer)
        ORDER BY id LIMIT 1`,

@@ -19,7 +19,12 @@ import { TableFilter } from "../../../shared/base/table_filter.ts";
 import type { AcceptedRow } from "../../../shared/consensus/register_message.ts";
 import { type Ballot, expires, type Value } from "../../../shared/consensus/value.ts";
 import { decodeValue, encodeValue } from "../../../shared/consensus/value_codec.ts";
-import type { Database, SqlValue, Statement } from "../../platform/disk/database.ts";
+import {
+  type Database,
+  readInBackground,
+  type SqlValue,
+  type Statement,
+} from "../../platform/disk/database.ts";
 import { ballotBytes, ballotOf } from "./ballot_bytes.ts";
 import { RowCache } from "./row_cache.ts";
 import { WrittenRows } from "./written_rows.ts";
@@ -76,7 +81,7 @@ interface Overlay {
   endedBy: number | undefined;
 }
 
-/** Keys that one read for the filter takes. A vote waits for it. */
+/** The page size for loading the key filter. */
 const keysPerRead = 500;
 
 interface StoredRow {
@@ -151,16 +156,20 @@ export function createRegisterTable(database: Database): RegisterTable {
 /** The keys of all rows on disk. Staged rows come first, since they move to the others. */
 function* keyPages(database: Database): Generator<readonly string[]> {
   let keys: string[] = [];
+  let isFirstPage = true;
   for (const table of ["register_stage", "register_row"]) {
     const sql = `SELECT slot, key FROM ${table} WHERE (slot, key) > (?, ?)
                  ORDER BY slot, key LIMIT ?`;
     let last = { slot: -1, key: new Uint8Array(0) };
     while (true) {
-      const rows = database.read<typeof last>(sql, last.slot, last.key, keysPerRead);
+      const params: SqlValue[] = [last.slot, last.key, keysPerRead];
+      const rows: (typeof last)[] = isFirstPage
+        ? database.read(sql, ...params)
+        : yield* readInBackground(database, { sql, params });
       for (last of rows) keys.push(keyText(last.key));
       if (rows.length < keysPerRead) break;
       yield keys;
-      keys = [];
+      [keys, isFirstPage] = [[], false];
     }
   }
   yield keys;
@@ -223,7 +232,7 @@ function shownRows(database: Database, overlay: Overlay): RegisterRows {
     },
     offers: () =>
       overlay.endedBy !== undefined ||
-      database.read("SELECT 1 AS one FROM offer LIMIT 1").length > 0,
+      database.readMemoized("SELECT 1 AS one FROM offer LIMIT 1").length > 0,
     floor(slot) {
       const over = overlay.newFloors.get(slot);
       if (over !== undefined) return over.shown;

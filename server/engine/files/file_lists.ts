@@ -46,6 +46,7 @@ export function createFileLists(
 
     async peek(name) {
       await ports.assertReadable();
+      await ports.catalog.preload([fileKey(name)]);
       return knownFiles(ports, [name])[0];
     },
 
@@ -53,7 +54,11 @@ export function createFileLists(
       await ports.assertReadable();
       const { prefix, after, fresh = false } = query;
       const scope = { kind: "file", prefix, after, fresh } as const;
-      return await freshPage(ports, scope, () => entriesOf(ports, query));
+      return await freshPage(
+        ports,
+        scope,
+        () => ports.catalog.whenCached(() => entriesOf(ports, query)),
+      );
     },
   };
 }
@@ -71,6 +76,7 @@ async function filesOf(
   { names, pieces = false, counted: asks = true, words = [], prefix, after, limit }: ListQuery,
   copyCounts: CopyCounts,
 ): Promise<Omit<FilePage, "stale">> {
+  await ports.catalog.preload(names?.map(fileKey) ?? []);
   const { entries, next } = names === undefined
     ? await findNames(ports.catalog, {
       prefix,

@@ -90,6 +90,7 @@ export function createFileRemoval(
   return {
     async remove(name, options = {}) {
       const { condition, marksAbsent, imported, by } = options;
+      await ports.catalog.preload([name, `${bucketOf(name)}/`].map(fileKey));
       const known = ports.catalog.get(fileKey(name))?.value;
       const movedTo = options.renamed && (options.renamed.to ?? claimedName(ports, name, known));
       if (known !== undefined) await keepBucket(name, known);

@@ -29,7 +29,7 @@ import { scanCatalog } from "../names/catalog_scan.ts";
 import type { HoldRules } from "./history_changes.ts";
 
 export interface VersionLimitOptions {
-  readonly catalog: Pick<Catalog, "page" | "cleared" | "onChange">;
+  readonly catalog: Pick<Catalog, "page" | "whenCached" | "cleared" | "onChange">;
   readonly pool: Pick<Pool, "giveUp">;
   readonly holds: Pick<HoldRules, "check">;
   readonly workers: Pick<Workers, "start">;
@@ -77,7 +77,7 @@ export function startVersionLimit(options: VersionLimitOptions): void {
     }
   });
 
-  const step = async (signal: AbortSignal): Promise<StepReport> => {
+  const step = async (signal: AbortSignal, isDiskResting = false): Promise<StepReport> => {
     if (!isOnDuty()) {
       [waitsSince, bytesMax] = [undefined, Infinity];
       return { more: false, progress: "another node is responsible" };
@@ -94,7 +94,7 @@ export function startVersionLimit(options: VersionLimitOptions): void {
     }
     // Versions take no more space than all blocks do, which spares most starts the scan.
     const mayExceed = Math.min(bytesMax, now.used) > share * now.capacity;
-    const isDue = mayExceed && clock.now() - scannedAt >= scanMs;
+    const isDue = mayExceed && !isDiskResting && clock.now() - scannedAt >= scanMs;
     if (bytesMax === 0 || !isFull && !isDue) return { more: false, progress: progress() };
     // Most first scans find little, so they go slowly. Nothing is given up on their old figures.
     const isPaced = !isFull && bytesMax === Infinity;

@@ -79,7 +79,9 @@ async function* itemsOf(
   if (begun !== undefined) yield* versionsOf(begun, { histories, after: cursor?.versionId });
   let after = cursor && endOf(cursor.name);
   for (let [isMore, limit] = [true, namesAtOnce]; isMore;) {
-    const entries = catalog.withVersions("file", { prefix, after, limit, hidden: ownFolder });
+    const entries = await catalog.whenCached(() =>
+      catalog.withVersions("file", { prefix, after, limit, hidden: ownFolder })
+    );
     isMore = entries.length === limit;
     // Only the first name of a subfolder is used, so a large batch there would be wasted.
     const endsInSubfolder = commonOf(entries.at(-1)?.key.name ?? "") !== undefined;

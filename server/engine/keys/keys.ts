@@ -94,7 +94,7 @@ export interface KeyRemoval extends ChangeCaller {
 
 export interface KeysPorts extends PullPorts, ChangePorts, FreshPagePorts {
   readonly records: Pick<Records, "read" | "change">;
-  readonly catalog: FreshPagePorts["catalog"] & Pick<Catalog, "names">;
+  readonly catalog: FreshPagePorts["catalog"] & Pick<Catalog, "names" | "whenCached">;
   readonly activity: Pick<Activity, "pushBegan">;
   /** Members of the pool. */
   readonly members: () => number;
@@ -161,7 +161,11 @@ export function createKeys(ports: KeysPorts): Keys {
       await ports.assertReadable();
       const { prefix, after } = query;
       const scope = { kind: "key", prefix, after, fresh: after === undefined } as const;
-      return await freshPage(ports, scope, () => pageOf(ports, query));
+      return await freshPage(
+        ports,
+        scope,
+        () => ports.catalog.whenCached(() => pageOf(ports, query)),
+      );
     },
   };
 }

@@ -36,7 +36,7 @@ export type FindContents = <Sought extends SoughtContent>(
 ) => Promise<readonly Sought[]>;
 
 interface ContentPorts {
-  readonly catalog: Pick<Catalog, "getAny" | "index" | "rebuilding">;
+  readonly catalog: Pick<Catalog, "getAny" | "whenCached" | "index" | "rebuilding">;
   readonly freshCatalog: FreshCatalog;
   readonly assertReadable: () => Promise<void>;
   readonly kept: Pick<KeptVersions, "list">;
@@ -96,7 +96,7 @@ async function keeps(
   { catalog, kept, keepVersionsMs, now }: ContentPorts,
   { name, cid, since, mayRead }: SoughtContent,
 ): Promise<boolean> {
-  const value = catalog.getAny(fileKey(name))?.value;
+  const value = (await catalog.whenCached(() => catalog.getAny(fileKey(name))))?.value;
   if (value === undefined || isOwnRecord(name) || !mayRead(name)) return false;
   const counts = (version: { readonly cid: Cid }) => version.cid === cid && value.stamp[0] >= since;
   const entry = decodeEntry(value);

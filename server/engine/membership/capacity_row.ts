@@ -22,7 +22,7 @@ export function putCapacity(bytes: number, said: number): Statement {
 
 /** The capacity for this start. `said`: bytes by the settings. @throws as Database.read() */
 export function capacityAtStart(database: Database, said: number): number {
-  const row = database.readOne<{ bytes: number; said: number }>(
+  const [row] = database.readMemoized<{ bytes: number; said: number }>(
     "SELECT bytes, said FROM capacity_given",
   );
   return row === undefined || row.said !== said ? said : row.bytes;

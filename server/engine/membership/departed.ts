@@ -4,7 +4,6 @@
 // the next start repeats the work.
 
 import { join } from "node:path";
-import { SkyringError } from "../../../shared/base/errors.ts";
 import {
   namesIn,
   readIfThere,
@@ -12,6 +11,7 @@ import {
   statIfThere,
   writeDurably,
 } from "../../platform/disk/durable_file.ts";
+import { diskFailure } from "../../platform/disk/disk_failure.ts";
 import { syncFolder } from "../../platform/work/system.ts";
 
 const markFile = "left";
@@ -61,10 +61,7 @@ export async function emptyIfDeparted(folder: string): Promise<boolean> {
       await syncFolder(folder);
     }
   } catch (cause) {
-    throw new SkyringError("disk_failed", `Cannot empty ${folder}: the disk reported an error`, {
-      cause,
-      data: { folder },
-    });
+    throw diskFailure(cause, { action: "empty", path: folder });
   }
   return true;
 }

@@ -185,7 +185,7 @@ export const addressMigrations: Migrations = {
 
 /** All known addresses, by member. */
 export function readAddresses(database: Database): Map<NodeId, readonly string[]> {
-  const rows = database.read<{ id: NodeId; addresses: string }>(
+  const rows = database.readMemoized<{ id: NodeId; addresses: string }>(
     "SELECT id, addresses FROM member_address",
   );
   return new Map(rows.map(({ id, addresses }) => [id, JSON.parse(addresses) as string[]]));

@@ -75,6 +75,7 @@ export interface CatalogChange {
 export interface CatalogOptions {
   readonly database: Database;
   readonly tombstoneAgeMs: number;
+  /** The time against which the age of tombstones is measured. */
   readonly now: () => number;
   /** Without it, each start reads all rows. */
   readonly summaryFile?: SummaryFile;
@@ -139,19 +140,24 @@ export class Catalog implements CatalogView {
   }
 
   /**
-   * Saves the entries that wait in memory, and compares one more range of a saved summary with the
-   * rows. They differ if a disk has lost writes while its machine went on. Then all rows are read
-   * again.
+   * Saves the entries that wait in memory, and compares some more ranges of a saved summary with
+   * the rows. They differ if a disk lost writes while its machine kept running. Then all rows are
+   * read again.
    */
-  async audit(): Promise<void> {
+  async audit(ranges = 1): Promise<void> {
     if (!this.isSaved) await this.#queue.inTurn(() => this.#rows.save());
-    if (this.#unaudited === 0) return;
+    while (ranges-- > 0 && this.#unaudited > 0) await this.#auditRange();
+  }
+
+  async #auditRange(): Promise<void> {
     const range = { depth: auditDepth, index: --this.#unaudited };
+    await this.preloadEach([range], (one) => this.marksIn(one));
     await this.#queue.inTurn(async () => {
       if (!this.isSaved) return;
-      if (sameFingerprint(fingerprintOf(this.marksIn(range)), this.fingerprint(range))) return;
+      const marks = this.marksIn(range);
+      if (sameFingerprint(fingerprintOf(marks), this.fingerprint(range))) return;
       await this.#options.onRowsDiffer?.();
-      this.#options.summaryFile?.drop();
+      await this.#options.summaryFile?.drop();
       this.#summary = await readSummary(this.#options.database);
       this.#unaudited = 0;
       this.#ownFiles = this.bodyBytes("file", ownFolder).count;
@@ -196,6 +202,24 @@ export class Catalog implements CatalogView {
       );
       for (const { key } of entries) this.#cache.delete(registerKey(key));
     });
+  }
+
+  /** Runs synchronous reads of this catalog without blocking on the disk; see Database. */
+  whenCached<Result>(reads: () => Result): Result | Promise<Result> {
+    return this.#options.database.whenCached(reads);
+  }
+
+  /** Ensures that looking up these keys next does not block on the disk. */
+  preload(keys: Iterable<RecordKey>): Promise<unknown> | undefined {
+    return this.#options.database.preload(keys, (key) => this.getAny(key));
+  }
+
+  /** The same for any reads of this catalog; see Database.preload(). */
+  preloadEach<Item>(
+    items: Iterable<Item>,
+    read: (item: Item) => unknown,
+  ): Promise<unknown> | undefined {
+    return this.#options.database.preload(items, read);
   }
 
   /** The entry under a key; undefined when unknown or deleted. */
@@ -302,7 +326,8 @@ export class Catalog implements CatalogView {
   }
 
   /** Those of the marks that have no entry here. */
-  missing(marks: readonly EntryMark[]): EntryMark[] {
+  async missing(marks: readonly EntryMark[]): Promise<EntryMark[]> {
+    await this.preloadEach(marks, (mark) => this.#rows.marked(mark));
     return marks.filter((mark) => this.#rows.marked(mark) === undefined);
   }
 
@@ -380,7 +405,7 @@ export class Catalog implements CatalogView {
   clear(): Promise<void> {
     this.#era++;
     return this.#queue.inTurn(async () => {
-      this.#options.summaryFile?.drop();
+      await this.#options.summaryFile?.drop();
       await this.#options.database.write([...clearCatalog]);
       this.#rows.forget();
       this.#cache.clear();
@@ -396,10 +421,9 @@ export class Catalog implements CatalogView {
   dropOldTombstones(): Promise<number> {
     return this.#queue.inTurn(async () => {
       const beforeMs = this.#options.now() - this.#options.tombstoneAgeMs;
-      const marks = readOldTombstones(this.#options.database, {
-        beforeMs,
-        limit: tombstonesDroppedAtOnce,
-      });
+      const marks = await this.whenCached(() =>
+        readOldTombstones(this.#options.database, { beforeMs, limit: tombstonesDroppedAtOnce })
+      );
       if (marks.length === 0 || !this.isSaved) return 0;
       const rows = marks.map((mark) => ({ ...mark, isAdded: false, live: undefined }));
       await this.#commit(rows, () => this.#options.database.write(marks.map(dropEntry)));
@@ -416,6 +440,7 @@ export class Catalog implements CatalogView {
   }
 
   async #merge(entries: readonly CatalogEntry[]): Promise<readonly CatalogChange[]> {
+    await this.preload(entries.values().map(({ key }) => key));
     const changes = this.#newerOf(entries);
     if (changes.length === 0) return changes;
     for (const { entry } of changes) this.#known.add(registerKey(entry.key));
@@ -442,7 +467,7 @@ export class Catalog implements CatalogView {
         return await this.#commit(rows, () => database.write(statements, { synced: false }));
       } catch (error) {
         if (!hasCode(error, "metadata_full")) throw error;
-        summaryFile?.drop(); // it describes the disk, and the summary no longer does
+        await summaryFile?.drop(); // it describes the disk, and the summary no longer does
       }
     }
     await this.#rows.hold(changes.map(({ entry }) => entry));

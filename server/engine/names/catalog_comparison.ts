@@ -159,6 +159,8 @@ export class CatalogComparison {
     const { era } = catalog;
     const request: CatalogRequest = { kind: "compare", claims, since };
     const reply = await this.#ask(peer, { request, expect: "answers", signal });
+    await catalog.preloadEach(reply.changes ?? [], ({ key }) => catalog.versionOf(key));
+    await catalog.preloadEach(reply.answers, (answer) => followAnswers(catalog, [answer]));
     // Most changes have come as news already. They must not make a list wait.
     const changes = (reply.changes ?? []).filter(({ key, value }) =>
       compareBallots(value.version, catalog.versionOf(key) ?? null) > 0
@@ -193,7 +195,7 @@ export class CatalogComparison {
       await this.#options.catalog.merge(reply.entries, era);
       taken += reply.entries.length;
       // A page ends at its byte limit. The rest is asked for again, unless nothing came.
-      const rest = this.#options.catalog.missing(now);
+      const rest = await this.#options.catalog.missing(now);
       const stuck = reply.entries.length === 0 || rest.length === now.length;
       wanted = [...(stuck ? [] : rest), ...wanted.slice(catalogPageEntriesMax)];
     }

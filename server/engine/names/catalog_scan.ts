@@ -9,7 +9,7 @@ import type { Catalog } from "./catalog.ts";
 
 /** What a scan reads and waits with. */
 export interface ScanPorts {
-  readonly catalog: Pick<Catalog, "page" | "cleared">;
+  readonly catalog: Pick<Catalog, "page" | "whenCached" | "cleared">;
   readonly clock: Pick<Clock, "now" | "sleep">;
 }
 
@@ -44,12 +44,14 @@ export async function* scanCatalog(
   const { cleared } = catalog;
   for (let { after } = range;;) {
     signal?.throwIfAborted();
+    const beganAt = clock.now();
+    const { entries, next } = await catalog.whenCached(() =>
+      readRange(catalog, { ...range, after })
+    );
     if (catalog.cleared !== cleared) {
       const text = "Cannot list all files yet: this node is rebuilding its file catalog";
       throw new SkyringError("unavailable", text, { retriable: true });
     }
-    const beganAt = clock.now();
-    const { entries, next } = readRange(catalog, { ...range, after });
     if (entries.length > 0) yield entries;
     if (next === undefined) return;
     after = next;

@@ -66,6 +66,8 @@ export interface CatalogSyncOptions extends CatalogComparisonOptions {
 }
 
 const everyMs = 5_000;
+/** The audit after a start then takes about five minutes, and the disk can rest afterwards. */
+const auditedRangesPerStep = 64;
 /** The interval of comparisons with a distant peer while nothing changes. It saves traffic. */
 const distantEveryMs = 30_000;
 /** An idle node stores the time of its last comparison daily, so that its disk can sleep (T4). */
@@ -211,13 +213,14 @@ export class CatalogSync {
     if (envelope === undefined || envelope.lineage !== this.#lineage()) return;
     if (envelope.request.kind !== "digest") return;
     const { marks, all } = envelope.request;
-    const missing = this.#options.catalog.missing(marks);
-    if (missing.length > 0) {
-      // After a failure, a comparison follows and reports its own error.
-      this.#comparison.fetch(from, missing, undefined).catch(() => this.#suggest(from));
-    } else if (!sameFingerprint(all, this.#options.catalog.fingerprint({ depth: 0, index: 0 }))) {
-      this.#suggested = from; // compared at the next turn, since more digests may be on their way
-    }
+    const { catalog } = this.#options;
+    // After a failure, a comparison follows and reports its own error.
+    catalog.missing(marks).then(async (missing) => {
+      if (missing.length > 0) await this.#comparison.fetch(from, missing, undefined);
+      else if (!sameFingerprint(all, catalog.fingerprint({ depth: 0, index: 0 }))) {
+        this.#suggested = from; // compared at the next turn, since more digests may be on their way
+      }
+    }).catch(() => this.#suggest(from));
   }
 
   #suggest(peer: NodeId): void {
@@ -265,7 +268,10 @@ export class CatalogSync {
     if (request.kind === "settle") await this.#options.settle(request.makers);
     const page = this.#changesFor(request);
     if (page === undefined && !continuesComparison(request)) await this.#options.catalog.settled();
-    return encodeCatalogReply(page ?? this.#changesFor(request) ?? this.#reply(request));
+    return encodeCatalogReply(
+      page ?? this.#changesFor(request) ??
+        await this.#options.catalog.whenCached(() => this.#reply(request)),
+    );
   }
 
   #changesFor(request: CatalogRequest): CatalogReply | undefined {
@@ -312,7 +318,7 @@ export class CatalogSync {
       };
     }
     if (now() - this.#startedAt >= tombstoneRestMs) await catalog.dropOldTombstones();
-    await catalog.audit();
+    await catalog.audit(this.#synced ? auditedRangesPerStep : 1);
     const suggested = this.#suggested;
     this.#suggested = undefined;
     const usable = peers();

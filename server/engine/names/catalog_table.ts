@@ -20,7 +20,13 @@ import {
   type RecordKind,
   versionsFlag,
 } from "../../../shared/consensus/value.ts";
-import type { Database, Migrations, Statement } from "../../platform/disk/database.ts";
+import {
+  type Database,
+  type Migrations,
+  readInBackground,
+  type SqlValue,
+  type Statement,
+} from "../../platform/disk/database.ts";
 import type { Tables } from "../../platform/disk/memory_tables.ts";
 
 /** The catalog's table, for openDatabase(). */
@@ -349,7 +355,9 @@ export function* keyPages(database: Database): Generator<readonly string[]> {
   let page = database.read<RecordKey>(sql, "", "", keysPerPage);
   for (let last = page.at(-1); last !== undefined; last = page.at(-1)) {
     yield page.map(registerKey);
-    page = database.read<RecordKey>(sql, last.kind, last.name, keysPerPage);
+    if (page.length < keysPerPage) return;
+    const params: SqlValue[] = [last.kind, last.name, keysPerPage];
+    page = yield* readInBackground<RecordKey>(database, { sql, params });
   }
 }
 
@@ -444,7 +452,7 @@ export function readLatestStampMs(database: Database): number {
 
 /** When the last whole comparison with another node ended, ms since the epoch; undefined: never. */
 export function readComparedAt(database: Database): number | undefined {
-  return database.readOne<{ at: number }>("SELECT at FROM catalog_compared")?.at;
+  return database.readMemoized<{ at: number }>("SELECT at FROM catalog_compared")[0]?.at;
 }
 
 /** Stores the time of a whole comparison. */
@@ -454,7 +462,8 @@ export function putComparedAt(at: number): Statement {
 
 /** The lineage whose records the catalog copies; undefined before the first. */
 export function readCatalogLineage(database: Database): Lineage | undefined {
-  return database.readOne<{ lineage: Lineage }>("SELECT lineage FROM catalog_lineage")?.lineage;
+  return database.readMemoized<{ lineage: Lineage }>("SELECT lineage FROM catalog_lineage")[0]
+    ?.lineage;
 }
 
 /** Stores whose records the catalog copies from now on. */
@@ -473,7 +482,7 @@ export const clearCatalog: readonly Statement[] = [
 
 /** Whether the catalog was emptied, and not yet compared with all registers since. */
 export function readRebuilding(database: Database): boolean {
-  return database.readOne("SELECT one FROM catalog_rebuilding") !== undefined;
+  return database.readMemoized("SELECT one FROM catalog_rebuilding").length > 0;
 }
 
 /** Notes that the catalog has everything again that this node's registers have. */

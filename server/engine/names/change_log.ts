@@ -85,8 +85,13 @@ export class ChangeLog {
     const { run, previous } = this.#runs;
     const newest = "FROM change_epoch ORDER BY number DESC LIMIT 1";
     while (true) {
-      const epoch = this.#database.readOne<{ id: string; run: string }>(`SELECT id, run ${newest}`);
-      if (epoch?.run === run) return { epoch: epoch.id, seq: this.#bounds().last };
+      const position = await this.#database.whenCached(() => {
+        const epoch = this.#database.readOne<{ id: string; run: string }>(
+          `SELECT id, run ${newest}`,
+        );
+        return epoch?.run === run && { epoch: epoch.id, seq: this.#bounds().last };
+      });
+      if (position) return position;
       await this.#database.write([{
         sql: `DELETE FROM change_epoch WHERE (SELECT run ${newest}) NOT IN (?, ?)
                 OR number <= (SELECT number ${newest}) - ${epochsKept}`,

@@ -41,7 +41,7 @@ export function listedNames(
 
 /** A page of live files in byte order of their names; `next` is null at the end. @throws never */
 export async function findNames(
-  catalog: Pick<Catalog, "level" | "namesOnly" | "get" | "index">,
+  catalog: Pick<Catalog, "level" | "whenCached" | "namesOnly" | "get" | "index">,
   { prefix, words, after, limit, hidden, skips = () => false }:
     & NameQuery
     & Pick<NamePage, "hidden">
@@ -52,7 +52,9 @@ export async function findNames(
     const entries: ListedName[] = [];
     for (let last = after; entries.length <= limit;) {
       const asked = Math.min(namesInTurn, limit + 1 - entries.length);
-      const page = catalog.level("file", { ...whole, prefix, after: last, limit: asked, hidden });
+      const page = await catalog.whenCached(() =>
+        catalog.level("file", { ...whole, prefix, after: last, limit: asked, hidden })
+      );
       entries.push(...page.filter((entry) => !skips(entry)));
       last = page.at(-1)?.name;
       if (page.length < asked) break;
@@ -77,12 +79,14 @@ export async function findNames(
   const found: ListedName[] = [];
   let last = after;
   for (let looked = 0; looked < searchNamesMax; looked += searchNamesAtOnce) {
-    const names = catalog.namesOnly("file", {
-      prefix,
-      after: last,
-      limit: searchNamesAtOnce,
-      hidden,
-    });
+    const names = await catalog.whenCached(() =>
+      catalog.namesOnly("file", {
+        prefix,
+        after: last,
+        limit: searchNamesAtOnce,
+        hidden,
+      })
+    );
     for (const name of names) {
       last = name;
       const text = foldName(name);

@@ -207,7 +207,7 @@ async function beginPass(
   state.before = undefined; // an abort loses the written rows, so that a whole pass must follow
   // A handover may end during the wait, and `written` does not have its rows.
   const epoch = options.settledIn();
-  const lastVote = readLastVote(options.database);
+  const lastVote = await options.database.whenCached(() => readLastVote(options.database));
   const written = await orAborted(options.takeWritten(), signal);
   const rows = lacked && joined(lacked, written);
   const last = rows === undefined ? readLastRegisterNumber(options.database) : rows.length;
@@ -249,12 +249,15 @@ async function readOn(
   const pagesPerStep = Math.min(pagesPerStepMax, Math.max(pagesPerStepMin, needed));
   for (let pages = 0; pages < pagesPerStep; pages++) {
     if (pages > 0) await turn();
-    const [due, next] = database.together(() => {
-      const page = pass.rows === undefined
+    const page = await database.whenCached(() =>
+      pass.rows === undefined
         ? readRegisterPage(database, { after: pass.after, limit: pageRows })
-        : pageOf(pass.rows, pass.after);
-      return [judge(page.rows, { pass, catalog, database, isDue }), page.next];
-    });
+        : pageOf(pass.rows, pass.after)
+    );
+    const keys = page.rows.flatMap(({ key }) => recordKeyOf(key) ?? []);
+    await database.preload(keys, (key) => catalog.versionOf(key));
+    const due = database.together(() => judge(page.rows, { pass, catalog, database, isDue }));
+    const { next } = page;
     await readAll(due, options, signal);
     pass.after = next;
     if (next === undefined || next >= pass.last) return false;

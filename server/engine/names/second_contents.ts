@@ -83,7 +83,10 @@ export function startSecondContents(options: SecondContentsOptions): SecondConte
   const step = async (): Promise<StepReport> => {
     const present = consensus.roster();
     const is = roleOf(options);
-    if (is === "spare" && hasContents(database)) {
+    if (
+      is === "spare" && await database.whenCached(() => hasContents(database)) &&
+      roleOf(options) === is
+    ) {
       await database.write([dropContents(pageRows)]);
       return report(true);
     }

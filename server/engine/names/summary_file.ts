@@ -9,7 +9,6 @@
 // be committed, and the database tells that. A file of any but the last run is not used.
 
 import { Buffer } from "node:buffer";
-import { appendFileSync, closeSync, ftruncateSync, openSync, rmSync } from "node:fs";
 import { endianness } from "node:os";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
@@ -23,7 +22,12 @@ import {
   summaryChangeBytes,
   writeSummaryChange,
 } from "../../../shared/names/catalog_summary.ts";
-import { readIfThere, writeDurably } from "../../platform/disk/durable_file.ts";
+import {
+  readIfThere,
+  removeIfThere,
+  writeAll,
+  writeDurably,
+} from "../../platform/disk/durable_file.ts";
 import type { LastRun } from "../../platform/disk/last_run.ts";
 
 export interface SummaryFileOptions {
@@ -47,7 +51,7 @@ export class SummaryFile {
   readonly #options: SummaryFileOptions;
   readonly #path: string;
   /** The open file, with the length of its state and its whole length. */
-  #open: { readonly fd: number; readonly stateBytes: number; bytes: number } | undefined;
+  #open: { readonly file: Deno.FsFile; readonly stateBytes: number; bytes: number } | undefined;
   #commitsToSkip = 0;
   #isClosed = false;
 
@@ -86,19 +90,19 @@ export class SummaryFile {
 
   /** Notes changes, and runs the commit that makes them. @throws as `commit` */
   async around(changes: readonly SummaryChange[], commit: () => Promise<void>): Promise<void> {
-    if (this.#isClosed) this.drop();
+    if (this.#isClosed) await this.drop();
     const before = this.#open?.bytes ?? 0;
-    this.#change((open) => {
+    await this.#change(async (open) => {
       const batch = batchOf(changes);
-      appendFileSync(open.fd, batch);
+      await writeAll(open.file, batch);
       open.bytes += batch.length;
     });
     try {
       await commit();
     } catch (error) {
       // After other errors, nobody knows whether the commit is on disk.
-      if (!hasCode(error, "metadata_full", "busy")) this.drop();
-      this.#change((open) => ftruncateSync(open.fd, open.bytes = before));
+      if (!hasCode(error, "metadata_full", "busy")) await this.drop();
+      await this.#change((open) => Deno.truncate(this.#path, open.bytes = before));
       throw error;
     }
   }
@@ -118,9 +122,10 @@ export class SummaryFile {
     file.writeUInt32LE(crc32(file.subarray(4)), 0);
     try {
       await writeDurably(this.#path, file, { mode: 0o600 });
-      this.#open = { fd: openSync(this.#path, "a"), stateBytes: file.length, bytes: file.length };
+      const opened = await Deno.open(this.#path, { append: true });
+      this.#open = { file: opened, stateBytes: file.length, bytes: file.length };
     } catch {
-      this.drop();
+      await this.drop();
     }
   }
 
@@ -128,31 +133,33 @@ export class SummaryFile {
   async close(summary: CatalogSummary): Promise<void> {
     this.#isClosed = true;
     if (this.#isLarge(summary)) await this.save(summary);
-    else this.drop();
+    else await this.drop();
     this.#closeFile();
   }
 
   /** Removes the file, before a change that it cannot describe. @throws system errors */
-  drop(): void {
+  async drop(): Promise<void> {
     this.#closeFile();
     this.#commitsToSkip = retryCommits;
-    rmSync(this.#path, { force: true });
+    await removeIfThere(this.#path);
   }
 
   #isLarge(summary: CatalogSummary): boolean {
     return summary.entries >= (this.#options.entriesMin ?? entriesMinDefault);
   }
 
-  #change(change: (open: { readonly fd: number; bytes: number }) => void): void {
+  async #change(
+    change: (open: { readonly file: Deno.FsFile; bytes: number }) => Promise<void>,
+  ): Promise<void> {
     try {
-      if (this.#open !== undefined) change(this.#open);
+      if (this.#open !== undefined) await change(this.#open);
     } catch {
-      this.drop(); // the disk is full, which must not stop deletes
+      await this.drop(); // the disk is full, which must not stop deletes
     }
   }
 
   #closeFile(): void {
-    if (this.#open !== undefined) closeSync(this.#open.fd);
+    this.#open?.file.close();
     this.#open = undefined;
   }
 }

@@ -145,6 +145,7 @@ export class OwnRecords {
     if (fresh) requireWhole({ stale: !await this.refresh() });
     else await this.files.peek(kind.folder); // This waits until the node can serve reads.
     const index = this.localIndex(kind);
+    await index.preload();
     const id = index.findUnreadable();
     if (id !== undefined) throw unreadable(kind.folder + id);
     return index;

@@ -27,7 +27,7 @@ export interface IndexedKind<Value> {
 }
 
 /** What an index needs from the catalog. */
-export type FollowedCatalog = Pick<Catalog, "names" | "onChange" | "cleared">;
+export type FollowedCatalog = Pick<Catalog, "names" | "whenCached" | "onChange" | "cleared">;
 
 interface Posting {
   readonly key: string;
@@ -59,6 +59,13 @@ export class RecordIndex<Value> {
         if (entry.key.kind === "file" && entry.key.name.startsWith(kind.folder)) this.#apply(entry);
       }
     });
+  }
+
+  /** Waits until the disk has delivered the first records, so that a query does not block on it. */
+  async preload(): Promise<void> {
+    if (this.#loadedAt === this.#catalog.cleared) return;
+    const page = { prefix: this.#kind.folder, after: undefined, limit: pageRows };
+    await this.#catalog.whenCached(() => this.#catalog.names("file", page));
   }
 
   /** The id of any record that does not match the schema. Queries omit such records. */

@@ -40,7 +40,7 @@ export function startAccountWork(options: AccountWorkOptions): void {
   const { accounts, poolKeys } = options;
   const { own, now } = accounts.options;
   let droppedAt = now();
-  const step = async (): Promise<StepReport> => {
+  const step = async (_: AbortSignal, isDiskResting = false): Promise<StepReport> => {
     for (const peer of options.tabs.connected()) {
       if (await isBarred(accounts, peer)) options.tabs.drop(peer);
     }
@@ -51,7 +51,7 @@ export function startAccountWork(options: AccountWorkOptions): void {
     try {
       await resealUserKeys(accounts, poolKeys());
       await resealSso(accounts, poolKeys());
-      if (isUsed && options.isOnDuty() && Math.abs(now() - droppedAt) > dropMs) {
+      if (isUsed && !isDiskResting && options.isOnDuty() && Math.abs(now() - droppedAt) > dropMs) {
         droppedAt = now();
         await dropOldEntries(own, now());
         await dropOldSeeders(accounts);

@@ -12,7 +12,7 @@ import type { Converter } from "./converter.ts";
 import { scanCatalog, type ScanPorts } from "../names/catalog_scan.ts";
 
 export interface WorkPorts {
-  readonly catalog: Pick<Catalog, "page" | "cleared" | "getAny" | "onChange">;
+  readonly catalog: Pick<Catalog, "page" | "whenCached" | "cleared" | "getAny" | "onChange">;
   readonly converter: Pick<Converter, "pending" | "convert" | "finish" | "ruleFor">;
   readonly batches: Pick<Batches, "run" | "collect">;
   /** The members of the roster, and how many of them answer. */

@@ -75,6 +75,7 @@ export class Collector {
   #judged: { readonly at: number; readonly records: number } | undefined;
   /** The last order that had to keep blocks: when it came, and when to try them again. */
   #order: { readonly at: number; readonly dueAt: number } | undefined;
+  #unreferenced = 0;
   #total: Collected = { blocks: 0, freedBytes: 0 };
 
   constructor(options: CollectOptions) {
@@ -83,7 +84,7 @@ export class Collector {
   }
 
   start(): void {
-    const step = (signal: AbortSignal) => this.#step(signal);
+    const step = (signal: AbortSignal, isDiskResting = false) => this.#step(signal, isDiskResting);
     this.#options.workers.start({ name: "collector", everyMs: everyMsMin, step });
   }
 
@@ -161,7 +162,7 @@ export class Collector {
     return undefined;
   }
 
-  async #step(signal: AbortSignal): Promise<StepReport> {
+  async #step(signal: AbortSignal, isDiskResting: boolean): Promise<StepReport> {
     const { sweep, writable, brake, references } = this.#options;
     if (this.#options.rebuilding()) {
       return this.#report("waiting until the file catalog is rebuilt");
@@ -179,8 +180,10 @@ export class Collector {
       if (waits !== undefined) return this.#report(waits);
       await brake.note(this.#options.records());
       await this.#followUp(signal);
-      await this.#collectDue(signal);
-      return this.#report(`${references.rows.unusedCount()} unreferenced`);
+      if (!isDiskResting || this.#options.store.use().full) await this.#collectDue(signal);
+      const { rows } = references;
+      if (!isDiskResting) this.#unreferenced = await rows.whenCached(() => rows.unusedCount());
+      return this.#report(`${this.#unreferenced} unreferenced`);
     } catch (error) {
       if (!hasCode(error, "unavailable", "read_only")) throw error;
       return this.#report(messageOf(error)); // tried again at the next turn
@@ -210,7 +213,10 @@ export class Collector {
     const { sweep, clock, keepMs, brake, references } = this.#options;
     const dueBy = clock.now() - keepMs;
     if (!this.#hasRested() || sweep.watchedSince > dueBy) return;
-    if (references.rows.unusedBy(dueBy, undefined, 1).length === 0) return;
+    if (
+      (await references.rows.whenCached(() => references.rows.unusedBy(dueBy, undefined, 1)))
+        .length === 0
+    ) return;
     const touchedBefore = Math.min(dueBy, await settledBefore(this.#options, signal));
     await this.#withRest(async () => {
       await brake.countNames(signal);

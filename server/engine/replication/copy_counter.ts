@@ -205,8 +205,8 @@ export class CopyCounter {
   /** How many blocks of each form some slots have. */
   async *#sums(isCounted: (slot: Slot) => boolean): AsyncGenerator<SlotTally> {
     const { references: { rows }, clock } = this.#options;
-    let page = rows.tallies(undefined, sumsAtOnce);
-    for (;; page = rows.tallies(page.at(-1), sumsAtOnce)) {
+    let page = await rows.whenCached(() => rows.tallies(undefined, sumsAtOnce));
+    for (;; page = await rows.whenCached(() => rows.tallies(page.at(-1), sumsAtOnce))) {
       yield* page.filter(({ slot }) => isCounted(slot));
       if (page.length < sumsAtOnce) return;
       await clock.sleep(0);

@@ -30,7 +30,7 @@ export interface HealOptions {
   /** Compares the catalog with another node soon. */
   readonly compare: () => void;
   readonly store: Pick<BlockStore, "use">;
-  readonly catalog: Pick<Catalog, "page" | "cleared">;
+  readonly catalog: Pick<Catalog, "page" | "whenCached" | "cleared">;
   readonly fetchInner: (cid: Cid, signal: AbortSignal) => Promise<Uint8Array>;
   /** When a member last ended a check of all its blocks; null if never, or if it does not tell. */
   readonly lastCheckOf: (id: NodeId) => number | null;

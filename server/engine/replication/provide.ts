@@ -63,9 +63,13 @@ export function startProviding(options: ProvideOptions): void {
     if (fresh.size > 0) {
       return { more: true, progress: `${counted(fresh.size, "new file")} to announce in the DHT` };
     }
-    if (options.now() < passAt) return { more: false, progress: "all files announced in the DHT" };
+    if (options.now() < passAt) {
+      return { more: false, progress: "all files announced in the DHT" };
+    }
     if (after === undefined) beganAt = options.now();
-    const page = options.catalog.names("file", { prefix: "", after, limit: pageFiles });
+    const page = await options.catalog.whenCached(() =>
+      options.catalog.names("file", { prefix: "", after, limit: pageFiles })
+    );
     for (const { value } of page) {
       const root = rootOf(value.body);
       if (root !== undefined) await provide(root, signal);

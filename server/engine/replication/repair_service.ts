@@ -236,6 +236,7 @@ export function watchLosses<Store extends VerifiableStore>(
       if (bytes !== undefined && store.sizeOf(cid) === undefined) onLost(cid, bytes);
     },
     put: async (cid, bytes, kind) => {
+      await store.preload?.([cid], store.has);
       const held = store.has(cid);
       const outcome = await store.put(cid, bytes, kind);
       if (held && !outcome.ok && !store.has(cid)) onLost(cid, bytes.length);

@@ -20,6 +20,7 @@ import {
   MiB,
   scrubAgainMs,
 } from "../../../shared/base/limits.ts";
+import { maintenanceWindowMs } from "../../../shared/base/maintenance_window.ts";
 import type { HeldBlock, VerifiableStore } from "../../../shared/blocks/block_store.ts";
 import type { NodeReport } from "../../../shared/membership/node_report.ts";
 import type { ReadStep } from "../../../shared/replication/repair_message.ts";
@@ -54,7 +55,7 @@ const readStepMs = 1_000;
 /** A page of the index after a start, and the pause that follows it. */
 const surveying = { blocks: 2_000, pauseMs: 50 } as const;
 /** With writes all week, some block is always due. Each round passes over all, so they wait. */
-const roundsApartMs = 24 * 3_600_000;
+const roundsApartMs = 24 * 3_600_000 - maintenanceWindowMs;
 /** A block that nobody has read for this long means that the scrubber does not keep up. */
 const overdueMs = 4 * scrubAgainMs;
 
@@ -87,7 +88,7 @@ export class Scrub {
   }
 
   start(): void {
-    const step = (signal: AbortSignal) => this.#step(signal);
+    const step = (signal: AbortSignal, isDiskResting = false) => this.#step(signal, isDiskResting);
     this.#options.workers.start({ name: "scrubber", everyMs, step });
   }
 
@@ -102,6 +103,7 @@ export class Scrub {
   /** One step of a full check: reads the next blocks after a CID. @throws as the store */
   async readAfter(after: Cid | null): Promise<ReadStep> {
     const { store, clock, activity, checkMark } = this.#options;
+    await store.preload?.([after ?? undefined], (from) => store.list(from, collectPageBlocks));
     const page = store.list(after ?? undefined, collectPageBlocks);
     const began = clock.now();
     const verified: Cid[] = [];
@@ -136,19 +138,20 @@ export class Scrub {
     return ageMs < scrubAgainMs && ageMs > -blockTimeAheadMsMax;
   }
 
-  async #step(signal: AbortSignal): Promise<StepReport> {
+  async #step(signal: AbortSignal, isDiskResting: boolean): Promise<StepReport> {
     const { store, clock, activity } = this.#options;
-    if (this.#surveyPage()) {
+    if (await this.#surveyPage()) {
       await clock.sleep(surveying.pauseMs, signal);
       return { more: !signal.aborted, progress: "looking for blocks to verify" };
     }
     if (this.#after === undefined) {
       const rests = Math.abs(clock.now() - this.#roundBeganAt) < roundsApartMs;
-      if (rests || this.#isRecent(this.#verifiedSince)) {
+      if (rests || isDiskResting || this.#isRecent(this.#verifiedSince)) {
         return { more: false, progress: this.#progress() };
       }
       [this.#left, this.#roundBeganAt] = [store.use().blocks, clock.now()];
     }
+    await store.preload?.([this.#after], (after) => store.listByPlace(after, this.#pageBlocks));
     const page = store.listByPlace(this.#after, this.#pageBlocks);
     const verified: Cid[] = [];
     let [bytes, read, seen] = [0, 0, 0];
@@ -177,16 +180,24 @@ export class Scrub {
     // Even without bytes to wait for, other work gets its turn here.
     const skipped = ended ? 0 : seen - read;
     await clock.sleep(
-      scrubPauseMs({ bytes, read, skipped }, { ...store.use(), isBusy: activity.busy }),
+      scrubPauseMs({ bytes, read, skipped }, {
+        ...store.use(),
+        isBusy: activity.busy,
+        isDiskResting,
+      }),
       signal,
     );
     return { more: !ended && !signal.aborted, progress: this.#progress() };
   }
 
   /** Reads the next page of the index, until a block is due. @returns whether more follow */
-  #surveyPage(): boolean {
+  async #surveyPage(): Promise<boolean> {
     if (this.#survey === undefined) return false;
     const { store, clock } = this.#options;
+    await store.preload?.(
+      [this.#survey.after],
+      (after) => store.verifiedSpan(after, surveying.blocks),
+    );
     const span = store.verifiedSpan(this.#survey.after, surveying.blocks);
     const oldest = Math.min(this.#survey.oldest, clock.now(), span?.oldest ?? Infinity);
     if (span === undefined) this.#verifiedSince = oldest;

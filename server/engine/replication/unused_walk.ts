@@ -23,7 +23,10 @@ import {
 import { scanCatalog } from "../names/catalog_scan.ts";
 
 export interface UnusedWalkPorts extends WalkPorts {
-  readonly catalog: Pick<Catalog, "page" | "cleared" | "onChange" | "getAny" | "rebuilding">;
+  readonly catalog: Pick<
+    Catalog,
+    "page" | "whenCached" | "cleared" | "onChange" | "getAny" | "rebuilding"
+  >;
 }
 
 /** Blocks to ask about. They are listed twice: before the walk, and after it. */

@@ -95,6 +95,8 @@ export async function writeRecordFile(
 ): Promise<{ readonly path: string; readonly records: number }> {
   const place = snapshotsFolder(folder);
   await Deno.mkdir(place, { recursive: true, mode: 0o700 });
+  // Wakes the disk on another thread, so that the synchronous listing below is cached.
+  await Array.fromAsync(Deno.readDir(place));
   // The order of the files must survive a clock that was put back.
   const at = isExact ? now : Math.max(now, (recordFilesIn(folder)[0]?.at ?? 0) + 1);
   const path = join(place, `${new Date(at).toISOString().replaceAll(":", "")}.records`);

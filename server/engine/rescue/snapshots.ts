@@ -49,6 +49,8 @@ export interface SnapshotOptions extends SnapshotSource {
 const snapshotsKept = 3;
 const everyMs = 2_000;
 const [pauseMsMin, pauseMsMax] = [60_000, 24 * 3_600_000];
+/** A pause up to this long ends with the maintenance window, before the disk spins down. */
+const earlyPauseMsMax = 3_600_000;
 /** The pause grows with the database, so that snapshots write no more than this on average. */
 const bytesPerMs = 10;
 /** A database up to this size gets a snapshot when its node stops. A larger one takes too long. */
@@ -80,7 +82,10 @@ export function startSnapshots(options: SnapshotOptions): () => Promise<void> {
     const before = takenAt;
     [hasChanged, takenAt] = [false, now()];
     try {
-      const saved = await takeSnapshot({ ...options, state: stateOf(options) }, signal);
+      const saved = await takeSnapshot({
+        ...options,
+        state: await database.whenCached(() => stateOf(options)),
+      }, signal);
       if (saved === undefined) lacked = { at: now(), bytes: free() + spareBytes };
       if (saved === undefined && progress !== noRoom) {
         options.log.warn("snapshot_failed", { why: noRoom });
@@ -93,7 +98,7 @@ export function startSnapshots(options: SnapshotOptions): () => Promise<void> {
     }
   }
 
-  async function step(signal: AbortSignal): Promise<StepReport> {
+  async function step(signal: AbortSignal, isDiskResting = false): Promise<StepReport> {
     if (members() === undefined) return { more: false, progress: "waiting for a complete catalog" };
     // Whether a renewed node may found a pool follows from this, so it is saved at once.
     const isAlone = members() === 1 || readAddresses(database).size === 0;
@@ -110,7 +115,9 @@ export function startSnapshots(options: SnapshotOptions): () => Promise<void> {
     if (Math.abs(now() - lacked.at) < pauseMs && free() < lacked.bytes) {
       return { more: false, progress };
     }
-    const isDue = hasChanged && now() - takenAt >= pauseMs;
+    // Postponing would leave changes unprotected, so a cheap snapshot is taken early instead.
+    const isEarly = isDiskResting && pauseMs <= earlyPauseMsMax;
+    const isDue = hasChanged && (now() - takenAt >= (isEarly ? pauseMsMin : pauseMs));
     if (isDue || isAlone !== wasAlone) {
       await take(signal);
       if (progress !== noRoom) wasAlone = isAlone;
@@ -154,7 +161,12 @@ export async function takeSnapshot(
       yield page;
     }
   }
-  const content = { now: now(), pool: poolIn(database), state, pages: pages() };
+  const content = {
+    now: now(),
+    pool: await database.whenCached(() => poolIn(database)),
+    state,
+    pages: pages(),
+  };
   const { records } = await undefinedIf("full", writeRecordFile(folder, content)) ?? {};
   if (records === undefined) return undefined;
   for (const { path } of recordFilesIn(folder).slice(snapshotsKept)) await removeIfThere(path);
@@ -177,13 +189,15 @@ async function* pagesOf(
   database: Database,
   signal: AbortSignal | undefined,
 ): AsyncGenerator<readonly SavedRecord[]> {
-  let page = readAfter(database, { after: null, limit: pageRows });
+  let page = await database.whenCached(() => readAfter(database, { after: null, limit: pageRows }));
   for (let last = page.at(-1); last !== undefined; last = page.at(-1)) {
     // The second member of a pool of two has the values of small keys in its catalog.
     yield page.map((entry) => lacksContent(entry) && readEntry(database, entry.key) || entry);
     await waitFor(0);
     signal?.throwIfAborted();
-    page = readAfter(database, { after: last.key, limit: pageRows });
+    page = await database.whenCached(() =>
+      readAfter(database, { after: last.key, limit: pageRows })
+    );
   }
   const registers = database.scan<{ id: number; key: Uint8Array; value: Uint8Array | null }>(
     "SELECT rowid AS id, key, value FROM register_row WHERE rowid > ? ORDER BY rowid LIMIT ?",

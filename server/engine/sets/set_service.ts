@@ -25,7 +25,7 @@ import type { SetInfo, Sets } from "./sets.ts";
 
 export interface SetPorts extends Omit<UploadPorts, "registers" | "completion" | "reader"> {
   readonly records: Pick<Records, "read" | "change">;
-  readonly catalog: Pick<Catalog, "get" | "names" | "namesOnly" | "bodyBytes">;
+  readonly catalog: Pick<Catalog, "get" | "names" | "namesOnly" | "whenCached" | "bodyBytes">;
   /** See PoolPorts. */
   readonly freshCatalog: () => Promise<boolean>;
   readonly workers: SetSweepOptions["workers"];
@@ -101,7 +101,9 @@ export function createSets(ports: SetPorts): SetService {
     async list({ prefix, after, limit, fresh = false }) {
       await ports.assertReadable();
       const stale = fresh && !await ports.freshCatalog();
-      const entries = ports.catalog.names("set", { prefix, after, limit: limit + 1 });
+      const entries = await ports.catalog.whenCached(() =>
+        ports.catalog.names("set", { prefix, after, limit: limit + 1 })
+      );
       const shown = entries.slice(0, limit);
       const items = shown.flatMap(({ key: { name }, value }) => {
         const set = decodeSetRecord(value.body);

@@ -25,7 +25,7 @@ import type { SetRegisters } from "./set_registers.ts";
 import type { SetTalk } from "./set_talk.ts";
 
 export interface SetSweepOptions {
-  readonly catalog: Pick<Catalog, "get" | "namesOnly" | "bodyBytes">;
+  readonly catalog: Pick<Catalog, "get" | "namesOnly" | "whenCached" | "bodyBytes">;
   readonly talk: Pick<SetTalk, "isFirst">;
   readonly registers: Pick<SetRegisters, "read" | "removePage">;
   readonly completion: Pick<SetCompletion, "finish">;
@@ -47,7 +47,9 @@ export function startSetSweep(options: SetSweepOptions): void {
     const progress = () =>
       `${counted(removed, "temporary record")} of complete or deleted file sets removed`;
     if (!writable()) return { more: false, progress: "waiting for a quorum" };
-    const [name] = catalog.namesOnly("member", { prefix: "", after, limit: 1 });
+    const [name] = await catalog.whenCached(() =>
+      catalog.namesOnly("member", { prefix: "", after, limit: 1 })
+    );
     const page = name === undefined ? undefined : ownerOfPage(name);
     if (page === undefined) {
       after = name;

@@ -48,7 +48,7 @@ import { findChanges, type FinderPorts, type Found } from "./change_finder.ts";
 import { copiesApartMs, Grader, type GradingPorts } from "./change_grading.ts";
 
 export interface HoldsPorts extends FinderPorts, GradingPorts {
-  readonly catalog: Pick<Catalog, "page" | "cleared" | "get" | "onChange">;
+  readonly catalog: Pick<Catalog, "page" | "whenCached" | "cleared" | "get" | "onChange">;
   /** A function, since the store of own records is made from a pool that obeys holds. */
   readonly own: () => OwnRecords;
   /** The bytes of files that the pool has room for. */

@@ -20,6 +20,8 @@ import type {
   Statement,
 } from "./database_messages.ts";
 import { DatabaseReader } from "./database_reader.ts";
+import { explainDiskError } from "./disk_failure.ts";
+import { MemoizedReads } from "./memoized_reads.ts";
 import { ReadAhead } from "./read_ahead.ts";
 import { damageAdvice } from "./renewal.ts";
 import { failureOf } from "./sqlite_failure.ts";
@@ -77,6 +79,14 @@ export interface Database {
    * it must be synchronous, safe to repeat, and make only a few queries. @throws as `reads`
    */
   whenCached<Result>(reads: () => Result): Result | Promise<Result>;
+  /**
+   * Loads the pages that `read` needs for each item, so that the same reads do not wait for the
+   * disk afterwards. `read` must be as in whenCached(). Errors are left to those later reads.
+   * @returns undefined if there is nothing to wait for
+   */
+  preload<Item>(items: Iterable<Item>, read: (item: Item) => unknown): Promise<unknown> | undefined;
+  /** Like read(), from memory. For polling one small table that no trigger changes. */
+  readMemoized<Row>(sql: string): readonly Row[];
   /**
    * Makes several reads on one state of the data. They take a quarter of the time, because the
    * first read after a commit finds no page in memory. @throws as the reads
@@ -180,14 +190,21 @@ function assemble({ worker, memory, checking, readAhead, options, opened }: Part
       return error;
     },
   });
+  const memoized = new MemoizedReads((sql) => reader.read(sql, []));
   let stopping: Promise<void> | undefined;
   const ended = Promise.withResolvers<"stopped">();
   return {
-    write: (statements, how) => queue.write(statements, how),
+    write(statements, how) {
+      const written = queue.write(statements, how);
+      memoized.track(statements, written);
+      return written;
+    },
     read: (sql, ...params) => reader.read(sql, params),
     readOne: <Row>(sql: string, ...params: SqlValue[]) => reader.read<Row>(sql, params, "get")[0],
     readAsync: (sql, ...params) => reader.readAsync(sql, params),
     whenCached: (reads) => reader.whenCached(reads),
+    preload: (items, read) => reader.preload(items, read),
+    readMemoized: (sql) => memoized.rows(sql),
     together: (reads) => reader.together(reads),
     scan: (sql, scanOptions) => scan(reader, { sql, ...scanOptions }),
     sizeBytes: () => queue.sizes(),
@@ -203,6 +220,23 @@ function assemble({ worker, memory, checking, readAhead, options, opened }: Part
       return stopping ??= stopAll({ queue, reader, worker }).then(() => readAhead.close());
     },
   };
+}
+
+/**
+ * Reads rows inside a synchronous generator of pages without blocking. It yields empty pages until
+ * the rows have arrived. @throws as Database.read()
+ */
+export function* readInBackground<Row>(
+  database: Pick<Database, "read" | "readAsync">,
+  { sql, params }: Statement,
+): Generator<never[], Row[]> {
+  const result: { rows?: Row[]; hasFailed?: true } = {};
+  database.readAsync<Row>(sql, ...params).then(
+    (rows) => result.rows = rows,
+    () => result.hasFailed = true,
+  );
+  while (result.rows === undefined && !result.hasFailed) yield [];
+  return result.rows ?? database.read(sql, ...params);
 }
 
 async function checkAside(
@@ -260,7 +294,7 @@ function errorOf(failure: Failure, path: string): SkyringError {
     case "statement":
       return new SkyringError("conflict", say("Cannot run transaction"), { data });
     case "full":
-      return new SkyringError("metadata_full", say("Cannot write database"), {
+      return new SkyringError("metadata_full", say(`Cannot write database ${path}`), {
         data,
         retriable: true,
       });
@@ -273,7 +307,11 @@ function errorOf(failure: Failure, path: string): SkyringError {
     case "newer":
       return new SkyringError("conflict", say(`Cannot open database ${path}`), { data });
     case "disk":
-      return new SkyringError("disk_failed", say(`Cannot use database ${path}`), { data });
+      return new SkyringError(
+        "disk_failed",
+        `Cannot use database ${path}: ${explainDiskError(failure.message) ?? failure.message}`,
+        { data },
+      );
     default:
       return failure.kind satisfies never;
   }

@@ -94,7 +94,7 @@ export function afterCheck(
     start: (loop) =>
       workers.start({
         ...loop,
-        step: (signal) => check.hasPassed() ? loop.step(signal) : Promise.resolve(waits),
+        step: (...args) => check.hasPassed() ? loop.step(...args) : Promise.resolve(waits),
       }),
   };
 }

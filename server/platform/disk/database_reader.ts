@@ -9,7 +9,7 @@
 
 import { DatabaseSync } from "node:sqlite";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { CacheStreak } from "./cache_streak.ts";
+import { CacheStreak, streakLimits } from "./cache_streak.ts";
 import type { Failure, Statement } from "./database_messages.ts";
 import { ReaderThreads } from "./reader_threads.ts";
 import { failureOf } from "./sqlite_failure.ts";
@@ -20,6 +20,9 @@ import type { SqlValue } from "./thread_memory.ts";
 const interruptionsMax = 24;
 /** The pages of about this many rows fit in the connection's private cache. */
 const rememberedRowsMax = 1_000;
+
+/** Thrown by an interrupted read. Code that treats read errors as damage must rethrow it. */
+export const readInterruption = new Error("The read will be repeated once its pages are cached");
 
 export interface ReaderOptions {
   readonly path: string;
@@ -45,9 +48,9 @@ export class DatabaseReader {
   readonly #prepare: ReturnType<typeof cacheStatements>;
   readonly #threads: ReaderThreads;
   readonly #streak: CacheStreak;
-  readonly #interruption = new Error("The read will be repeated once its pages are cached");
   /** Queries whose pages are in the connection's private cache, which every commit empties. */
   readonly #remembered = { keys: new Set<string>(), rows: 0, commits: 0 };
+  readonly #lastRunAt = new Map<string, number>();
   #attempt: Attempt | undefined;
 
   constructor(options: ReaderOptions) {
@@ -64,10 +67,13 @@ export class DatabaseReader {
     if (!this.#connection.isOpen) {
       throw new SkyringError("stopped", "Cannot read: the database is stopped");
     }
-    if (this.#attempt && !this.#streak.isActive) {
+    const startedAt = performance.now();
+    // Cache hits of one query, such as a download's, say nothing about the pages of a listing.
+    const isFrequent = startedAt - (this.#lastRunAt.get(sql) ?? -Infinity) <= streakLimits.pauseMs;
+    if (this.#attempt && !(isFrequent && this.#streak.isActive)) {
       this.#requireCached(this.#attempt, { sql, params });
     }
-    const startedAt = performance.now();
+    this.#lastRunAt.set(sql, startedAt);
     try {
       const result = this.#prepare(sql)[method](...params.map(bindable));
       const rows = Array.isArray(result) ? result : [result];
@@ -106,6 +112,23 @@ export class DatabaseReader {
     });
   }
 
+  preload<Item>(
+    items: Iterable<Item>,
+    read: (item: Item) => unknown,
+  ): Promise<unknown> | undefined {
+    if (this.#streak.isActive) return undefined;
+    const loads: Promise<unknown>[] = [];
+    for (const item of items) {
+      try {
+        const result = this.whenCached(() => void read(item));
+        if (result !== undefined) loads.push(result);
+      } catch {
+        break; // the caller's own read reports the error
+      }
+    }
+    return loads.length === 0 ? undefined : Promise.allSettled(loads);
+  }
+
   together<Result>(reads: () => Result): Result {
     this.#connection.exec("BEGIN");
     try {
@@ -129,7 +152,7 @@ export class DatabaseReader {
     }
     if (attempt.loaded?.has(key) || remembered.keys.has(key)) return void remembered.keys.add(key);
     attempt.missing ??= query;
-    throw this.#interruption;
+    throw readInterruption;
   }
 
   #record(tookMs: number): void {

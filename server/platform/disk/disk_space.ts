@@ -70,8 +70,9 @@ export async function openDiskReserve(path: string): Promise<DiskReserve> {
     try {
       // A reserve that takes the last space would fill the disk by itself.
       if (freeBytes(dirname(path)) >= diskReserveBytes + probeBytes) {
-        await fill(path);
-        held = hasRoomBeside(path);
+        await fill(path, diskReserveBytes + probeBytes);
+        await Deno.truncate(path, diskReserveBytes);
+        held = true;
       }
     } catch (thrown) {
       if (!isDiskFull(thrown)) throw thrown;
@@ -107,12 +108,12 @@ async function giveUp(path: string): Promise<void> {
   }
 }
 
-async function fill(path: string): Promise<void> {
+async function fill(path: string, bytes: number): Promise<void> {
   const part = new Uint8Array(1 * MiB);
   using file = await Deno.open(path, { write: true, create: true, truncate: true });
-  for (let done = 0; done < diskReserveBytes;) {
+  for (let done = 0; done < bytes;) {
     randomFillSync(part);
-    done += await file.write(part.subarray(0, Math.min(part.length, diskReserveBytes - done)));
+    done += await file.write(part.subarray(0, Math.min(part.length, bytes - done)));
   }
 }
 

@@ -2,9 +2,9 @@
 // synced and renamed, and the folder is synced. Readers see the old or the new bytes, never a mix.
 
 import { dirname } from "node:path";
-import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { MiB } from "../../../shared/base/limits.ts";
 import { isDiskFull, isMissingFile } from "./disk_errors.ts";
+import { diskFailure } from "./disk_failure.ts";
 import { syncFile, syncFolder, whenReleased } from "../work/system.ts";
 
 /** Replaces a file safely; `mode` as in chmod. @throws {SkyringError} disk_failed */
@@ -26,10 +26,7 @@ export async function writeDurably(
     await whenReleased(() => Deno.rename(temporary, path));
     await syncFolder(dirname(path));
   } catch (cause) {
-    throw new SkyringError("disk_failed", `Cannot write ${path}: ${messageOf(cause)}`, {
-      cause,
-      data: { path },
-    });
+    throw diskFailure(cause, { action: "write", path });
   }
 }
 
@@ -37,7 +34,7 @@ export async function writeDurably(
  * Writes a file's content from an offset onward again, and syncs it. After a failed fsync, Linux
  * marks the unwritten pages as clean: they stay readable, and a second fsync succeeds without
  * writing them. No other process may be writing the file.
- * @throws disk errors, except for a missing file or a full copy-on-write file system
+ * @throws {SkyringError} disk_failed, except for a missing file or a full copy-on-write disk
  */
 export async function rewriteDurably(path: string, from = 0): Promise<void> {
   try {
@@ -50,7 +47,9 @@ export async function rewriteDurably(path: string, from = 0): Promise<void> {
     }
     await file.syncData();
   } catch (thrown) {
-    if (!isMissingFile(thrown) && !isDiskFull(thrown)) throw thrown;
+    if (!isMissingFile(thrown) && !isDiskFull(thrown)) {
+      throw diskFailure(thrown, { action: "write", path });
+    }
   }
 }
 
@@ -60,10 +59,7 @@ export async function readIfThere(path: string): Promise<Uint8Array | undefined>
     return await Deno.readFile(path);
   } catch (cause) {
     if (cause instanceof Deno.errors.NotFound) return undefined;
-    throw new SkyringError("disk_failed", `Cannot read ${path}: the disk reports an error`, {
-      cause,
-      data: { path },
-    });
+    throw diskFailure(cause, { action: "read", path });
   }
 }
 

@@ -21,7 +21,9 @@ export function featureOfMark(rowName: string): string | undefined {
 }
 
 /** The marked features of a database. @throws as Database.read() */
-export function markedFeatures(database: { read<Row>(sql: string): Row[] }): string[] {
-  return database.read<{ name: string }>("SELECT name FROM schema_versions")
+export function markedFeatures(
+  database: { readMemoized<Row>(sql: string): readonly Row[] },
+): string[] {
+  return database.readMemoized<{ name: string }>("SELECT name FROM schema_versions")
     .flatMap(({ name }) => featureOfMark(name) ?? []);
 }

@@ -6,10 +6,11 @@
 
 import { basename, join } from "node:path";
 import * as v from "valibot";
-import { SkyringError } from "../../../shared/base/errors.ts";
+import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { usedNotesFolder } from "./used_notes.ts";
 import { isDiskFull } from "./disk_errors.ts";
+import { explainDiskError } from "./disk_failure.ts";
 import { readIfThere, writeDurably } from "./durable_file.ts";
 
 const lockFile = "lock";
@@ -75,7 +76,7 @@ export async function tryLockFolder(folder: string): Promise<FolderLock | undefi
     file.writeSync(new TextEncoder().encode(`${Deno.pid}\n`));
   } catch (error) {
     // Only the holder of the lock may free the reserve.
-    if (!isDiskFull(error)) throw error;
+    if (!isDiskFull(error)) throw failed(folder, error);
   }
   let held = true;
   return {
@@ -201,7 +202,6 @@ async function openLock(folder: string): Promise<Deno.FsFile> {
 
 /** What to do about a folder in which this process may not write, such as a volume of root. */
 async function remedyOf(folder: string, error: unknown): Promise<string | undefined> {
-  if (/\(os error 30\)/.test(String(error))) return "its disk is mounted read-only";
   if (!(error instanceof Deno.errors.PermissionDenied) || Deno.build.os === "windows") return;
   try {
     const user = Deno.uid();
@@ -246,9 +246,7 @@ function isAbsence(error: unknown): boolean {
 }
 
 function failed(folder: string, cause: unknown, remedy?: string): SkyringError {
-  const isDenied = cause instanceof Deno.errors.PermissionDenied;
-  const state = remedy ??
-    (isDenied ? "the current user has no permission to use it" : "the disk reports an error");
+  const state = remedy ?? explainDiskError(cause) ?? messageOf(cause);
   return new SkyringError("disk_failed", `Cannot use data folder ${folder}: ${state}`, {
     cause,
     data: { folder },

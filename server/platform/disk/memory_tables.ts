@@ -9,7 +9,15 @@ import { cacheStatements } from "./sqlite_statement.ts";
 /** What a database on disk and one in memory have in common. */
 export type Tables = Pick<
   Database,
-  "read" | "readOne" | "readAsync" | "whenCached" | "together" | "write" | "stop"
+  | "read"
+  | "readOne"
+  | "readAsync"
+  | "whenCached"
+  | "preload"
+  | "readMemoized"
+  | "together"
+  | "write"
+  | "stop"
 >;
 
 /** Beyond this size, a write throws `metadata_full`. */
@@ -29,6 +37,8 @@ export function tablesInMemory({ steps }: Migrations): Tables {
     readAsync: <Row>(sql: string, ...params: SqlValue[]) =>
       Promise.resolve(prepared(sql).all(...params) as Row[]),
     whenCached: (reads) => reads(),
+    preload: () => undefined,
+    readMemoized: <Row>(sql: string) => prepared(sql).all() as Row[],
     together: (reads) => reads(),
     write(all) {
       try {

@@ -7,8 +7,8 @@
 
 import { join } from "node:path";
 import * as v from "valibot";
-import { SkyringError } from "../../../shared/base/errors.ts";
 import { readIfThere, removeIfThere, statIfThere, writeDurably } from "./durable_file.ts";
+import { diskFailure } from "./disk_failure.ts";
 import { syncFolder } from "../work/system.ts";
 
 /** The database of a data folder. */
@@ -82,10 +82,7 @@ async function moveAside(folder: string, kept: string): Promise<void> {
     }
     await syncFolder(join(folder, kept));
   } catch (cause) {
-    throw new SkyringError("disk_failed", `Cannot set aside the damaged files in ${folder}`, {
-      cause,
-      data: { folder },
-    });
+    throw diskFailure(cause, { action: "set aside the damaged files in", path: folder });
   }
   await writeMark(folder, { kept, moved: true });
 }

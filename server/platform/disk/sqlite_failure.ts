@@ -5,6 +5,7 @@
 import type { Failure } from "./database_messages.ts";
 
 const kindByCode: ReadonlyMap<number, Failure["kind"]> = new Map([
+  [8, "disk"], // SQLITE_READONLY
   [10, "disk"], // SQLITE_IOERR, with all its extended codes (fsync, write, short read)
   [11, "corrupt"], // SQLITE_CORRUPT
   [13, "full"], // SQLITE_FULL
@@ -16,6 +17,7 @@ const kindByCode: ReadonlyMap<number, Failure["kind"]> = new Map([
 const failedWriteCodes: ReadonlySet<number> = new Set([14, 778, 1_546, 4_618, 4_874]);
 
 const kindByText: readonly (readonly [string, Failure["kind"]])[] = [
+  ["attempt to write a readonly database", "disk"],
   ["disk I/O error", "disk"],
   ["database disk image is malformed", "corrupt"],
   ["malformed database schema", "corrupt"],

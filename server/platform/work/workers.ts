@@ -5,6 +5,7 @@
 // Idea: garage's worker table (src/util/background).
 
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
+import { MaintenanceWindow } from "../../../shared/base/maintenance_window.ts";
 import type { WorkerSnapshot } from "../../../shared/membership/status.ts";
 import { toBeat } from "./clock.ts";
 
@@ -20,7 +21,8 @@ export interface StepReport {
 export interface WorkerOptions {
   readonly name: string;
   readonly everyMs: number;
-  readonly step: (signal: AbortSignal) => Promise<StepReport>;
+  /** While the disk is resting, a step must not start work that is due only because of the time. */
+  readonly step: (signal: AbortSignal, isDiskResting?: boolean) => Promise<StepReport>;
 }
 
 /** A running loop. */
@@ -46,6 +48,7 @@ const errorDelayMsMax = 60_000;
 /** All loops of one node. They start after the parts that they use, and stop before them. */
 export class Workers {
   readonly #loops = new Map<string, Loop>();
+  readonly #maintenance = new MaintenanceWindow();
   readonly #onFailed: WorkerFailed;
 
   constructor(onFailed: WorkerFailed) {
@@ -60,9 +63,19 @@ export class Workers {
         `Cannot start worker ${options.name}: it is already running`,
       );
     }
-    const loop = new Loop(options, this.#onFailed);
+    const step = (signal: AbortSignal) =>
+      options.step(
+        signal,
+        !this.#maintenance.isOpen({ now: performance.now(), wallMs: Date.now() }),
+      );
+    const loop = new Loop({ ...options, step }, this.#onFailed);
     this.#loops.set(options.name, loop);
     return { wake: () => loop.wake() };
+  }
+
+  /** Lets maintenance run for a while, because the disk is in use anyway. */
+  noteDiskUse(): void {
+    this.#maintenance.open(performance.now());
   }
 
   /** Pauses or resumes a loop; false when no loop has this name. */

@@ -47,6 +47,7 @@ import { compact, type CompactionParts, type ReadChecked } from "./compaction.ts
 import { CacheStreak } from "../../../platform/disk/cache_streak.ts";
 import type { Statement } from "../../../platform/disk/database.ts";
 import { isOutOfHandles, isUnreadable } from "../../../platform/disk/disk_errors.ts";
+import { explainDiskError } from "../../../platform/disk/disk_failure.ts";
 import { freeBytes, openDiskReserve, reservePath } from "../../../platform/disk/disk_space.ts";
 import { createKeyedTurns } from "./keyed_turns.ts";
 import { readSmallBlock } from "./loose_blocks.ts";
@@ -154,7 +155,7 @@ function storeOf(parts: Parts): Omit<BlockFiles, "missingAtStart"> {
     getSummed: (leaf) => getSummed(parts, leaf),
     noteHashed: (cid, bytes) => noteHashed(parts, cid, bytes),
     wantsMorePuts: () => parts.database.syncs.areCostly && parts.putBytes < syncGroupBytesMax,
-    whenCached: parts.database.whenCached,
+    preload: parts.database.preload,
     has: (cid) => index.find(cid) !== undefined,
     sizeOf: (cid) => index.find(cid)?.bytes,
     pointOf: (cid) => index.find(cid)?.point,
@@ -339,7 +340,7 @@ async function readRow(
   try {
     return await reader.read(range, fromDisk);
   } catch (thrown) {
-    throw readError(cid, thrown);
+    throw readError(thrown, { cid, path: range.path });
   }
 }
 
@@ -350,13 +351,20 @@ async function missing({ paths }: Parts, cid: Cid): Promise<SkyringError> {
     return corrupt(cid, "its bytes are missing");
   } catch (cause) {
     const options = { data: { file: paths.root }, cause };
-    return new SkyringError("disk_failed", `Cannot read blocks: ${paths.root} is gone`, options);
+    return new SkyringError(
+      "disk_failed",
+      `Cannot read blocks: ${paths.root} is gone. Check that its disk is connected and mounted`,
+      options,
+    );
   }
 }
 
 /** `corrupt` leads to the removal of the block, so it is only for errors in its own bytes. */
-function readError(cid: Cid, thrown: unknown): SkyringError {
-  const state = messageOf(thrown);
+function readError(
+  thrown: unknown,
+  { cid, path }: { readonly cid: Cid; readonly path: string },
+): SkyringError {
+  const state = `${path}: ${explainDiskError(thrown) ?? messageOf(thrown)}`;
   if (thrown instanceof SkyringError || isUnreadable(thrown)) return corrupt(cid, state, thrown);
   const options = { data: { cid }, cause: thrown, retriable: isOutOfHandles(thrown) };
   const code = options.retriable ? "busy" : "disk_failed";

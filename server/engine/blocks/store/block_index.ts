@@ -22,7 +22,12 @@ import type {
 import { blockTimeAheadMsMax } from "../../../../shared/base/disk_limits.ts";
 import { isClockSet } from "../../../../shared/consensus/clock.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
-import type { Database, Migrations, Statement } from "../../../platform/disk/database.ts";
+import {
+  type Database,
+  type Migrations,
+  readInBackground,
+  type Statement,
+} from "../../../platform/disk/database.ts";
 import { placeAt } from "./segment_format.ts";
 
 /** The tables of the block store, for openDatabase(). */
@@ -237,14 +242,14 @@ function heldOf(row: HeldRow): HeldBlock {
   };
 }
 
-/** All CIDs. Each page is read when it is asked for. @throws as Database.read() */
+/** All CIDs. Only the first page is read on this thread. @throws as Database.read() */
 export function* cidPages(database: Database): Generator<readonly Cid[]> {
-  const sql = "SELECT cid FROM blocks WHERE cid > ? ORDER BY cid LIMIT 500";
-  for (let after = "";;) {
-    const page = database.read<{ cid: Cid }>(sql, after).map(({ cid }) => cid);
-    if (page.length === 0) return;
-    yield page;
-    after = page.at(-1) as Cid;
+  const [sql, limit] = ["SELECT cid FROM blocks WHERE cid > ? ORDER BY cid LIMIT ?", 500];
+  for (let page = database.read<{ cid: Cid }>(sql, "", limit);;) {
+    yield page.map(({ cid }) => cid);
+    const last = page[limit - 1];
+    if (last === undefined) return;
+    page = yield* readInBackground(database, { sql, params: [last.cid, limit] });
   }
 }
 

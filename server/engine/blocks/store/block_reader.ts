@@ -1,6 +1,6 @@
 // Reads ranges of segment files without letting the main thread wait for the disk.
 //
-//   a small range, used within the last minute, under load    main thread (cache_streak.ts)
+//   a small range, read within the last minute, under load    main thread (cache_streak.ts)
 //   the first read of a large block, and every verification   thread pool, bypassing the page cache
 //   anything else                                             thread pool
 //
@@ -23,6 +23,8 @@ const cachedMax = { bytes: 2 ** 32, ranges: 16_384 };
 const recentMs = 60_000;
 /** Reads from a stalled disk must leave threads of Deno's pool for cached reads and other work. */
 const coldReadsMax = 8;
+/** Deno runs the reads of one descriptor in order, so cached reads get their own descriptor. */
+const lanes = ["recent", "cold"] as const;
 
 export interface ReaderOptions {
   readonly streak: Pick<CacheStreak, "isActive" | "record">;
@@ -62,13 +64,13 @@ export class BlockReader {
     const cachedAt = this.#cachedAt.get(keyOf(range));
     const isLarge = isOfLargeLeaf(range.bytes);
     if (fromDisk || isLarge && cachedAt === undefined) {
-      if (!fromDisk) this.noteCached(range, -Infinity);
+      if (!fromDisk) this.noteCached(range);
       if (await this.#direct.read(range, buffer)) return buffer;
       if (fromDisk) this.forget(range.path);
     }
     const isRecent = performance.now() - (cachedAt ?? -Infinity) < recentMs;
     const release = isRecent ? undefined : await this.#coldReads.take();
-    const file = this.#acquire(range.path);
+    const file = this.#acquire(range.path, isRecent ? "recent" : "cold");
     try {
       const descriptor = file.descriptor ??= await file.opening;
       const startedAt = performance.now();
@@ -79,7 +81,7 @@ export class BlockReader {
         if (count === 0) return undefined;
       }
       if (isRecent) streak.record(performance.now() - startedAt);
-      this.noteCached(range);
+      this.noteCached(range, performance.now());
       return buffer;
     } catch (thrown) {
       this.forget(range.path);
@@ -91,31 +93,40 @@ export class BlockReader {
     }
   }
 
-  /** Records that a range was read or written through the page cache. */
-  noteCached(range: FileRange, at = performance.now()): void {
-    this.#cachedAt.set(keyOf(range), at, Math.max(range.bytes, cachedMax.bytes / cachedMax.ranges));
+  /** Lets the next read of a range use the page cache. `readAt` is when it was last read there. */
+  noteCached(range: FileRange, readAt = -Infinity): void {
+    this.#cachedAt.set(
+      keyOf(range),
+      readAt,
+      Math.max(range.bytes, cachedMax.bytes / cachedMax.ranges),
+    );
   }
 
   /** Closes a file once its reads have finished. A deleted file keeps its space until then. */
   forget(path: string): void {
-    const file = this.#files.get(path);
-    this.#files.delete(path);
-    if (file !== undefined) releaseFile(file);
+    for (const lane of lanes) this.#closeFile(`${lane} ${path}`);
   }
 
   /** Closes all files. A later read opens its file again. */
   close(): void {
-    for (const path of this.#files.keys()) this.forget(path);
+    for (const key of this.#files.keys()) this.#closeFile(key);
   }
 
-  #acquire(path: string): OpenFile {
-    const file = this.#files.get(path) ?? { opening: this.#open(path, "r"), users: 1 };
+  #closeFile(key: string): void {
+    const file = this.#files.get(key);
+    this.#files.delete(key);
+    if (file !== undefined) releaseFile(file);
+  }
+
+  #acquire(path: string, lane: typeof lanes[number]): OpenFile {
+    const key = `${lane} ${path}`;
+    const file = this.#files.get(key) ?? { opening: this.#open(path, "r"), users: 1 };
     file.users++;
-    this.#files.delete(path);
-    this.#files.set(path, file);
+    this.#files.delete(key);
+    this.#files.set(key, file);
     for (const oldest of this.#files.keys()) {
       if (this.#files.size <= openSegmentsMax) break;
-      this.forget(oldest);
+      this.#closeFile(oldest);
     }
     return file;
   }

@@ -66,6 +66,7 @@ export class BufferedIndex {
 
   constructor(options: IndexOptions) {
     this.#options = options;
+    this.#filter();
   }
 
   /** Whether so many rows wait that new blocks must wait for enter(). */
@@ -146,7 +147,8 @@ export class BufferedIndex {
   async change(cids: readonly Cid[], statements: readonly Statement[]): Promise<void> {
     if (cids.some((cid) => this.#rows.get(cid) !== undefined)) await this.enter();
     await this.#options.commit(statements, true);
-    this.#totals = undefined;
+    // A renewal does not change the totals, so their page may not be cached.
+    if (statements.some(({ sql }) => sql.startsWith("DELETE"))) this.#totals = undefined;
   }
 
   /** Commits all rows that wait now. */

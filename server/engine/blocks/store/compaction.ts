@@ -56,15 +56,20 @@ export async function compact(
   const { database, writer, segmentBytes } = parts;
   const share = parts.space.isDiskFull() ? segmentWasteShareFull : segmentWasteShare;
   const wasteMax = share * segmentBytes;
+  await database.preload([writer.end.segment], (id) => usedOf(database, id));
   const { segment, end } = writer.end;
   // Without room for rows, nothing can move. Segments without blocks can still make room.
   const mayMove = await isEntered(parts);
   if (mayMove && end - usedOf(database, segment) > wasteMax) writer.leaveSegment();
-  const due = emptiestSegment(database);
+  const due = await database.whenCached(() => emptiestSegment(database));
   if (due === undefined || (due.id > 0 && segmentBytes - due.used <= wasteMax)) return undefined;
   let bytes = 0;
   const moves: Promise<boolean>[] = [];
-  for (const block of lastBlocks(database, { segment: due.id, limit: blocksAtOnce })) {
+  for (
+    const block of await database.whenCached(() =>
+      lastBlocks(database, { segment: due.id, limit: blocksAtOnce })
+    )
+  ) {
     bytes += block.bytes;
     if (bytes > appendBytesMax || !mayMove) break;
     moves.push(move(parts, { ...block, read }));

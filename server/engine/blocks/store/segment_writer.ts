@@ -9,7 +9,7 @@
 // the sync of the one before. A full disk refuses the blocks of a group and keeps nothing of them.
 // After a failed sync the writer stops and never tries again.
 
-import { messageOf, SkyringError } from "../../../../shared/base/errors.ts";
+import { SkyringError } from "../../../../shared/base/errors.ts";
 import { appendBytesMax, syncGroupBytesMax } from "../../../../shared/base/disk_limits.ts";
 import { chunkBytesLarge, MiB } from "../../../../shared/base/limits.ts";
 import type { NewBlock } from "../../../../shared/blocks/block_store.ts";
@@ -20,6 +20,7 @@ import type { BufferedIndex } from "./buffered_index.ts";
 import type { FileRange } from "../../../platform/disk/direct_reader.ts";
 import { DirectWriter } from "../../../platform/disk/direct_writer.ts";
 import { isDiskFull, isOutOfHandles } from "../../../platform/disk/disk_errors.ts";
+import { diskFailure } from "../../../platform/disk/disk_failure.ts";
 import { writeAll } from "../../../platform/disk/durable_file.ts";
 import { syncFolder } from "../../../platform/work/system.ts";
 import type { SyncTimes } from "../../../platform/disk/sync_times.ts";
@@ -227,7 +228,7 @@ export class SegmentWriter {
       // The kernel may have dropped data that it could not write, so a failure here is final.
       const synced = syncs.begin();
       await file.syncData().catch((cause) => {
-        throw diskFailed(cause);
+        throw diskFailure(cause, { action: "write", path });
       });
       synced();
       // In this order, a journaling file system has already committed the name and needs no flush.
@@ -319,13 +320,12 @@ export class SegmentWriter {
 
   #fail(thrown: unknown): SkyringError {
     if (this.#failed !== undefined) return this.#failed;
-    this.#failed = thrown instanceof SkyringError ? thrown : diskFailed(thrown);
+    const path = this.#options.paths.segment(this.#segment);
+    this.#failed = thrown instanceof SkyringError
+      ? thrown
+      : diskFailure(thrown, { action: "write", path });
     this.#options.onFailed(this.#failed);
     for (const each of this.#waiting.splice(0)) each.reject(this.#failed);
     return this.#failed;
   }
-}
-
-function diskFailed(cause: unknown): SkyringError {
-  return new SkyringError("disk_failed", `Cannot write blocks: ${messageOf(cause)}`, { cause });
 }

@@ -14,8 +14,8 @@ import type { ReferenceFeed } from "./reference_feed.ts";
 import type { References } from "./references.ts";
 
 export interface CheckPorts {
-  readonly catalog: Pick<Catalog, "page">;
-  readonly store: Pick<VerifiableStore, "listByPlace">;
+  readonly catalog: Pick<Catalog, "page" | "whenCached">;
+  readonly store: Pick<VerifiableStore, "listByPlace" | "preload">;
   readonly references: References;
   readonly feed: ReferenceFeed;
 }
@@ -46,7 +46,9 @@ export async function checkStep(
   const { catalog, references, feed } = ports;
   switch (at.phase) {
     case "records": {
-      const page = catalog.page({ after: at.after, limit: pageRecords });
+      const page = await catalog.whenCached(() =>
+        catalog.page({ after: at.after, limit: pageRecords })
+      );
       const records = page.map((entry) => ({ entry, mark: markOf(entry) }));
       await feed.enter(records, { signal, checks: true });
       const after = page[pageRecords - 1]?.key;
@@ -67,18 +69,21 @@ export async function checkStep(
       return { phase: "slots", from };
     }
     case "held": {
-      const { after, isEnd } = judgeHeld(ports, at.after);
+      const { after, isEnd } = await judgeHeld(ports, at.after);
       return isEnd ? null : { phase: "held", after };
     }
   }
 }
 
 /** Judges the next held blocks in the order of the disk, which ends with the newest. */
-export function judgeHeld(
+export async function judgeHeld(
   { store, references }: Pick<CheckPorts, "store" | "references">,
   after: string | null,
-): { readonly after: string | null; readonly isEnd: boolean } {
-  const page = store.listByPlace(after ?? undefined, pageBlocks);
+): Promise<{ readonly after: string | null; readonly isEnd: boolean }> {
+  const list = () => store.listByPlace(after ?? undefined, pageBlocks);
+  await store.preload?.([after], list);
+  const page = list();
+  await references.rows.preload(page, ({ cid }) => references.rows.useOf(cid));
   if (page.length > 0) references.rejudgeHeld(page.map(({ cid }) => cid));
   return { after: page.at(-1)?.place ?? after, isEnd: page.length < pageBlocks };
 }

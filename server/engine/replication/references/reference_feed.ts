@@ -100,6 +100,10 @@ export class ReferenceFeed {
   ): Promise<void> {
     const { rows } = this.#ports.references;
     const work = newWork({ signal, checks });
+    await rows.preload(records, ({ mark }) => rows.rootsAt(mark.point));
+    const { store } = this.#ports;
+    const contents = records.values().flatMap(({ entry }) => neededBy(entry, this.#ports));
+    await store.preload?.(contents.map(onlyBlockOf), (block) => block && store.has(block.cid));
     const found = rows.together(() =>
       records.map((record) => ({ record, roots: rows.rootsAt(record.mark.point) }))
     );
@@ -238,9 +242,12 @@ export class ReferenceFeed {
     // A root that is not whole may still get uses from this work.
     if (unneeded.length > 0) await this.#commit(work);
     for (const root of unneeded) {
-      let page = rows.blocksOfRoot(root.root, undefined, statementsAtOnce);
+      let page = await rows.whenCached(() =>
+        rows.blocksOfRoot(root.root, undefined, statementsAtOnce)
+      );
       if (page.length === statementsAtOnce) work.statements.push(putRoot({ ...root, isWhole: 0 }));
       for (;;) {
+        await store.preload?.(page, ({ cid }) => store.sizeOf(cid));
         work.statements.push(...page.map(dropUse));
         // In the same commit, so that no crash leaves a block that nobody knows as unused.
         const held = page.filter(({ cid }) => store.sizeOf(cid) !== undefined);
@@ -254,7 +261,7 @@ export class ReferenceFeed {
       await this.#commitWhenFull(work);
     }
     while (work.statements.length > 0) await this.#commit(work);
-    this.#unknownFiles = rows.partialRecords();
+    this.#unknownFiles = await rows.whenCached(() => rows.partialRecords());
   }
 
   async #commitWhenFull(work: Work): Promise<void> {

@@ -19,6 +19,7 @@ import type { EntryMark } from "../../../../shared/names/catalog_entry.ts";
 import type { Form } from "../../../../shared/replication/shard_rule.ts";
 import { slotOfCid } from "../../../../shared/ring/slot.ts";
 import type { Migrations, SqlValue, Statement } from "../../../platform/disk/database.ts";
+import { readInterruption } from "../../../platform/disk/database_reader.ts";
 import type { Tables } from "../../../platform/disk/memory_tables.ts";
 import type { ReferenceFile } from "./reference_file.ts";
 
@@ -164,6 +165,19 @@ export class ReferenceRows {
     }
   }
 
+  /** As Database.whenCached(). */
+  whenCached<Result>(reads: () => Result): Result | Promise<Result> {
+    return this.#opened().whenCached(reads);
+  }
+
+  /** As Database.preload(). */
+  preload<Item>(
+    items: Iterable<Item>,
+    read: (item: Item) => unknown,
+  ): Promise<unknown> | undefined {
+    return this.#opened().preload(items, read);
+  }
+
   /** Many reads at a quarter of their cost. */
   together<Result>(reads: () => Result): Result {
     return this.#opened().together(reads);
@@ -291,7 +305,7 @@ export class ReferenceRows {
     try {
       return tables.read<Row>(sql, ...params);
     } catch (cause) {
-      throw this.#failed(cause);
+      throw cause === readInterruption ? cause : this.#failed(cause);
     }
   }
 

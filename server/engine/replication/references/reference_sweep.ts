@@ -34,7 +34,9 @@ import type { References } from "./references.ts";
 import type { WantedView } from "./wanted.ts";
 
 export interface ReferenceSweepOptions extends Omit<FeedPorts, "catalog" | "store"> {
-  readonly catalog: FeedPorts["catalog"] & Pick<Catalog, "page" | "onChange" | "cleared">;
+  readonly catalog:
+    & FeedPorts["catalog"]
+    & Pick<Catalog, "page" | "whenCached" | "onChange" | "cleared">;
   readonly store: VerifiableStore;
   readonly references: References;
   readonly workers: Pick<Workers, "start">;
@@ -72,7 +74,12 @@ const rootsAtOnce = 64;
 /** New blocks are judged at this interval. By then most of them have their names. */
 const arrivalsMs = 60_000;
 /** A checkpoint takes 340 KiB. A crash repeats the changes since the last one. */
-const checkpointing = { changes: 2_000, soonestMs: 10_000, latestMs: 600_000 } as const;
+const checkpointing = {
+  changes: 2_000,
+  soonestMs: 10_000,
+  quietMs: 60_000,
+  latestMs: 600_000,
+} as const;
 
 /** Runs the loop, and tells how many blocks are missing or surplus. */
 export class ReferenceSweep implements WantedView {
@@ -93,6 +100,9 @@ export class ReferenceSweep implements WantedView {
   #isPartial = false;
   #known = false;
   #hasMoved = false;
+  #isDiskResting = false;
+  /** Whether the last step found expired versions, so that more may be waiting. */
+  #isExpiring = false;
   /** Steps in a row in which the table failed. */
   #faults = 0;
   #unsaved = 0;
@@ -112,7 +122,7 @@ export class ReferenceSweep implements WantedView {
 
   start(): void {
     const { catalog, workers } = this.#options;
-    const step = (signal: AbortSignal) => this.#step(signal);
+    const step = (signal: AbortSignal, isDiskResting = false) => this.#step(signal, isDiskResting);
     this.#wake = workers.start({ name: "references", everyMs, step }).wake;
     catalog.onChange((changes) => {
       this.#unsaved += changes.length;
@@ -214,12 +224,13 @@ export class ReferenceSweep implements WantedView {
     this.#wake();
   }
 
-  async #step(signal: AbortSignal): Promise<StepReport> {
+  async #step(signal: AbortSignal, isDiskResting: boolean): Promise<StepReport> {
     const { ready, references, clock } = this.#options;
     if (!ready()) {
       return { more: false, progress: "waiting for the lists of nodes and files" };
     }
     const waiting = this.#waiting.length;
+    this.#isDiskResting = isDiskResting && waiting === 0;
     try {
       if (!references.rows.isOpen) await this.#open();
       // The old duties must not outlive changes that are judged under the new ones.
@@ -307,14 +318,18 @@ export class ReferenceSweep implements WantedView {
       return true;
     }
     if (!this.isFilled) return isBehind;
-    const expired = references.rows.rootsReplacedBy(clock.now() - keepVersionsMs, rootsAtOnce);
+    const [{ rows }, replacedBy] = [references, clock.now() - keepVersionsMs];
+    const expired = this.#isDiskResting && !this.#isExpiring
+      ? []
+      : await rows.whenCached(() => rows.rootsReplacedBy(replacedBy, rootsAtOnce));
+    this.#isExpiring = expired.length > 0;
     if (expired.length > 0) await this.#feed.renew(expired, signal);
     if (!this.#known && references.staleSlots === 0) {
       this.#known = true;
       await this.#save();
     }
     if (isAwaited || this.#since("arrivals") >= Math.min(arrivalsMs, keepMs / 4)) {
-      const { after, isEnd } = judgeHeld(this.#options, this.#state.judgedTo);
+      const { after, isEnd } = await judgeHeld(this.#options, this.#state.judgedTo);
       this.#state.judgedTo = after;
       if (!isEnd) return true;
       this.#at.arrivals = clock.now();
@@ -366,7 +381,8 @@ export class ReferenceSweep implements WantedView {
   async #check(signal: AbortSignal, { isBusy }: { isBusy: boolean }): Promise<boolean> {
     const { clock } = this.#options;
     const [state, passes, began] = [this.#state, this.#passes, clock.now()];
-    const isDue = state.check === null && Math.abs(began - state.checkBeganAt) >= sweepEveryMs;
+    const isDue = state.check === null && !this.#isDiskResting &&
+      Math.abs(began - state.checkBeganAt) >= sweepEveryMs;
     if (isDue || passes.requested > passes.begun) {
       [state.check, state.checkBeganAt, passes.begun] = [checkStart, began, passes.requested];
     }
@@ -378,7 +394,10 @@ export class ReferenceSweep implements WantedView {
       at: state.check,
       signal,
     });
-    this.#checkRests = { from: clock.now(), ms: isUrgent ? 0 : checkRestMs(clock.now() - began) };
+    const ms = isUrgent ? 0 : checkRestMs(clock.now() - began, this.#isDiskResting);
+    this.#checkRests = { from: clock.now(), ms };
+    // The loop's own interval is much longer, and would keep the disk spinning for hours.
+    if (this.#isDiskResting && ms < everyMs) await clock.sleep(ms + 1, signal);
     this.#unsaved ||= 1;
     if (state.check === null) passes.ended = passes.begun;
     return true;
@@ -395,9 +414,11 @@ export class ReferenceSweep implements WantedView {
   }
 
   #isSaveDue(): boolean {
-    const { changes, soonestMs, latestMs } = checkpointing;
-    return this.#unsaved > 0 &&
-      this.#since("save") >= (this.#unsaved < changes ? latestMs : soonestMs);
+    const { changes, soonestMs, quietMs, latestMs } = checkpointing;
+    // Save soon after the last change, because a later checkpoint would wake an idle disk.
+    const isLast = this.#state.check === null && this.#since("feed") >= quietMs;
+    const waitMs = this.#unsaved >= changes ? soonestMs : isLast ? quietMs : latestMs;
+    return this.#unsaved > 0 && this.#since("save") >= waitMs;
   }
 
   async #save(): Promise<void> {

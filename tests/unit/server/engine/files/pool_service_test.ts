@@ -102,7 +102,11 @@ Deno.test("push() keeps a file's number of copies, and the register judges its c
       holds: { since: () => undefined },
       renames: { lineage: () => Promise.resolve(new Lineage([])) },
       policies: { policyFor: () => undefined },
-      catalog: { get: () => ({ key, value }), getAny: () => ({ key, value }) },
+      catalog: {
+        preload: () => undefined,
+        get: () => ({ key, value }),
+        getAny: () => ({ key, value }),
+      },
       nodeName: "a",
       activity: new Activity(() => 0),
       timings: createTimings(),

@@ -105,7 +105,12 @@ export function memoryDatabase({ steps }: Migrations = catalogMigrations): Datab
   const prepare = cacheStatements(sqlite);
   const bound = (params: readonly SqlValue[]) =>
     params.map((value) => Number.isSafeInteger(value) ? BigInt(value as number) : value);
-  const used: Pick<Database, "read" | "readOne" | "write" | "whenCached" | "readAsync"> = {
+  const used: Pick<
+    Database,
+    "read" | "readOne" | "write" | "whenCached" | "readAsync" | "preload" | "readMemoized"
+  > = {
+    preload: () => undefined,
+    readMemoized: (sql) => used.read(sql),
     readAsync: <Row>(sql: string, ...params: SqlValue[]) =>
       Promise.resolve(used.read<Row>(sql, ...params)),
     whenCached: (reads) => reads(),

@@ -41,6 +41,7 @@ Deno.test("a full pool gives up no more than it needs, and waits until the space
     isConverting: () => isConverting,
     catalog: {
       onChange: (listener) => tell = listener,
+      whenCached: <Result>(reads: () => Result) => reads(),
       page: ({ after }) => {
         reads++;
         return entries.filter(({ key: { name } }) => name > (after?.name ?? "") && !gone.has(name));
@@ -107,6 +108,7 @@ Deno.test("a pool without versions is scanned once, and slowly while it has spac
       isConverting: () => false,
       catalog: {
         onChange: () => undefined,
+        whenCached: <Result>(reads: () => Result) => reads(),
         page: ({ after }) => {
           if (after?.name !== "") return [];
           [now, scans] = [now + 1, scans + 1];
@@ -142,7 +144,7 @@ Deno.test("a pool that fills during a slow scan collects before it gives up vers
     isOnDuty: () => true,
     space: () => space,
     isConverting: () => false,
-    catalog: { onChange: () => undefined, page },
+    catalog: { onChange: () => undefined, whenCached: (reads) => reads(), page },
     pool: { giveUp: () => Promise.resolve(void givenUp++) },
     workers: {
       start: (options) => {
@@ -175,6 +177,7 @@ async function onDuty(entries: CatalogEntry[], space: { capacity: number; used: 
     isConverting: () => false,
     catalog: {
       onChange: (listener) => state.tell = listener,
+      whenCached: <Result>(reads: () => Result) => reads(),
       page: ({ after }) => entries.filter(({ key }) => key.name > (after?.name ?? "")),
     },
     pool: { giveUp: (name) => Promise.resolve(void state.gone.push(name)) },

@@ -63,6 +63,7 @@ export function createKeyPool(now: () => number = () => 1_000_000): KeyPool {
     ...blocks.ports(0),
     records,
     catalog: {
+      whenCached: (reads) => reads(),
       names,
       mark: ["", 0],
       changedSince: () => true,

@@ -19,6 +19,7 @@ function shelf(names: readonly string[]) {
   return {
     index,
     looked: () => looked,
+    whenCached: <Result>(reads: () => Result) => reads(),
     level: (_kind: unknown, query: Parameters<typeof page>[0]) => page(query).map(entry),
     namesOnly: (_kind: unknown, query: Parameters<typeof page>[0]) => {
       const names = page(query);

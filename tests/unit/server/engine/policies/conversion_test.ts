@@ -223,6 +223,7 @@ Deno.test("the loop converts moved files and fall-backs, leaves chosen ones, and
       catalog: {
         getAny: (key) => catalog.getAny(key),
         onChange: (listener) => catalog.onChange(listener),
+        whenCached: <Result>(reads: () => Result) => reads(),
         page: (options) => (pages++, catalog.page(options)),
       },
     });

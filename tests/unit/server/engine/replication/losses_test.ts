@@ -48,6 +48,7 @@ Deno.test("lossesOf() names files that nobody else holds, and slots without a ma
     const ports: LossesPorts = {
       ...pool.ports(0),
       catalog: {
+        whenCached: <Result>(reads: () => Result) => reads(),
         page: () => entries,
       } as unknown as LossesPorts["catalog"],
       alive: () => [0, 1].map((at) => pool.node(at).id),
@@ -105,7 +106,10 @@ Deno.test("lossesOf() names a coded file once fewer than k shards are left, at a
     pool.node(0).point = undefined;
     const ports: LossesPorts = {
       ...pool.ports(0),
-      catalog: { page: () => [entryOf(1, 3)] } as unknown as LossesPorts["catalog"],
+      catalog: {
+        whenCached: (reads: () => unknown) => reads(),
+        page: () => [entryOf(1, 3)],
+      } as unknown as LossesPorts["catalog"],
       alive: () => [],
       nameOf: (id) => id,
       loadInner: () => assert.fail("it has no inner block"),

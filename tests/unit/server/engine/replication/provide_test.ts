@@ -19,6 +19,7 @@ Deno.test("startProviding() rests between pages, and repeats a pass 22 h after i
     catalog: {
       onChange: () => undefined,
       count: () => 100,
+      whenCached: <Result>(reads: () => Result) => reads(),
       names: () => Array(pages++ === 0 ? 100 : 0).fill(file),
     },
     workers: {

@@ -68,7 +68,10 @@ Deno.test("lossesOf() calls no file lost that a member without an answer may hav
     const entry = { key: fileKey("a"), value: { deleted: false, body: recordBody(file) } };
     const ports: LossesPorts = {
       ...pool.ports(0),
-      catalog: { page: () => [entry] } as unknown as LossesPorts["catalog"],
+      catalog: {
+        whenCached: (reads: () => unknown) => reads(),
+        page: () => [entry],
+      } as unknown as LossesPorts["catalog"],
       alive: () => [],
       nameOf: (id) => id,
       loadInner: () => assert.fail("it has no inner block"),
@@ -95,7 +98,10 @@ Deno.test("lossesOf() calls no file lost that a member without an answer may hav
     // This node has every file that the search reaches, but a stalled member uses up its time.
     await pool.node(0).store.put(cid, bytes, "leaf");
     other.manner = "stalled";
-    const catalog = { page: () => Array(9).fill(entry) } as unknown as LossesPorts["catalog"];
+    const catalog = {
+      whenCached: (reads: () => unknown) => reads(),
+      page: () => Array(9).fill(entry),
+    } as unknown as LossesPorts["catalog"];
     const late = new AbortController();
     void clock.sleep(12_000).then(() => late.abort());
     const search = { rosters: [], gone: new Set([forgotten.id]), signal: late.signal };

@@ -1,6 +1,7 @@
 // The file store beyond its contract: what it makes of leftovers, losses and bad bytes on disk.
 
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
 import {
   diskReserveBytes,
   quarantinedBlocksMax,
@@ -24,9 +25,13 @@ import {
 import {
   createVerifiedStore,
   getVerified,
+  isIntact,
 } from "../../../../../../server/engine/blocks/store/verified_store.ts";
 import { type ErrorCode, hasCode } from "../../../../../../shared/base/errors.ts";
 import { type TestBlock, testBlock } from "../../../../../contract/block_fixture.ts";
+import { needing } from "../../../../../gate/needs.ts";
+import { Drive, driveNeeds } from "../../../../../lab/drive.ts";
+import { failureMarker } from "../../../../../lab/drive_state.ts";
 import { inFolder } from "../../../../../temp_folder.ts";
 
 interface Opened {
@@ -34,7 +39,7 @@ interface Opened {
   readonly database: Database;
 }
 
-async function open(folder: string): Promise<Opened> {
+async function open(folder: string, segmentBytes = 8 * MiB): Promise<Opened> {
   const database = await openDatabase({
     path: `${folder}/skyring.db`,
     migrations: [blockMigrations],
@@ -43,7 +48,7 @@ async function open(folder: string): Promise<Opened> {
     database,
     root: `${folder}/blocks`,
     capacityBytes: 256 * MiB,
-    segmentBytes: 8 * MiB,
+    segmentBytes,
     now: () => 5_000,
   });
   return { store, database };
@@ -353,3 +358,48 @@ Deno.test("markVerified() ends a lease that a wrong clock has dated far ahead", 
       assert.equal(await store.removeUntouched(cid, today + 1), true);
     })
   ));
+
+Deno.test({
+  ...needing(driveNeeds, "isIntact() finds a small block that is intact only in the page cache"),
+  async fn() {
+    await using drive = await Drive.create();
+    const { store, database } = await open(drive.path);
+    const block = testBlock(1, 3_000);
+    await put(store, block);
+    await store.touch([block.cid]);
+    const [segment] = Deno.readDirSync(`${drive.path}/blocks/segments`);
+    using file = await Deno.open(`${drive.path}/blocks/segments/${segment?.name}`, { write: true });
+    const overwrite = async (bytes: Uint8Array) => {
+      await file.seek(recordHeaderBytes, Deno.SeekMode.Start);
+      await file.write(bytes);
+      await file.syncData();
+    };
+    await overwrite(new Uint8Array(3_100));
+    drive.set({ markedFailures: 1 });
+    await assert.rejects(overwrite(Buffer.concat([block.bytes, Buffer.from(failureMarker)])));
+    assert.deepEqual(await store.get(block.cid), block.bytes);
+    await assert.rejects(isIntact({ store }, block.cid), failsWith("corrupt"));
+    assert.equal(store.has(block.cid), false);
+    await store.stop();
+    await database.stop();
+  },
+});
+
+Deno.test("put() lets 32 MiB share one sync where syncs are costly", () =>
+  inFolder(async (folder) => {
+    const { store, database } = await open(folder, 128 * MiB);
+    const blocks = Array.from({ length: 64 }, (_, seed) => testBlock(seed, MiB));
+    let syncs = 0;
+    Object.defineProperty(database.syncs, "areCostly", { value: true });
+    database.syncs.begin = () => () => void syncs++;
+    // On a busy machine, a group would reach its age limit before its size limit.
+    const { now } = performance;
+    performance.now = () => 0;
+    await Promise.all(blocks.map((block) => put(store, block))).finally(() =>
+      performance.now = now
+    );
+    assert.equal(syncs, 2);
+    for (const { cid } of blocks) assert.ok(await isIntact({ store }, cid));
+    await store.stop();
+    await database.stop();
+  }));

@@ -2,6 +2,9 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { BlockReader } from "../../../../../../server/engine/blocks/store/block_reader.ts";
 import { openSegmentsMax } from "../../../../../../shared/base/disk_limits.ts";
+import { until } from "../../../../../e2e/until.ts";
+import { needing } from "../../../../../gate/needs.ts";
+import { Drive, driveNeeds } from "../../../../../lab/drive.ts";
 
 Deno.test("BlockReader keeps a bounded number of files open, and lets go of one", async () => {
   const folder = await Deno.makeTempDir();
@@ -31,4 +34,26 @@ Deno.test("BlockReader keeps a bounded number of files open, and lets go of one"
   reader.close();
   if (Deno.build.os === "linux") assert.equal(openFiles(), 0);
   await Deno.remove(folder, { recursive: true });
+});
+
+Deno.test({
+  ...needing(driveNeeds, "BlockReader serves a cached range while its file's disk is stalled"),
+  async fn() {
+    await using drive = await Drive.create();
+    const path = `${drive.path}/segment`;
+    await Deno.writeFile(path, new Uint8Array(2 ** 24));
+    await drive.evict();
+    const streak = { isActive: true, record: () => false };
+    const reader = new BlockReader({ streak });
+    const cached = { path, offset: 0, bytes: 100 };
+    await reader.read(cached);
+    drive.stall(20_000);
+    const cold = reader.read({ ...cached, offset: 2 ** 23 });
+    await until("a read at the drive", () => drive.state.stalledRequests > 0);
+    for (streak.isActive of [true, false]) assert.equal((await reader.read(cached))?.length, 100);
+    assert.ok(Date.now() < drive.state.stalledUntil, "a cached read waited for the disk");
+    drive.stall(0);
+    assert.equal((await cold)?.length, 100);
+    reader.close();
+  },
 });

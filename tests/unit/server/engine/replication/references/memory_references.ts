@@ -56,6 +56,10 @@ export class MemoryCatalog {
     this.listeners.push(listener);
   }
 
+  whenCached<Result>(reads: () => Result): Result {
+    return reads();
+  }
+
   page({ after, limit }: { after: RecordKey | null; limit: number }): CatalogEntry[] {
     const page = [...this.entries.values()].filter(({ key }) => key.name > (after?.name ?? ""))
       .sort((one, other) => one.key.name < other.key.name ? -1 : 1).slice(0, limit);

@@ -1,0 +1,27 @@
+// Consensus looks for expired tombstones every minute. This rounds its cutoff down to the daily
+// maintenance time, so that a day's deletions expire together and wake the disk only once.
+
+import { dailyMaintenanceBefore } from "../../../shared/base/maintenance_window.ts";
+import type { RegisterRows } from "../../../shared/consensus/consensus_port.ts";
+import type { Database } from "../../platform/disk/database.ts";
+
+/** The same rows, with a tombstones() that reads the database only when a day has expired. */
+export function withDailyTombstones(rows: RegisterRows, database: Database): RegisterRows {
+  let preloadedCutoff: number | undefined;
+  let finishedCutoff: number | undefined;
+  return {
+    ...rows,
+    tombstones({ beforeMs, limit }) {
+      const cutoff = dailyMaintenanceBefore(beforeMs);
+      if (cutoff === finishedCutoff) return [];
+      const read = () => rows.tombstones({ beforeMs: cutoff, limit });
+      // The state machine cannot wait for a disk to spin up, so its next scan gets the rows.
+      const loading = cutoff === preloadedCutoff ? undefined : database.preload([cutoff], read);
+      void loading?.then(() => preloadedCutoff = cutoff);
+      if (loading !== undefined) return [];
+      const found = read();
+      if (found.length === 0) finishedCutoff = cutoff;
+      return found;
+    },
+  };
+}

@@ -1,0 +1,64 @@
+// Reads of a database that is not in the page cache.
+
+import assert from "node:assert/strict";
+import { openDatabase } from "../../../../../server/platform/disk/database.ts";
+import { until } from "../../../../e2e/until.ts";
+import { needing } from "../../../../gate/needs.ts";
+import { Drive, driveNeeds } from "../../../../lab/drive.ts";
+
+const migrations = [{
+  name: "test",
+  steps: [`
+    CREATE TABLE flag (value INTEGER);
+    CREATE TABLE item (key BLOB PRIMARY KEY, id INTEGER UNIQUE, body BLOB) WITHOUT ROWID;
+    WITH RECURSIVE ids (id) AS (SELECT 1 UNION ALL SELECT id + 1 FROM ids LIMIT 30000)
+    INSERT INTO item SELECT randomblob(16), id, zeroblob(500) FROM ids`],
+}];
+
+Deno.test({
+  ...needing(driveNeeds, "a cold database needs few seeks to open, and does not block its thread"),
+  async fn() {
+    await using drive = await Drive.create();
+    const open = () => openDatabase({ path: `${drive.path}/test.db`, migrations });
+    await (await open()).stop();
+    await drive.remount();
+    const before = drive.counts();
+    const database = await open();
+    try {
+      assert.ok(database.wasChecked);
+      assert.ok(drive.counts(before).seeks < 50, `${drive.counts(before).seeks} seeks`);
+
+      const flags = () => database.readMemoized("SELECT value FROM flag").length;
+      assert.equal(flags(), 0);
+      await database.write([{ sql: "INSERT INTO flag VALUES (1)", params: [] }]);
+      await drive.evict();
+      drive.stall(30_000);
+      const sizeOf = (id: number) =>
+        database.readOne<{ body: Uint8Array }>("SELECT body FROM item WHERE id = ?", id)?.body
+          .length;
+      const sizes = database.whenCached(() => {
+        try {
+          return [sizeOf(7), sizeOf(29_000), sizeOf(0)];
+        } catch {
+          return "a caught interruption must not become the result";
+        }
+      });
+      const rows = database.readAsync("SELECT id FROM item WHERE id <= ?", 3);
+      await until("a read at the drive", () => drive.counts(before).stalledRequests > 0);
+      assert.equal(flags(), 1);
+      assert.ok(Date.now() < drive.state.stalledUntil, "this thread waited for the disk");
+      drive.stall(0);
+      assert.deepEqual(await sizes, [500, 500, undefined]);
+      assert.equal((await rows).length, 3);
+
+      await drive.evict();
+      await database.preload([11, 15_000], sizeOf);
+      drive.stall(30_000);
+      assert.deepEqual([11, 15_000].map(sizeOf), [500, 500]);
+      assert.ok(Date.now() < drive.state.stalledUntil, "a page was not preloaded");
+    } finally {
+      drive.stall(0);
+      await database.stop();
+    }
+  },
+});
