@@ -53,6 +53,12 @@ const allowed: readonly Allowance[] = [
     /FROM catalog WHERE .kind, name. >/,
     "the first purge after a start checks its top folder for a mass change",
   ],
+  [/^GET \/ui\/(part\/)?recent /, /getAny/, "it checks that each listed rename still exists", 150],
+  [
+    /^GET \/ui\/((part\/)?recent|sharing for a large) /,
+    /RecordIndex.* of . from,to /,
+    "it visits the folder's renames in memory, which are not indexed by time",
+  ],
   [/ for a search /, /json_group_array/, "the small pool does not fill the search's first batch"],
   [/^GET \/api\/folders for a large/, /RecordIndex.below/, "it returns every link in the folder"],
   [
@@ -173,6 +179,7 @@ async function measurePool(age: Age) {
     await fill(team, age);
     for (const { method, path } of team.app.routes) routes.add(`${method} ${path}`);
     // These requests build the indexes, which a node does once.
+    for (const body of ["old", "new"]) await team.admin("PUT /api/files/office/saved", { body });
     for (
       const path of ["/api/folders?name=office/", "/ui/files", "/ui/trash", "/api/buckets/office"]
     ) {
