@@ -15,7 +15,12 @@ import { timelineOf } from "./timeline_changes.ts";
 /** Where the content of a write comes from. This decides which ID the file gets. */
 export type Provenance =
   | { readonly kind: "new" | "restored" }
-  | { readonly kind: "renamed"; readonly from: string; readonly fileId: string };
+  | {
+    readonly kind: "renamed";
+    readonly from: string;
+    readonly fileId: string;
+    readonly movesWithFolder?: boolean | undefined;
+  };
 
 /** A change of a record, as far as it affects the file's ID. */
 interface IdChange {
@@ -74,8 +79,8 @@ export function withFileId(before: FileEntry, after: FileEntry, change: IdChange
 function chooseId(before: FileEntry, { name, provenance, newId, now }: IdChange): string {
   const { current, gone, changedAt } = before;
   const source = provenance.kind === "renamed" ? provenance : undefined;
-  // Editors write the new content beside the document, and then rename it to the document's name.
-  if (source !== undefined && !staysInFolder(name, source.from)) {
+  if (source?.movesWithFolder) return source.fileId;
+  if (source !== undefined && !mayBeEditorDraft(source.from, name)) {
     return isEditorBackup(source.from, name) ? newId : source.fileId;
   }
   const isBlank = source !== undefined && (isImplied(current) || isPlaceholder(current));
@@ -87,6 +92,13 @@ function chooseId(before: FileEntry, { name, provenance, newId, now }: IdChange)
     if (isSave || provenance.kind === "restored") return gone.fileId;
   }
   return source === undefined || isEditorBackup(source.from, name) ? newId : source.fileId;
+}
+
+/** Editors write new content beside a document or in a temporary subfolder, and then rename it. */
+function mayBeEditorDraft(draft: string, document: string): boolean {
+  const path = draft.slice(document.lastIndexOf("/") + 1);
+  return staysInFolder(document, draft) &&
+    (!path.includes("/") || path.startsWith(".") || backupName.test(path));
 }
 
 /** Whether a rename moves a document aside during a save. The ID then stays with the old name. */

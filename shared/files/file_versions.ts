@@ -101,7 +101,7 @@ function thinned(
     for (let at = 1; at < kept.length - 1; at++) {
       const [newer = 0, own = 0, older = 0] = kept.slice(at - 1, at + 2)
         .map(({ replacedAt }) => replacedAt);
-      // A version that a link needs goes only if all others are linked too.
+      // A linked version is evicted only if all others are linked too.
       const isLinked = (kept[at]?.linkedUntil ?? 0) > now;
       const gap = isLinked ? Number.MAX_VALUE : (newer - older) / Math.max(1, now - own);
       if (gap < least && kept[at]?.cid !== keeps) [least, place] = [gap, at];

@@ -76,6 +76,15 @@ export class Lineage {
     return mayRead(parent) && this.reveals(mayRead, parent, move.movedAt + 1);
   }
 
+  /** When a folder rename last turned one name into the other; undefined if none did. */
+  timeOfMove(
+    { from, to }: { readonly from: string; readonly to: string | undefined },
+  ): number | undefined {
+    return inTimeOrder(foldersOf(from).flatMap(this.#index.from)).findLast((move) =>
+      movedName(from, move).normalize("NFC") === to
+    )?.movedAt;
+  }
+
   /** When the folders that contain a name were renamed, the newest first. */
   departureTimes(name: string): number[] {
     return inTimeOrder(foldersOf(name).flatMap(this.#index.from)).map(({ movedAt }) => movedAt)

@@ -17,12 +17,24 @@ export function retainedFrom(
   return Math.max(replacedAt, linkedUntil);
 }
 
-/** Records on each earlier version until when a link needs it. This never shortens that time. */
-export function withLinkedVersions(entry: FileEntry, name: string, lookUp: LinkedUntil): FileEntry {
+/**
+ * Records on each earlier version until when a link needs it. Only a version in `own` can be kept:
+ * a trace must expire before the pool forgets the rename that hides it.
+ */
+export function withLinkedVersions(
+  entry: FileEntry,
+  { name, own, lookUp }: {
+    readonly name: string;
+    readonly own: readonly ExpiringVersion[];
+    readonly lookUp: LinkedUntil | undefined;
+  },
+): FileEntry {
   const { fileId } = entry.current ?? entry.gone ?? {};
-  if (fileId === undefined || entry.expiring.length === 0) return entry;
   const expiring = entry.expiring.map((version) => {
-    const linkedUntil = lookUp({ name, fileId, cid: version.cid });
+    if (version.fate === "moved" || !own.includes(version)) {
+      return { ...version, linkedUntil: undefined };
+    }
+    const linkedUntil = fileId && lookUp?.({ name, fileId, cid: version.cid }) || 0;
     return linkedUntil > retainedFrom(version) ? { ...version, linkedUntil } : version;
   });
   return { ...entry, expiring };

@@ -14,7 +14,7 @@ import { noFile } from "./timeline.ts";
 import { timelineOf } from "./timeline_changes.ts";
 import { arrivingVersions, endTimeOf, withEnd } from "./version_fates.ts";
 
-/** The earlier versions of a name that somebody who may read it sees. */
+/** Returns the earlier versions that are visible to a reader of the name. */
 export function visibleVersions(
   entry: FileEntry,
   { name, lineage, mayRead }: Place & { readonly mayRead: MayRead },
@@ -24,7 +24,7 @@ export function visibleVersions(
   return expiring.filter((version) => {
     const endedAt = endTimeOf(version);
     if (endedAt === undefined) return true;
-    // A trace is for the readers of the place that the folder has left, not for its current ones.
+    // Access to the folder's new name does not grant access to a trace.
     const current = lineage.currentName(name, endedAt);
     return lineage.reveals((one) => one !== current && mayRead(one), name, endedAt);
   });

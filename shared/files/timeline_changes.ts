@@ -29,6 +29,11 @@ export interface TimedChange {
   readonly follows: readonly number[];
   /** When the folders that contain the name were last renamed. */
   readonly moveTimes: readonly number[];
+  /**
+   * When the folder rename that removes this file was committed. Its traces get that time, so they
+   * are hidden from the next folder even if the rename never finishes.
+   */
+  readonly folderMovedAt: number | undefined;
   /** The time that the record gets, if it is known. It may be ahead of `now`. */
   readonly stampMs?: number | undefined;
   /** Whether the record keeps the time of its last change. */
@@ -90,7 +95,7 @@ export function withTimeline(before: FileEntry, after: FileEntry, change: TimedC
   );
   const end: FileEnd | undefined = hasFile(first) ? undefined : {
     fate: isDeletion(first) ? "deleted" : "moved",
-    at: Math.min(first.from, logicalTime),
+    at: Math.min(first.from, logicalTime, change.folderMovedAt ?? Infinity),
   };
   const hadFile = last !== undefined && hasFile(last);
   return { ...after, timeline, expiring: recordFates(versions, { end, hadFile }) };

@@ -55,6 +55,7 @@ export function arrivingVersions(
     // the listed one may belong to an earlier folder and be hidden from this file's readers.
     const listed = target.expiring.find(({ cid }) => cid === version.cid) ?? version;
     const { writtenAt, replacedAt } = listed.replacedAt > version.replacedAt ? listed : version;
-    return withEnd({ ...version, writtenAt, replacedAt }, end);
+    const linkedUntil = Math.max(version.linkedUntil ?? 0, listed.linkedUntil ?? 0) || undefined;
+    return withEnd({ ...version, writtenAt, replacedAt, linkedUntil }, end);
   });
 }

@@ -40,6 +40,12 @@ Deno.test("a copy, a reused name and a restored trace get new IDs", () =>
     await bob(`DELETE /api/files/${name}`);
     await put(bob, { [name]: "next scan" });
     ids.push(await idOf(bob, name));
+    const { cid } = (await bob(`GET /api/files/${name}?view=info`)).json;
+    await bob(`DELETE /api/files/${name}`);
+    await bob(`PUT /api/files/${name}?from=${cid}&mtime=1000`);
+    ids.push(await idOf(bob, name));
+    await bob("MOVE /dav/team/offers/sub/b.txt", { headers: { destination: `/dav/${name}` } });
+    ids.push(await idOf(bob, name));
     assert.equal(new Set(ids).size, ids.length);
   }));
 

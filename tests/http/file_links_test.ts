@@ -125,3 +125,40 @@ Deno.test("deleting a file mentions its links, also after a rename", () =>
       );
     })
   ));
+
+Deno.test("a link keeps no trace, but keeps its version when another file takes the name", async () => {
+  using clock = new MovedClock();
+  await withOffice(async (office) => {
+    const { bob } = office;
+    const sizesOf = async (name: string) =>
+      (await bob(`GET /api/files/${name}?view=versions`)).json.items.map(({ size }) => size);
+    await put(bob, { "team/offers/d/pay": "secret", "team/offers/d/old": "old" });
+    const { id } = await office.link(bob, { names: ["team/offers/d/"] });
+    await put(bob, { "team/offers/d/pay": "e" });
+    await bob("DELETE /api/files/team/offers/d/old");
+    await move(bob, "team/offers/d/", "bob/d/");
+    await put(bob, { "team/offers/d/pay": "n", "team/offers/d/old": "n", "bob/d/old": "n" });
+    await bob(`PATCH /api/links/${id}`, { body: { expires: Date.now() + 72 * hourMs } });
+    clock.aheadMs = 48 * hourMs;
+    const paths = ["team/offers/d/pay", "team/offers/d/old", "bob/d/pay", "bob/d/old"];
+    assert.deepEqual(await Promise.all(paths.map(sizesOf)), [[], [], [6], [3]]);
+  });
+});
+
+Deno.test("a followed file is marked in its new folder, and its former owner gets no URL", () =>
+  withOffice(async (office) => {
+    const { bob, carl } = office;
+    await put(bob, { "bob/open/plan": "p" });
+    await share(bob, "bob/open/", "carl");
+    const { id } = await office.link(carl, { names: ["bob/open/plan"], follow: true });
+    await move(carl, "bob/open/plan", "carl/plan");
+    assert.equal((await bob("GET /api/links")).json.items[0].url, "");
+    assert.doesNotMatch((await bob(`GET /ui/links?id=${id}`)).text, /\/s\/file\./);
+    const rows = async () =>
+      /<tbody.*<\/tbody>/s.exec((await carl("GET /ui/files?prefix=carl/")).text)?.[0].match(
+        /link/gi,
+      )?.length ?? 0;
+    const marked = await rows();
+    await carl(`DELETE /api/links/${id}`);
+    assert.ok(marked > await rows());
+  }));

@@ -229,8 +229,8 @@ Deno.test("Recent shows a folder's rename once, and no private name", () =>
   withOffice(async ({ anna, bob }) => {
     await move(bob, "team/offers/", "team/quotes/");
     const words = await wordsOn(anna, "/ui/recent");
-    assert.match(words, /bob renamed team\/offers to team\/quotes/);
-    assert.doesNotMatch(words, /bob saved/);
+    assert.match(await wordsOn(bob, "/ui/recent"), /You renamed team\/offers to team\/quotes/);
+    assert.doesNotMatch(words, /bob saved|offers/);
     await put(bob, { "bob/secret/a": "a" });
     await move(bob, "bob/secret/", "team/quotes/in/");
     await move(bob, "team/quotes/sub/", "bob/secret2/");

@@ -146,3 +146,17 @@ Deno.test("a deletion under a clock that was a day ahead still follows its folde
     assert.deepEqual(await names(bob, "trash?prefix=bob/"), ["bob/private/pay"]);
   });
 });
+
+Deno.test("a rename that never finishes hides its traces from the next folder", () =>
+  withOffice(async ({ bob, carl, order, ports: { pool } }) => {
+    await grant(order, "anna", "team");
+    await order("PUT /api/files/team/draft/pay", "salaries");
+    const { remove } = pool;
+    pool.remove = (...args) => remove(...args).then(() => Promise.reject(new Error("killed")));
+    const body = { from: "team/draft/", to: "bob/private/" };
+    assert.equal((await bob("POST /api/moves", { body })).status, 500);
+    pool.remove = remove;
+    assert.deepEqual(await names(bob, "trash"), ["team/draft/pay"]);
+    await grant(order, "carl", "team/draft");
+    assert.deepEqual(await names(carl, "trash"), []);
+  }));

@@ -63,7 +63,7 @@ async function cidNamedBy(
 ): Promise<Cid | undefined> {
   const { url } = request;
   const { pathname } = new URL(url);
-  if (/^\/(api\/files\/|dav\/|s\/folder\.)/.test(pathname)) return undefined;
+  if (/^\/(api\/files\/|dav\/|s\/(folder|file)\.)/.test(pathname)) return undefined;
   if (pathname.startsWith("/api/blocks/")) return parseCid(decodeSegments(url, 2)[0] ?? "");
   if (pathname.startsWith("/s/")) {
     return parseCid((decodeSegments(url, 1)[0] ?? "").split(".")[0] ?? "");

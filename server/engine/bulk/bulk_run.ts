@@ -104,7 +104,7 @@ export class BulkRun {
     this.#job?.report(report);
   }
 
-  /** Stores a checkpoint. A short run skips those that only save time, and any run a minor one. */
+  /** Stores a checkpoint. Unless it commits, it is skipped if it is minor or the run is short. */
   async save(mark: string, { commits = false, isMinor = false } = {}): Promise<void> {
     this.signal.throwIfAborted();
     this.mark = mark;

@@ -87,7 +87,14 @@ export async function finishPage(
   const { pool, signal, unlocks, tally } = work;
   await changeEach(work, await linkPage(work, page), async ({ file, to }) => {
     // followRemovals() tells these deletions from those of people by their other name.
-    await removeOldName(pool, { file, movedTo: to, otherName: to, signal, unlocks });
+    await removeOldName(pool, {
+      file,
+      movedTo: to,
+      otherName: to,
+      signal,
+      unlocks,
+      movesWithFolder: page.move.isOfFolder,
+    });
     if (isCounted(file)) tally.files++;
   });
 }

@@ -112,8 +112,8 @@ export function createFileRemoval(
       };
       const cause = () => {
         const other = renamed === undefined ? options.otherName : movedTo;
-        const { keyId, isRoutine } = options;
-        return { by, keyId, other, isRoutine, takesVersions: renamed?.skipsTrash };
+        const { keyId, isRoutine, movesWithFolder } = options;
+        return { by, keyId, other, isRoutine, movesWithFolder, takesVersions: renamed?.skipsTrash };
       };
       const newName = movedTo ?? options.otherName;
       const target = newName === undefined ? undefined : ports.catalog.getAny(fileKey(newName));

@@ -170,7 +170,8 @@ export function createFileWrites(ports: WritePorts, pool: Pick<Pool, "open">): W
     adopt(cid, options) {
       const entry = knownEntry(ports, options.name);
       const isRestore = entry.expiring.some((one) => one.cid === cid);
-      const provenance = provenanceOfVersion(entry, cid);
+      // An upload has a date. It is a new file even if the trash has the same content.
+      const provenance = options.mtime === undefined ? provenanceOfVersion(entry, cid) : undefined;
       const named = () => link(ports, { cid, restoresLabels: true, provenance }, options);
       const work = isRestore ? named : () => trimmed(named());
       // An upload of known content has a date. Such uploads come all day, and are no import.
@@ -291,10 +292,15 @@ function pastSource(
 }
 
 /** The ID that a renamed file takes to its new name, and the time that its arrival must follow. */
-function identityOf(from: string, entry: FileEntry): Pick<Stored, "provenance" | "follows"> {
+function identityOf(
+  from: string,
+  entry: FileEntry,
+  move: Pick<PushOptions, "movesWithFolder"> = {},
+): Pick<Stored, "provenance" | "follows"> {
   const { current, changedAt } = entry;
   return {
-    provenance: current && { kind: "renamed", from, fileId: fileIdOf(from, current, changedAt) },
+    provenance: current &&
+      { ...move, kind: "renamed", from, fileId: fileIdOf(from, current, changedAt) },
     follows: [lastStateTime(entry)],
   };
 }
@@ -340,7 +346,11 @@ async function renamed(
   };
   const confirmed = { ...same, prepare: isUnconfirmed ? confirm : undefined };
   if (from.name === name) return confirmed;
-  const source = { ...confirmed, origin: { other: from.name }, ...identityOf(from.name, entry) };
+  const source = {
+    ...confirmed,
+    origin: { other: from.name },
+    ...identityOf(from.name, entry, { movesWithFolder }),
+  };
   const isRepeated = isClaimed === true &&
     !noteClaim(ports, file.cid, { from: from.name, to: name });
   const isWithin = topFolderOf(from.name) === topFolderOf(name);

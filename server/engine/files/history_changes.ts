@@ -38,6 +38,7 @@ import {
 import { withLegacyFates } from "../../../shared/files/legacy_fates.ts";
 import { Lineage } from "../../../shared/files/lineage.ts";
 import { type LinkedUntil, withLinkedVersions } from "../../../shared/files/linked_versions.ts";
+import { visibleVersions } from "../../../shared/files/moved_trash.ts";
 import type { LockRights } from "../../../shared/files/object_lock.ts";
 import { keepHeld } from "../../../shared/files/held_versions.ts";
 import type { Cause } from "../../../shared/files/timeline.ts";
@@ -76,6 +77,23 @@ export interface HistoryPorts extends PullPorts, FileRecordsPorts {
 
 /** Makes the next entry of a name from the present one; undefined refuses. It may run again. */
 export type EntryEdit = (entry: FileEntry, open: OpenPage) => FileEntry | undefined;
+
+interface HistoryChange extends Omit<ChangeOptions, "lock"> {
+  /** Called after `edit`. `takesVersions`: they leave with a rename, and are not given up. */
+  readonly cause?: () => Cause & {
+    readonly takesVersions?: boolean | undefined;
+    readonly movesWithFolder?: boolean | undefined;
+  };
+  readonly edit: EntryEdit;
+  /** By default, a file that reappears under a deleted name counts as restored. */
+  readonly provenance?: Provenance | undefined;
+  /** The timestamps of changes to other names that this one follows. */
+  readonly follows?: readonly number[] | undefined;
+  /** For an admin who explicitly purges versions. */
+  readonly overridesHold?: boolean | undefined;
+  readonly lock?: Omit<LockRights, "open"> | undefined;
+  readonly wasChecked?: boolean;
+}
 
 type Opened = Map<Cid, readonly Version[]>;
 
@@ -121,21 +139,7 @@ export class Histories {
   /** Changes the record of a name. Every change maintains its ID and history, and obeys a hold. */
   async change(
     name: string,
-    { edit, lock, cause, provenance, follows = [], overridesHold, ...options }:
-      & Omit<ChangeOptions, "lock">
-      & {
-        /** Called after `edit`. `takesVersions`: they leave with a rename, and are not given up. */
-        readonly cause?: () => Cause & { readonly takesVersions?: boolean | undefined };
-        readonly edit: EntryEdit;
-        /** By default, a file that reappears under a deleted name counts as restored. */
-        readonly provenance?: Provenance | undefined;
-        /** The timestamps of changes to other names that this one follows. */
-        readonly follows?: readonly number[] | undefined;
-        /** For an admin who explicitly purges versions. */
-        readonly overridesHold?: boolean | undefined;
-        readonly lock?: Omit<LockRights, "open"> | undefined;
-        readonly wasChecked?: boolean;
-      },
+    { edit, lock, cause, provenance, follows = [], overridesHold, ...options }: HistoryChange,
   ): Promise<RecordWrite> {
     const opened: Opened = new Map();
     const open = openerOf(opened);
@@ -146,7 +150,7 @@ export class Histories {
     const newId = randomBytes(fileIdBytes).toString("hex");
     const finish = (before: FileEntry, after: FileEntry, stampMs?: number): FileEntry => {
       if (lineage === undefined) return after;
-      const { takesVersions, ...why } = cause?.() ?? {};
+      const { takesVersions, movesWithFolder, ...why } = cause?.() ?? {};
       const time = { now: this.#ports.now(), heldSince: this.#ports.holds.since(name) };
       const kept = takesVersions || overridesHold ? after : keepHeld(before, after, time);
       const identified = withFileId(before, kept, {
@@ -156,16 +160,22 @@ export class Histories {
         newId,
         now: time.now,
       });
-      const linked = withLinkedVersions(identified, name, this.#ports.linkedUntil ?? (() => 0));
-      return withTimeline(before, linked, {
+      const dated = withTimeline(before, identified, {
+        ...time,
         name,
         follows,
         moveTimes: lineage.lastMoveTimes(name),
-        ...time,
+        folderMovedAt: movesWithFolder
+          ? lineage.timeOfMove({ from: name, to: why.other })
+          : undefined,
         cause: why,
         stampMs,
         keepsTime: options.keepsTime === true,
       });
+      assert(dated.expiring.every(({ fate }) => fate), "every stored version has a fate");
+      assert(!dated.current || dated.current.fileId !== undefined, "every stored file has an ID");
+      const own = visibleVersions(dated, { name, lineage, mayRead: () => false });
+      return withLinkedVersions(dated, { name, own, lookUp: this.#ports.linkedUntil });
     };
     for (let seen = noEntry;;) {
       try {

@@ -5,6 +5,7 @@ import { tombstoneAgeMs } from "../../../shared/base/limits.ts";
 import { isHeld } from "../../../shared/files/held_versions.ts";
 import { retainedFrom } from "../../../shared/files/linked_versions.ts";
 import { foreignVersions } from "../../../shared/files/purge_rights.ts";
+import { endTimeOf } from "../../../shared/files/version_fates.ts";
 import { Histories, type HoldRules } from "./history_changes.ts";
 import { expireVersions, notFound } from "../../../shared/files/entry_changes.ts";
 import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts";
@@ -187,5 +188,6 @@ function keptUntil(
   isDeleted: boolean,
 ): number {
   const until = retainedFrom(version) + keepVersionsMs;
-  return isDeleted ? Math.min(until, version.replacedAt + tombstoneAgeMs) : until;
+  const deletedAt = version.linkedUntil && endTimeOf(version) || version.replacedAt;
+  return isDeleted ? Math.min(until, deletedAt + tombstoneAgeMs) : until;
 }

@@ -82,7 +82,7 @@ export interface ChangeCaller {
   readonly mayRead?: MayRead | undefined;
   /** True for the work of a lifecycle rule or an undo, which raises no hold. */
   readonly isRoutine?: boolean | undefined;
-  /** True if a file moves as part of its folder. "Recent" then shows only the folder's rename. */
+  /** True if a file moves as part of a folder rename. */
   readonly movesWithFolder?: boolean | undefined;
   /** Stays the same when a client repeats a change, through any node, so that it counts once. */
   readonly request?: string | undefined;

@@ -8,6 +8,7 @@ import {
   linkKeys,
   type LinkRecord,
   makerOfLink,
+  versionKey,
 } from "../links/link_records.ts";
 import type { OwnRecord, RecordIndex } from "../own/record_index.ts";
 import { callerOfMaker, type Directory } from "../people/directory.ts";
@@ -48,6 +49,17 @@ export class FolderLinks {
   *to(name: string): Generator<Attachment> {
     yield* this.#working(this.#index.at(linkKeys.folder + name));
     yield* this.#working(this.#index.at(linkKeys.pick + name));
+  }
+
+  /** The links that follow a file, under its current name. Their records keep the original one. */
+  following(
+    { name, id = "" }: { readonly name: string; readonly id?: string },
+  ): Iterable<Attachment> {
+    const place = { folder: name.slice(0, name.lastIndexOf("/") + 1), picks: [name] };
+    return this.#working(this.#index.at(linkKeys.version + versionKey(id))).map((link) => ({
+      ...link,
+      ...place,
+    }));
   }
 
   /** The links to anything in a folder. A link can appear more than once. */

@@ -64,6 +64,7 @@ export async function attachmentsOfRows(
     readonly files: readonly string[];
   },
 ): Promise<Attachment[]> {
+  const { items: listed } = await ports.pool.find(files, { fresh: false });
   const isShown = (link: Attachment): boolean =>
     link.folder.startsWith(folder) && isKnownTo(ports.caller, link);
   function* selectLinks(links: FolderLinks): Generator<Attachment> {
@@ -72,6 +73,7 @@ export async function attachmentsOfRows(
     for (const name of folders) yield* links.into(name).filter(isShown).take(1);
     const parents = files.map((name) => name.slice(0, name.lastIndexOf("/") + 1));
     for (const parent of new Set([folder, ...parents])) yield* links.truncated(parent);
+    for (const file of listed) yield* links.following(file);
   }
   const all = await attachmentsOf(ports, { folder, isSure: false, subtrees: folders, selectLinks });
   // That has the settings of one bucket only, and at the top each folder is a bucket.

@@ -1,4 +1,4 @@
-// Tells people where a renamed file or folder is now. It never reveals a name they cannot read.
+// Tells people where a renamed file or folder is now. They must be able to read the new name.
 
 import { hasFile, type NameState } from "../../../shared/files/timeline.ts";
 import { timelineOf } from "../../../shared/files/timeline_changes.ts";
@@ -45,7 +45,7 @@ export async function recentRenames(ports: Ports, caller: Caller): Promise<Recen
     if (!mayRead(current) || !await ports.own.facts.existsLocally(current, { isSure: false })) {
       continue;
     }
-    const knowsOldName = parentOf(from) === parentOf(to) || mayRead(parentOf(from));
+    const knowsOldName = mayRead(parentOf(from));
     renames.push({ from: knowsOldName ? from : undefined, to, current, by, at });
   }
   return renames;
@@ -80,8 +80,9 @@ function followFile(ports: Ports, lineage: Lineage, start: string): string | und
       : states.findIndex((state) => state.fileId === fileId);
     const next: NameState | undefined = states[Math.max(0, last - 1)];
     if (next !== undefined && !hasFile(next)) name = next.other ?? next.keptAt;
-    else if (entry.current !== undefined) return name;
-    // Tombstones expire after a month, but folder renames are remembered for a year.
+    else if (entry.current !== undefined) {
+      return last === -1 && fileId && entry.current.fileId ? undefined : name;
+    } // Tombstones expire after a month, but folder renames are remembered for a year.
     else name = lineage.currentName(name, lineage.departureTimes(name)[0] ?? Infinity);
   }
   return undefined;

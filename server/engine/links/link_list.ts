@@ -59,7 +59,7 @@ export async function listedLink(
   };
 }
 
-/** A page of links; the first to expire comes first. @throws {SkyringError} as OwnRecords.list() */
+/** A page of links, sorted by initial expiry. @throws {SkyringError} as OwnRecords.list() */
 export async function listLinks(
   ports: LinkPorts,
   { caller, after, limit }: LinkOwner & {
@@ -146,7 +146,7 @@ export async function changeExpiry(
     const edit = (record: LinkRecord) => ({ ...record, expiresAt });
     if (!await ports.own.changeIfThere(linkRecords, { id, edit })) throw unknownLink();
   });
-  await ports.files.updateRetention(cids, old.expiresAt);
+  await ports.files.updateRetention(cids, { old: old.expiresAt, new: expiresAt });
   return { ...old, expiresAt };
 }
 
@@ -159,7 +159,9 @@ export async function findLink(
   if (record === undefined || record.value.endedAt !== undefined || !isOf(record.value, owner)) {
     throw unknownLink();
   }
-  return await listedLink(ports, record);
+  const link = await withCurrentName(ports, { ...owner, link: await listedLink(ports, record) });
+  if (link.url === "") throw unknownLink();
+  return link;
 }
 
 /**
@@ -181,13 +183,19 @@ export async function endLink(
   await ports.useFeature(linksFeature, signal);
   await ports.audited({ ...record, verb: "end", id }, () => markRevoked(ports, { id, record }));
   await dropUnfinished(ports, { id, ...record });
+  await tryToUpdateRetention(ports, { id, record, signal }, { old: expiryOf(id, record) });
+}
+
+/** Updates the versions of a link that was created or revoked. A refusal does not undo that. */
+export async function tryToUpdateRetention(
+  ports: LinkPorts,
+  link: Parameters<typeof fixedContentsOf>[1],
+  expiry: { readonly old?: number } = {},
+): Promise<void> {
   try {
-    await ports.files.updateRetention(
-      await fixedContentsOf(ports, { id, record, signal }),
-      expiryOf(id, record),
-    );
+    const cids = await fixedContentsOf(ports, link);
+    if (cids.length > 0) await ports.files.updateRetention(cids, expiry);
   } catch (error) {
-    // The link is revoked. Its versions are merely kept for longer than necessary.
     if (!isRefusal(error)) throw error;
   }
 }
@@ -271,7 +279,11 @@ async function withCurrentName(
 ): Promise<ListedLink> {
   const names = link.fileId === undefined ? [] : await files.namesOf(link.fileId);
   const name = names.find((one) => may(caller, "read", one));
-  return name === undefined ? link : { ...link, names: [name] };
+  if (name !== undefined) return { ...link, names: [name] };
+  // The owner of the file's former folder must not get a URL that reads it in its new place.
+  const mayOpen = link.fileId === undefined || caller.role === "admin" ||
+    link.maker?.id === caller.id;
+  return mayOpen ? link : { ...link, url: "" };
 }
 
 async function fixedContentsOf(

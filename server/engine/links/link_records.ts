@@ -146,8 +146,11 @@ export interface LinkedFiles {
   namesOf(fileId: string): Promise<string[]>;
   /** The ID of a name's current or deleted file. */
   idOf(name: string): string | undefined;
-  /** Updates the earlier versions that were kept until `oldExpiry`, after their link changed. */
-  updateRetention(cids: readonly Cid[], oldExpiry: number): Promise<void>;
+  /** Updates earlier versions after a link's expiry changed. A new or revoked link lacks one. */
+  updateRetention(
+    cids: readonly Cid[],
+    expiry: { readonly old?: number; readonly new?: number },
+  ): Promise<void>;
 }
 
 /** What a node has for links alone. */

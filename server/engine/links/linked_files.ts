@@ -35,14 +35,15 @@ export function createLinkedFiles(ports: PoolPorts): LinkedFiles {
   return {
     idOf,
     namesOf: async (fileId) => (await namesWith(fileId)).filter((name) => idOf(name) === fileId),
-    async updateRetention(cids, oldExpiry) {
+    async updateRetention(cids, expiry) {
       await ports.freshCatalog();
-      const isAffected = ({ linkedUntil }: ExpiringVersion) => linkedUntil === oldExpiry;
-      // Every change looks up the links of its versions, which sets the time again if one remains.
+      const isAffected = ({ cid, linkedUntil = 0 }: ExpiringVersion) =>
+        linkedUntil === expiry.old && cids.includes(cid);
+      // Every change looks up the links of its versions, so another link can raise the time again.
       const edit = (entry: FileEntry) => ({
         ...entry,
         expiring: entry.expiring.map((one) =>
-          isAffected(one) ? { ...one, linkedUntil: undefined } : one
+          isAffected(one) ? { ...one, linkedUntil: expiry.new } : one
         ),
       });
       for (const cid of new Set(cids)) {

@@ -10,7 +10,7 @@ import { formatCount } from "../../../shared/base/units.ts";
 import { isOwnName, isOwnRecord, ownNameRefused } from "../../../shared/names/own_names.ts";
 import { keepFolder } from "../files/folder_marks.ts";
 import { expiryOfId, linkIdIn, linkPath, newLinkId } from "./link_grant.ts";
-import { checkExpiry, type ListedLink, listedLink } from "./link_list.ts";
+import { checkExpiry, type ListedLink, listedLink, tryToUpdateRetention } from "./link_list.ts";
 import { hashLinkPassword } from "./link_passwords.ts";
 import {
   crowdsFeature,
@@ -102,6 +102,8 @@ export async function createLink(
     const url = linkPath({ ...target, id: id.replace(/-.*/, "") }, await ports.keyOf(id));
     return { ...await listedLink(ports, { id: linkIdIn(url) ?? id, value: record }), url };
   }
+  // Somebody may have edited a file before their node knew of the link.
+  await tryToUpdateRetention(ports, { id, record, signal: maker.signal });
   await removeExpired(ports);
   return { ...await listedLink(ports, { id, value: record }), expiresAt };
 }

@@ -131,7 +131,8 @@ function LinkTable(
           <tr aria-current={link.id === view.shown?.id ? "true" : undefined}>
             <td class="name clip">
               {link.url === ""
-                ? `${titleOf(link)} and other users' files`
+                ? titleOf(link) +
+                  (link.fileId ? ", now moved or deleted" : " and other users' files")
                 : <a href={`/ui/links?id=${link.id}`} title={titleOf(link)}>{titleOf(link)}</a>}
             </td>
             <td>{givesOf(link)}</td>

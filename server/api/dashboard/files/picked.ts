@@ -287,12 +287,8 @@ async function listAfter(
 
 async function share(ui: Ui, order: Order): Promise<Response> {
   const { request, fields, picks: names, folder } = order;
-  const create = (follow: boolean) =>
-    linkByForm(ui, { request, fields, names, kind: "files", follow });
-  // A pool with older nodes cannot follow a file. The page says which kind of link it has created.
-  const isOneFile = names.length === 1 && !names[0]?.endsWith("/");
-  const { share, files } = isOneFile && await undefinedIf("conflict", create(true)) ||
-    await create(false);
+  const follow = names.length === 1 && !names[0]?.endsWith("/");
+  const { share, files } = await linkByForm(ui, { request, fields, names, kind: "files", follow });
   const title = `A link to ${counted(files, "file")}`;
   return await listAfter(ui, order, { folder, share: { ...share, title } });
 }
