@@ -12,9 +12,12 @@ import type { NodeSnapshot } from "../../../shared/membership/status.ts";
 type Health = Pick<Shaped<typeof healthAnswer>, "problems" | "room" | "summary">;
 type Member = Pick<NodeSnapshot, "id" | "name" | "state" | "version" | "http" | "addresses"> & {
   readonly via?: string | undefined;
+  readonly roundTripMs?: number | null | undefined;
 };
 
 const reachMsMax = 3_000;
+/** The TCP and TLS handshakes, the request, and one retransmission. */
+const reachRoundTrips = 4;
 
 /** The column in which a problem appears, by its code. */
 const subjects: Readonly<Record<string, readonly string[]>> = {
@@ -95,17 +98,18 @@ async function reach(member: Member, members: readonly Member[]): Promise<Findin
   if (relay !== undefined) return { what, state: "good", found: `through ${relay.name}` };
   const { http } = member;
   const tcp = peerPortOf(member);
+  const timeoutMs = reachMsMax + Math.ceil(reachRoundTrips * (member.roundTripMs ?? 0));
   if (!http) {
     return { what, state: "warning", found: "it has no HTTP address", todo: "see --advertise" };
   }
   try {
-    const answer = await fetch(`${http}/health`, { signal: AbortSignal.timeout(reachMsMax) });
+    const answer = await fetch(`${http}/health`, { signal: AbortSignal.timeout(timeoutMs) });
     await answer.body?.cancel();
   } catch {
     const todo = "open the node's port in the firewall, or set its address with --advertise";
     return { what, state: "warning", found: `${http} is not reachable from here`, todo };
   }
-  if (tcp === undefined || await isOpen(tcp)) {
+  if (tcp === undefined || await isOpen(tcp, timeoutMs)) {
     return { what, state: "good", found: `${http} responds` };
   }
   const found = `${http} responds, but port ${tcp.port} is not reachable from here`;
@@ -127,8 +131,11 @@ export function peerPortOf({ http, addresses }: Pick<Member, "http" | "addresses
   return ports.find(({ hostname }) => hostname === host) ?? ports[0];
 }
 
-async function isOpen(port: { hostname: string; port: number }): Promise<boolean> {
-  const late = AbortSignal.timeout(reachMsMax);
+async function isOpen(
+  port: { hostname: string; port: number },
+  timeoutMs: number,
+): Promise<boolean> {
+  const late = AbortSignal.timeout(timeoutMs);
   try {
     (await Deno.connect({ ...port, signal: late })).close();
     return true;

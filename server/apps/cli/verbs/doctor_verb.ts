@@ -31,7 +31,16 @@ interface Examined {
 const clockMsMax = 2_000;
 const startMsMax = 5_000;
 
-const member = fieldsOf(nodeAnswer, ["id", "name", "state", "version", "http", "addresses", "via"]);
+const member = fieldsOf(nodeAnswer, [
+  "id",
+  "name",
+  "state",
+  "version",
+  "http",
+  "addresses",
+  "via",
+  "roundTripMs",
+]);
 
 /** The verb `doctor`. */
 export const doctorVerb: Verb = {
