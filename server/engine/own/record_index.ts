@@ -61,11 +61,16 @@ export class RecordIndex<Value> {
     });
   }
 
-  /** Waits until the disk has delivered the first records, so that a query does not block on it. */
+  /** Brings the records into the page cache, so that the first query does not block on the disk. */
   async preload(): Promise<void> {
-    if (this.#loadedAt === this.#catalog.cleared) return;
-    const page = { prefix: this.#kind.folder, after: undefined, limit: pageRows };
-    await this.#catalog.whenCached(() => this.#catalog.names("file", page));
+    const [catalog, prefix] = [this.#catalog, this.#kind.folder];
+    let after: string | undefined;
+    while (this.#loadedAt !== catalog.cleared) {
+      const query = { prefix, after, limit: pageRows };
+      const page: CatalogEntry[] = await catalog.whenCached(() => catalog.names("file", query));
+      if (page.length < pageRows) return;
+      after = page.at(-1)?.key.name;
+    }
   }
 
   /** The id of any record that does not match the schema. Queries omit such records. */
