@@ -29,6 +29,7 @@ export class LocalNode {
   readonly name: string;
   readonly folder: string;
   readonly url: string;
+  readonly p2pPort = freePort();
   /** Its newest log lines from `info` on, over all its starts. */
   readonly log: string[] = [];
   /** What later starts use in place of the configuration, for values that have no flag. */
@@ -43,7 +44,7 @@ export class LocalNode {
     this.url = `http://127.0.0.1:${port}`;
     this.#args = [
       ...[`--name=${name}`, `--data=${this.folder}`, `--token=${testToken}`, "--no-mdns"],
-      ...[`--port=${port}`, `--p2p-port=${freePort()}`, "--host=127.0.0.1", ...flags],
+      ...[`--port=${port}`, `--p2p-port=${this.p2pPort}`, "--host=127.0.0.1", ...flags],
     ];
   }
 

@@ -4,6 +4,7 @@
 //
 //   --seed=N      the first seed           --stories=N   ends after so many stories
 //   --nodes=1|3   only pools of this size  --shrink=N    seconds for shrinking a failure (300)
+//   --delay=MS    latency to the first node (0); 12 is enough to make it a distant one
 //   --go-on       prints each failure, and does not end with the first
 //   --renames     only the stories with many renames and skewed clocks
 
@@ -21,6 +22,7 @@ const tellsRenames = given("nodes") === undefined;
 const seconds = Number(given("seconds") ?? 120) / (sizes.length + Number(tellsRenames));
 const firstSeed = Number(given("seed") ?? Math.floor(Math.random() * 1e9));
 const stories = Number(given("stories") ?? Infinity);
+const delayMs = Number(given("delay") ?? 0);
 const shrinkMs = Number(given("shrink") ?? 300) * 1_000;
 
 for (const nodes of sizes) {
@@ -28,7 +30,7 @@ for (const nodes of sizes) {
     ...inProcess,
     name: `new stories hold in a pool of ${nodes}, from seed ${firstSeed}`,
     async fn() {
-      await using teller = await Storyteller.open(nodes);
+      await using teller = await Storyteller.open(nodes, { delayMs });
       const endsAt = performance.now() + seconds * 1_000;
       const failed: number[] = [];
       let seed = firstSeed;

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { until } from "../../e2e/until.ts";
 import { testToken } from "../../http/token_fetch.ts";
 import { LocalPool } from "../local_pool.ts";
+import { delayPort } from "../socket_delay.ts";
 import { MovedClock } from "./moved_clock.ts";
 
 /** So small that 1 MiB of replaced files is a mass change. */
@@ -24,6 +25,7 @@ export class Stage {
   #values = new Map([["TOKEN", testToken]]);
   /** The time after each step. A story overwrites those of the story before it. */
   readonly #times = new Map<number, number>();
+  #delay: Disposable | undefined;
   readonly #home = Deno.env.get("SKYRING_HOME");
   #saved: { readonly script: string[]; readonly values: Map<string, string> } | undefined;
 
@@ -45,6 +47,11 @@ export class Stage {
 
   static async open(nodes: number): Promise<Stage> {
     return new Stage(await LocalPool.start({ nodes, flags: [`--capacity=${capacity}`] }));
+  }
+
+  /** Adds latency to the connections that other nodes open to the first one. */
+  delayFirstNode(ms: number): void {
+    this.#delay = delayPort(this.pool.node(0).p2pPort, { ms });
   }
 
   value(variable: string): string {
@@ -144,6 +151,7 @@ export class Stage {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.pool[Symbol.asyncDispose]();
     this.clock[Symbol.dispose]();
+    this.#delay?.[Symbol.dispose]();
     if (this.#home === undefined) Deno.env.delete("SKYRING_HOME");
     else Deno.env.set("SKYRING_HOME", this.#home);
   }

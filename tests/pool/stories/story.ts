@@ -55,8 +55,9 @@ export class Storyteller {
     this.#model = emptyModel(stage.pool.nodes.length);
   }
 
-  static async open(nodes: number): Promise<Storyteller> {
+  static async open(nodes: number, { delayMs = 0 } = {}): Promise<Storyteller> {
     const teller = new Storyteller(await Stage.open(nodes));
+    if (delayMs > 0) teller.#stage.delayFirstNode(delayMs);
     const [stage, model] = [teller.#stage, teller.#model];
     try {
       await stage.settled();
