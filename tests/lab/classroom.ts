@@ -201,7 +201,7 @@ export async function sha256OfFile(path: string): Promise<string> {
 }
 
 /** Starts Chromium through a script that enters the host. The driver's pipes pass through it. */
-function launchOptions(host: LabHost) {
+export function launchOptions(host: LabHost) {
   const executablePath = join(host.home, "bin", "lab-chromium");
   const command = `ip netns exec ${host.space} '${chromiumPath()}'`;
   const script = `#!/bin/sh\necho $$ > '${host.home}/chromium.pid'\nexec ${command} "$@"\n`;

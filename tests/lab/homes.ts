@@ -4,18 +4,26 @@
 import type { NodeChild } from "../e2e/node_child.ts";
 import type { Lab } from "./lab.ts";
 import { formPool, labSecret, untilWhole } from "./lab_pool.ts";
+import type { LinkShape } from "./link_queue.ts";
 
-/** Makes the hosts, and waits until their nodes are one pool. `router` is that of `home`. */
-export async function formHomes(lab: Lab) {
-  const router = await lab.router("router");
+/**
+ * Makes the hosts, and waits until their nodes are one pool. `router` is that of `home`. `link`
+ * shapes the connections of all three sites.
+ */
+export async function formHomes(
+  lab: Lab,
+  { link, flags = [labSecret] }: { link?: Partial<LinkShape>; flags?: readonly string[] } = {},
+) {
+  const [router, other] = [await lab.router("router"), await lab.router("other")];
   const hosts = {
     server: await lab.host("server"),
     home: await lab.host("home", { behind: router }),
-    friend: await lab.host("friend", { behind: await lab.router("other") }),
+    friend: await lab.host("friend", { behind: other }),
   };
-  const server = hosts.server.node([labSecret]);
-  const home = hosts.home.node([labSecret]);
-  const friend = hosts.friend.node([labSecret]);
+  if (link) { for (const site of [hosts.server, router, other]) await site.shape(link); }
+  const server = hosts.server.node(flags);
+  const home = hosts.home.node(flags);
+  const friend = hosts.friend.node(flags);
   await formPool([server, home], `http://${hosts.server.address}:8080`);
   // The friend cannot reach the node that invites.
   const { invite } = await (await home.request("/api/invites", { method: "POST" })).json();

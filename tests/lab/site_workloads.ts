@@ -27,7 +27,10 @@ export async function uploadAtOnce(
   { count, bytes }: { readonly count: number; readonly bytes: number },
 ): Promise<TransferCost & { readonly failures: readonly string[] }> {
   const failures: string[] = [];
-  const [before, startedAt] = [await sites.host(0).sentBytes(), performance.now()];
+  // Counted at the receivers, since a store may have one of them pass the third copy to the other.
+  const received = async () =>
+    await sites.host(1).receivedBytes() + await sites.host(2).receivedBytes();
+  const [before, startedAt] = [await received(), performance.now()];
   await Promise.all(
     Array.from(
       { length: count },
@@ -36,10 +39,10 @@ export async function uploadAtOnce(
           .catch((error) => failures.push(messageOf(error))),
     ),
   );
-  const { total, endedAt } = await untilQuiet(() => sites.host(0).sentBytes());
-  const remoteBytes = 2 * count * bytes;
-  // A store may acknowledge at two copies and have another node send the third.
-  const rate = remoteBytes * (1 - failures.length / count) / (endedAt - startedAt) * 1_000;
+  const remoteBytes = 2 * (count - failures.length) * bytes;
+  await until("the third copies", async () => await received() - before >= remoteBytes);
+  const { total, endedAt } = await untilQuiet(received);
+  const rate = remoteBytes / (endedAt - startedAt) * 1_000;
   return { failures, bytesPerByte: (total - before) / remoteBytes, rate };
 }
 
@@ -83,7 +86,8 @@ export async function repairHome(sites: Sites, bytes: number): Promise<TransferC
   const [host, node] = [sites.host(2), sites.node(2)];
   const usedBefore = await usedBytes(node);
   await node.stop();
-  await sites.s3("PUT", `/${crypto.randomUUID()}`, { body: randomBytes(bytes) });
+  const body = randomBytes(bytes);
+  await until("the backlog", () => sites.s3("PUT", "/backlog", { body }).catch(() => false));
   const before = await host.receivedBytes();
   const received = async () => await host.receivedBytes() - before;
   await node.start();

@@ -1,7 +1,8 @@
 // Is the pool one register for each name, whatever happens to it? Clients write, read and delete a
 // few names through all nodes while nodes are killed, paused and wiped and the network is cut.
 // Then the history of every name is judged. One pool is on a local network, and changes between
-// three and five voters all the time. The other one is behind routers.
+// three and five voters all the time. The other one has three sites that are 100 ms apart, with 10
+// Mbit/s uplinks, two of them behind routers.
 //
 //   deno task soak tests/soak/linear_test.ts -- --seconds=300 --seed=7 --nodes=5
 
@@ -56,13 +57,13 @@ Deno.test({
   fn: async () => {
     await using lab = new Lab();
     const [slow, other] = [await lab.router("slow"), await lab.router("other")];
-    await slow.shape({ upMbit: 20, downMbit: 50 });
     const server = await lab.host("server");
+    const lines = [server, slow, other];
+    for (const site of lines) await site.shape({ upMbit: 10, downMbit: 50, delayMs: 25 });
     const home = await lab.host("home", { behind: slow });
     const friend = await lab.host("friend", { behind: other });
     const nodes = [server, home, friend].map((host) => host.node([labSecret]));
     await formPool(nodes, `http://${server.address}:8080`);
-    const lines = [server, slow, other];
     const each = (fault: "cut" | "heal") => async (side: readonly number[]) => {
       for (const index of side) await lines[index]?.[fault]();
     };
