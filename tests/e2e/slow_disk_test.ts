@@ -66,6 +66,12 @@ Deno.test({
         await Promise.all([peer, pool.add()].map((other) => other.start()));
         await pool.formed();
         await settled();
+        // The handover after a roster change still reads on the main thread.
+        await until("the end of the handover's writes", async () => {
+          const before = drive.counts();
+          await waitFor(2_500);
+          return drive.counts(before).flushes === 0;
+        });
         // A commit empties SQLite's own cache.
         await statusOf(node, "/api/kv/key", { method: "PUT", body: "value" });
         await drive.evict();

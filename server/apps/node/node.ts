@@ -30,6 +30,7 @@ import { startHistory } from "../../engine/membership/history_loop.ts";
 import { withSingles } from "../../../shared/replication/copy_count.ts";
 import { PoolHistory } from "../../../shared/membership/pool_history.ts";
 import { createSetBackCheck, every } from "../../platform/work/clock.ts";
+import { linkRecords } from "../../engine/links/link_records.ts";
 import { withDiskAdvice } from "../../platform/disk/disk_failure.ts";
 import { Workers } from "../../platform/work/workers.ts";
 import { createEventHub } from "../../api/app/event_hub.ts";
@@ -320,6 +321,7 @@ async function startLoops(parts: NodeParts): Promise<void> {
   engines.chord.start();
   await engines.sync.start();
   engines.catalog.onChange(() => workers.noteDiskUse());
+  engines.own.localIndex(linkRecords).load();
   engines.recovery.start(workers);
   engines.repair.start();
   engines.sets.start();

@@ -41,6 +41,7 @@ export function createFileLists(
     async find(names, { fresh } = { fresh: true }) {
       await ports.assertReadable();
       const stale = fresh && !await ports.freshCatalog();
+      await ports.catalog.preload(names.map(fileKey));
       return { items: knownFiles(ports, names), stale };
     },
 

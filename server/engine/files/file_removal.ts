@@ -62,7 +62,7 @@ export interface RemovalPorts
     FileRecordsPorts,
     AccessRules,
     Pick<PastFilesPorts, "now" | "keepVersionsMs" | "clock" | "holds" | "renames"> {
-  readonly catalog: Pick<Catalog, "get" | "getAny" | "page" | "cleared">;
+  readonly catalog: Pick<Catalog, "get" | "getAny" | "preload" | "page" | "whenCached" | "cleared">;
   readonly buckets: BucketRules;
   readonly histories: Histories;
   /** The last such rename of each content. */

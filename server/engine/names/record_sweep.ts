@@ -256,6 +256,7 @@ async function readOn(
     );
     const keys = page.rows.flatMap(({ key }) => recordKeyOf(key) ?? []);
     await database.preload(keys, (key) => catalog.versionOf(key));
+    await database.preload(page.rows, (row) => namesBlocks(row, database));
     const due = database.together(() => judge(page.rows, { pass, catalog, database, isDue }));
     const { next } = page;
     await readAll(due, options, signal);

@@ -61,6 +61,12 @@ export class RecordIndex<Value> {
     });
   }
 
+  /** Reads the records now. Synchronous callers do this at startup, while the disk is awake. */
+  load(): this {
+    this.#load();
+    return this;
+  }
+
   /** Brings the records into the page cache, so that the first query does not block on the disk. */
   async preload(): Promise<void> {
     const [catalog, prefix] = [this.#catalog, this.#kind.folder];

@@ -245,7 +245,7 @@ export class CopyCounter {
       }
     }
     let zoneBacklog = 0;
-    for (const page of this.#pages(listed, counted)) {
+    for await (const page of this.#pages(listed, counted)) {
       signal.throwIfAborted();
       // A member that has just started says a moment later that it lacks nothing.
       if (this.#isCalm()) return await this.#countCalm(basis);
@@ -272,16 +272,16 @@ export class CopyCounter {
   }
 
   /** The blocks of these slots. An empty page only gives other work its turn. */
-  *#pages(
+  async *#pages(
     slots: ReadonlySet<Slot>,
     counted: (use: Use, slot: Slot) => Counted,
-  ): Generator<Counted[]> {
+  ): AsyncGenerator<Counted[]> {
     const { rows } = this.#options.references;
     let [page, work] = [[] as Counted[], 0];
     for (const slot of slots) {
       let uses: readonly Use[] = [];
       do {
-        uses = rows.usesIn(slot, uses.at(-1)?.cid, listedAtOnce);
+        uses = await rows.whenCached(() => rows.usesIn(slot, uses.at(-1)?.cid, listedAtOnce));
         page.push(...uses.map((use) => counted(use, slot)));
         work += uses.length + 1;
         if (work < listedAtOnce) continue;

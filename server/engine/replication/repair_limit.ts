@@ -23,7 +23,7 @@ export async function readRepairLimit(own: OwnRecords): Promise<number | null> {
 
 /** Returns a function that gives the current limit without waiting; Infinity if there is none. */
 export function followRepairLimit(catalog: FollowedCatalog): () => number {
-  const index = new RecordIndex(catalog, records);
+  const index = new RecordIndex(catalog, records).load();
   return () => index.all().find((record) => record.id === id)?.value.bytesPerSecond ?? Infinity;
 }
 
