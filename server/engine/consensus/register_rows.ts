@@ -19,12 +19,8 @@ import { TableFilter } from "../../../shared/base/table_filter.ts";
 import type { AcceptedRow } from "../../../shared/consensus/register_message.ts";
 import { type Ballot, expires, type Value } from "../../../shared/consensus/value.ts";
 import { decodeValue, encodeValue } from "../../../shared/consensus/value_codec.ts";
-import {
-  type Database,
-  readInBackground,
-  type SqlValue,
-  type Statement,
-} from "../../platform/disk/database.ts";
+import { readInBackground } from "../../platform/disk/background_read.ts";
+import type { Database, SqlValue, Statement } from "../../platform/disk/database.ts";
 import { ballotBytes, ballotOf } from "./ballot_bytes.ts";
 import { RowCache } from "./row_cache.ts";
 import { WrittenRows } from "./written_rows.ts";

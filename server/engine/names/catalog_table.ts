@@ -20,13 +20,8 @@ import {
   type RecordKind,
   versionsFlag,
 } from "../../../shared/consensus/value.ts";
-import {
-  type Database,
-  type Migrations,
-  readInBackground,
-  type SqlValue,
-  type Statement,
-} from "../../platform/disk/database.ts";
+import { readInBackground } from "../../platform/disk/background_read.ts";
+import type { Database, Migrations, SqlValue, Statement } from "../../platform/disk/database.ts";
 import type { Tables } from "../../platform/disk/memory_tables.ts";
 
 /** The catalog's table, for openDatabase(). */

@@ -222,23 +222,6 @@ function assemble({ worker, memory, checking, readAhead, options, opened }: Part
   };
 }
 
-/**
- * Reads rows inside a synchronous generator of pages without blocking. It yields empty pages until
- * the rows have arrived. @throws as Database.read()
- */
-export function* readInBackground<Row>(
-  database: Pick<Database, "read" | "readAsync">,
-  { sql, params }: Statement,
-): Generator<never[], Row[]> {
-  const result: { rows?: Row[]; hasFailed?: true } = {};
-  database.readAsync<Row>(sql, ...params).then(
-    (rows) => result.rows = rows,
-    () => result.hasFailed = true,
-  );
-  while (result.rows === undefined && !result.hasFailed) yield [];
-  return result.rows ?? database.read(sql, ...params);
-}
-
 async function checkAside(
   path: string,
   { checking, ended }: { readonly checking: SharedArrayBuffer; readonly ended: Promise<"stopped"> },

@@ -22,12 +22,8 @@ import type {
 import { blockTimeAheadMsMax } from "../../../../shared/base/disk_limits.ts";
 import { isClockSet } from "../../../../shared/consensus/clock.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
-import {
-  type Database,
-  type Migrations,
-  readInBackground,
-  type Statement,
-} from "../../../platform/disk/database.ts";
+import { readInBackground } from "../../../platform/disk/background_read.ts";
+import type { Database, Migrations, Statement } from "../../../platform/disk/database.ts";
 import { placeAt } from "./segment_format.ts";
 
 /** The tables of the block store, for openDatabase(). */
