@@ -57,6 +57,26 @@ export async function checkFiles({ admin, model, survey, names }: Scene): Promis
     survey.files.map(({ name }, index) => `${name} is ${ids[index]}`),
   );
   if (changes !== "") throw new Violation("result", changes);
+  await checkIndex(admin, { files: [...filesBelow(model)].map(([name]) => name), names });
+}
+
+/** The total of a changed file's top folder, and a search for its name, agree with the model. */
+async function checkIndex(
+  { admin }: Visitor,
+  { files, names }: Record<"files" | "names", readonly string[]>,
+): Promise<void> {
+  const name = names.find((one) => one.includes("/") && files.includes(one));
+  if (name === undefined) return;
+  const top = name.slice(0, name.indexOf("/") + 1);
+  const expected = files.filter((one) => one.startsWith(top)).length;
+  const { files: counted } = await admin.get(`/api/folders${queryOf({ name: top })}`);
+  const fail = (text: string) => new Violation("result", text, admin.lines);
+  if (counted !== expected) throw fail(`${top} counts ${counted} files instead of ${expected}`);
+  const query = { words: [...name].slice(-12).join(""), limit: "1000", copies: "0" };
+  const { items } = await admin.get(`/api/files${queryOf(query)}`);
+  if (!items.some((row: { name: string }) => row.name === name)) {
+    throw fail(`search misses ${name}`);
+  }
 }
 
 /** What the pool has under names that may have one of several results. */
