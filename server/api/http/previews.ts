@@ -1,7 +1,7 @@
 // Which files a page can show, for the dashboard and for the pages of links.
 
 import { joined } from "../../../shared/base/bytes.ts";
-import { endingOf, iconOf, isShownPicture } from "../../../web/pages/files/file_kind.ts";
+import { endingOf, iconOf, isShownPicture } from "../../../shared/files/file_kind.ts";
 import type { PreviewKind } from "../../../web/pages/base/file_view.ts";
 import type { OpenFile } from "../../engine/files/pool.ts";
 import { isPlayedType, typeOfName } from "./media_types.ts";

@@ -4,7 +4,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { encodeName } from "../../../shared/base/name.ts";
 import { compareNames } from "../../../shared/names/folder_level.ts";
-import { isAlbum } from "../../../web/pages/files/file_kind.ts";
+import { isAlbum } from "../../../shared/files/file_kind.ts";
 import { lookOf } from "../../../web/pages/files/file_list.tsx";
 import { SharedListPage, type SharedRow, SharePage } from "../../../web/pages/files/share_page.tsx";
 import type { OpenFile } from "../../engine/files/pool.ts";
@@ -24,7 +24,7 @@ import { answerCrowd, crowdScript, isCrowdRequest, noCrowd } from "./link_crowd.
 import { isLinkVisit } from "./link_request.ts";
 import { archiveOf } from "../rest/archive.ts";
 import { sendFile } from "../rest/file_pull.ts";
-import { isFinderFile } from "../../../web/pages/files/file_kind.ts";
+import { isFinderFile } from "../../../shared/files/file_kind.ts";
 import { thumbnailResponse } from "../rest/thumbnail.ts";
 import { type LinkVisit, visitorPage } from "./link_visit.ts";
 import { styleSheet, viewerScript } from "../app/static_files.ts";

@@ -9,7 +9,7 @@ import {
 } from "../../../shared/names/folder_level.ts";
 import { changesMax, namedMax, type RecentChange } from "../../../shared/names/recent_changes.ts";
 import { visitorName } from "../../../shared/people/account_forms.ts";
-import { isShownPicture } from "../../../web/pages/files/file_kind.ts";
+import { isShownPicture } from "../../../shared/files/file_kind.ts";
 import {
   folderPart,
   type IndexTables,

@@ -8,7 +8,7 @@ import { contentAuthorOf } from "../../../shared/files/file_record.ts";
 import { deletedVersionOf } from "../../../shared/files/file_versions.ts";
 import { retainedFrom } from "../../../shared/files/linked_versions.ts";
 import { isOwnName } from "../../../shared/names/own_names.ts";
-import { isFinderFile } from "../../../web/pages/files/file_kind.ts";
+import { isFinderFile } from "../../../shared/files/file_kind.ts";
 import { folderPart, kinds, type Tree, trees } from "./index_tables.ts";
 
 /** A file record as the index stores it. */

@@ -3,7 +3,7 @@
 
 import type { Child } from "hono/jsx";
 import { mayHaveThumbnail } from "../../../shared/thumbnails/thumbnail_rules.ts";
-import { iconOf, isShownPicture } from "./file_kind.ts";
+import { iconOf, isShownPicture } from "../../../shared/files/file_kind.ts";
 
 /** A picture that the node cannot decode, such as SVG, is its own thumbnail up to this size. */
 const ownThumbnailBytesMax = 1e6;

@@ -7,7 +7,7 @@ import type { PreviewKind } from "../base/file_view.ts";
 import { Head } from "../base/frame.tsx";
 import { LonePage } from "../base/lone_page.tsx";
 import { CrowdBox, CrowdButtons } from "./crowd_box.tsx";
-import { iconOf } from "./file_kind.ts";
+import { iconOf } from "../../../shared/files/file_kind.ts";
 import { Icon, PhotoGrid, Tile } from "./photo_grid.tsx";
 import { MediaPreview } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";

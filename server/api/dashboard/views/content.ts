@@ -4,7 +4,7 @@
 
 import { joined } from "../../../../shared/base/bytes.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
-import { isShownPicture } from "../../../../web/pages/files/file_kind.ts";
+import { isShownPicture } from "../../../../shared/files/file_kind.ts";
 import type { ContentView } from "../../../../web/pages/base/file_view.ts";
 import type { FileInfo, Pool } from "../../../engine/files/pool.ts";
 import { within } from "../../../platform/work/until_aborted.ts";

@@ -23,7 +23,7 @@ import type { FileInfo, Pool } from "../../../engine/files/pool.ts";
 import { attachmentsOfRows, knownAttachments } from "../../../engine/folders/folder_view.ts";
 import { allInOrder } from "../../../platform/work/all_in_order.ts";
 import { contentView } from "./content.ts";
-import { isAlbum } from "../../../../web/pages/files/file_kind.ts";
+import { isAlbum } from "../../../../shared/files/file_kind.ts";
 import { wordsCharactersMax, wordsOf } from "../../rest/file_views.ts";
 import { encodeCursor, pageOf, queryInteger } from "../../http/requests.ts";
 import type { Services } from "../../app/services.ts";

@@ -1,6 +1,6 @@
 // What a file is, by the ending of its name: its icon, and whether browsers show it as a picture.
 
-import { MiB } from "../../../shared/base/limits.ts";
+import { MiB } from "../base/limits.ts";
 
 const endings = {
   image: "jpg jpeg jpe jfif png apng gif webp avif bmp ico svg heic heif jxl tif tiff dng cr2 " +
