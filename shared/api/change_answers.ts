@@ -4,7 +4,7 @@ import * as v from "valibot";
 import { answer, text, time } from "./fields.ts";
 import { foundFilesAnswer } from "./file_answers.ts";
 
-/** Proxies commonly close a connection that is silent for a minute. */
+/** The longest wait of a long poll. Proxies commonly close a connection after an idle minute. */
 export const changeWaitSecondsMax = 50;
 
 const folder = v.nullable(v.pipe(text, v.description("Null if it is outside the caller's view")));

@@ -109,7 +109,7 @@ export const transferWindowBytesMin = 1 * MiB;
 export const fetchHedgesMax = 8;
 /** How long a request for a block may go without progress (block_deadline.ts). */
 export const fetchTimeoutMs = 10_000;
-/** A block begins no new round this long after its first failure: then the pull fails. */
+/** How long after a block's first failed request its holders are retried before the pull fails. */
 export const fetchPatienceMs = 30_000;
 /** How long work waits for a silent member. Mostly it answers, or is declared dead, much sooner. */
 export const silenceMsMax = 20_000;

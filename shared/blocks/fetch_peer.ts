@@ -27,7 +27,7 @@ const windowFirst = 4;
 /** A holder gets only as many requests as it can answer in this time. */
 const queueMsMax = 4_000;
 const overdueFactor = 4;
-/** A request is never late sooner, and a holder is never considered silent sooner. */
+/** The minimum time before a request counts as overdue, or its holder as unresponsive. */
 export const overdueMinMs = 150;
 const overdueRestMs = 2_000;
 

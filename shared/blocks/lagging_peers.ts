@@ -6,11 +6,14 @@ import type { NodeId } from "../base/ids.ts";
 
 const graceMsMin = 1_500;
 const graceMsMax = 10_000;
-/** Smaller differences between peers are scheduling noise. */
+/** Latency differences between peers below this are ignored as scheduling noise. */
 const noiseMs = 15;
-/** A late copy adds one to a peer's score. A timely one subtracts `recovery`. */
+/**
+ * A late copy adds 1 to a peer's lag score, up to `max`, and a timely one subtracts `recovery`. A
+ * peer counts as slow once its score reaches `lagging`.
+ */
 const score = { lagging: 4, max: 6, recovery: 2 } as const;
-/** How long even a copy in a second zone is not awaited after its peer missed a grace period. */
+/** After a wait for a peer times out, writes skip waiting for this long, even for a second zone. */
 const missedMs = 30_000;
 
 /** One confirmed copy. All times are milliseconds of one clock. */
@@ -30,13 +33,13 @@ export interface PendingResponse {
   readonly roundTripMs: number;
   /** The longest round trip to a member of the quorum. */
   readonly quorumRoundTripMs: number;
-  /** Whether it would be the first copy in a second zone, which is worth a slow disk's delay. */
+  /** Whether this is the block's first copy in a second zone, which justifies a longer wait. */
   readonly addsZone: boolean;
   /** Whether the peer does not own the block, so that repair would not complete its copy. */
   readonly isStandIn: boolean;
 }
 
-/** What a node has learned from all its writes. No method throws. */
+/** Tracks which peers are slow to confirm this node's writes. No method throws. */
 export class LaggingPeers {
   readonly #scores = new Map<NodeId, { readonly value: number; readonly at: number }>();
   readonly #missedAt = new Map<NodeId, number>();
@@ -58,7 +61,7 @@ export class LaggingPeers {
     const known = this.#scores.get(peer);
     // One pause delays all concurrent copies, so they count as one sample.
     if (known !== undefined && startedAt < known.at && known.at <= confirmedAt) return;
-    // In a long upload, the whole window queues at a peer that is only slightly slower.
+    // Tolerate more delay in a long upload, where blocks queue up at even a slightly slower peer.
     const queuedMs = Math.min(graceMsMin, (quorumAt - uploadStartedAt) / 2);
     const isLate = confirmedAt - quorumAt > Math.max(noiseMs, 2 * (quorumAt - startedAt), queuedMs);
     const value = Math.min(score.max, (known?.value ?? 0) + (isLate ? 1 : -score.recovery));

@@ -10,7 +10,7 @@ import type { Ballot } from "./value.ts";
 import type { NodeId } from "../base/ids.ts";
 import { deadlineExtensionMsMax } from "../base/limits.ts";
 
-/** Retransmissions cost no fsync, so their interval stays short and recovery stays quick. */
+/** The retransmission interval doubles only this often, since retransmissions cost no fsync. */
 const attemptDoublingsMax = 2;
 /** A deadline is extended by at most this multiple of its length. */
 const extensionFactor = 4;

@@ -357,7 +357,7 @@ export interface ConsensusOptions {
   readonly prng: Prng;
   readonly disk: ConsensusDisk;
   readonly placement: SlotPlacement;
-  /** Without it, all voters count as near, and no deadline is extended. */
+  /** Without it, all voters are assumed to be on the LAN, and no deadline is extended. */
   readonly paths?: VoterPaths | undefined;
   readonly settings: ConsensusSettings;
 }

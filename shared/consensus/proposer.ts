@@ -310,7 +310,7 @@ export function createProposer(
     } else if (body.kind === "accepted" && operation.phase === "create") {
       if (operation.accepted.has(from)) return;
       if (operation.accepted.add(from).size === majority(operation.voters.length)) {
-        // Falling back takes two more rounds, so the remaining voters get that much time.
+        // Wait two more round trips for the other voters: the cost of falling back to a majority.
         const tookMs = core.now - operation.attemptAt;
         const waitMs = Math.min(2 * tookMs, core.settings.attemptMsMax / 2);
         operation.until = core.now + Math.max(core.settings.createMs - tookMs, waitMs);

@@ -60,7 +60,7 @@ export function deletedVersionOf(
   versions: readonly ExpiringVersion[],
 ): { readonly file: ExpiringVersion; readonly deletedAt: number } | undefined {
   const [first] = versions;
-  // An older version that was deleted by its ID comes first, and is not the deleted file.
+  // Find the deleted file by CID, since the first entry may be an older version deleted by ID.
   return first &&
     { file: versions.find(({ cid }) => cid === gone?.cid) ?? first, deletedAt: first.replacedAt };
 }

@@ -17,7 +17,7 @@ export interface Place {
   readonly lineage: Lineage;
 }
 
-/** Those releases dated a version by a stamp, which can be this far ahead of the timeline. */
+/** How far a version's timestamp from 0.6.0 or earlier can be ahead of its timeline entry. */
 const stampLeadMsMax = 60_000;
 
 /** Returns the entry with a fate for every earlier version. */

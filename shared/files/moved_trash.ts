@@ -24,7 +24,7 @@ export function visibleVersions(
   return expiring.filter((version) => {
     const endedAt = endTimeOf(version);
     if (endedAt === undefined) return true;
-    // Access to the folder's new name does not grant access to a trace.
+    // Access to the folder's new name does not cover versions that the rename left behind.
     const current = lineage.currentName(name, endedAt);
     return lineage.reveals((one) => one !== current && mayRead(one), name, endedAt);
   });
@@ -63,7 +63,7 @@ export function versionsToMove(
 ): readonly ExpiringVersion[] {
   return withLegacyFates(entry, { name, lineage }).expiring.filter((version) => {
     const endedAt = endTimeOf(version);
-    // Release 0.6.0 recorded no end for trash that had already followed one rename.
+    // Release 0.6.0 stored no end time for deleted files that an earlier rename had moved.
     if (endedAt === undefined) return entry.current === undefined;
     if (isFromWrongClock(endedAt, now)) return true;
     return version.fate === "deleted" && endedAt <= move.movedAt &&

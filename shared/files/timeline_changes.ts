@@ -30,8 +30,8 @@ export interface TimedChange {
   /** When the folders that contain the name were last renamed. */
   readonly moveTimes: readonly number[];
   /**
-   * When the folder rename that removes this file was committed. Its traces get that time, so they
-   * are hidden from the next folder even if the rename never finishes.
+   * When the folder rename that removes this file was committed. Versions left behind get that
+   * time, which hides them from a later folder of this name even if the rename never finishes.
    */
   readonly folderMovedAt: number | undefined;
   /** The time that the record gets, if it is known. It may be ahead of `now`. */
@@ -69,7 +69,7 @@ export function withTimeline(before: FileEntry, after: FileEntry, change: TimedC
   const [last] = states;
   const replaced = after.expiring.find(({ cid }) => cid === before.current?.cid);
   const wallTime = Math.min(replaced?.replacedAt ?? now, now);
-  // States may share a millisecond, or a burst of changes would run ahead of the clock.
+  // Allow equal timestamps. Incrementing each would push a burst of changes ahead of the clock.
   const ahead = [last?.from ?? 0, ...change.follows].filter((time) => time > wallTime);
   const logicalTime = timeAfter([...ahead, ...change.moveTimes], wallTime);
   const from = Math.max(logicalTime, last?.from ?? 0);

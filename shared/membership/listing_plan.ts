@@ -37,7 +37,7 @@ export function planListing(
   const planFor = (chosen: readonly ListingPeer[]): ListingPlan => {
     const omitted = others.filter((peer) => !chosen.includes(peer));
     const unheard = omitted.filter(({ state }) => state !== "alive").map(({ id }) => id);
-    // Without the council, this node may be in a minority partition that the pool has expelled.
+    // Require a live council majority, or this node may be in a partition that the pool expelled.
     const heard = council.filter((id) => !unheard.includes(id));
     const isCovered = omitted.length < Math.max(2, majority(voters)) && chosen.length > 0 ||
       unheard.length === omitted.length;

@@ -201,7 +201,10 @@ function nextTarget(core: SwimCore): NodeId | undefined {
   return undefined;
 }
 
-/** The near, live member with the next higher ID, wrapping around after the last. */
+/**
+ * The next member in circular ID order, skipping dead and departed members, and healthy ones
+ * outside the LAN.
+ */
 function neighbour(core: SwimCore): NodeId | undefined {
   let least: NodeId | undefined;
   let next: NodeId | undefined;

@@ -84,7 +84,7 @@ export class LevelCount {
 
 /** Adds a file or subfolder to the totals of a folder. */
 export function addToFolder(sum: FolderRow, part: Omit<FolderRow, "prefix">): FolderRow {
-  // Sharing a folder rewrites its marker, so markers date only a folder that has no files.
+  // Sharing rewrites a folder's marker, so its date counts only if the folder has no files.
   const isNewest = (part.files > 0) === (sum.files > 0)
     ? part.changedAt >= sum.changedAt
     : part.files > 0;

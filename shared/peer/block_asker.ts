@@ -72,11 +72,11 @@ const smallPayloadBytesMax = 1_024;
 const idCount = 2 ** 32;
 /** Too many unanswered requests: the peer does not work, or wants to fill our memory. */
 const givenUpMax = 4 * exchangePendingMax;
-/** Most requests complete sooner, and never pay for a deadline of their own. */
+/** Deadlines are created after this delay, so most requests finish without the cost of one. */
 const watchAfterMs = 100;
 /** A request that this many later transfers have overtaken is stuck, such as on a bad sector. */
 const overtakenMax = 64;
-/** Puts to a slow disk must leave some places for queries. */
+/** Reserves some request slots for queries, so that puts to a slow disk cannot take them all. */
 const pendingBeforePutMax = exchangePendingMax - 32;
 
 /** The requests of one stream. It closes with the stream and cannot be used again. */

@@ -336,7 +336,7 @@ class BlockServer {
     const { header, head } = put;
     const said = decodePutHeader(head);
     const bytes = await put.block?.finish();
-    // Credit that waited for the sync would limit how many blocks can share it.
+    // Return flow-control credit before the fsync, so that more blocks can arrive and share it.
     const regrantsEarly = this.#options.store.wantsMorePuts?.() === true;
     if (regrantsEarly) this.#regrant(header.payloadBytes - putHeaderBytes);
     let outcome: StoredOutcome = "refused";

@@ -21,7 +21,7 @@ const slowAnswerMs = windowMs / 2;
 /** Peers share the line to their relay. One that does not answer holds the others up so long. */
 const overdueMs = 2_000;
 const measureEveryMs = 10_000;
-/** Each measurement leaves the connection idle for one round trip. */
+/** The minimum round trips between bandwidth measurements. Each idles the connection for one. */
 const measureEveryRoundTrips = 200;
 /** Fewer bytes tell nothing about a line: providers let short bursts through at any speed. */
 const measuredBytesMin = 256 * KiB;
@@ -68,7 +68,7 @@ export class LineWindow {
 
   #untilRoomMs({ peer, bytes }: Pick<Transfer, "peer" | "bytes">, now: number): number {
     const [oldest] = this.#transfers;
-    // TCP enlarges its own window only while it has more data than it may send.
+    // Queue extra round trips of data: TCP grows its congestion window only while it is full.
     const aheadMs = leadMs + 3 * this.#roundTripMs();
     const coveredMs = Math.max(windowMs, this.#quickestMs + aheadMs);
     const window = Math.max(blockBytesMax, this.#bytesPerMs * coveredMs);

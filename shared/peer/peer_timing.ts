@@ -29,7 +29,7 @@ const allowedTimeouts = 4;
 const suddenQueueMs = 3_000;
 /** LAN deadlines already include this much slack for a busy peer. */
 const lanSlackMs = 400;
-/** A peer that was near counts as distant while its round trip stays above this. */
+/** A peer first measured at LAN latency counts as distant while its round trip stays above this. */
 const delayedMsMin = 50;
 const allowanceMsMax = 60_000;
 /** The rate assumed for a large request: an eighth of a 1 Mbit/s connection. */

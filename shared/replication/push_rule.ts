@@ -9,7 +9,7 @@ export function holdersMinimum({ need, replicas }: Form, members: number): numbe
   return Math.min(replicas, members <= 2 ? 1 : 2);
 }
 
-/** The holders after which a write stops waiting for slow nodes. In a pool of two, it is both. */
+/** How many holders must confirm a block before a write stops waiting for slow nodes. */
 export function holdersQuorum({ need, replicas }: Form): number {
   return need > 1 ? need + 1 : Math.min(replicas, 2);
 }

@@ -52,12 +52,12 @@ export class RepairWindow {
       this.#isStarting = true;
       this.#round = { fastestMs: Infinity, bytes: 0, since: now };
     }
-    // A short part crosses a slow connection faster, so it would make full parts seem delayed.
+    // Exclude short parts from the base delay: they arrive faster, so full parts would seem queued.
     if (bytes >= partBytesMin) {
       this.#base.currentMs = Math.min(this.#base.currentMs, now - startedAt);
     }
     const round = this.#round;
-    // The first requests after an adjustment are ahead of the queue that it causes.
+    // Ignore the first requests after a window change, which do not yet see its queueing delay.
     if (startedAt < round.since + burstMs) return;
     round.fastestMs = Math.min(round.fastestMs, now - startedAt);
     round.bytes += bytes;

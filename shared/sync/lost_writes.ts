@@ -1,11 +1,11 @@
-// Recognizes a local file that lost its content in a power failure. File systems write a file's
-// name and times before its data, so such a file is shorter than it was, but has no newer times.
-// An edit always advances at least one of them.
+// Detects a local file that lost its content in a power failure. File systems can persist metadata
+// before data, so such a file has shrunk although its mtime and ctime have not advanced. A real
+// edit always advances at least one of the two.
 
 import { kindOf } from "../files/file_attributes.ts";
 import { type CommonFile, type Content, type DiskFile, isSameIdentity } from "./sides.ts";
 
-/** One name on the disk, in the pool, and as it was last synced. */
+/** A file's state on the local disk, in the pool, and at the last sync. */
 export interface FileVersions {
   readonly local: DiskFile;
   readonly remote: Content;
@@ -20,7 +20,7 @@ export function lostWriteOf(
   if (local.size >= (base ?? remote).size) return undefined;
   const hasNoNewerTime = base?.ctime !== undefined && base.isRecent !== true &&
     isSameIdentity(local, base) && local.ctime <= base.ctime && local.mtime <= base.mtime;
-  // Tag editors shorten a file and restore its mtime, so a shorter file needs the ctime as proof.
+  // Check ctime too before reporting truncation: media tag editors shrink files but keep mtime.
   if (local.size > 0) return hasNoNewerTime ? "truncated" : undefined;
   const hasSyncedMtime = local.mtime === base?.mtime || local.mtime === remote.mtime;
   return remote.size > 0 && (hasNoNewerTime || hasSyncedMtime) ? "emptied" : undefined;

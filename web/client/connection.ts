@@ -169,7 +169,7 @@ async function askAny(nodes: Nodes, given: Request): Promise<WholeAnswer> {
     let last: Failure | undefined;
     const bases = nodes.inOrder(request.except);
     for (const base of bases) {
-      // A node with a hung disk confirms its requests too, and a read is cheap to repeat elsewhere.
+      // Extend a read's timeout only on the last node: one with a hung disk also reports "pending".
       const mayExtend = !isRead(request) || base === bases.at(-1);
       const answer = await askOne(base, request, { mayExtend });
       if ("response" in answer) {

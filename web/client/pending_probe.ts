@@ -13,7 +13,7 @@ export function labelRequest(
   base: string,
 ): { readonly headers: Readonly<Record<string, string>>; readonly isPending: PendingProbe } {
   const pageOrigin: unknown = Reflect.get(globalThis, "origin");
-  // A node's CORS policy would reject the extra header.
+  // Cross-origin requests get no ID, because a node's CORS policy would reject the header.
   if (pageOrigin !== undefined && pageOrigin !== new URL(base).origin) {
     return { headers: {}, isPending: () => Promise.resolve(false) };
   }

@@ -22,7 +22,7 @@ export class DavError extends Error {
   }
 }
 
-/** How long an answer may be silent: davfs2 waits for 30 s. */
+/** The longest time that a response may send no data. davfs2 times out after 30 s. */
 const silentMsMax = 25_000;
 const head = '<?xml version="1.0" encoding="utf-8"?>\n';
 const xmlType = { "content-type": "application/xml; charset=utf-8" };

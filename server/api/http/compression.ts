@@ -11,7 +11,7 @@ import { isLoopback, isProxied } from "../../platform/net/loopback.ts";
 import { fieldsOf } from "./plain_headers.ts";
 import { bytesResponse, piecesResponse, wholeBodyOf } from "./responses.ts";
 
-/** A smaller body fits in one packet anyway. */
+/** The smallest body that is compressed. A smaller one fits in one packet anyway. */
 const compressedBytesMin = 1_400;
 const storedContentHeaders = ["etag", "accept-ranges", "content-disposition", "content-encoding"];
 
@@ -31,7 +31,7 @@ export function shouldCompress(
 ): boolean {
   const isLarge = method === "PROPFIND"
     ? status === 207 && Number(headers.get("content-length") ?? Infinity) >= compressedBytesMin
-    // Without a length, the body may be a live stream, which gzip would delay.
+    // Skip a body of unknown length: it may be a live stream, which gzip would delay.
     : method === "GET" && status === 200 &&
       Number(headers.get("content-length")) >= compressedBytesMin;
   return isLarge && !storedContentHeaders.some((name) => headers.has(name)) &&

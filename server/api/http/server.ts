@@ -121,7 +121,7 @@ export function createHttpServer(handler: FetchHandler, options: HttpServerOptio
     const connection = connectionOf(socket);
     const code = String(Reflect.get(error, "code"));
     log.debug("http_client_error", { error });
-    // Clients open spare connections, and would read a 408 as the response to their next request.
+    // Close an unused connection silently: the client would take a 408 for its next response.
     if (socket.bytesRead === 0) socket.destroy();
     else rejectRequest(socket, { code, connection, version });
   });
@@ -168,14 +168,14 @@ function rejectRequest(
     readonly version: string | undefined;
   },
 ): void {
-  // In the middle of a response, the client would read this text as part of the body.
+  // Send no error once a response has started, since the client would read it as body data.
   if (!socket.writable || connection.isAnswered()) return void socket.destroy();
   const status = clientErrors.get(code) ?? "400 Bad Request";
   const known = version === undefined ? "" : `Skyring-Version: ${version}\r\n`;
   const answer = `HTTP/1.1 ${status}\r\nConnection: close\r\n${known}Content-Length: 0\r\n\r\n`;
   // Destroyed after the write, because a half-open client would keep the socket.
   socket.end(answer, () => socket.destroy());
-  // Before TLS is established, a write never completes.
+  // Also close on a timer, because a write never completes before TLS is established.
   const late = setTimeout(() => socket.destroy(), httpLingerMs);
   socket.once("close", () => clearTimeout(late));
 }

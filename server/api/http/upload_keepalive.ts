@@ -14,7 +14,10 @@ import { MiB } from "../../../shared/base/limits.ts";
 import type { Chunks } from "./body_chunks.ts";
 
 const defaultIntervalMs = 15_000;
-/** Linux wakes a blocked writer only when a third of its send buffer, up to 4 MiB, is free. */
+/**
+ * How much more of a waiting body is buffered per interval. Linux wakes a blocked writer only when
+ * a third of its send buffer, up to 4 MiB, is free.
+ */
 const bytesPerInterval = 2 * MiB;
 const bufferedBytesMax = { perUpload: 16 * MiB, total: 128 * MiB } as const;
 

@@ -379,8 +379,7 @@ export class NodeSet {
       const isTimeout = error instanceof DOMException && error.name === "TimeoutError";
       if (isTimeout) entry.deadline.noteTimeout();
       const mayBeQueued = isTimeout && entry.deadline.isDistant;
-      // Transfers that fill a slow connection can starve the polls, but prove that the node is
-      // alive.
+      // A timeout is not a failure while transfers progress: they can starve a live node's polls.
       if (!mayBeQueued || entry.connections.progressAt < sentAt) entry.failures += 1;
       entry.isLate = mayBeQueued && (entry.answers || entry.isLate) &&
         entry.failures < gatewayGonePolls;

@@ -67,7 +67,7 @@ export interface NodeDisk {
   /** The time in which this process ran. It is made here, since the syncs need it first. */
   readonly awake: AwakeClock;
   readonly runs: {
-    /** The names of this run and the previous one. */
+    /** The IDs of this run of the node process and of the previous run. */
     readonly run: string;
     readonly previous: string;
     /** The previous run, if the database is exactly as that run left it. */
@@ -160,7 +160,7 @@ async function openFiles(options: NodeDiskOptions): Promise<NodeDisk> {
     check?.damaged();
     options.onFailed(error);
   };
-  // SQLite recovers its log from the page cache, which may have commits that the disk rejected.
+  // Rewrite the WAL first: after a failed fsync, it may have commits only in the page cache.
   await rewriteDurably(`${path}-wal`);
   const awake = createAwakeClock();
   const database = await openDatabase({

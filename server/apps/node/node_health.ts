@@ -80,7 +80,7 @@ export function makeHealth(parts: HealthParts): NodeHealth {
     roomChange: (id, capacity) => watch.roomChange(id, capacity),
     accept: (isOn) => watch.accept(isOn),
     start: () => {
-      // The first call of each reads the database, and a later report must not wait for the disk.
+      // Load these from the database at startup, so that health reports never wait for the disk.
       for (const load of [backups, jobs, renames]) load();
       watch.start();
       notifier.start();

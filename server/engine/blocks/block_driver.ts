@@ -223,7 +223,7 @@ export class BlockDriver implements BlockExchange, TabExchange {
 
   roundTripMs(peer: NodeId): number {
     const { streams } = this.#options;
-    // On a busy machine, even the round trip to a local process can be long.
+    // Report zero for a peer on this machine, whose round trip reflects load rather than distance.
     return streams.firstHop?.(peer) === undefined ? 0 : streams.timing.distanceMs(peer);
   }
 

@@ -53,7 +53,7 @@ const fetchLimits = {
   patienceMs: fetchPatienceMs,
   roundsMax: fetchRoundsMax,
 } as const;
-/** A search waits for every member, so a silent one delays it by this much. */
+/** The timeout of a search for holders, which waits for every member, even an unresponsive one. */
 const haveTimeoutMs = 3_000;
 /** The expected time of a holder without a rating. */
 const unknownMs = 50;

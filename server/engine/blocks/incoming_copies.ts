@@ -4,7 +4,7 @@
 import { waitFor } from "../../../shared/peer/wait.ts";
 
 const pollMs = 20;
-/** A sender has about this much time's worth of blocks in transit, or two on a slow connection. */
+/** Assumed to be in transit from a sender: this much time's worth of data, or two blocks. */
 const inTransitMs = 1_000;
 const inTransitBlocks = 2;
 const waitMsMax = 60_000;

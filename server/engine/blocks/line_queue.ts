@@ -14,7 +14,7 @@ import { blockBytesMax, KiB, MiB } from "../../../shared/base/limits.ts";
 
 /** The default part size of the aws CLI, so that a part needs only one turn. */
 const turnBytes = 8 * MiB;
-/** Less than the smallest shard of a large leaf. */
+/** The size limit of the small-block class, just below the smallest shard of a large leaf. */
 const smallBytesMax = 127 * KiB;
 /** What one byte costs in each class. A class's share of the connection is the inverse. */
 const byteCosts = { small: 1, bulk: 1, repair: 8 } as const;
@@ -28,7 +28,7 @@ export interface QueuedBlock extends ExchangeOptions {
 interface Waiter {
   readonly block: QueuedBlock;
   readonly kind: keyof typeof byteCosts;
-  /** Within a class, the lowest starts first. */
+  /** The position in the queue. Within a traffic class, the lowest ticket starts first. */
   readonly ticket: number;
   readonly queuedAt: number;
   readonly settle: (transfer: Transfer | undefined) => void;

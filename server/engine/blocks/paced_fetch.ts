@@ -12,7 +12,7 @@ import { matches } from "./store/verified_store.ts";
 export class PacedFetch {
   readonly #window = new RepairWindow();
   readonly #inFlight = new Semaphore(() => this.#window.bytes);
-  /** Blocks request their parts one block after another, so that they complete in order. */
+  /** Only one block at a time requests its parts, so that blocks complete in order. */
   readonly #requesting = new Semaphore(() => 1);
 
   /** Resolves with the verified block, or with the first failure. Never rejects. */

@@ -239,7 +239,7 @@ export class SentCopies {
       if (done) break;
       if (!isCandidate(peer)) continue;
       tried.add(peer);
-      // This peer may have the block already, or be fetching it by repair.
+      // After the quorum, skip a slow owner: it may have the block, or be fetching it by repair.
       if (round.quorum !== undefined && this.#isDeferredOwner(peer, block.cid)) break;
       const bytes = isCoded ? this.#shardAt(pointOf(ring, peer), attempt) : block.bytes;
       if (bytes === undefined) continue;
@@ -260,7 +260,7 @@ export class SentCopies {
         onStored,
       });
       if (outcome !== "stored") isFree = isCoded;
-      // Only an owner fetches a deferred copy by repair.
+      // Repair completes a deferred copy only on an owner, so a slow stand-in is replaced.
       if (outcome === "stored" || outcome === "deferred" && !isStandIn) break;
     }
     return isFree;
@@ -374,7 +374,7 @@ export class SentCopies {
     }
   }
 
-  /** Above the quorum, the copies that owners will fetch by repair count towards `needed`. */
+  /** Whether a block needs more copies. Once it has a quorum, those left to repair count too. */
   #isWeak(row: number, needed: number): boolean {
     const count = this.#ledger.countOf(row);
     if (count >= needed) return false;
@@ -384,7 +384,7 @@ export class SentCopies {
     const { deferred } = this.#stragglers;
     const lacking = [...deferred].filter((id) => !this.#ledger.has(row, id));
     if (count + lacking.filter((id) => this.#isOwner(id, cid)).length >= needed) return false;
-    // A slow stand-in would only be deferred again.
+    // Resend only if a node that keeps up can take the copy; a slow one would be deferred again.
     return lacking.length === 0 ||
       targetsOf(ring, cid).some((id) => !deferred.has(id) && this.#mayGet(id, row));
   }

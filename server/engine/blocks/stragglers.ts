@@ -11,7 +11,7 @@ import { pauseMs, pushBehindMs, pushStallMs } from "../../../shared/base/limits.
 import { LaggingPeers } from "../../../shared/blocks/lagging_peers.ts";
 import type { HoldersPorts } from "./holders.ts";
 
-/** Repair cannot complete the copies of a frozen peer, so one this quiet gets a stand-in. */
+/** A deferred peer is replaced after this long without progress, since it may never run repair. */
 const deferredStallMs = 1_000;
 
 /** Requests to several peers for the same blocks. */
@@ -84,7 +84,7 @@ export class Stragglers {
     },
   ): Promise<ReadonlyMap<NodeId, T>> {
     const round: Round = { startedAt: this.#ports.clock.now() };
-    // A peer that is slow to respond still has its blocks. Replacing it would resend them all.
+    // Never replace a peer for a slow query: it still has its blocks, which would all be resent.
     const isReplaceable = () => false;
     const responses = new Map<NodeId, T>();
     await Promise.all(peers.map(async (peer) => {

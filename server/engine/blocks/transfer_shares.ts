@@ -22,7 +22,11 @@ export interface TransferShares {
   join(): TransferShare;
 }
 
-/** With costly syncs, the limit grows to what receivers write before one sync. @throws never */
+/**
+ * Divides a memory budget among transfers. The budget is larger if fsync is slow, so that more
+ * blocks can share one fsync.
+ * @throws never
+ */
 export function createTransferShares(syncs?: { readonly areCostly: boolean }): TransferShares {
   let transfers = 0;
   return {

@@ -79,8 +79,8 @@ export class BucketUsage {
     const total = key.kind === "file" && this.#totals.get(quotaPrefixOf(key.name) ?? "");
     if (!total) return;
     const [old, next] = [countedIn(decodeEntry(before?.value)), countedIn(decodeEntry(value))];
-    // Only the index knows whether another name still has a renamed content. Until it is read
-    // again, such a change frees nothing.
+    // Renamed content may still count under another name, which only the index knows. So its
+    // removal frees no quota until the total is reread.
     const isExact = old.renamed.length + next.renamed.length === 0;
     if (!isExact) total.validAt = undefined;
     for (const usage of total.sinceQuery ? [total, total.sinceQuery] : [total]) {

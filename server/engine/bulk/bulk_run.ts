@@ -104,7 +104,9 @@ export class BulkRun {
     this.#job?.report(report);
   }
 
-  /** Stores a checkpoint. Unless it commits, it is skipped if it is minor or the run is short. */
+  /**
+   * Stores a checkpoint. Minor ones and those of short runs are skipped unless `commits` is set.
+   */
   async save(mark: string, { commits = false, isMinor = false } = {}): Promise<void> {
     this.signal.throwIfAborted();
     this.mark = mark;

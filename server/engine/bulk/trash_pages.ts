@@ -79,7 +79,7 @@ export async function changeTrashPage(
     const files = due.filter((file) => mayPurge(caller, file))
       .map(({ name, size, deletedAt }) => ({ name, size, until: deletedAt }));
     await purgeFiles(work, { purger, prefix, files, obeysHolds });
-    // This comes after the purge, so that an incomplete listing still frees what it can.
+    // Report an incomplete listing only after the purge, so that the listed files are freed.
     requireWhole({ stale });
     tally.foreign = (tally.foreign ?? 0) + due.length - files.length;
     return next;

@@ -158,7 +158,7 @@ export async function survey(
   return found;
 }
 
-/** A timestamp that follows `begunAt`, and every rename that affects one of the folders. */
+/** A timestamp no earlier than `begunAt`, and after every rename that affects the folders. */
 export async function timeAfterRenames(
   ports: NamePorts,
   { folders, begunAt }: { readonly folders: readonly string[]; readonly begunAt: number },

@@ -60,7 +60,7 @@ interface Poll {
   wake: AbortController;
 }
 
-/** Longer than a restart or a disk stall, which must not make every client list again. */
+/** A cursor expires once its node is unavailable for this long, which outlasts a restart. */
 const outageMsMax = 120_000;
 
 /** The feed of one node. */
@@ -148,12 +148,12 @@ export class ChangeFeed {
       } catch (error) {
         if (!hasCode(error, "unreachable", "timeout")) throw error;
       }
-      // An online node can fail indefinitely, for example after a downgrade.
+      // Count repeated failures as an outage: a downgraded node stays online but always fails.
       const earlier = this.#failures.get(node);
       since = earlier && now() - earlier.lastAt < outageMsMax ? earlier.firstAt : now();
       this.#failures.set(node, { firstAt: since, lastAt: now() });
     }
-    // If this node is the one that is cut off, listing again would not help the client.
+    // Expire the cursor only if this node reaches the pool. Otherwise relisting would not help.
     if (now() - since >= outageMsMax && await freshCatalog()) throw cursorExpired("node");
     const text =
       "Cannot read changes: the node that issued the cursor is not responding; try again";

@@ -53,7 +53,7 @@ export async function readChanges(
 ): Promise<SourcePage | null> {
   const { changeLog, catalog } = ports;
   await ports.assertReadable();
-  // Changes that a full disk refused reach the log only when they are saved.
+  // The page is also stale while a full disk keeps changes in memory, and so out of the log.
   const stale = !await ports.freshCatalog() || !catalog.isSaved;
   const head = await changeLog.head();
   const { after = head } = request;

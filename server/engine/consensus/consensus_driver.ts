@@ -237,7 +237,7 @@ class Driver implements ConsensusDriver {
     this.#loadingOperations.add(resolve);
     loading.then(() => {
       if (!this.#loadingOperations.delete(resolve)) return;
-      // The collector relies on a change being decided within its deadline. A read may start late.
+      // Loading counts against a write's deadline, on which garbage collection relies.
       const leftMs = deadlineMs - (change.kind === "get" ? 0 : now() - calledAt);
       resolve(leftMs > 0 ? this.#begin(key, change, leftMs) : { kind: "busy" });
     }).catch(() => resolve({ kind: "no_quorum" }));

@@ -15,7 +15,7 @@ export function withDailyTombstones(rows: RegisterRows, database: Database): Reg
       const cutoff = dailyMaintenanceBefore(beforeMs);
       if (cutoff === finishedCutoff) return [];
       const read = () => rows.tombstones({ beforeMs: cutoff, limit });
-      // The state machine cannot wait for a disk to spin up, so its next scan gets the rows.
+      // Consensus cannot wait for a disk to spin up, so preload the rows for its next scan.
       const loading = cutoff === preloadedCutoff ? undefined : database.preload([cutoff], read);
       void loading?.then(() => preloadedCutoff = cutoff);
       if (loading !== undefined) return [];

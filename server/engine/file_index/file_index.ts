@@ -44,7 +44,7 @@ const commitDelayMs = 5_000;
 /** If the worker falls further behind, changes are dropped and recovered by a comparison. */
 const backlogBytesMax = 16 * MiB;
 const changeOverheadBytes = 400;
-/** Shorter than the timeouts of S3 clients and proxies, so that callers can retry. */
+/** How long a query waits for an index build: less than the timeouts of S3 clients and proxies. */
 const buildWaitMs = 45_000;
 /** After this many failures within `retryMs`, requests fail without reopening the file. */
 const attemptsMax = 3;
@@ -56,7 +56,7 @@ export class FileIndex {
   readonly #file: IndexFile | undefined;
   readonly #store: IndexStore | IndexThread;
   #session: Session | undefined;
-  /** Before a session, the catalog state to which `#pending` applies; undefined if unknown. */
+  /** Until the index opens, the catalog fingerprint that `#pending` applies to, if it is known. */
   #baseline: string | undefined;
   readonly #pending: IndexChange[] = [];
   #backlogBytes = 0;
@@ -93,7 +93,7 @@ export class FileIndex {
     if (this.#isClosed || this.#session === undefined && this.#baseline === undefined) return;
     if (this.#backlogBytes > backlogBytesMax) return this.invalidate();
     this.#backlogBytes += bytesOf(changes);
-    // The catalog does not tell its listeners about expired tombstones.
+    // Invalidate cached results, since catalog listeners are not notified of expired tombstones.
     if (changes.some((change) => typeof change === "string")) this.#generation++;
     for (const change of changes) this.#pending.push(change);
     if (this.#pending.length >= batchChanges) this.#flush(this.#session ?? this.#open());

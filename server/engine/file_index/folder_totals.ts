@@ -130,7 +130,7 @@ export class FolderTotals {
     this.#tables.run(updateFolder, ...values, changed, author, stored, folder.id);
   }
 
-  /** Sharing a folder rewrites its marker, so markers date only a folder that has no files. */
+  /** A folder's newest change. Sharing rewrites markers, so they count only if it has no files. */
   #newestIn({ id, files, ...folder }: OpenFolder): Newest | undefined {
     const newest = (from: string, value: number): Newest[] =>
       this.#tables.all(

@@ -47,7 +47,7 @@ const matchingPageEffort = 0.1;
 /** A request that accepts partial results waits for this many pages: about half a second. */
 const awaitedPagesMax = 10;
 const passesMax = 1_000;
-/** On a full disk, more uncommitted names would exceed the cache and restart the build. */
+/** A build pauses at this many uncommitted names on a full disk, before they overflow the cache. */
 const unsavedNamesMax = 100_000;
 
 /** One comparison of an index with its catalog. Methods throw as the source and the index do. */
@@ -115,7 +115,7 @@ export class IndexBuild {
       return advance(expected.last, matchingPageEffort);
     }
     await this.#source.preloadPage(prefix, pass.after);
-    // The reply is awaited outside, so that catalog writes never wait for the index.
+    // Await the index's reply outside betweenMerges(), so that it never blocks catalog writes.
     const { last, replaced } = await this.#source.betweenMerges(() => {
       const { records, last } = this.#source.page(prefix, pass.after);
       return { last, replaced: this.#call("replaceRange", { ...rangeTo(last), records }) };

@@ -20,7 +20,10 @@ const wrongFolder = `SELECT name FROM folders AS folder
       OR size <> ${sum("size", "deleters", "deleters.folder")})
   ) LIMIT 1`;
 
-/** Without object versions and shared renamed contents, a quota counts its folder's size. */
+/**
+ * Finds quota totals that differ from their folder's size. It skips folders with object versions or
+ * content shared by a rename, where the two may differ.
+ */
 const wrongUsage = `SELECT prefix FROM usage
   LEFT JOIN folders ON folders.name = prefix AND tree = ${trees.live}
   WHERE bytes <> ifnull(size, 0)

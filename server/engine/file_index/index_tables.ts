@@ -33,7 +33,7 @@ export interface StoredFolder {
   readonly files: number;
   readonly size: number;
   readonly versions: number;
-  /** These four count only direct children. */
+  /** The `child_` and `finder_` fields count only direct children. */
   readonly child_folders: number;
   readonly child_files: number;
   readonly finder_files: number;

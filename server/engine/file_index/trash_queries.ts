@@ -42,7 +42,8 @@ function readTombstones(tables: IndexTables, { prefix, after, limit }: {
   readonly limit: number;
 }): FoundRecord[] {
   const [stamp, name] = after ?? [Number.MAX_SAFE_INTEGER, ""];
-  // If a prefix ends inside a name, a few matches are sorted. Many are filtered from their folder.
+  // For a prefix that ends inside a name, sort the matches if there are few. Otherwise scan the
+  // folder's trash in time order and filter it.
   const isByTime = prefix === folderPart(prefix) ||
     tables.get(`SELECT 1 FROM ${byName} LIMIT 1 OFFSET ${sortedMax}`, ...visibleRange(prefix));
   const [time, rows, params] = isByTime

@@ -18,7 +18,9 @@ const countBlocksMax = 20_000;
 const fileBlocksMax = 100_000;
 /** The limit of sections into which a file is divided for the count. */
 const stretchesMax = 48;
-/** A listing shows too few copies rather than wait behind the blocks on a slow connection. */
+/**
+ * The timeout for counting copies. On a slow connection, a listing undercounts rather than wait.
+ */
 const countMsMax = 5_000;
 
 export type FileCopies = CopyCount & { readonly pieces: PiecesInShort };

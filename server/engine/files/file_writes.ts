@@ -170,7 +170,7 @@ export function createFileWrites(ports: WritePorts, pool: Pick<Pool, "open">): W
     adopt(cid, options) {
       const entry = knownEntry(ports, options.name);
       const isRestore = entry.expiring.some((one) => one.cid === cid);
-      // An upload has a date. It is a new file even if the trash has the same content.
+      // Only uploads set mtime. An upload gets a new file ID even if the trash has its content.
       const provenance = options.mtime === undefined ? provenanceOfVersion(entry, cid) : undefined;
       const named = () => link(ports, { cid, restoresLabels: true, provenance }, options);
       const work = isRestore ? named : () => trimmed(named());
@@ -208,7 +208,7 @@ function push(
 ): Promise<PushResult> {
   const { contentLength, chunkBytes, digests, signal } = options;
   return write(ports, { ...options, bytes: contentLength ?? 0 }, async (reservation) => {
-    // The margin above the metadata limit is reserved for deletions and internal records.
+    // Internal records skip the space check: like deletions, they may use the metadata reserve.
     if (contentLength !== 0 || !isOwnRecord(options.name)) ports.assertRoom(contentLength);
     if (contentLength !== 0) await assertNotOverheld(ports, options.partOf ?? options.name);
     const form = await formFor(ports, options);
@@ -291,7 +291,7 @@ function pastSource(
   return endsNewName ? { ...source, ...identityOf(other, entry) } : source;
 }
 
-/** The ID that a renamed file takes to its new name, and the time that its arrival must follow. */
+/** The ID that a renamed file keeps, and the timestamp after which its new name must be dated. */
 function identityOf(
   from: string,
   entry: FileEntry,

@@ -87,7 +87,7 @@ interface HistoryChange extends Omit<ChangeOptions, "lock"> {
   readonly edit: EntryEdit;
   /** By default, a file that reappears under a deleted name counts as restored. */
   readonly provenance?: Provenance | undefined;
-  /** The timestamps of changes to other names that this one follows. */
+  /** Timestamps of changes to other names. This change is ordered after them. */
   readonly follows?: readonly number[] | undefined;
   /** For an admin who explicitly purges versions. */
   readonly overridesHold?: boolean | undefined;
@@ -143,7 +143,7 @@ export class Histories {
   ): Promise<RecordWrite> {
     const opened: Opened = new Map();
     const open = openerOf(opened);
-    // One unreadable rename record must not block every write in the pool.
+    // Ignore renames if one of their records is corrupt, rather than block every write.
     const lineage = isOwnName(name)
       ? undefined
       : await undefinedIf("corrupt", this.#ports.renames.lineage()) ?? new Lineage([]);

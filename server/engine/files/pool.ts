@@ -221,9 +221,9 @@ export interface PastVersion {
   readonly file: FileRecord;
   /** The earlier versions that went along when it was renamed. */
   readonly brought: readonly ExpiringVersion[];
-  /** The name that it has now, if that is in the restored folder. */
+  /** The file's current name, if it was renamed within the restored folder. */
   readonly movedFrom: string | undefined;
-  /** Whether the undo deletes that name next, instead of restoring another file there. */
+  /** Whether the undo deletes `movedFrom` next, instead of restoring another file there. */
   readonly endsNewName?: boolean;
 }
 

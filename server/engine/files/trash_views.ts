@@ -46,7 +46,7 @@ interface Section {
   readonly isCut?: boolean;
 }
 
-/** Search results are sorted in memory. */
+/** The limit on search results, which are sorted in memory. */
 const resultsMax = 10_000;
 /** The files that a page reads one by one where the index cannot answer. */
 const filteredMax = 50_000;
@@ -129,7 +129,7 @@ async function readLevel(
   { prefixes, ...query }: TrashLevelQuery & { readonly prefixes: readonly string[] },
 ): Promise<TrashLevel> {
   const sections = await Promise.all(prefixes.map((prefix) => readSection(index, prefix, query)));
-  // Several shared folders can be below one row.
+  // Group by displayed row, since one subfolder can contain several shared folders.
   const groups = Map.groupBy(
     sections.flatMap(({ rows }) => rows),
     ({ name }) => trashRowName(name, query),

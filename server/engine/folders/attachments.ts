@@ -41,7 +41,7 @@ export async function attachmentsOf(
     AttachmentQuery,
 ): Promise<Attachment[]> {
   const { own, accounts, now } = ports;
-  // This brings the whole catalog up to date, so it comes first.
+  // Read the links first, because a fresh read also updates the catalog for the other lookups.
   const index = await own.index(linkRecords, { fresh: isSure });
   const directory = await accounts.directory();
   const bucket = topOf(folder);

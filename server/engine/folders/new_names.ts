@@ -58,7 +58,7 @@ async function followFolder(
 ): Promise<string | undefined> {
   const times = lineage.departureTimes(folder).slice(0, candidatesMax);
   if (times.length === 0 || (await facts.usageOf(folder)).exists) return undefined;
-  // A newer folder of this name was emptied, and its visitors need its trash, not the older folder.
+  // Ignore renames before the last deletion here: visitors need the newer folder's trash.
   const deletedAt = await facts.lastDeletedAt(folder) ?? 0;
   for (const at of times.filter((time) => time >= deletedAt)) {
     const current = lineage.currentName(folder, at);
@@ -74,7 +74,7 @@ function followFile(ports: Ports, lineage: Lineage, start: string): string | und
     seen.add(name);
     const entry = entryOf(ports, name);
     const states = timelineOf(entry);
-    // Another file may have taken a name in between, so the ID selects the departure to follow.
+    // Several files may have used this name, so follow the rename of the one with this file ID.
     const last: number = fileId === undefined || name === start
       ? -1
       : states.findIndex((state) => state.fileId === fileId);

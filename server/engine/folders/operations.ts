@@ -108,7 +108,7 @@ export class Operations {
       ? toHex(sha256Text(JSON.stringify(operation.pairs))).slice(0, 32)
       : undefined;
     const refresh = new SharedRefresh(this.#ports.wholePool);
-    // The checks need a refresh too, so it runs during the search for an earlier job.
+    // Start the catalog refresh for validation now, to overlap with the search for an earlier job.
     if (key !== undefined) void refresh.refresh();
     const earlier = key === undefined ? undefined : await this.#findEarlier(caller, key);
     if (earlier?.isEnded === false) return await this.follow(caller, { id: earlier.id, waitMs });

@@ -28,7 +28,7 @@ const shape = v.object({
   to: v.string(),
   targetHeld: v.picklist(targetContents),
   begunAt: v.number(),
-  /** Nodes of 0.6.0 keep this field through later renames, so `begunAt` identifies its rename. */
+  /** Who renamed it. `begunAt` detects an outdated author that a 0.6.0 node has carried over. */
   author: v.optional(v.object({ name: v.string(), begunAt: v.number() })),
   /** The id of the job that runs it, or that ran it last. */
   job: v.optional(v.string()),
@@ -63,7 +63,7 @@ export const renameRecords = {
 /** A computer that syncs a folder may be switched off for months. */
 const keepMs = 366 * dayMs;
 const checkedForAge = 8;
-/** With these limits, a record always fits. */
+/** These limits keep a rename record within the maximum record size. */
 const [earlierBytesMax, authorsMax, copiedMax] = [20_000, 20, 3_000];
 /** Where a forgotten rename leads. Otherwise the next folder of that name would get its past. */
 const nowhere = `${renameRecords.folder}forgotten/`;
@@ -128,7 +128,7 @@ export class KnownRenames implements RenameRules {
   }
 }
 
-/** All renames that the pool remembers, including those too old to have a past. */
+/** All recorded renames, including those older than the retention period of earlier versions. */
 export async function allRenames(own: OwnRecords, { fresh = false } = {}): Promise<Lineage> {
   return lineageOf(await own.index(renameRecords, { fresh }), 0);
 }

@@ -31,7 +31,10 @@ export async function hasOtherNames(pool: Pool, { from, to }: Pair): Promise<boo
   return false;
 }
 
-/** What else the source's permissions would apply to under the new name. @throws {SkyringError} */
+/**
+ * What else is in the target folder, which the moved permissions would expose.
+ * @throws {SkyringError}
+ */
 export async function contentsAround(
   pool: Pool,
   facts: Pick<RenameFacts, "from" | "to" | "source" | "settings">,

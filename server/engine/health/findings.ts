@@ -16,7 +16,7 @@ type Member = Pick<NodeSnapshot, "id" | "name" | "state" | "version" | "http" | 
 };
 
 const reachMsMax = 3_000;
-/** The TCP and TLS handshakes, the request, and one retransmission. */
+/** Round trips to reach a node: TCP and TLS handshakes, the request, and one retransmission. */
 const reachRoundTrips = 4;
 
 /** The column in which a problem appears, by its code. */

@@ -186,7 +186,7 @@ export async function endLink(
   await tryToUpdateRetention(ports, { id, record, signal }, { old: expiryOf(id, record) });
 }
 
-/** Updates the versions of a link that was created or revoked. A refusal does not undo that. */
+/** Updates the retention of a new or revoked link's versions. This is best effort. */
 export async function tryToUpdateRetention(
   ports: LinkPorts,
   link: Parameters<typeof fixedContentsOf>[1],

@@ -74,7 +74,7 @@ export function expiryOf(id: string, record: Pick<LinkRecord, "expiresAt"> | und
   return record?.expiresAt ?? expiryOfId(id);
 }
 
-/** A short key for a version of a file, so that 1,000 fit a record. Without a CID, its prefix. */
+/** A short key for a file version, so 1,000 fit in a record. Without a CID, the keys' prefix. */
 export function versionKey(fileId: string, cid = ""): string {
   return fileId.slice(0, 12) + cid.slice(-6);
 }
@@ -95,7 +95,7 @@ export const linkKeys = {
   folder: "folder/",
   /** Followed by the folder that contains the files of any other link. */
   files: "files/",
-  /** The same, if the record may not name all that was picked. */
+  /** Like `files`, for links whose record may list only some of the selected files. */
   truncated: "truncated/",
   /** Followed by the versionKey() of a shared version or a followed file. */
   version: "version/",
@@ -146,7 +146,7 @@ export interface LinkedFiles {
   namesOf(fileId: string): Promise<string[]>;
   /** The ID of a name's current or deleted file. */
   idOf(name: string): string | undefined;
-  /** Updates earlier versions after a link's expiry changed. A new or revoked link lacks one. */
+  /** Updates how long versions are kept for a link. New links omit `old`, revoked ones `new`. */
   updateRetention(
     cids: readonly Cid[],
     expiry: { readonly old?: number; readonly new?: number },

@@ -39,7 +39,7 @@ export function createLinkedFiles(ports: PoolPorts): LinkedFiles {
       await ports.freshCatalog();
       const isAffected = ({ cid, linkedUntil = 0 }: ExpiringVersion) =>
         linkedUntil === expiry.old && cids.includes(cid);
-      // Every change looks up the links of its versions, so another link can raise the time again.
+      // Lowering `linkedUntil` is safe: the write raises it again if another link needs it.
       const edit = (entry: FileEntry) => ({
         ...entry,
         expiring: entry.expiring.map((one) =>

@@ -102,7 +102,7 @@ export async function createLink(
     const url = linkPath({ ...target, id: id.replace(/-.*/, "") }, await ports.keyOf(id));
     return { ...await listedLink(ports, { id: linkIdIn(url) ?? id, value: record }), url };
   }
-  // Somebody may have edited a file before their node knew of the link.
+  // Retain any linked version that was overwritten on a node that did not yet know of the link.
   await tryToUpdateRetention(ports, { id, record, signal: maker.signal });
   await removeExpired(ports);
   return { ...await listedLink(ports, { id, value: record }), expiresAt };

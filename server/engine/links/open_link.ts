@@ -97,7 +97,7 @@ async function openFollowed(
   const { fileId, rights } = link;
   let fault: LinkFault = "deleted";
   for (const isRetry of [false, true]) {
-    // Another node may have renamed the file a moment ago.
+    // Refresh the catalog before retrying, since another node may have just renamed the file.
     if (isRetry) await ports.own.refresh();
     for (const name of await ports.files.namesOf(fileId)) {
       if (!rights.may("read", name) || await isInForeignHome(ports, link, name)) {

@@ -65,7 +65,7 @@ async function* pickedFiles(
 ): AsyncGenerator<readonly FileInfo[]> {
   const uncounted = { after: undefined, limit: pageFiles, counted: false };
   const names = picks.filter((pick) => !pick.endsWith("/"));
-  // An archive cannot report that it is incomplete. One fresh listing updates the whole catalog.
+  // Refresh the catalog once, and fail if it is stale: an archive cannot report missing files.
   const named = await pool.list({ ...uncounted, prefix: "", names, fresh: true });
   requireWhole(named);
   yield named.items;

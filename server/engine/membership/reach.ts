@@ -16,7 +16,7 @@ import { unlessStalled } from "../../platform/net/timing_driver.ts";
 export interface Reach {
   /** Whether a member has not answered yet since it was doubted. */
   isSilent(id: NodeId): boolean;
-  /** Whether it is silent, and also disconnected or stalled. A slow member is never cut. */
+  /** Whether a member is unresponsive and also disconnected or stalled, rather than just slow. */
   isCut(id: NodeId): boolean;
   /** Notes that a member did not answer in time. `ask` resolves when it answers. */
   doubt(id: NodeId, ask: (signal: AbortSignal) => Promise<unknown>): void;

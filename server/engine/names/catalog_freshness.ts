@@ -74,7 +74,7 @@ async function runRound({ plan, query, onLate }: FreshnessOptions): Promise<bool
     const scheduleHedge = () => {
       if (isOver || isHedged) return;
       clearTimeout(hedgeTimer);
-      // A second attempt takes about twice as long as the responses so far have taken.
+      // Delay the hedged attempt by its expected cost: twice the time that responses have taken.
       const tookMs = performance.now() - beganAt;
       if (missing.size > 0) {
         hedgeTimer = setTimeout(hedge, Math.max(hedgeMsMin - tookMs, 2 * tookMs));

@@ -85,7 +85,7 @@ export class CatalogRecovery {
       next = database.together(() => compare(after));
     }
     const claim = claimVoteLog(run, isLogReliable ? [] : [...this.#pending.keys()]);
-    // If the claim is lost, the only cost is that the next start compares every register.
+    // Ignore a full disk: without this write, the next start just compares every register.
     await undefinedIf("metadata_full", database.write(claim));
     if (this.isComplete) this.#endAttempt();
   }

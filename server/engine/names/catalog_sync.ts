@@ -66,13 +66,13 @@ export interface CatalogSyncOptions extends CatalogComparisonOptions {
 }
 
 const everyMs = 5_000;
-/** The audit after a start then takes about five minutes, and the disk can rest afterwards. */
+/** Sized so that the startup audit ends in about five minutes, and the disk can then spin down. */
 const auditedRangesPerStep = 64;
 /** The interval of comparisons with a distant peer while nothing changes. It saves traffic. */
 const distantEveryMs = 30_000;
 /** An idle node stores the time of its last comparison daily, so that its disk can sleep (T4). */
 const comparedNoteMs = catalogStaleMsMax / 15;
-/** The same while the catalog changes. After a long outage, the newest time wins (renewOld). */
+/** How often a busy node stores its last comparison time, which renewOld uses after an outage. */
 const busyNoteMs = 600_000;
 
 /** Keeps one catalog equal to those of the other members. */
@@ -288,7 +288,7 @@ export class CatalogSync {
         return { kind: "done" };
       case "compare": {
         const answers = answerClaims(catalog, request.claims);
-        // `more` makes a listing ask again from the mark, and that request waits for recovery.
+        // During crash recovery, set `more`: the peer's follow-up request then waits for recovery.
         const rest = this.#options.recovery?.isComplete === false && { changes: [], more: true };
         return { kind: "answers", answers, mark: catalog.mark, ...rest };
       }

@@ -12,7 +12,7 @@ import { ownFolder, renameFolder } from "../../../shared/names/own_names.ts";
 import type { Database, Migrations } from "../../platform/disk/database.ts";
 import type { ListedName } from "./name_search.ts";
 
-/** Takes about 20 MB. A client that has missed more changes than this must list again. */
+/** The log's capacity, about 20 MB. A client that has missed more changes must list again. */
 export const changesKept = 250_000;
 /** Dropping entries in batches keeps the log's first page out of most commits. */
 const droppedAtOnce = 1_000;
@@ -59,7 +59,7 @@ export interface LoggedChange {
   readonly newBody: Uint8Array | null;
 }
 
-/** The names of this run of the node and the previous one. */
+/** The IDs of this run of the node process and of the previous run. */
 type Runs = Readonly<Record<"run" | "previous", string>>;
 
 /** The log of one node. Methods throw as Database.read() and write() do. */

@@ -81,7 +81,7 @@ export function createFreshCatalog(ports: FreshCatalogPorts): FreshCatalog {
     );
     let isFresh = await refresh();
     if (!isFresh && maySkip) {
-      // The near members may have been unable to vouch for a skipped one.
+      // Retry without skipping distant members, whose changes the queried voters may not know.
       coverage.clear();
       isFresh = await refresh();
     }

@@ -301,8 +301,8 @@ export class Records {
   async #reserve(ms: number): Promise<void> {
     try {
       const sql = "INSERT OR REPLACE INTO clock_mark (one, ms) VALUES (1, ?)";
-      // Without the mark, stamps go back only if the clock is set back before the next start.
-      // So it gets no fsync of its own, and a power failure before this node's next vote loses it.
+      // The clock mark keeps timestamps monotonic if the clock is set back before a restart. That
+      // is rare, so the mark gets no fsync and becomes durable with this node's next vote.
       const written = this.#options.database.write([{ sql, params: [ms] }], { synced: false });
       await undefinedIf("metadata_full", written);
       this.#reserved = ms;

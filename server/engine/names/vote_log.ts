@@ -5,7 +5,8 @@
 // Triggers append to the log in the transaction of each vote, so it costs no extra fsync. They are
 // temporary, because an older release that opens this database would never trim the log.
 //
-// Invariant: while the log is reliable, it lists every register that is ahead of the catalog.
+// Invariant: the log lists every register that is newer than its catalog entry, unless an older
+// release, which does not log its votes, has used the database since claimVoteLog().
 
 import { undefinedIf } from "../../../shared/base/errors.ts";
 import { toHex } from "../../../shared/base/hash.ts";
@@ -27,12 +28,12 @@ export const voteLogMigrations: Migrations = {
     CREATE TEMP TRIGGER log_vote AFTER UPDATE OF value ON main.register_row ${append};`,
 };
 
-/** The last run of the node during which the log was reliable. */
+/** The ID of the last run of the node process that logged all its votes. */
 export function readVoteLogRun(database: Database): string | undefined {
   return database.readOne<{ run: string }>("SELECT run FROM vote_log_run")?.run;
 }
 
-/** Adds registers that the log may lack, and marks it as reliable in this run. */
+/** Statements that add missing registers to the log, and record that `run` logs all its votes. */
 export function claimVoteLog(run: string, registers: readonly string[]): Statement[] {
   return [{
     sql: "INSERT INTO vote_log (key) SELECT unhex(value) FROM json_each(?)",

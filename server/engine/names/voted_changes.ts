@@ -15,7 +15,7 @@ import type { Catalog } from "./catalog.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 
-/** Well below the number of operations that consensus accepts at once. */
+/** The limit on concurrent quorum reads, well below the number that consensus accepts. */
 const readsAtOnce = 512;
 const evictedAtOnce = 32;
 
@@ -30,9 +30,12 @@ interface Vote {
 export class VotedChanges {
   readonly #now: () => number;
   readonly #isDistant: (id: NodeId) => boolean;
-  /** The last vote for each proposer and register. A rival's later vote must not hide a change. */
+  /** The last vote per LAN proposer and register, so that competing proposals are all kept. */
   readonly #near = new RecentMap<string, Vote>(votedChangesMax);
-  /** Listings rely on the votes for distant proposers, so these never expire or vanish silently. */
+  /**
+   * Votes for proposers outside the LAN. Listings may skip those nodes and use these votes instead,
+   * so the votes never expire, and `#evictedAt` records their loss.
+   */
   readonly #distant = new Map<string, Vote>();
   /** When a distant proposer's vote was last evicted although the catalog lacked its change. */
   readonly #evictedAt = new Map<NodeId, number>();
@@ -67,8 +70,8 @@ export class VotedChanges {
   }
 
   /**
-   * Reads the unlisted names of these members, and then forgets their votes. Otherwise a change
-   * that lost would cost every later listing a read.
+   * Does a quorum read of each name that these members proposed to change and the catalog lacks. It
+   * then drops those votes, so that a failed proposal does not cost every later listing a read.
    * @throws {SkyringError} not_ready, until the sweep has had time to find evicted votes; as `read`
    */
   async settle(

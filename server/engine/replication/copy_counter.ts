@@ -267,7 +267,7 @@ export class CopyCounter {
     }
     if (!ring.isUsable(ring.self)) return undefined;
     const count = tally.result(basis);
-    // Nobody knows which blocks an offline member has.
+    // Report the zone backlog only if all members responded: an offline one's blocks are unknown.
     return count.short > 0 && answering === members.length ? { ...count, zoneBacklog } : count;
   }
 

@@ -47,7 +47,7 @@ export interface RepairOptions extends HoldersPorts {
   readonly workers: Pick<Workers, "start">;
   /** Bytes a second; Infinity for no limit. */
   readonly bytesPerSecond: number;
-  /** The pool's current limit. The lower of the two applies. */
+  /** The pool-wide repair limit. The lower of it and this node's own limit applies. */
   readonly poolBytesPerSecond?: () => number;
   readonly incoming?: Pick<IncomingCopies, "settled">;
   /** Searches for a block that no member has. */

@@ -39,7 +39,7 @@ export async function countPast(
     return { ...await call("readPastSize", folder), hasKeptVersions, isWhole };
   });
   if (seesAllVersions(folder, { lineage, mayRead })) return indexed;
-  // The index also counts the versions of an earlier folder with this name, which a share hides.
+  // Recount from the catalog: the index includes hidden versions of a former folder of this name.
   const size = { ...indexed, versions: 0, deleted: 0 };
   let names = 0;
   for await (const page of scanCatalog(ports, { kind: "file", prefix: folder, signal })) {

@@ -200,7 +200,7 @@ export function createUndo(options: UndoOptions): UndoFor {
   });
 }
 
-/** The start of a restore follows every change so far, even one by a node whose clock is ahead. */
+/** A restore's start time: after every change so far, even one by a node whose clock is ahead. */
 async function startTime(ports: UndoPorts, folder: string): Promise<number> {
   await ports.freshCatalog();
   const { begunAt } = await survey(ports, [folder], () => false);

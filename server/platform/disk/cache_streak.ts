@@ -9,9 +9,11 @@ import process from "node:process";
 
 /** How long a series must last before reads move to the main thread, and its longest pause. */
 export const streakLimits = { warmUpMs: 200, pauseMs: 50 } as const;
-/** A shorter delay does no harm, even if the read went to an SSD. */
+/** A read faster than this never counts as a cache miss, even if it went to an SSD. */
 const seekMs = 3;
-/** A longer delay always counts as a miss, because some file systems do not report their reads. */
+/**
+ * A read slower than this always counts as a miss, since some file systems report no disk reads.
+ */
 const stallMs = 100;
 
 export interface StreakOptions {

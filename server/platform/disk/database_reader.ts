@@ -68,7 +68,7 @@ export class DatabaseReader {
       throw new SkyringError("stopped", "Cannot read: the database is stopped");
     }
     const startedAt = performance.now();
-    // Cache hits of one query, such as a download's, say nothing about the pages of a listing.
+    // Assume cached pages only if the same SQL ran recently; other queries read other pages.
     const isFrequent = startedAt - (this.#lastRunAt.get(sql) ?? -Infinity) <= streakLimits.pauseMs;
     if (this.#attempt && !(isFrequent && this.#streak.isActive)) {
       this.#requireCached(this.#attempt, { sql, params });
@@ -87,7 +87,7 @@ export class DatabaseReader {
 
   async readAsync<Row>(sql: string, params: readonly SqlValue[]): Promise<Row[]> {
     const result = await this.#threads.run({ sql, params, returnsRows: true });
-    // A failure may be the thread's own, such as a lack of file handles. A real one recurs here.
+    // Retry on the main thread, since the failure may be the worker's own, such as no file handles.
     if (result === undefined || "kind" in result) return this.read(sql, params);
     this.#record(result.tookMs);
     return result.rows as Row[];

@@ -1,5 +1,5 @@
-// Reads ranges of files past the page cache (direct_io.ts), on other threads. It reports only
-// unreadable sectors. After other errors, the caller reads through the cache and meets them there.
+// Reads file ranges with direct I/O (direct_io.ts), off the main thread. It throws only for
+// unreadable sectors. After any other error, the caller falls back to a buffered read.
 
 import { closeSync, constants, open, read } from "node:fs";
 import { promisify } from "node:util";
@@ -39,7 +39,7 @@ export class DirectReader {
     this.#bufferBytes = bytesMax + 2 * pageBytes;
   }
 
-  /** Copies a range into `room`. @returns false when it cannot be read in this way @throws EIO */
+  /** Reads a range into `room`. @returns false if a buffered read is needed instead @throws EIO */
   async read(range: FileRange, room: Uint8Array): Promise<boolean> {
     if (!this.#isSupported) return false;
     const { path } = range;

@@ -3,7 +3,7 @@
 //   pieces -> one aligned buffer:  | head | whole pages | tail |
 //
 // Only whole pages can be written directly. Head and tail go through the page cache.
-// If the thread fails, the caller writes everything again, and so meets any error of the disk.
+// If the thread fails, the caller writes everything again, which exposes any disk error.
 
 import { assert } from "../../../shared/base/assert.ts";
 import { alignedMemory, hasDirectIo, pageBytes } from "./direct_io.ts";

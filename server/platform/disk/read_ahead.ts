@@ -5,7 +5,7 @@ import { MiB } from "../../../shared/base/limits.ts";
 
 /** A conservative sequential rate of a hard disk. */
 const bytesPerMs = 100_000;
-/** A larger file is unlikely to stay in the cache of a machine that has already evicted it. */
+/** The largest file that is reloaded after eviction. A larger one is unlikely to stay cached. */
 const reloadBytesMax = 1_024 * MiB;
 
 /** Reads one file ahead. No method throws: SQLite reports any error when it reads the same page. */

@@ -62,7 +62,7 @@ export class ReaderThreads {
   }
 
   #spawn(): Worker | undefined {
-    // Closing a handle of the database itself would release SQLite's POSIX locks. The log has none.
+    // Probe with the WAL file: closing a handle of the database would release SQLite's POSIX locks.
     if (this.#busy.size >= threadsMax || !hasSpareHandles(`${this.#path}-wal`)) return undefined;
     return new Worker(new URL("./reader_worker.ts", import.meta.url), { type: "module" });
   }

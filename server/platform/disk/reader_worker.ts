@@ -28,7 +28,7 @@ if (typeof WorkerGlobalScope !== "undefined" && self instanceof WorkerGlobalScop
   scope.onmessage = ({ data: { path, queries } }: MessageEvent<ReaderRequest>) => {
     const results = queries.map((query) => run(path, query));
     if (queries.length === 0) database?.close();
-    // A page in SQLite's private cache would not be read again after the system has evicted it.
+    // Empty SQLite's private cache, so that the next preload really fills the OS page cache.
     else database?.exec("PRAGMA shrink_memory");
     scope.postMessage(results);
   };
@@ -42,7 +42,7 @@ function run(path: string, { sql, params, returnsRows }: ThreadQuery): QueryResu
       database.exec("PRAGMA busy_timeout = 5000; PRAGMA temp_store = MEMORY");
       prepare = cacheStatements(database);
     }
-    // Creating JavaScript objects is most of a query's cost. MATERIALIZED still reads every column.
+    // To preload, only count the rows: MATERIALIZED reads every column without creating objects.
     const text = returnsRows ? sql : `WITH q AS MATERIALIZED (${sql}) SELECT count(*) FROM q`;
     const rows = prepare(text).all(...params.map(bindable));
     return { rows, tookMs: performance.now() - startedAt };

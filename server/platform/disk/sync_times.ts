@@ -3,7 +3,7 @@
 
 /** A hard disk under load needs a tenth of this. */
 const slowMs = 500;
-/** No SSD needs this long for every sync, and no hard disk needs less. */
+/** The fsync duration that separates hard disks, which are always slower, from SSDs. */
 const costlyMs = 6;
 const costlySamples = 4;
 /** The median of so many syncs counts, so that a few slow ones mean nothing. */

@@ -257,7 +257,7 @@ export class Admission {
   #track(connection: Connection): Entry {
     const known = this.#entries.get(connection);
     if (known !== undefined) return known;
-    // No round trip has been measured yet, but admission takes about as many as the handshake.
+    // Estimate admission's network delay from the handshake, which takes about as many round trips.
     const handshakeMs = Math.max(
       0,
       Math.min(Date.now() - connection.timeline.open, admissionDeadlineMs),

@@ -8,7 +8,7 @@ import { mdns } from "@libp2p/mdns";
 import type { OnAnnounced } from "./found_peers.ts";
 
 const intervalMs = 5_000;
-/** A new or disconnected node sends its own queries, so a connected pool needs few. */
+/** A fully connected node queries only once per this many intervals; new nodes send their own. */
 const intervalsWhenComplete = 12;
 
 type Components = Parameters<ReturnType<typeof mdns>>[0];

@@ -126,7 +126,7 @@ export async function createNode(options: Libp2pOptions) {
       // keep_peers.ts dials again by itself.
       reconnectRetries: 0,
     },
-    // connection_monitor.ts replaces it.
+    // connection_monitor.ts replaces libp2p's monitor.
     connectionMonitor: { enabled: false },
     peerDiscovery: discoveryOf(options.discovery),
     services: {

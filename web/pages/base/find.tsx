@@ -6,7 +6,7 @@ import { formatSize } from "../../../shared/base/units.ts";
 import type { FileRow } from "./pool_view.ts";
 import { fileHref, indexingWords } from "./words.ts";
 
-/** What was found. Pages, nodes and folders as address and name. */
+/** Search results. `places` has the URL and name of each matching page, node and folder. */
 export interface FoundView {
   readonly query: string;
   readonly places: readonly (readonly [href: string, name: string])[];

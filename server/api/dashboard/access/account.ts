@@ -44,7 +44,7 @@ export function routeAccountPage(app: App, ui: Ui): void {
     },
     async render({ frame, outcome, request, secret: made }) {
       const name = ownName();
-      // Reads of one record take turns, so the lookup that needs a second read starts first.
+      // Reads of one record are serialized, so listLogins(), which needs two reads, starts first.
       const [logins, user, keys] = await allInOrder([
         listLogins(services, name),
         findUser(services, name),

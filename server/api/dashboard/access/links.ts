@@ -91,7 +91,7 @@ export async function linkByForm(
       wish: { ...what, follow, password, crowd, expiresAt: expiryIn(fields, services.now()) },
       maker: linkMakerOf(services, request.signal),
     });
-  // A pool with older nodes cannot follow a file. The page says which kind of link was created.
+  // Older nodes do not support links that follow a file, so fall back to a fixed-version link.
   const link = what.follow && await undefinedIf("conflict", create(true)) || await create(false);
   return withAddress(link, { ui, request });
 }

@@ -92,7 +92,9 @@ async function redirectIfRenamed(
   });
 }
 
-/** Explains such a redirect. The old name comes from the URL, so it is verified first. */
+/**
+ * The notice after a redirect to a new name. The old name comes from the URL, so it is verified.
+ */
 async function afterRename({ services }: Ui, request: Request): Promise<ActionResult> {
   const query = new URL(request.url).searchParams;
   const old = query.get("formerly");

@@ -51,7 +51,7 @@ export function routeOverview(app: App, ui: Ui): void {
   routeListPages(app, ui);
 }
 
-/** Pages, nodes, folders and files whose names have all words of the question. */
+/** Pages, nodes, folders and files whose names contain every word of the query. */
 async function found({ services, views }: Ui, request: Request): Promise<FoundView> {
   const words = wordsOf(request.url, "q");
   const query = words.join(" ");

@@ -41,7 +41,9 @@ const pageBlocks = 1_000;
 /** Counting all copies of a large file asks every node for each block, so it is done rarely. */
 const wholeKeptMs = 30_000;
 const keptMax = 16;
-/** A sample from the middle of a folder is the most typical, but skipping rows takes time. */
+/**
+ * Album detection samples the middle of a folder, but skips at most this many rows to get there.
+ */
 const sampleOffsetMax = 1_000;
 
 export interface FileViews {
@@ -145,7 +147,8 @@ export function createFileViews(services: Services, views: Views): FileViews {
         const [rows, content] = await allInOrder([windowOf(info, start), preview]);
         return { cid: info.cid, start, rows, content };
       };
-      // The details start from the local catalog, and are read again if that was outdated or fails.
+      // Prefetch the details from the local catalog's entry. They are reread if it is stale or
+      // fails.
       const readEarly = async () => {
         const { items: [known] } = await pool.entries({ prefix: name, limit: 1 });
         const isKnown = known?.kind === "file" && known.info.name === name;
@@ -259,7 +262,7 @@ async function levelPage(
     limit: pageRows,
   });
   const names = files.map(({ name }) => name);
-  // The same sample decides for every page and order, so that the layout does not switch.
+  // Sample the same files for every page and sort order, so that the layout stays the same.
   const looksLikeAlbum = async (): Promise<boolean> => {
     const start = folderCount + Math.min(sampleOffsetMax, Math.max(0, fileCount - pageRows) >> 1);
     const sample = files.length === fileCount

@@ -48,7 +48,7 @@ export async function trashTotals(
   };
 }
 
-/** The totals are read one after another, so concurrent deletions can make a part the larger. */
+/** Clamps at zero: totals are read separately, so a part can exceed the whole during deletions. */
 function subtract(whole: Total, part: Total): Total {
   const rest = (of: keyof Total) => Math.max(0, whole[of] - part[of]);
   return { files: rest("files"), bytes: rest("bytes") };

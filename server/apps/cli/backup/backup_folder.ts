@@ -89,7 +89,7 @@ export async function writePlainBackup(
   folder: string,
   options: WriterOptions,
 ): Promise<BackupWriter> {
-  // A new file system has lost+found, and an interrupted first run leaves its lock and marker.
+  // A folder counts as empty despite lost+found, or the lock and marker of an interrupted run.
   const ignored = ["lost+found", "lock", `${markFile}.new`];
   const isEmpty = namesIn(folder).every((name) => ignored.includes(name));
   if (!isEmpty && !isPlainBackup(folder)) {
@@ -100,7 +100,7 @@ export async function writePlainBackup(
   const lock = await lockFolder(folder);
   try {
     if (isEmpty) await writeDurably(join(folder, markFile), Buffer.from(markText), { mode: 0o644 });
-    // This run reuses the blocks of a killed run, which may still be only in the page cache.
+    // Flush a killed run's segments before reusing their blocks, which may not be on disk yet.
     const { segments } = createBlockPaths(blocksFolder(folder));
     const unclosed = namesIn(segments).flatMap((name) => /^(\d+)\.open$/.exec(name)?.[1] ?? []);
     await flushFiles(unclosed.map((name) => join(segments, name)));

@@ -63,7 +63,8 @@ export function recoverLostWrites(
     const damage = remote && lostWriteOf({ local, remote, base: common.get(name) });
     if (damage === undefined || topOf(name, held) !== undefined) continue;
     damaged.push(name);
-    // A file without an entry is kept as a conflict copy. One that matches its entry is replaced.
+    // Without its state entry, a truncated file is kept as a conflict copy. An emptied file is
+    // recorded as unchanged, so the pool's version replaces it.
     if (damage === "truncated") common.delete(name);
     else {
       const cid = cidOfDigest(sha256(new Uint8Array(0)), "raw");

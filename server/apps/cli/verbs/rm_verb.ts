@@ -175,7 +175,7 @@ async function tellAttached(command: Command, marks: readonly string[]): Promise
   if (detaches && !isClean) return exitCodes.failed;
 }
 
-/** Deleting a file does not revoke its links, which people tend to assume. */
+/** Warns about links to deleted files, since users tend to assume that deletion revokes them. */
 async function warnOfLinks({ client, terminal }: Command, names: readonly string[]): Promise<void> {
   const links = new Map<string, LinkInfo>();
   try {
@@ -185,7 +185,7 @@ async function warnOfLinks({ client, terminal }: Command, names: readonly string
       }
     }
   } catch (error) {
-    // Restricted keys and nodes before 0.7.0 cannot look up links, and the deletion has succeeded.
+    // Ignore a failed link lookup: restricted keys and nodes before 0.7.0 do not support it.
     if (!(error instanceof SkyringError)) throw error;
   }
   for (const { id, names, follow } of links.values()) {

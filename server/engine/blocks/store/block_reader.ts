@@ -19,7 +19,7 @@ import { isOfLargeLeaf } from "../shards/shard_format.ts";
 
 /** The total size of the ranges that are assumed to be in the page cache, and their number. */
 const cachedMax = { bytes: 2 ** 32, ranges: 16_384 };
-/** The system rarely evicts a page this soon after its use. */
+/** How long a range is assumed to stay in the page cache after it was read. */
 const recentMs = 60_000;
 /** Reads from a stalled disk must leave threads of Deno's pool for cached reads and other work. */
 const coldReadsMax = 8;

@@ -67,7 +67,7 @@ export function createBlockSpace(options: SpaceOptions): BlockSpace {
   };
 
   const claim = (kind: BlockKind, bytes: number): Refusal | undefined => {
-    // Internal records are empty files, and a full pool needs them to free space or revoke access.
+    // Always accept empty blocks: a full pool needs internal records to delete or revoke access.
     if (bytes === 0) return undefined;
     const used = held()[kind] + claimed[kind];
     const limit = kind === "leaf" ? capacityBytes : limitBy(innerBlocksLimit);

@@ -1,6 +1,6 @@
 // Makes many blocks durable at once. While one group is written and synced, the next blocks wait
 // and form the next group. Blocks of a large transfer come more slowly, so the first ones wait a
-// moment for others. A long transfer is written past the page cache. Where syncs are costly, a
+// moment for others. A long transfer is written with direct I/O. Where syncs are costly, a
 // group stays open for further writes as long as large blocks keep arriving.
 //
 //   waiting -> writes -> one sync -> rows into the index -> answered
@@ -26,7 +26,7 @@ import { syncFolder } from "../../../platform/work/system.ts";
 import type { SyncTimes } from "../../../platform/disk/sync_times.ts";
 import { headerOf, placeAt, recordHeaderBytes } from "./segment_format.ts";
 
-/** An open group is synced after this long without a new block, and at this age. */
+/** A group commit is synced after `silence` ms without a new block, or `age` ms at the latest. */
 const openGroupMsMax = { silence: 60, age: 500 };
 
 /** The blocks of a large file come one by one. Some of them wait so long for others. */
@@ -84,7 +84,9 @@ export class SegmentWriter {
   #end: number;
   #file: Deno.FsFile | undefined;
   #isNameDurable = false;
-  /** Joins the records of one write, since each asynchronous call waits for the event loop. */
+  /**
+   * Combines records into one write call, since each asynchronous call waits for the event loop.
+   */
   #buffer: Uint8Array | undefined;
   #running = false;
   #leaving = false;
@@ -231,7 +233,7 @@ export class SegmentWriter {
         throw diskFailure(cause, { action: "write", path });
       });
       synced();
-      // In this order, a journaling file system has already committed the name and needs no flush.
+      // Sync the directory after the file: a journaling file system then needs no second flush.
       if (!this.#isNameDurable) await syncFolder(paths.segments);
       this.#isNameDurable = true;
     } catch (thrown) {
@@ -279,7 +281,7 @@ export class SegmentWriter {
     return bytes;
   }
 
-  /** Counts the bytes of a write. @returns whether it is a large one of a long transfer */
+  /** Counts a write. @returns whether it is large and part of a long transfer, for direct I/O */
   #isInLongTransfer(bytes: number): boolean {
     const at = performance.now();
     const before = at - this.#transfer.at < pauseMs ? this.#transfer.bytes : 0;

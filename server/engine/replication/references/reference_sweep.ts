@@ -396,7 +396,7 @@ export class ReferenceSweep implements WantedView {
     });
     const ms = isUrgent ? 0 : checkRestMs(clock.now() - began, this.#isDiskResting);
     this.#checkRests = { from: clock.now(), ms };
-    // The loop's own interval is much longer, and would keep the disk spinning for hours.
+    // Sleep here: waiting for the loop's longer interval would keep the disk spinning for hours.
     if (this.#isDiskResting && ms < everyMs) await clock.sleep(ms + 1, signal);
     this.#unsaved ||= 1;
     if (state.check === null) passes.ended = passes.begun;
