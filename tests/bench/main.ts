@@ -142,7 +142,11 @@ const longParts: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
   memory: peakMemory,
   voters: voterCost,
   versus: (bench) =>
-    versus(bench, { rows: args.rows?.split(","), roundMs: Number(args["round-ms"]) }),
+    versus(bench, {
+      rows: args.rows?.split(","),
+      roundMs: Number(args["round-ms"]),
+      withLastRelease: args["last-release"],
+    }),
   size: (bench) =>
     sizeCosts(bench, {
       counts: args.objects.split(",").map(Number),

@@ -7,7 +7,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { freeBasePort, freePort, gatewayPortOf } from "../e2e/free_port.ts";
 import { fetchWithToken, testToken } from "../http/token_fetch.ts";
-import { succeed } from "../release/releases.ts";
+import { lastRelease, programOf, succeed } from "../release/releases.ts";
 import { formGarage } from "./garage_cluster.ts";
 import { checkout } from "./node_fleet.ts";
 import { cpuSecondsOf, familyOf, peakBytesOf } from "./process_meter.ts";
@@ -46,6 +46,8 @@ type Ports = Promise<
 
 const starters = {
   "Skyring": (site: Site) => startSkyring(site, { nodes: 3 }),
+  "last release": async (site: Site) =>
+    await startSkyring(site, { nodes: 3, source: (await programOf(lastRelease)).checkout }),
   "Skyring, six nodes": (site: Site) => startSkyring(site, { nodes: 6, code: [4, "bench/coded"] }),
   "Skyring 2+2": (site: Site) => startSkyring(site, { nodes: 4, code: [2, "bench"] }),
   "MinIO": (site: Site) => startMinio(site, { hasTls: false }),
@@ -114,12 +116,16 @@ function succeeds(work: Promise<unknown>): Promise<boolean> {
 /** `code` gives one folder the code k+2. */
 async function startSkyring(
   { folder, key, start }: Site,
-  { nodes, code }: { readonly nodes: number; readonly code?: readonly [k: number, folder: string] },
+  { nodes, code, source = checkout }: {
+    readonly nodes: number;
+    readonly source?: string;
+    readonly code?: readonly [k: number, folder: string];
+  },
 ): Ports {
   const port = freeBasePort(nodes);
   const gateway = gatewayPortOf(port);
   start([
-    ...[Deno.execPath(), "run", "--quiet", "-A", join(checkout, "server/skyring_main.ts")],
+    ...[Deno.execPath(), "run", "--quiet", "-A", join(source, "server/skyring_main.ts")],
     ...["cluster", "--nodes", `${nodes}`, "--base-port", `${port}`, "--gateway-port", `${gateway}`],
     ...["--capacity", `${capacityGiB}GiB`, "--no-mdns", "--group", `bench-${port}`],
   ], {

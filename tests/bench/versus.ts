@@ -41,6 +41,8 @@ export interface VersusOptions {
   /** All by default. */
   readonly rows: readonly string[] | undefined;
   readonly roundMs: number;
+  /** Adds three nodes of the last release to the rows that have rivals. */
+  readonly withLastRelease: boolean;
 }
 
 /** Adds the rows. The large upload has `bench.bytes`, and ranges read a quarter of that. */
@@ -52,6 +54,7 @@ export async function versus(bench: Bench, options: VersusOptions): Promise<void
     if (await isInstalled(name)) names.push(name);
     else console.log(`${name} is skipped: it is not installed`);
   }
+  if (options.withLastRelease) names.push("last release");
   report.heading("Skyring (three nodes) and rivals; x: times the figure of Skyring");
   if (rows.includes("start")) await starts(bench, names.filter((name) => isIn("start", name)));
   const overS3 = rows.filter((row) => !["start", "push", "six", "fair"].includes(row));
@@ -119,7 +122,7 @@ function checkedRow(row: string): Row {
 }
 
 function isIn(row: Row, name: string): boolean {
-  return ["Skyring", ...rivalsOf[row]].includes(name);
+  return ["Skyring", "last release", ...rivalsOf[row]].includes(name);
 }
 
 async function starts({ report, folder }: Bench, names: readonly StoreName[]): Promise<void> {
@@ -243,7 +246,10 @@ function tellGoal(
     readonly atMost?: number;
   },
 ): void {
-  const [rival] = others.toSorted((one, other) => other.value - one.value);
+  const [rival] = others.filter(({ of }, at) => at === 0 || of !== "last release").toSorted((
+    one,
+    other,
+  ) => other.value - one.value);
   if (own === undefined || rival === undefined) return;
   const ratio = own.value / rival.value;
   const goal = atLeast > 0 ? `at least ${atLeast}` : `at most ${atMost}`;
