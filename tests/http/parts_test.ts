@@ -68,7 +68,9 @@ Deno.test("parts in any order give the record of one PUT, inside and outside of 
       assert.equal((await ask(`GET ${path}`)).status, 404);
       const made = await upload.complete(cids);
       assert.equal(made.status, 201, made.text);
-      assert.deepEqual({ ...made.json, modifiedAt: 0 }, { ...whole.json, name, modifiedAt: 0 });
+      assert.notEqual(made.json.id, whole.json.id);
+      const unique = { id: "", modifiedAt: 0 };
+      assert.deepEqual({ ...made.json, ...unique }, { ...whole.json, name, ...unique });
       assert.equal((await ask(`GET ${path}`)).text, film.join(""));
       assert.deepEqual((await upload.complete(cids)).json, made.json, "after a lost answer");
       assert.equal((await upload.complete(cids.slice(1))).status, 404);

@@ -5,7 +5,7 @@
 
 import { liveLinksFeature } from "../../../shared/base/version.ts";
 import { expiryWithin, type Maker } from "../../../shared/people/rights.ts";
-import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
+import { hasCode, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { formatCount } from "../../../shared/base/units.ts";
 import { isOwnName, isOwnRecord, ownNameRefused } from "../../../shared/names/own_names.ts";
 import { keepFolder } from "../files/folder_marks.ts";
@@ -200,7 +200,7 @@ async function removeExpired({ own, now }: LinkPorts): Promise<void> {
       const id = after.slice(folder.length);
       if (!(expiryOfId(id) < now())) break;
       const isExpired = async (read: "peek" | "get") =>
-        expiryOf(id, (await own[read](linkRecords, id))?.value) < now();
+        expiryOf(id, (await undefinedIf("corrupt", own[read](linkRecords, id)))?.value) < now();
       if (!await isExpired("peek") || !await isExpired("get")) continue;
       await own.remove({ folder }, id);
       removed++;
