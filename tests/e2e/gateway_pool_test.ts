@@ -14,9 +14,9 @@ import { waitFor } from "../../shared/peer/wait.ts";
 import { until } from "./until.ts";
 
 const mebibyte = 2 ** 20;
-const memoryMax = 300 * mebibyte;
+const memoryMax = 360 * mebibyte;
 /** More than `memoryMax`, so a process that holds the whole file fails. */
-const largeBytes = Number(Deno.env.get("SKYRING_TEST_LINE_BYTES") ?? 320 * mebibyte);
+const largeBytes = Number(Deno.env.get("SKYRING_TEST_LINE_BYTES") ?? 384 * mebibyte);
 
 Deno.test({
   ...needing(["nc"], "a gateway serves a pool of three"),

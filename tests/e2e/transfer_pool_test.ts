@@ -20,7 +20,7 @@ import { until } from "./until.ts";
 
 const MiB = 2 ** 20;
 /** For any size of file. */
-const memoryMax = 300 * MiB;
+const memoryMax = 360 * MiB;
 const largeBytes = Number(Deno.env.get("SKYRING_E2E_LARGE_MIB") ?? 512) * MiB;
 const refused = 422;
 

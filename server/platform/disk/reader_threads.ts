@@ -10,6 +10,8 @@ import type { QueryResult, ReaderRequest, ThreadQuery } from "./reader_worker.ts
 const threadsMax = 4;
 /** Queries wait this long for a busy thread before another one is started. */
 const queueMsMax = 250;
+/** A new thread may be slow only because the CPU is busy, and more threads would waste memory. */
+const startupMsMax = 2_000;
 const surplusIdleMs = 10_000;
 
 interface Job {
@@ -26,6 +28,7 @@ export class ReaderThreads {
   readonly #busy = new Map<Worker, Promise<void>>();
   #growTimer: ReturnType<typeof setTimeout> | undefined;
   #shrinkTimer: ReturnType<typeof setTimeout> | undefined;
+  #spawnedAt = -Infinity;
   #isStopped = false;
 
   /** @param threadsKept how many threads keep running while there are no queries */
@@ -62,8 +65,10 @@ export class ReaderThreads {
   }
 
   #spawn(): Worker | undefined {
+    if (this.#busy.size > 0 && performance.now() - this.#spawnedAt < startupMsMax) return undefined;
     // Probe with the WAL file: closing a handle of the database would release SQLite's POSIX locks.
     if (this.#busy.size >= threadsMax || !hasSpareHandles(`${this.#path}-wal`)) return undefined;
+    this.#spawnedAt = performance.now();
     return new Worker(new URL("./reader_worker.ts", import.meta.url), { type: "module" });
   }
 
