@@ -33,6 +33,9 @@ export async function checkFeeds(
       if (!(await visitor.api("GET", `/api/changes${query}`)).ok) continue;
       throw new Violation("ended", `${who.title} still gets changes`, visitor.lines);
     }
+    // A cursor waits for the node that issued it, and must work again once that node is back.
+    const issuer = mirror?.cursor.split(".")[0];
+    if (issuer && !admin.stage.pool.running.some(({ running }) => running.id === issuer)) continue;
     if (!mirror || !await catchUp(visitor, { mirror, model })) mirror = await list(visitor);
     mirrors.set(who.id, mirror);
     const files = [...mirror.files].filter(([name]) => !name.endsWith("/"));
@@ -67,7 +70,6 @@ async function catchUp(
     const { ok, text } = await visitor.api("GET", path);
     const page = JSON.parse(text);
     if (page.reason === "scope" && who.kind !== "token") return false;
-    if (page.reason === "node" && model.stoppedNode !== undefined) return false;
     if (!ok) throw new Violation("result", `${who.title} cannot follow changes: ${text}`, lines);
     for (const { name, file } of page.items) {
       if (!may(model, who, "read", name)) {
