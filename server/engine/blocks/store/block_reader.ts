@@ -1,6 +1,6 @@
 // Reads ranges of segment files without letting the main thread wait for the disk.
 //
-//   a small range, read within the last minute, under load    main thread (cache_streak.ts)
+//   a range that was read in the last minute, under load      main thread (cache_streak.ts)
 //   the first read of a large block, and every verification   thread pool, bypassing the page cache
 //   anything else                                             thread pool
 //
@@ -76,7 +76,7 @@ export class BlockReader {
       const startedAt = performance.now();
       for (let at = 0, count = 0; at < buffer.length; at += count) {
         const call = [descriptor, buffer, at, buffer.length - at, range.offset + at] as const;
-        const isHere = isRecent && !isLarge && streak.isActive;
+        const isHere = isRecent && streak.isActive;
         count = isHere ? readSync(...call) : (await this.#read(...call)).bytesRead;
         if (count === 0) return undefined;
       }
