@@ -223,6 +223,8 @@ async function comesBack({ page, errors }: Watched, pool: NodePool): Promise<voi
   await seen(page, "#tab-rates", /connected\s*2 nodes/);
   await page.locator("#cut").waitFor({ state: "visible" });
   await node.start();
+  const early = await page.request.get(`${node.url}/ui/tab`, { headers: { accept: "text/html" } });
+  assert.equal(early.status(), 200, "the login is still valid right after the restart");
   await seen(page, "#tab-rates", /connected\s*3 nodes/);
   await page.locator("#cut").waitFor({ state: "hidden" });
   // Requests to a node that is away are printed by the browser itself.

@@ -6,16 +6,25 @@ import type { EngineParts } from "./engine_parts.ts";
 import type { NodeCatalog } from "./node_catalog.ts";
 import { audit } from "../../engine/people/audit.ts";
 import type { Roster } from "../../../shared/ring/roster.ts";
+import { waitFor } from "../../../shared/peer/wait.ts";
+
+/** A node that has not synchronized this long after its start probably cannot reach its pool. */
+const firstSyncMsMax = 10_000;
+const syncPollMs = 50;
 
 /** The accounts over a node's catalog. */
 export function makeAccounts(
   { network, seat, log }: EngineParts,
   { own, catalog, sync }: NodeCatalog & { readonly own: OwnRecords },
 ): Accounts {
+  const deadline = performance.now() + firstSyncMsMax;
   return new Accounts({
     own,
     catalog,
     isInStep: () => sync.synced,
+    waitUntilInStep: async () => {
+      while (!sync.synced && performance.now() < deadline) await waitFor(syncPollMs);
+    },
     switchOn: () => network.features.use("accounts", new AbortController().signal),
     nodeName: seat.name,
     now: Date.now,

@@ -86,6 +86,8 @@ export interface AccountsOptions {
   readonly catalog: Pick<Catalog, "onChange" | "cleared">;
   /** Whether this node has compared its catalog with the others. */
   readonly isInStep: () => boolean;
+  /** Waits briefly for the first catalog comparison after a start. */
+  readonly waitUntilInStep?: () => Promise<void>;
   /** Resolves once every node checks rights. @throws as Features.use() */
   readonly switchOn: () => Promise<void>;
   readonly nodeName: string;
@@ -183,7 +185,10 @@ export class Accounts implements Visitors {
   async haveEnded(tokenSessions: readonly string[]): Promise<boolean> {
     // An admin must reach a node that finds no pool. So a login since its start works at once.
     const isNew = (id: string) => expiryOfSession(id) - sessionMs > this.#startedAt - 1_000;
-    if (!this.options.isInStep() && !tokenSessions.some(isNew)) {
+    const isUncertain = () => !this.options.isInStep() && !tokenSessions.some(isNew);
+    // An open dashboard reconnects as soon as its node restarts, and must not get the login form.
+    if (isUncertain()) await this.options.waitUntilInStep?.();
+    if (isUncertain()) {
       const text =
         "Cannot check this login yet: this node is still synchronizing with the pool. Log in again";
       throw new SkyringError("not_ready", text, { retriable: true, data: { needsLogin: true } });
