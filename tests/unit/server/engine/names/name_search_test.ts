@@ -76,6 +76,7 @@ Deno.test("findNames() ends after a bounded number of names and goes on from the
       return names.slice(from, from + limit);
     },
     index,
+    whenCached: (read: () => unknown) => read(),
     get: () => ({ value }),
   } as unknown as Parameters<typeof findNames>[0];
   const query = { prefix: "", words: [String(1e6 + searchNamesMax + 7)], limit: 10 };
