@@ -7,8 +7,8 @@
 
 import process from "node:process";
 
-/** How long a series must last before reads move to the main thread, and its longest pause. */
-export const streakLimits = { warmUpMs: 200, pauseMs: 50 } as const;
+/** Reads move to the main thread once a series has this duration or this many hits. */
+export const streakLimits = { warmUpMs: 200, warmUpHits: 128, pauseMs: 50 } as const;
 /** A read faster than this never counts as a cache miss, even if it went to an SSD. */
 const seekMs = 3;
 /**
@@ -28,6 +28,7 @@ export interface StreakOptions {
 export class CacheStreak {
   readonly #options: Required<StreakOptions>;
   #startedAt = 0;
+  #hits = 0;
   #lastAt = -Infinity;
   #diskReads = NaN;
 
@@ -37,7 +38,9 @@ export class CacheStreak {
 
   /** Whether the next read may run on the main thread. */
   get isActive(): boolean {
-    return this.#lastAt - this.#startedAt >= streakLimits.warmUpMs &&
+    const isWarm = this.#hits >= streakLimits.warmUpHits ||
+      this.#lastAt - this.#startedAt >= streakLimits.warmUpMs;
+    return isWarm &&
       this.#options.now() - this.#lastAt <= streakLimits.pauseMs && !this.#options.isStalled();
   }
 
@@ -48,7 +51,9 @@ export class CacheStreak {
     // Without disk activity, a slow read was only waiting for a processor.
     const isMiss = tookMs > stallMs ||
       tookMs > seekMs && (this.#diskReads = this.#options.diskReads()) !== readsBefore;
-    if (isMiss || now - tookMs - this.#lastAt > streakLimits.pauseMs) this.#startedAt = now;
+    if (isMiss || now - tookMs - this.#lastAt > streakLimits.pauseMs) {
+      [this.#startedAt, this.#hits] = [now, 0];
+    } else this.#hits++;
     this.#lastAt = now;
     return isMiss;
   }
