@@ -172,7 +172,7 @@ function neededZones({ members, layout, roster }: Survey): Problem[] {
     if (share === 0) return [];
     const what = share === 1 ? "nothing can" : `${percent(share)} of all files cannot`;
     const advice = zones.size < 3
-      ? "Start a node on a third machine."
+      ? "Start a node on a third machine, or in a third zone if you use --zone."
       : zone === ruling
       ? "Upgrade and start all nodes: the pool then stops depending on one machine."
       : "Run `skyring voters 3` to spread the voters across different machines.";

@@ -21,7 +21,7 @@ export interface CursorSigner {
 const signatureLength = 22;
 
 const reasons = {
-  scope: "it was issued for a different prefix, different permissions or another pool",
+  scope: "it is malformed, or was issued for another prefix, other permissions or another pool",
   history: "the changes since then are no longer recorded",
   node: "the node that issued it is offline",
 } as const;
