@@ -224,7 +224,10 @@ export class BlockDriver implements BlockExchange, TabExchange {
   roundTripMs(peer: NodeId): number {
     const { streams } = this.#options;
     // Report zero for a peer on this machine, whose round trip reflects load rather than distance.
-    return streams.firstHop?.(peer) === undefined ? 0 : streams.timing.distanceMs(peer);
+    if (streams.firstHop?.(peer) === undefined) return 0;
+    // Replies to small writes are too short to trigger a probe, so request one to stay current.
+    streams.timing.refresh(peer);
+    return streams.timing.distanceMs(peer);
   }
 
   stalledMs(peer: NodeId): number | undefined {
