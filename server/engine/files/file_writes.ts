@@ -86,6 +86,8 @@ export interface WritePorts
 /** What a write has once its blocks are stored. */
 interface Stored {
   readonly file: FileRecord;
+  /** The versions of a file that just left this name, if they were read while storing. */
+  readonly predecessors?: readonly ExpiringVersion[];
   readonly copies: { readonly least: number; readonly zones: number };
   /** The earlier versions that it brings from its old name. */
   readonly brought?: readonly ExpiringVersion[] | undefined;
@@ -385,7 +387,11 @@ function link(ports: WritePorts, source: Source, options: NameOptions): Promise<
     const form = await formFor(ports, { ...options, cid, like, entry });
     const { signal } = options;
     const linking = { cid, size: knownSize, replicas: form.replicas, need: form.need, signal };
-    const [, linked] = await allInOrder([source.prepare?.(), linkContent(ports, linking)]);
+    const [, linked, predecessors] = await allInOrder([
+      source.prepare?.(),
+      linkContent(ports, linking),
+      predecessorsOf(ports, options.name),
+    ]);
     const { size, need, blocks, chunkBytes, ...copies } = linked;
     const file: FileRecord = {
       cid,
@@ -402,7 +408,7 @@ function link(ports: WritePorts, source: Source, options: NameOptions): Promise<
       ...knownAttributes(options),
     };
     const restoresLabels = source.restoresLabels === true;
-    return { file, copies, brought, provenance, follows, origin, restoresLabels };
+    return { file, copies, brought, predecessors, provenance, follows, origin, restoresLabels };
   });
 }
 
@@ -463,6 +469,7 @@ async function decideName(
     file: content,
     copies,
     brought = [],
+    predecessors: prefetched,
     provenance = { kind: "new" },
     follows,
     restoresLabels,
@@ -471,7 +478,7 @@ async function decideName(
   options: NameOptions & { readonly sleptMs: number },
 ): Promise<PushResult> {
   const { name, condition, imported, inherits, by, signal } = options;
-  const predecessors = await predecessorsOf(ports, name);
+  const predecessors = prefetched ?? await predecessorsOf(ports, name);
   const settings = isImplied(content) ? {} : await ports.buckets.settingsFor(name, signal);
   await ports.histories.fold(name);
   // Time and id are those of the request, so that a repeated attempt writes the same.
