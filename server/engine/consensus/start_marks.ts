@@ -35,8 +35,13 @@ export function createStartMarks(
   database: Database,
   onFailed: (error: unknown) => void,
 ): StartMarks {
-  const find = (id: NodeId): SignedStart | undefined =>
-    database.readOne("SELECT starts, boot, signature FROM member_start WHERE id = ?", id);
+  // Memoized, so that a peer that reconnects during a disk stall does not block the node.
+  const find = (id: NodeId): SignedStart | undefined => {
+    const row = database.readMemoized<SignedStart & { readonly id: NodeId }>(
+      "SELECT id, starts, boot, signature FROM member_start",
+    ).find((each) => each.id === id);
+    return row && { starts: row.starts, boot: row.boot, signature: row.signature };
+  };
   return {
     last: find,
     note: (id, { starts, boot, signature }) => {

@@ -11,7 +11,7 @@ import { DatabaseSync } from "node:sqlite";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { CacheStreak, streakLimits } from "./cache_streak.ts";
 import type { Failure, Statement } from "./database_messages.ts";
-import { ReaderThreads } from "./reader_threads.ts";
+import { currentCacheEpoch, ReaderThreads } from "./reader_threads.ts";
 import { failureOf } from "./sqlite_failure.ts";
 import { bindable, cacheStatements } from "./sqlite_statement.ts";
 import type { SqlValue } from "./thread_memory.ts";
@@ -20,6 +20,8 @@ import type { SqlValue } from "./thread_memory.ts";
 const interruptionsMax = 24;
 /** The pages of about this many rows fit in the connection's private cache. */
 const rememberedRowsMax = 1_000;
+/** Pages that a thread has loaded are assumed to stay in the OS page cache for this long. */
+const recentLoadMs = 100;
 
 /** Thrown by an interrupted read. Code that treats read errors as damage must rethrow it. */
 export const readInterruption = new Error("The read will be repeated once its pages are cached");
@@ -41,6 +43,12 @@ interface Attempt {
   missing?: Statement | undefined;
 }
 
+/** When a thread loaded a query's pages, and the cache epoch of its last synchronous run. */
+interface CachedQuery {
+  readonly loadedAt: number;
+  readonly epoch: number;
+}
+
 /** Implements the reads of `Database`, which documents them. */
 export class DatabaseReader {
   readonly #options: ReaderOptions;
@@ -48,8 +56,8 @@ export class DatabaseReader {
   readonly #prepare: ReturnType<typeof cacheStatements>;
   readonly #threads: ReaderThreads;
   readonly #streak: CacheStreak;
-  /** Queries whose pages are in the connection's private cache, which every commit empties. */
-  readonly #remembered = { keys: new Set<string>(), rows: 0, commits: 0 };
+  /** Queries that ran since the last commit, which emptied the connection's private cache. */
+  readonly #remembered = { keys: new Map<string, CachedQuery>(), rows: 0, commits: 0 };
   readonly #lastRunAt = new Map<string, number>();
   #attempt: Attempt | undefined;
 
@@ -150,7 +158,11 @@ export class DatabaseReader {
       remembered.keys.clear();
       [remembered.rows, remembered.commits] = [0, commits];
     }
-    if (attempt.loaded?.has(key) || remembered.keys.has(key)) return void remembered.keys.add(key);
+    const [now, epoch] = [performance.now(), currentCacheEpoch()];
+    const known = attempt.loaded?.has(key) ? { loadedAt: now, epoch } : remembered.keys.get(key);
+    if (known !== undefined && (known.epoch === epoch || now - known.loadedAt < recentLoadMs)) {
+      return void remembered.keys.set(key, { loadedAt: known.loadedAt, epoch });
+    }
     attempt.missing ??= query;
     throw readInterruption;
   }

@@ -15,6 +15,8 @@ export interface ThreadQuery extends Statement {
 export interface ReaderRequest {
   readonly path: string;
   readonly queries: readonly ThreadQuery[];
+  /** A shared counter that changes whenever a thread empties SQLite's caches. */
+  readonly cacheEpoch: Int32Array;
 }
 
 /** The reply has one result for each query. */
@@ -25,13 +27,23 @@ let prepare: ReturnType<typeof cacheStatements> | undefined;
 
 if (typeof WorkerGlobalScope !== "undefined" && self instanceof WorkerGlobalScope) {
   const scope = self as DedicatedWorkerGlobalScope;
-  scope.onmessage = ({ data: { path, queries } }: MessageEvent<ReaderRequest>) => {
+  scope.onmessage = ({ data: { path, queries, cacheEpoch } }: MessageEvent<ReaderRequest>) => {
     const results = queries.map((query) => run(path, query));
     if (queries.length === 0) database?.close();
-    // Empty SQLite's private cache, so that the next preload really fills the OS page cache.
-    else database?.exec("PRAGMA shrink_memory");
+    else emptyCaches(cacheEpoch);
     scope.postMessage(results);
   };
+}
+
+/**
+ * Makes the next preload read the file, so that it fills the OS page cache. Deno builds SQLite with
+ * one page pool per process, so this empties the cache of every connection to every database.
+ */
+function emptyCaches(cacheEpoch: Int32Array): void {
+  Atomics.add(cacheEpoch, 0, 1);
+  database?.exec("PRAGMA shrink_memory");
+  // Pages that another thread read since the first increment may have been dropped too.
+  Atomics.add(cacheEpoch, 0, 1);
 }
 
 function run(path: string, { sql, params, returnsRows }: ThreadQuery): QueryResult {

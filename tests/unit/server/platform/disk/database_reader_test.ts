@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { openDatabase } from "../../../../../server/platform/disk/database.ts";
+import { waitFor } from "../../../../../shared/peer/wait.ts";
 import { until } from "../../../../e2e/until.ts";
 import { needing } from "../../../../gate/needs.ts";
 import { Drive, driveNeeds } from "../../../../lab/drive.ts";
@@ -56,6 +57,19 @@ Deno.test({
       drive.stall(30_000);
       assert.deepEqual([11, 15_000].map(sizeOf), [500, 500]);
       assert.ok(Date.now() < drive.state.stalledUntil, "a page was not preloaded");
+      drive.stall(0);
+
+      // A query on a reader thread also empties the main thread's SQLite cache.
+      const poll = () => database.whenCached(() => sizeOf(11));
+      await poll();
+      await database.readAsync("SELECT value FROM flag");
+      await waitFor(200);
+      await drive.evict();
+      drive.stall(30_000);
+      const polled = poll();
+      assert.ok(Date.now() < drive.state.stalledUntil, "a repeated query waited for the disk");
+      drive.stall(0);
+      assert.equal(await polled, 500);
     } finally {
       drive.stall(0);
       await database.stop();
