@@ -337,6 +337,7 @@ async function startLoops(parts: NodeParts): Promise<void> {
   });
   parts.sweeping.records = startRecordSweep({
     database,
+    isDiskFull: () => parts.disk.blocks.isDiskFull(),
     catalog,
     workers: afterCheck(workers, check),
     saved: await openSweepFile({ folder: parts.seat.lock.folder, ...runs }),

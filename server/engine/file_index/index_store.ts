@@ -128,7 +128,8 @@ export class IndexStore {
     const { tables } = this.#opened();
     if (!this.#adaptToFreeSpace()) return false;
     tables.run("UPDATE state SET fingerprint = ?1 WHERE fingerprint IS NOT ?1", fingerprint);
-    tables.exec("COMMIT; BEGIN");
+    tables.run("COMMIT"); // exec() would omit the error code that identifies a full quota
+    tables.exec("BEGIN");
     return true;
   }
 

@@ -37,6 +37,8 @@ import { readLastVote, trimVoteLog } from "./vote_log.ts";
 
 export interface RecordSweepOptions {
   readonly database: Database;
+  /** While this returns true, the vote log is not trimmed, since that takes space from deletes. */
+  readonly isDiskFull?: () => boolean;
   readonly catalog: Catalog;
   readonly workers: Pick<Workers, "start">;
   /** Whether operations can be decided now. */
@@ -136,7 +138,8 @@ export function startRecordSweep(options: RecordSweepOptions): RecordSweep {
     // This pass also saw the rows that an earlier one left open.
     state.ended = pass;
     await endQuiet(pass);
-    if (pass.lacked !== undefined && catalog.isSaved && catalog.cleared === pass.cleared) {
+    const mayTrim = catalog.isSaved && catalog.cleared === pass.cleared && !options.isDiskFull?.();
+    if (pass.lacked !== undefined && mayTrim) {
       const except = pass.lacked.map(({ key }) => key);
       await trimVoteLog(options.database, { through: pass.lastVote, except });
     }

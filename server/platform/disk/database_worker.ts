@@ -43,6 +43,7 @@ let unchecked = 0;
 let known: DatabaseSizes = { database: 0, wal: 0 };
 const texts: string[] = [];
 const statements = new Map<number, StatementSync>();
+let commitStatement: StatementSync | undefined;
 
 if (typeof WorkerGlobalScope !== "undefined" && self instanceof WorkerGlobalScope) {
   const scope = self as DedicatedWorkerGlobalScope;
@@ -127,7 +128,7 @@ function migrate(opened: DatabaseSync, { migrations, features }: Opening): void 
     if (additions !== undefined) opened.exec(additions);
     opened.prepare("INSERT OR REPLACE INTO schema_versions VALUES (?, ?)").run(name, steps.length);
   }
-  opened.exec("COMMIT");
+  commitTransaction(opened);
 }
 
 function commit(question: readonly SqlValue[]): Answer {
@@ -189,7 +190,7 @@ function commitWhatWorks(
       for (const { text, values } of transaction) statementOf(opened, text).run(...values);
     }
     isRunning = false;
-    opened.exec("COMMIT");
+    commitTransaction(opened);
     unexplained.commit = 0;
     return transactions.map(() => null);
   } catch (thrown) {
@@ -201,6 +202,11 @@ function commitWhatWorks(
   const half = Math.ceil(transactions.length / 2);
   return [transactions.slice(0, half), transactions.slice(half)]
     .flatMap((some) => commitWhatWorks(opened, some));
+}
+
+/** Only a prepared statement reports the error code that identifies a write refused by a quota. */
+function commitTransaction(opened: DatabaseSync): void {
+  (commitStatement ??= opened.prepare("COMMIT")).run();
 }
 
 function statementOf(opened: DatabaseSync, text: number): StatementSync {

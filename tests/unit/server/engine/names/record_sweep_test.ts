@@ -28,6 +28,7 @@ const node = asNodeId("n");
 const dayMs = 86_400_000;
 
 interface Sweep {
+  isDiskFull?: boolean;
   readonly database: Database;
   readonly rows: Map<string, Value>;
   /** Opens the catalog again, as a start does. */
@@ -81,6 +82,7 @@ async function withSweep(names: number, use: (sweep: Sweep) => Promise<void>): P
       catalog = opened;
       running = startRecordSweep({
         database,
+        isDiskFull: () => sweep.isDiskFull === true,
         catalog: opened,
         ...saved && { saved },
         ready: () => true,
@@ -395,7 +397,11 @@ Deno.test("the sweep trims the vote log to the registers that the catalog lacks"
     assert.equal(logged().length, 20);
     await sweep.pass(new Set(["f3"]));
     assert.deepEqual(logged(), [registerKey(keyOf("f3"))]);
+    sweep.isDiskFull = true;
     await sweep.pass();
+    await sweep.pass();
+    assert.equal(logged().length, 1, "the log is not trimmed on a full disk");
+    sweep.isDiskFull = false;
     await sweep.pass();
     assert.deepEqual(logged(), []);
   });

@@ -268,3 +268,21 @@ Deno.test("openDatabase() refuses or reads a damaged file, and says corrupt", ()
     // A zeroed first page is an empty database; every other fault shows.
     assert.ok(refused >= 3 * pages - 2, `${refused} of ${3 * pages} faults were noticed`);
   }));
+
+// SQLite reports a file size limit exactly as it reports a quota.
+Deno.test("write() survives a commit that the system refuses without ENOSPC", () =>
+  inFolder(async (folder) => {
+    const source = import.meta.resolve("../../../../../server/platform/disk/database.ts");
+    const options = JSON.stringify({ path: `${folder}/db`, migrations: [facts] });
+    const script = `
+      const database = await (await import("${source}")).openDatabase(${options});
+      Deno.addSignalListener("SIGXFSZ", () => {});
+      new Deno.Command("prlimit", { args: ["--fsize=2000000", "--pid=" + Deno.pid] }).outputSync();
+      for (const bytes of [900_000, 900_000, 900_000, 1]) {
+        const statement = { sql: "${insert}", params: [null, new Uint8Array(bytes), ""] };
+        console.log(await database.write([statement]).then(() => "ok", (error) => error.code));
+      }
+      Deno.exit();`;
+    const { stdout } = await new Deno.Command(Deno.execPath(), { args: ["eval", script] }).output();
+    assert.equal(new TextDecoder().decode(stdout), "ok\nok\nmetadata_full\nok\n");
+  }));
