@@ -5,7 +5,7 @@
 const dayMs = 86_400_000;
 /** 03:00 UTC. */
 const dailyOffsetMs = 3 * 3_600_000;
-/** How long the window stays open: several runs of each loop, yet few disks spin down sooner. */
+/** Long enough for each background task to run, and shorter than most spin-down timeouts. */
 export const maintenanceWindowMs = 300_000;
 
 /** The latest daily maintenance time at or before `wallMs`, in milliseconds since the epoch. */

@@ -421,7 +421,7 @@ function askMore(core: Core, operation: Operation, count: number): void {
   operation.unasked = unasked.slice(count);
 }
 
-/** Asks the others, and the silent ones again. @returns false if there is nobody to ask */
+/** Sends a read to the remaining voters, or retries silent ones. @returns false if none is sent */
 function askRest(core: Core, operation: Operation): boolean {
   const { phase, seen, deciders } = operation;
   if (phase !== "fast") return false;

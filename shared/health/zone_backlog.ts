@@ -12,7 +12,7 @@ const sampleEveryMs = 10_000;
 /** The time to catch up is extrapolated from at most this much history. */
 const recentMs = 10 * 60_000;
 
-/** The recent development of the backlog. */
+/** Whether the backlog is growing or shrinking. */
 export interface BacklogTrend {
   /** How fast it shrinks, after new uploads; 0 if it does not. */
   readonly shrinkBytesPerSecond: number;

@@ -41,7 +41,7 @@ export interface LevelQuery {
   readonly limit: number;
 }
 
-/** Some rows of a level, with the figures of all its pages. */
+/** One page of a folder listing, with totals for the whole folder. */
 export interface LevelPage extends FolderLevel {
   readonly folderCount: number;
   readonly fileCount: number;

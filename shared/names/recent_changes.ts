@@ -32,9 +32,9 @@ export interface RecentRename {
 
 /** Files are grouped by the clock hour in which they changed. */
 export const hourMs = 3_600_000;
-/** The changes on a page. */
+/** The maximum number of entries on the "Recent" page. */
 export const changesMax = 100;
-/** The files that one change lists by name. */
+/** The maximum number of file names shown in one entry. */
 export const namedMax = 3;
 
 /** Collects files in any order. */

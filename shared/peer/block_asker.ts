@@ -112,7 +112,7 @@ export class BlockAsker {
   constructor(stream: ByteStream, options: {
     readonly peer: NodeId;
     readonly windowBytes: number;
-    /** By default, that of a browser tab. */
+    /** Decides when a request times out. Defaults to the policy for browser tabs. */
     readonly deadline?: BlockDeadline | undefined;
     readonly startHash: StartHash;
     readonly checkShard?: CheckShard;

@@ -5,7 +5,7 @@ import { type App, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import { jsonResponse } from "../http/responses.ts";
 
-/** Adds the routes. @throws never */
+/** Adds the routes that report, check and rebuild the file index. @throws never */
 export function routeFileIndex(app: App, { fileIndex }: Services): void {
   route(app, "GET /api/index", {
     summary: "The state of this node's file index",

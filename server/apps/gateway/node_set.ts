@@ -82,7 +82,7 @@ interface Entry {
    * A distant node whose polls time out, but which is not yet gone. It is used as a last resort.
    */
   isLate: boolean;
-  /** The poll in progress. That of a distant node can span several rounds. */
+  /** The poll in progress. For a distant node, it can outlast several polling intervals. */
   polling: Promise<void> | undefined;
   silence: AbortController;
   leaving: AbortController;
@@ -135,7 +135,7 @@ export class NodeSet {
   readonly #stopping = new AbortController();
   #polling: Promise<void> = Promise.resolve();
   #timer: ReturnType<typeof setTimeout> | undefined;
-  /** The request for the node list whose result no round has used yet. */
+  /** The pending request for the node list, kept until a polling round uses its result. */
   #netmap: Promise<{ readonly learned: Map<string, string> | undefined }> | undefined;
   #turn = 0;
   readonly #earlyUntil = performance.now() + earlyMs;

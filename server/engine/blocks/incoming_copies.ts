@@ -4,7 +4,7 @@
 import { waitFor } from "../../../shared/peer/wait.ts";
 
 const pollMs = 20;
-/** Assumed to be in transit from a sender: this much time's worth of data, or two blocks. */
+/** While copies keep arriving, repair waits at least this long, and for this many more blocks. */
 const inTransitMs = 1_000;
 const inTransitBlocks = 2;
 const waitMsMax = 60_000;

@@ -14,7 +14,7 @@ import { blockBytesMax, KiB, MiB } from "../../../shared/base/limits.ts";
 
 /** The default part size of the aws CLI, so that a part needs only one turn. */
 const turnBytes = 8 * MiB;
-/** The size limit of the small-block class, just below the smallest shard of a large leaf. */
+/** Blocks up to this size skip the bulk queue. Every shard of a 1 MiB block is larger. */
 const smallBytesMax = 127 * KiB;
 /** What one byte costs in each class. A class's share of the connection is the inverse. */
 const byteCosts = { small: 1, bulk: 1, repair: 8 } as const;

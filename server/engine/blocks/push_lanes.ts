@@ -121,7 +121,7 @@ export class PushLanes {
     for (const lane of this.#lanes.values()) withdrawAll(lane);
   }
 
-  /** @returns whether the lane was excluded, and accepts copies again */
+  /** Resumes sending to a peer that was temporarily excluded. @returns whether it did */
   #reopen(lane: Lane): boolean {
     const isTemporary = lane.out !== undefined && lane.out !== "full" && lane.out !== "refused";
     if (!isTemporary || !this.#ports.ring.isUsable(lane.peer)) return false;

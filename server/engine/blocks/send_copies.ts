@@ -374,7 +374,7 @@ export class SentCopies {
     }
   }
 
-  /** Whether a block needs more copies. Once it has a quorum, those left to repair count too. */
+  /** Whether a block needs more copies. After a quorum, copies deferred to repair count too. */
   #isWeak(row: number, needed: number): boolean {
     const count = this.#ledger.countOf(row);
     if (count >= needed) return false;

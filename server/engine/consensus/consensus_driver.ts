@@ -147,7 +147,7 @@ export interface ConsensusDriver {
 }
 
 const opinionsMs = 1_000;
-/** Requests that may wait for their rows. More are dropped, and their senders retry. */
+/** The limit on peer requests waiting for a disk read. Senders retry those that are dropped. */
 const loadingMessagesMax = 4_096;
 /** What deciders answer to a proposer. */
 const replies: ReadonlySet<string> = new Set(["have", "promise", "accepted", "no", "arriving"]);

@@ -87,7 +87,7 @@ export class FileIndex {
     this.#scheduleCommit();
   }
 
-  /** Takes the file changes of a catalog commit, even if there are none. Never throws. */
+  /** Queues file changes. Call it for every catalog commit, even without any. Never throws. */
   record(changes: readonly IndexChange[]): void {
     this.#scheduleCommit();
     if (this.#isClosed || this.#session === undefined && this.#baseline === undefined) return;

@@ -45,7 +45,7 @@ type Newest = Pick<StoredFolder, "changed" | "author">;
 /** The pending folder changes of one index. */
 export class FolderTotals {
   readonly #tables: IndexTables;
-  /** A parent always precedes its children. */
+  /** Folders with unwritten changes, each parent before its children. */
   readonly #open = new Map<string, OpenFolder>();
 
   constructor(tables: IndexTables) {

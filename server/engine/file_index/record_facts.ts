@@ -1,4 +1,4 @@
-// What one file record contributes to the index. The index removes a record by deriving the same
+// Derives the facts that the index stores for a file. It removes a record by deriving the same
 // facts again and subtracting them, so they must depend only on the arguments.
 
 import { linksMaxOf } from "../../../shared/blocks/file_layout.ts";

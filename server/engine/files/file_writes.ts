@@ -91,7 +91,7 @@ interface Stored {
   readonly copies: { readonly least: number; readonly zones: number };
   /** The earlier versions that it brings from its old name. */
   readonly brought?: readonly ExpiringVersion[] | undefined;
-  /** By default the content is new. */
+  /** Whether the file is new (the default), renamed or restored. This determines its ID. */
   readonly provenance?: Provenance | undefined;
   /** The timestamp of the last change under a renamed file's old name. */
   readonly follows?: readonly number[] | undefined;

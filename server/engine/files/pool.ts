@@ -258,7 +258,7 @@ export interface TrashLevelQuery extends TrashPlace, Viewer {
 /** One page of the trash, last deleted first. */
 export interface TrashLevel {
   readonly rows: readonly TrashRow<DeletedFile>[];
-  /** The rows on all pages. */
+  /** The total number of rows in this trash folder, including those on other pages. */
   readonly rowCount: number;
   /** Why rows may be missing. */
   readonly gap: "indexing" | "stale" | "too many results" | undefined;

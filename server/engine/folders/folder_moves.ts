@@ -87,7 +87,7 @@ export interface MoveRequest extends TransferRequest {
 interface FolderMove extends Pair, Pick<MoveMarks, "ids"> {
   /** The id in both markers. */
   readonly id: string;
-  /** The start time. It is after earlier renames to the target, to tell their files from ours. */
+  /** The start time, later than all earlier renames to the target so their files look older. */
   readonly startedAt?: number;
   /** When an earlier request began this move, in ms since the epoch. */
   readonly resumesFrom: number | undefined;

@@ -15,7 +15,7 @@ interface JobAccess {
   renew(pass: Pass): Promise<void>;
 }
 
-/** Creates the access of a running job. Pages that share a refresh also share one confirmation. */
+/** Creates a job's view of the pool. Its permissions are rechecked once per catalog refresh. */
 export function jobAccess(
   run: BulkRun,
   { wholePool, portsOf }: {

@@ -13,7 +13,7 @@ export function selfOverlapOf({ from, to }: Pair): string {
   return from + from.slice(to.length);
 }
 
-/** The error for a move whose source has such a subfolder. */
+/** The error for an upward move in which a subfolder would get the source folder's name. */
 export function overlapError({ from, to }: Pair): SkyringError {
   const text = `Cannot move ${from} to ${to}: rename its subfolder ${
     selfOverlapOf({ from, to })
@@ -32,7 +32,7 @@ export async function hasOtherNames(pool: Pool, { from, to }: Pair): Promise<boo
 }
 
 /**
- * What else is in the target folder, which the moved permissions would expose.
+ * Describes the target folder's other contents, which the moved permissions would expose.
  * @throws {SkyringError}
  */
 export async function contentsAround(

@@ -74,7 +74,7 @@ export function expiryOf(id: string, record: Pick<LinkRecord, "expiresAt"> | und
   return record?.expiresAt ?? expiryOfId(id);
 }
 
-/** A short key for a file version, so 1,000 fit in a record. Without a CID, the keys' prefix. */
+/** A short search key for a file version. Without a CID, the prefix of all that file's keys. */
 export function versionKey(fileId: string, cid = ""): string {
   return fileId.slice(0, 12) + cid.slice(-6);
 }

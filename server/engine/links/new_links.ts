@@ -190,7 +190,7 @@ async function liveFolder(
   return { subject: kind, name: "", folder, files: 0, bytes: 0 };
 }
 
-/** Ids sort by initial expiry, so the expired links come first, among those that were extended. */
+/** Deletes expired links. IDs sort by initial expiry, so the scan must skip extended links. */
 async function removeExpired({ own, now }: LinkPorts): Promise<void> {
   for (const { folder } of [linkRecords, linkLists]) {
     let after: string | undefined;

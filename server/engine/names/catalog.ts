@@ -79,7 +79,7 @@ export interface CatalogOptions {
   readonly now: () => number;
   /** Without it, each start reads all rows. */
   readonly summaryFile?: SummaryFile;
-  /** Without it, the file index is built in memory when it is first used. */
+  /** Where the file index is stored. By default, it is built in memory on first use. */
   readonly indexFile?: IndexFile;
   /** Called when audit() finds that the rows differ, before the counts follow them. */
   readonly onRowsDiffer?: () => Promise<void> | void;
@@ -214,7 +214,7 @@ export class Catalog implements CatalogView {
     return this.#options.database.preload(keys, (key) => this.getAny(key));
   }
 
-  /** The same for any reads of this catalog; see Database.preload(). */
+  /** Loads the pages that `read` needs for each item, without blocking the main thread. */
   preloadEach<Item>(
     items: Iterable<Item>,
     read: (item: Item) => unknown,

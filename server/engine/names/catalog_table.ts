@@ -261,7 +261,7 @@ export function readAfter(database: Tables, { after, limit, within }: KeyPage): 
     after?.kind ?? "",
     after?.name ?? "",
     within?.kind ?? beyondPrefix(""),
-    // Unlike a listing, a scan must also find the names that continue with U+10FFFF.
+    // The upper bound repeats U+10FFFF, so that it exceeds even names made of that character.
     (within?.prefix ?? "") + beyondPrefix("").repeat(nameBytesMax / 4),
     limit,
   );

@@ -151,7 +151,7 @@ export class OwnRecords {
     return index;
   }
 
-  /** The same index without any waiting or checks, for readers such as the health report. */
+  /** Like index(), but synchronous: it skips the readiness check and omits corrupt records. */
   localIndex<Value extends Fields>(kind: OwnKind<Value>): RecordIndex<Value> {
     const index = this.#indexes.get(kind) ?? new RecordIndex(this.#ports.catalog, kind);
     this.#indexes.set(kind, index);

@@ -49,7 +49,7 @@ export interface SnapshotOptions extends SnapshotSource {
 const snapshotsKept = 3;
 const everyMs = 2_000;
 const [pauseMsMin, pauseMsMax] = [60_000, 24 * 3_600_000];
-/** A snapshot with at most this interval is taken early, before the disk spins down. */
+/** If the snapshot interval is at most this, an idle node takes one before its disk spins down. */
 const earlyPauseMsMax = 3_600_000;
 /** The pause grows with the database, so that snapshots write no more than this on average. */
 const bytesPerMs = 10;

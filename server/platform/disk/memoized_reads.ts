@@ -1,5 +1,5 @@
 // Keeps the results of frequently polled queries in memory. Every commit empties SQLite's own
-// cache, so a poll would otherwise read the file, and could block on a disk that nobody else needs.
+// cache, so a poll would otherwise read the file, and could block while an idle disk spins up.
 //
 // Invariant: a result is used only while no write that names its table is in progress. It is
 // therefore exactly what the database would return, provided that no trigger changes the table.

@@ -20,7 +20,7 @@ export class ReadAhead {
     this.#path = path;
   }
 
-  /** Reads the whole file, unless it is larger than `bytesMax`. */
+  /** Reads the whole file, unless it exceeds `bytesMax`. Errors are left to the real reads. */
   load(bytesMax = Infinity): Promise<void> {
     return this.#loading ??= this.#read(bytesMax).catch(() => undefined).finally(() => {
       this.#loading = undefined;

@@ -14,7 +14,7 @@ import { within } from "../work/until_aborted.ts";
 import type { StreamPort } from "./stream_port.ts";
 import { unlessStalled } from "./timing_driver.ts";
 
-/** Opening a stream fails if the peer stalls, or after a limit that no working connection needs. */
+/** Timeouts for opening a stream: without any data from the peer, and in total. */
 const openLimits = { stallMs: 10_000, msMax: 90_000 } as const;
 /** Behind a router TLS never comes, and a vote must not wait long for that. */
 const tlsWaitMsDefault = 50;

@@ -102,7 +102,7 @@ export interface LinkToDeleted {
   readonly fileId?: string | undefined;
 }
 
-/** Says that such a link is still active, and offers to revoke it. */
+/** Warns that a link to a deleted file is still active, and offers to revoke it. */
 export function StillLinked({ id, names, fileId }: LinkToDeleted) {
   const state = fileId ? "will work again if the file is restored" : "still works";
   return (

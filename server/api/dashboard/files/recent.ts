@@ -1,5 +1,5 @@
-// "Recent". It follows from the current files, the trash and the rename records, so it needs no log
-// of its own.
+// The "Recent" page. It is derived from the current files, the trash and the rename records, so it
+// needs no log of its own.
 
 import { newestFirst } from "../../../../shared/names/recent_changes.ts";
 import { RecentPage, RecentPart, type RecentView } from "../../../../web/pages/files/recent.tsx";

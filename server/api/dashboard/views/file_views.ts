@@ -158,7 +158,7 @@ export function createFileViews(services: Services, views: Views): FileViews {
         pool.stat(name),
         pool.kept.list({ prefix: name, isExact: true, limit: keptRowsMax }),
         pool.versions(name),
-        readEarly().catch(() => undefined),
+        readEarly().catch(() => undefined), // a failed prefetch is repeated below, and then throws
       ]);
       const { start, rows, content } = early?.cid === file.cid ? early : await readDetails(file);
       const kept = items.flatMap((item) => item.kind === "version" ? rowOf(item.version) : []);

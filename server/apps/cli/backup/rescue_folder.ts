@@ -65,7 +65,7 @@ export async function writeItem(
   }
 }
 
-/** A rescued file gets its original date, so another date suggests that the user has saved it. */
+/** Whether the user may have edited a rescued file: its mtime differs from the original's. */
 function mayBeEdited({ isFile, size, mtime }: Deno.FileInfo, item: RescuedItem): boolean {
   if (!isFile || size === 0 || item.mtime === undefined) return false;
   return Math.abs((mtime?.getTime() ?? 0) - item.mtime) > fatTickMs;

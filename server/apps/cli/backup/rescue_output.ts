@@ -15,7 +15,7 @@ const unflushedMax = 4_096;
 
 /** A folder that is being filled. Its methods throw system errors, and `disk_failed`. */
 export interface RescueOutput {
-  /** Writes one item. @returns its path below the folder */
+  /** Writes one rescued file, link or folder. @returns its path within the output folder */
   write(content: ItemContent): Promise<string>;
   /** Makes all written files durable, and marks the rescue as finished. */
   finish(): Promise<void>;

@@ -32,7 +32,7 @@ export interface ReaderOptions {
   readonly allocate?: ((bytes: number) => Uint8Array<ArrayBuffer>) | undefined;
 }
 
-/** A shared file descriptor. The list of open files counts as one of its users. */
+/** A reference-counted file descriptor. The cache of open files holds one reference. */
 interface OpenFile {
   readonly opening: Promise<number>;
   descriptor?: number;

@@ -244,7 +244,7 @@ export class SegmentWriter {
     return start;
   }
 
-  /** More blocks for an open group. Only blocks of large files are kept waiting for later ones. */
+  /** The next blocks of a group commit. Only large blocks delay the fsync to wait for more. */
   async #nextBatch(last: readonly Waiting[], groupBytes: number): Promise<Waiting[]> {
     const waitMs = this.#arrivedAt + openGroupMsMax.silence - performance.now();
     if (!last.some(({ block }) => isLarge(block))) return [];
