@@ -19,6 +19,7 @@ Deno.test({
       body: JSON.stringify({ quota: 2 ** 20 }),
     });
     await node.stop();
+    assert.equal(Number(Deno.statSync(`${node.folder}/index.db`).mode) & 0o077, 0);
     await Deno.remove(`${node.folder}/index.db`);
     await node.start();
     await pool.formed();

@@ -96,7 +96,8 @@ export class FileIndex {
     // Invalidate cached results, since catalog listeners are not notified of expired tombstones.
     if (changes.some((change) => typeof change === "string")) this.#generation++;
     for (const change of changes) this.#pending.push(change);
-    if (this.#pending.length >= batchChanges) this.#flush(this.#session ?? this.#open());
+    const isDue = this.#pending.length >= batchChanges || this.#backlogBytes >= backlogBytesMax / 4;
+    if (isDue) this.#flush(this.#session ?? this.#open());
   }
 
   /** Starts a new comparison, because the catalog has changed in unreported ways. Never throws. */

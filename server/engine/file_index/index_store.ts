@@ -18,6 +18,7 @@ import { type Cutoffs, type IndexChange, IndexWriter } from "./index_writer.ts";
 import { nameQueries } from "./name_queries.ts";
 import type { IndexedRecord } from "./record_facts.ts";
 import { trashQueries } from "./trash_queries.ts";
+import { isDiskFull } from "../../platform/disk/disk_errors.ts";
 
 /** The names from `from` up to, but excluding, `to`. */
 export interface NameRange {
@@ -86,6 +87,10 @@ export class IndexStore {
     }
     let tables: IndexTables;
     try {
+      // The index has every file name and CID, so other users of the machine must not read it.
+      if (path !== undefined) {
+        Deno.openSync(path, { write: true, create: true, mode: 0o600 }).close();
+      }
       tables = new IndexTables(path ?? ":memory:");
     } catch (thrown) {
       // The damaged file was just deleted, so a failure now means that no file can be created.
@@ -164,5 +169,5 @@ function readMarks(tables: IndexTables, { from, to }: NameRange): string {
 }
 
 function isFull(thrown: unknown): boolean {
-  return failureOf(thrown).kind === "full" || isFailedWrite(thrown);
+  return failureOf(thrown).kind === "full" || isFailedWrite(thrown) || isDiskFull(thrown);
 }

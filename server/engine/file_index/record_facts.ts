@@ -7,7 +7,7 @@ import { fileIdOf } from "../../../shared/files/file_ids.ts";
 import { contentAuthorOf } from "../../../shared/files/file_record.ts";
 import { deletedVersionOf } from "../../../shared/files/file_versions.ts";
 import { retainedFrom } from "../../../shared/files/linked_versions.ts";
-import { isOwnName } from "../../../shared/names/own_names.ts";
+import { isOwnName, isOwnRecord } from "../../../shared/names/own_names.ts";
 import { isFinderFile } from "../../../shared/files/file_kind.ts";
 import { folderPart, kinds, type Tree, trees } from "./index_tables.ts";
 
@@ -64,7 +64,8 @@ export function factsOf(record: IndexedRecord, cutoff: number): RecordFacts {
   const entry = decodeEntry({ body, deleted: deleted === 1, stamp: [stamp, 0] });
   const { current, expiring, objectVersions } = entry;
   const keys: string[] = expiring.map(({ cid }) => cid);
-  if (current) keys.push(current.cid);
+  // Internal records are empty files, and a lookup of that CID must not return them all.
+  if (current && (current.size > 0 || !isOwnRecord(name))) keys.push(current.cid);
   if (current && !isOwnName(name)) keys.push(fileIdOf(name, current, stamp));
   if (current && current.blocks > linksMaxOf(current.chunkBytes)) keys.push(deepFilesKey);
   for (const item of objectVersions) {
