@@ -6,7 +6,8 @@ import { attachedWithin } from "../../../shared/folders/attachment.ts";
 import type { RenameFacts } from "../../../shared/folders/rename_plan.ts";
 import type { Pair } from "../bulk/work.ts";
 import type { Pool } from "../files/pool.ts";
-import { filePages } from "../files/pool_reads.ts";
+import { entryPages } from "../files/pool_reads.ts";
+import { assert } from "../../../shared/base/assert.ts";
 
 /** The subfolder that would get the source's own name. The job would then move it a second time. */
 export function selfOverlapOf({ from, to }: Pair): string {
@@ -23,10 +24,15 @@ export function overlapError({ from, to }: Pair): SkyringError {
 
 /** Whether the target contains anything but the source and the markers of its parents. */
 export async function hasOtherNames(pool: Pool, { from, to }: Pair): Promise<boolean> {
-  const isOther = ({ name }: { readonly name: string }) =>
-    !name.startsWith(from) && !(name.endsWith("/") && from.startsWith(name));
-  for await (const page of filePages(pool, { prefix: to, fresh: true })) {
-    if (page.some(isOther)) return true;
+  assert(from.startsWith(to) && from.endsWith("/"), "the source is a folder inside the target");
+  // Listing one level at a time skips the source's own files, however many there are.
+  for (let prefix = to; prefix !== from;) {
+    const child = from.slice(0, from.indexOf("/", prefix.length) + 1);
+    for await (const page of entryPages(pool, { prefix, delimiter: "/", fresh: prefix === to })) {
+      const names = page.map((entry) => entry.kind === "file" ? entry.info.name : entry.prefix);
+      if (names.some((name) => name !== prefix && name !== child)) return true;
+    }
+    prefix = child;
   }
   return false;
 }

@@ -277,7 +277,7 @@ async function withCurrentName(
   { files }: LinkPorts,
   { caller, link }: LinkOwner & { readonly link: ListedLink },
 ): Promise<ListedLink> {
-  const names = link.fileId === undefined ? [] : await files.namesOf(link.fileId);
+  const names = link.fileId === undefined ? [] : await files.namesOf(link.fileId, link.names[0]);
   const name = names.find((one) => may(caller, "read", one));
   if (name !== undefined) return { ...link, names: [name] };
   // The owner of the file's former folder must not get a URL that reads it in its new place.

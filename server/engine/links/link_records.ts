@@ -143,7 +143,7 @@ export interface MakerRights {
 /** Finds and retains the files of links, regardless of permissions (linked_files.ts). */
 export interface LinkedFiles {
   /** The names that have a file ID in this node's catalog: two during a rename. */
-  namesOf(fileId: string): Promise<string[]>;
+  namesOf(fileId: string, likelyName?: string): Promise<string[]>;
   /** The ID of a name's current or deleted file. */
   idOf(name: string): string | undefined;
   /** Updates how long versions are kept for a link. New links omit `old`, revoked ones `new`. */

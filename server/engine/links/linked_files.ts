@@ -34,7 +34,13 @@ export function createLinkedFiles(ports: PoolPorts): LinkedFiles {
   };
   return {
     idOf,
-    namesOf: async (fileId) => (await namesWith(fileId)).filter((name) => idOf(name) === fileId),
+    async namesOf(fileId, likelyName = "") {
+      // A file that has not moved is found without the index, which may be rebuilding.
+      const isThere = () =>
+        entryOf(likelyName).current !== undefined && idOf(likelyName) === fileId;
+      if (likelyName !== "" && await catalog.whenCached(isThere)) return [likelyName];
+      return (await namesWith(fileId)).filter((name) => idOf(name) === fileId);
+    },
     async updateRetention(cids, expiry) {
       await ports.freshCatalog();
       const isAffected = ({ cid, linkedUntil = 0 }: ExpiringVersion) =>

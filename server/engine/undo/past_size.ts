@@ -5,6 +5,7 @@ import { seesAllVersions, visibleVersions } from "../../../shared/files/moved_tr
 import { scanCatalog } from "../names/catalog_scan.ts";
 import type { PastPorts } from "./past_folder.ts";
 import { cutoffsOf } from "../files/past_files.ts";
+import { retainedFrom } from "../../../shared/files/linked_versions.ts";
 
 /** The past of a folder in figures. */
 export interface PastSize {
@@ -45,7 +46,7 @@ export async function countPast(
   for await (const page of scanCatalog(ports, { kind: "file", prefix: folder, signal })) {
     for (const { key: { name }, value } of page) {
       const { length } = visibleVersions(decodeEntry(value), { name, lineage, mayRead })
-        .filter(({ replacedAt }) => replacedAt > since);
+        .filter((version) => retainedFrom(version) > since);
       const deleted = value.deleted ? Math.min(1, length) : 0;
       size.deleted += deleted;
       size.versions += length - deleted;

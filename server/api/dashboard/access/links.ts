@@ -47,7 +47,10 @@ export function routeLinkPage(app: App, ui: Ui): void {
     const kind = linkKinds.find((one) => one === fields.get("kind")) ?? "files";
     const typed = (fields.get("name") ?? "").trim().replace(/^\/+/, "");
     const isFile = kind !== "upload" && !typed.endsWith("/") &&
-      (await services.pool.find([typed])).items.length > 0;
+      (await services.pool.find([typed])).items.length > 0 &&
+      // As in `share --follow`, a folder takes precedence over a file with the same name.
+      (kind === "files" ||
+        (await services.pool.entries({ prefix: `${typed}/`, limit: 1 })).items.length === 0);
     const names = [isFile ? typed : typed.replace(/\/?$/, "/")];
     const size = { name: "size", min: 1, max: 1e15 };
     const bytesMax = kind === "upload" ? queryInteger(fields.get("size") ?? "", size) : undefined;
