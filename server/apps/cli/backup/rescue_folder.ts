@@ -50,7 +50,7 @@ export async function writeItem(
   const part = join(folder, partFileName);
   const put: Put = (path) => {
     const present = infoAt(path);
-    const isReplaced = present && leftovers?.delete(path) && !mayBeEdited(present, item);
+    const isReplaced = present && !mayBeEdited(present, item) && leftovers?.delete(path);
     if (present === undefined || isReplaced) Deno.renameSync(part, path);
     else if (!present.isDirectory || kind !== "folder") throw new Deno.errors.AlreadyExists(path);
   };
@@ -65,9 +65,10 @@ export async function writeItem(
   }
 }
 
-/** Whether the user may have edited a rescued file: its mtime differs from the original's. */
+/** Whether a user may have saved a rescued file: its date differs, or its size if it has none. */
 function mayBeEdited({ isFile, size, mtime }: Deno.FileInfo, item: RescuedItem): boolean {
-  if (!isFile || size === 0 || item.mtime === undefined) return false;
+  if (!isFile || size === 0) return false;
+  if (item.mtime === undefined) return size !== item.size;
   return Math.abs((mtime?.getTime() ?? 0) - item.mtime) > fatTickMs;
 }
 

@@ -17,8 +17,8 @@ const unflushedMax = 4_096;
 export interface RescueOutput {
   /** Writes one rescued file, link or folder. @returns its path within the output folder */
   write(content: ItemContent): Promise<string>;
-  /** Makes all written files durable, and marks the rescue as finished. */
-  finish(): Promise<void>;
+  /** Makes all files durable and ends the rescue. @returns the number of unverified files */
+  finish(): Promise<number>;
 }
 
 /** Whether a folder is missing, empty, or the output of an interrupted run of this command. */
@@ -46,10 +46,11 @@ export async function openOutput(command: Command, folder: string): Promise<Resc
       await flushFiles(unflushed);
       await Deno.remove(marker);
       await flushNames([marker]);
-      if (leftovers.size === 0) return;
+      if (leftovers.size === 0) return 0;
       command.terminal.warn(
         `not verified, because this run did not write them: ${someOf([...leftovers])}`,
       );
+      return leftovers.size;
     },
   };
 }

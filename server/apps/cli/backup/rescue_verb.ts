@@ -154,7 +154,7 @@ async function saveAll(
       if (isLine && terminal.errorIsTerminal) terminal.complain("\r\x1b[K");
       tally.add(outcome, isLine);
     }
-    await output?.finish();
+    tally.unverified = await output?.finish() ?? 0;
   } finally {
     progress.end();
   }
@@ -274,6 +274,8 @@ async function save(
 
 /** Counts the outcomes, and tells them. */
 class Tally {
+  /** The number of files from an interrupted run that this run did not rewrite. */
+  unverified = 0;
   /** The first few reasons why files are missing. */
   readonly reasons = new Set<string>();
   readonly #terminal: Command["terminal"];
@@ -335,7 +337,7 @@ class Tally {
       );
     }
     if (badCopies > 0) terminal.warn(`passed over ${formatCount(badCopies, "damaged block")}`);
-    if (missing === 0) return exitCodes.done;
+    if (missing === 0) return this.unverified > 0 ? exitCodes.notEnough : exitCodes.done;
     terminal.warn(`${formatCount(missing, "file")} cannot be rescued ${advice}`);
     return exitCodes.notEnough;
   }

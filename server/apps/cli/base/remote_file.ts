@@ -92,7 +92,8 @@ export async function filesBelow(
   throw new CliFailure(exitCodes.notFound, `Cannot find folder ${bare}/: ${state}`);
 }
 
-function incompleteListing(folder: string): SkyringError {
+/** The error for a listing that the node marked as stale. */
+export function incompleteListing(folder: string): SkyringError {
   const text = `Cannot list all files in ${folder}: ${fewNodes}`;
   return new SkyringError("no_quorum", text, { retriable: true });
 }

@@ -43,7 +43,11 @@ export function createStateFlusher(root: string, { common }: SyncState): () => P
       flushesAtOnce,
       (entry) => flushContents(pathsOf([entry], pathOf)).catch(markUnflushed([entry])),
     );
-    await flushNames(pathsOf([...changed, ...removed], pathOf)).catch(markUnflushed(changed));
+    await flushNames(pathsOf([...changed, ...removed], pathOf)).catch((error) => {
+      markUnflushed(changed)(error);
+      // A deleted file may reappear after a power failure, and must not then look new.
+      for (const [name, file] of removed) common.set(name, file);
+    });
     durable = new Map(common);
     if (errors.length > 0) throw errors[0];
   };

@@ -16,7 +16,13 @@ import { copyFolder } from "./folder_copy.ts";
 import { holeWords, newHoles, pastFolderHint, pastFolderOf } from "../base/past_folder.ts";
 import { warnOfStayed, withJobProgress } from "../base/job_progress.ts";
 import type { JobProgress } from "../../../../web/client/operations.ts";
-import { checkedName, checkedNewName, olderVersion, statFile } from "../base/remote_file.ts";
+import {
+  checkedName,
+  checkedNewName,
+  incompleteListing,
+  olderVersion,
+  statFile,
+} from "../base/remote_file.ts";
 import { type Terminal, timeText } from "../base/terminal.ts";
 
 /** The verb `ls`. */
@@ -70,15 +76,15 @@ async function ls(command: Command): Promise<void> {
     throw new CliFailure(exitCodes.failed, `Cannot list all files: ${gap}`);
   }
   terminal.table(rows, { items: files, next: null });
-  if (files.length === 0 && prefix !== "") {
+  if (files.length === 0 && prefix !== "" && !doubts.stale) {
     terminal.remark(`no name begins with ${prefix}${pastFolderHint(prefix)}`);
   }
   tellDoubts(terminal, doubts);
 }
 
-/** Says what a node does not know yet after its start, so that nobody takes it for a loss. */
+/** Reports unknown copy counts. @throws {SkyringError} no_quorum if files may be missing */
 function tellDoubts(terminal: Terminal, { stale, copiesUnknown }: Doubts): void {
-  if (stale) terminal.remark("this node is still loading the file list: some files may be missing");
+  if (stale) throw incompleteListing("the pool");
   if (copiesUnknown) {
     terminal.remark(
       "this node has not heard from all other nodes yet: copy counts are unknown",

@@ -185,8 +185,9 @@ async function warnOfLinks({ client, terminal }: Command, names: readonly string
       }
     }
   } catch (error) {
-    // Ignore a failed link lookup: restricted keys and nodes before 0.7.0 do not support it.
     if (!(error instanceof SkyringError)) throw error;
+    // Restricted keys and nodes before 0.7.0 always refuse the lookup, which needs no warning.
+    if (error.retriable) terminal.warn(`cannot check for links to these files: ${error.message}`);
   }
   for (const { id, names, follow } of links.values()) {
     const state = follow ? "will work again if the file is restored" : "still works";

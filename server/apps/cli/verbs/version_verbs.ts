@@ -23,7 +23,7 @@ import {
 import { startProgress } from "../base/progress.ts";
 import { agrees, someOf } from "../base/question.ts";
 import { readTime, timeOf } from "../base/read_time.ts";
-import { checkedName } from "../base/remote_file.ts";
+import { checkedName, incompleteListing } from "../base/remote_file.ts";
 import { timeText } from "../base/terminal.ts";
 import { pastFolderOf } from "../base/past_folder.ts";
 import { restoreFolder } from "./undo_verbs.ts";
@@ -191,8 +191,9 @@ async function trash(command: Command): Promise<ExitCode | void> {
     const isFile = folder !== "" && !await hasDeleted(client, folder);
     return isFile ? await restore(command) : await restoreBelow(command, folder);
   }
+  let isStale = false;
   const onDoubts = ({ stale }: { readonly stale: boolean }): void => {
-    if (stale) terminal.warn("some nodes are not responding, so this list may be incomplete");
+    isStale ||= stale;
   };
   const deleted = await Array.fromAsync(client.files.trash.list(folder, { onDoubts }));
   const rows = deleted.map((file) => [
@@ -203,6 +204,7 @@ async function trash(command: Command): Promise<ExitCode | void> {
   ]);
   if (rows.length > 0) rows.unshift(["size", "deleted", "expires", "name"]);
   terminal.table(rows, { items: deleted });
+  if (isStale) throw incompleteListing("the trash");
   if (deleted.length === 0) terminal.remark("the trash is empty");
 }
 

@@ -33,12 +33,12 @@ Deno.test("a repeated rescue rewrites torn files, keeps edited ones and lists th
   const second = await openOutput(commandFor("disk"), folder);
   await second.write(content("torn"));
   const copy = await second.write(content("edited"));
-  await second.finish();
+  assert.equal(await second.finish(), 2);
   assert.deepEqual(textsOf(folder), {
     torn: "good",
     edited: "mine",
     unreadable: "good",
     [copy]: "good",
   });
-  assert.match(warnings.join(), /^not verified.*unreadable$/);
+  assert.match(warnings.join(), /^not verified(?=.*unreadable)(?=.*edited)(?!.*torn)/);
 });
