@@ -162,3 +162,14 @@ Deno.test("a followed file is marked in its new folder, and its former owner get
     await carl(`DELETE /api/links/${id}`);
     assert.ok(marked > await rows());
   }));
+
+Deno.test("a link to an unmoved file works without the index, and is found by its folder", () =>
+  withOffice(async (office) => {
+    const { bob, ports } = office;
+    await put(bob, { "bob/a/doc": "first" });
+    const link = await office.link(bob, { names: ["bob/a/doc"], follow: true });
+    const { json } = await bob("POST /api/links/find", { body: { names: ["bob/a/"] } });
+    assert.deepEqual(json.items.map(({ id }) => id), [link.id]);
+    ports.catalog.index.readComplete = () => Promise.reject(new Error("the index is rebuilding"));
+    assert.equal(await visit(office, link), "first");
+  }));

@@ -99,6 +99,7 @@ export async function linksToFiles(
 ): Promise<ListedLink[]> {
   const index = await ports.own.index(linkRecords);
   const records = names.filter((name) => may(caller, "read", name)).flatMap((name) => {
+    if (name.endsWith("/")) return [...index.below(linkKeys.pick + name)];
     const fileId = ports.files.idOf(name);
     const unkeyed = index.at(linkKeys.pick + name).filter(({ value }) =>
       !value.versions && !value.fileId
