@@ -13,7 +13,7 @@ import type { Command } from "./command.ts";
 /** The warning for a single file that may have a newer version. */
 export const olderVersion = "too few voters responded, so this may be an older version";
 
-const fewNodes = "this node is still loading the file list; try again soon";
+const fewNodes = "too few nodes respond, or this node is still loading the file list; try again";
 
 /** The name of a file, as it was written. @throws {CliFailure} usage */
 export function checkedName(name: string): string {
