@@ -38,3 +38,8 @@ export function conflictName(name: string, { machine, day, number }: ConflictPla
   while (stem.length > 1 && fromString(whole(), "utf8").length > segmentBytesMax) stem.pop();
   return segments.with(-1, whole()).join("/");
 }
+
+/** Whether the last segment of a name is that of a conflict copy. */
+export function isConflictName(name: string): boolean {
+  return / \(conflict (on \S+ )?\d{4}-\d\d-\d\d( \d+)?\)[^/]*\/?$/.test(name);
+}

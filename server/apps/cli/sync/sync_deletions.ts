@@ -19,11 +19,12 @@ import { CliFailure, exitCodes } from "../base/cli_failure.ts";
 import type { Command } from "../base/command.ts";
 import { confirms, someOf } from "../base/question.ts";
 import type { RestoreGuard } from "./sync_restores.ts";
+import type { Questions } from "./sync_host.ts";
 import type { SyncState } from "./sync_state.ts";
 
 interface Guarded {
   readonly command: Command;
-  readonly session: { readonly folder: string; readonly declined: Set<string> };
+  readonly session: { readonly folder: string; readonly questions: Questions };
   readonly state: SyncState;
   readonly restores: RestoreGuard;
 }
@@ -35,11 +36,20 @@ interface Consent {
   readonly refusal?: CliFailure;
 }
 
-/** An emptied folder may be a mistake, so the user must confirm before `sync` deletes files. */
+const suspiciousNamesMax = 5;
+const choices = [
+  { value: "restore", label: "Restore the files" },
+  { value: "delete", label: "Delete them everywhere" },
+];
+
+/**
+ * An emptied folder may be a mistake, so the user must confirm before `sync` deletes files.
+ * @returns undefined if the answer has changed the state, which requires a new plan
+ */
 export async function withConsent(
   { command, session, state, restores }: Guarded,
   steps: readonly Step[],
-): Promise<Consent> {
+): Promise<Consent | undefined> {
   const { flags } = command.args;
   const doubted = steps.filter((step) => !restores.explains(step));
   const mass = massDeletion(doubted, { ...state, now: Date.now() });
@@ -53,15 +63,29 @@ export async function withConsent(
   const waiting = new Set(replacementsOf(steps, { gone, common: state.common }));
   const isFromPool = gone.some(({ deed }) => deed === "delete here");
   const renamed = gone.filter(({ deed }) => deed === "move edited");
-  const warning = deletionWarning({ isFromPool, similar: waiting.size + renamed.length });
+  const suspects = [...waiting, ...renamed].map(({ name }) => name);
+  const warning = deletionWarning({ isFromPool, similar: suspects.length });
   const what = deletionWords(mass, session.folder);
-  const question = `${what}${warning}. Delete them on the other side, too?`;
-  state.wereRefused = !flags.has("force") && !await confirms(command, question, session.declined);
-  if (!state.wereRefused) {
-    state.windows = [];
-    return { allowed: steps, losses: [] };
+  const prompt = `${what}${warning}. Delete them on the other side, too?`;
+  const answer = flags.has("force") ? "delete" : await session.questions.ask(
+    {
+      kind: "deletion",
+      text: what + warning,
+      names: gone.map((step) => `${step.deed} ${oldNameOf(step)}`),
+      choices,
+      suspicious: suspects.length,
+      suspiciousNames: suspects.slice(0, suspiciousNamesMax),
+    },
+    async () => await confirms(command, prompt, session.questions.declined) ? "delete" : undefined,
+  );
+  state.wereRefused = answer === undefined;
+  if (answer !== undefined) state.windows = [];
+  if (answer === "delete") return { allowed: steps, losses: [] };
+  if (answer === "restore") {
+    return void gone.forEach((step) => state.common.delete(oldNameOf(step)));
   }
-  const message = `${what}; --force deletes them on the other side, too, and --reset restores them`;
+  const advice = suspects.length > 0 ? "" : ", and --reset restores them";
+  const message = `${what}; --force deletes them on the other side, too${advice}`;
   return {
     allowed: withoutDeletions(steps, gone).filter((step) => !waiting.has(step)),
     losses: [],

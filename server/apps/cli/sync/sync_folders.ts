@@ -28,6 +28,7 @@ import { infoAt } from "../local/local_entry.ts";
 import { listIgnored } from "../local/pattern_changes.ts";
 import { ifKnown } from "../verbs/folder_reports.ts";
 import { moveSince } from "./sync_renames.ts";
+import type { Questions } from "./sync_host.ts";
 import type { SyncState } from "./sync_state.ts";
 import type { SyncTally } from "./sync_summary.ts";
 import type { Listing, SyncedFolder } from "./sync_survey.ts";
@@ -37,7 +38,7 @@ export interface RenameOptions extends SyncedFolder {
   readonly state: SyncState;
   readonly save: () => Promise<void>;
   readonly tally: SyncTally;
-  readonly declined: Set<string>;
+  readonly questions: Questions;
   /** Why the pool did not rename a folder, by its old name. "" lets its files move one by one. */
   readonly refused: Map<string, string>;
   readonly remarks: Set<string>;
@@ -181,8 +182,14 @@ async function renameInPool(work: Work, rename: FolderRename): Promise<void> {
   try {
     await move(false).catch(async (error) => {
       const obstacles = obstaclesIn(error);
-      const question = `${obstacles}. Rename ${from} to ${to} anyway?`;
-      if (!obstacles || !await confirms(command, question, work.declined)) throw error;
+      if (!obstacles) throw error;
+      const text = `${obstacles}. Rename ${from} to ${to} anyway?`;
+      const choices = [{ value: "rename", label: "Rename it anyway" }];
+      const answer = await work.questions.ask(
+        { kind: "rename", text, names: [text], choices },
+        async () => await confirms(command, text, work.questions.declined) ? "rename" : undefined,
+      );
+      if (answer === undefined) throw error;
       await move(true);
     });
   } catch (error) {

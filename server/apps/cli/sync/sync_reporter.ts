@@ -16,14 +16,14 @@ const answerMsMax = 3_000;
 /** The reports of one `sync` command. */
 export class SyncReporter implements Disposable {
   readonly #command: Command;
-  readonly #session: SyncSession;
+  readonly #session: Pick<SyncSession, "root" | "folder">;
   #timer: ReturnType<typeof setInterval> | undefined;
   /** Of the last pass; undefined while it runs, or if it did not finish. */
   #outcome: Pick<SyncReport, "failed" | "isWaiting"> | undefined;
   /** The outcome in the last report, as JSON. */
   #reported: string | undefined;
 
-  constructor(command: Command, session: SyncSession) {
+  constructor(command: Command, session: Pick<SyncSession, "root" | "folder">) {
     this.#command = command;
     this.#session = session;
   }
@@ -34,7 +34,9 @@ export class SyncReporter implements Disposable {
   }
 
   /** Notes the result of a pass, or undefined if it failed as a whole. @throws never */
-  async note(result: RunResult | undefined): Promise<void> {
+  async note(
+    result: Pick<RunResult, "failed"> & { readonly refusal: unknown } | undefined,
+  ): Promise<void> {
     this.#outcome = result &&
       { failed: result.failed.length, isWaiting: result.refusal !== undefined };
     this.#timer ??= setInterval(() => {

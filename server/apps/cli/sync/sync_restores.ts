@@ -15,6 +15,7 @@ import { timeText } from "../base/terminal.ts";
 import { infoAt, reasonOf } from "../local/local_entry.ts";
 import { ifKnown } from "../verbs/folder_reports.ts";
 import { removeEmptyParents } from "./sync_folders.ts";
+import type { Questions } from "./sync_host.ts";
 import type { SyncState } from "./sync_state.ts";
 import type { Survey, SyncedFolder } from "./sync_survey.ts";
 
@@ -24,7 +25,7 @@ const asideName = ".skyring-aside";
 const replacementsMax = 4;
 
 /** The steps that change the pool. */
-const sendingDeeds: ReadonlySet<Step["deed"]> = new Set(
+export const sendingDeeds: ReadonlySet<Step["deed"]> = new Set(
   [
     "push",
     "keep both",
@@ -38,7 +39,7 @@ const sendingDeeds: ReadonlySet<Step["deed"]> = new Set(
 
 interface GuardOptions extends SyncedFolder {
   readonly state: SyncState;
-  readonly declined: Set<string>;
+  readonly questions: Questions;
 }
 
 /** The value of --after-undo. @throws {SkyringError} bad_setting */
@@ -109,7 +110,7 @@ export class RestoreGuard {
     const what = `A restore of ${restore.folder} on ${utcText(restore.startedAt)} reverted your ` +
       `changes. As a precaution, sync is holding back ${count}: ` +
       someOf(changes.map(({ name }) => name));
-    const choice = await this.#choose(what);
+    const choice = await this.#choose(what, [restore.id, ...changes.map(({ name }) => name)]);
     if (choice === "upload") return this.#settle();
     if (choice === "replace" && this.#replacements++ < replacementsMax) {
       return void this.#replace(changes, { ...survey, inPool });
@@ -140,14 +141,19 @@ export class RestoreGuard {
     state.restores = { ...state.restores, settled: [...this.#settled] };
   }
 
-  async #choose(what: string): Promise<"replace" | "upload" | undefined> {
+  async #choose(text: string, names: readonly string[]): Promise<string | undefined> {
+    const { questions } = this.#options;
     const given = this.#replacements > 0 ? "replace" : choiceAfterUndo(this.#command.args.flags);
-    const ask = (question: string) => confirms(this.#command, question, this.#options.declined);
-    if (given !== undefined) return given;
-    if (await ask(`${what}. Download the pool's files, keeping yours in ${asideName}?`)) {
-      return "replace";
-    }
-    return await ask("Upload the local changes instead?") ? "upload" : undefined;
+    const ask = (question: string) => confirms(this.#command, question, questions.declined);
+    const download = `Download the pool's files, keeping yours in ${asideName}`;
+    const choices = [
+      { value: "replace", label: download },
+      { value: "upload", label: "Upload the local changes" },
+    ];
+    return given ?? await questions.ask({ kind: "restore", text, names, choices }, async () => {
+      if (await ask(`${text}. ${download}?`)) return "replace";
+      return await ask("Upload the local changes instead?") ? "upload" : undefined;
+    });
   }
 
   /** Without a local file and a common version, the next round downloads what the pool has. */

@@ -5,7 +5,8 @@ import { basename } from "node:path";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { formatCount } from "../../../../shared/base/units.ts";
 import { bare, foldersAbove, isFolder, type Step } from "../../../../shared/sync/sides.ts";
-import { planRound } from "../../../../shared/sync/sync_plan.ts";
+import { isConflictName } from "../../../../shared/sync/conflict_name.ts";
+import { planRound, type SyncPlan } from "../../../../shared/sync/sync_plan.ts";
 import { CliFailure, exitCodes } from "../base/cli_failure.ts";
 import { type Command, type FailedFile, isFailureOfPool, transferEach } from "../base/command.ts";
 import { ignoreFileName, type IgnoreRules } from "../local/ignore_rules.ts";
@@ -19,8 +20,9 @@ import { readState, writeState } from "./state_file.ts";
 import { statusOf } from "./sync_proofs.ts";
 import { countingLosses, withConsent } from "./sync_deletions.ts";
 import { renameFolders } from "./sync_folders.ts";
+import type { Questions, SyncHost, SyncStatus } from "./sync_host.ts";
 import { RootRenamed, stateAfterRename } from "./sync_renames.ts";
-import { RestoreGuard } from "./sync_restores.ts";
+import { RestoreGuard, sendingDeeds } from "./sync_restores.ts";
 import {
   isSameRoot,
   isSwapped,
@@ -43,8 +45,9 @@ export interface SyncSession extends SyncedFolder {
   /** The name on the command line. `folder` differs once it has been renamed in the pool. */
   readonly givenFolder: string;
   folder: string;
-  /** The questions that a person has declined. They are not asked again. */
-  readonly declined: Set<string>;
+  readonly host: SyncHost;
+  readonly questions: Questions;
+  status: SyncStatus;
   /** Whether a file is left for a later run, because it may still be written. */
   readonly isRestless: (entry: LocalEntry) => boolean;
   /** Steps that failed, by their name. */
@@ -70,6 +73,7 @@ export interface RunResult {
   readonly refusal: CliFailure | undefined;
   /** How many files both sides have together. */
   readonly count: number;
+  readonly conflicts: readonly string[];
   /** Changes when the folder or a disk inside it is another one than before. */
   readonly disks: string;
   readonly rules: IgnoreRules;
@@ -192,7 +196,8 @@ async function runRounds(run: Run, bootId: string): Promise<RunResult> {
       throw new CliFailure(exitCodes.failed, `Cannot sync ${root}: it was replaced or unmounted`);
     }
     await restores.update();
-    const listing = await renameFolders(command, found, { ...renames, isHeld: restores.isHolding });
+    const isHeld = restores.isHolding || session.host.isReadOnly?.() === true;
+    const listing = await renameFolders(command, found, { ...renames, isHeld });
     if (listing === undefined) {
       if (++renameRounds <= renameRoundsMax) continue;
       throw new CliFailure(
@@ -213,11 +218,15 @@ async function runRound(
   { survey, isLast }: { readonly survey: Survey; readonly isLast: boolean },
 ): Promise<RunResult | undefined> {
   const { session: { folder, failures }, state: { common }, attempts } = run;
-  const plan = planRound(survey);
+  run.session.questions.clear("deletion", "restore");
+  const wanted = planRound(survey);
+  const plan = run.session.host.isReadOnly?.() ? withoutUploads(wanted) : wanted;
   for (const name of plan.settled) noteSettled(name, { survey, common });
   const guarded = await run.restores.guard(plan.steps, survey);
   if (guarded === undefined) return undefined;
-  const { allowed, losses, refusal = guarded.refusal } = await withConsent(run, guarded.allowed);
+  const consent = await withConsent(run, guarded.allowed);
+  if (consent === undefined) return undefined;
+  const { allowed, losses, refusal = guarded.refusal } = consent;
   const failed: FailedFile[] = plan.faults.map(({ name, why }) => ({
     name: `${folder}/${name}`,
     error: new Error(why),
@@ -251,7 +260,20 @@ async function runRound(
     survey.device,
     ...survey.mounts,
   ]);
-  return { failed, remarks, refusal, count, disks, rules: survey.rules };
+  const conflicts = [...survey.here.keys()].filter(isConflictName);
+  return { failed, remarks, refusal, count, conflicts, disks, rules: survey.rules };
+}
+
+/** In a read-only folder, local changes stay on this computer and are reported as faults. */
+function withoutUploads(plan: SyncPlan): SyncPlan {
+  const isUpload = ({ deed }: Step) =>
+    sendingDeeds.has(deed) && deed !== "keep both" && deed !== "set aside";
+  const why = "this folder is read-only for you, so your change stays on this computer";
+  const faults = [
+    ...plan.faults,
+    ...plan.steps.filter(isUpload).map(({ name }) => ({ name, why })),
+  ];
+  return { ...plan, steps: plan.steps.filter((step) => !isUpload(step)), faults };
 }
 
 function bringsPatterns({ deed, name }: Step, { here }: Survey): boolean {

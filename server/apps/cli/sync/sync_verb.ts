@@ -1,36 +1,15 @@
-// `sync`: keeps a folder and the pool the same, both ways, until Ctrl-C. It runs again when either
-// side changes. Each fault is told once, and those that remain are listed at the end.
+// The `sync` command, which syncs a local folder with the pool in both directions.
 
 import { basename, resolve } from "node:path";
-import { waitFor } from "../../../../shared/peer/wait.ts";
-import { CliFailure, type ExitCode, exitCodes, failureOf, misuse } from "../base/cli_failure.ts";
-import {
-  type Command,
-  failureLine,
-  isFailureOfPool,
-  requireNoneFailed,
-  type Verb,
-} from "../base/command.ts";
+import { type ExitCode, misuse } from "../base/cli_failure.ts";
+import type { Command, Verb } from "../base/command.ts";
 import { excludeHelp } from "../local/ignore_rules.ts";
-import { type LocalEntry, reasonOf } from "../local/local_entry.ts";
 import { checkedNewName } from "../base/remote_file.ts";
 import { partBytesIn, partSizeHelp } from "../transfer/push_file.ts";
+import type { SyncStatus } from "./sync_host.ts";
+import { syncFolder } from "./sync_loop.ts";
 import { choiceAfterUndo } from "./sync_restores.ts";
 import { SyncReporter } from "./sync_reporter.ts";
-import { requireItsDisk } from "./sync_root.ts";
-import { type RunResult, runSync, type SyncSession } from "./sync_run.ts";
-import { SyncTally } from "./sync_summary.ts";
-import { watchSides } from "./sync_watch.ts";
-import { ReaderGone } from "../base/terminal.ts";
-
-/** Programs often write several files at once. */
-const gatherMs = 500;
-/** A file that changed within this time may still be written. */
-const restMs = 2_000;
-/** A file that never rests, such as a log, is sent after this time all the same. */
-const restlessMsMax = 600_000;
-/** The wait after a run that failed as a whole. */
-const retryMs = 5_000;
 
 /** The verb `sync`. */
 export const syncVerb: Verb = {
@@ -64,7 +43,7 @@ export const syncVerb: Verb = {
 };
 
 async function sync(command: Command): Promise<ExitCode | void> {
-  const { args: { operands: [dir = "", name], flags }, userFolder, terminal } = command;
+  const { args: { operands: [dir = "", name], flags }, userFolder } = command;
   partBytesIn(flags); // a wrong value must not fail each file in turn
   choiceAfterUndo(flags);
   const root = resolve(userFolder, dir);
@@ -72,118 +51,12 @@ async function sync(command: Command): Promise<ExitCode | void> {
     throw misuse(`Cannot sync ${root}: it has no name; specify a folder in the pool`);
   }
   const folder = checkedNewName((name ?? basename(root)).replace(/\/+$/, ""));
-  const memory = {
-    failures: new Map(),
-    habits: new Map(),
-    declined: new Set<string>(),
-    tally: new SyncTally({ showsSizes: terminal.outputIsTerminal }),
-    resets: flags.has("reset"),
+  const synced = { root, folder };
+  using reporter = new SyncReporter(command, synced);
+  const onStatus = async ({ phase, folder, failed, questions }: SyncStatus): Promise<void> => {
+    synced.folder = folder;
+    if (phase !== "idle") return reporter.beginPass();
+    await reporter.note({ failed, refusal: questions[0] });
   };
-  const session = { root, folder, givenFolder: folder, ...memory, isRestless: () => false };
-  if (!flags.has("once")) return await keepInStep(command, session);
-  makeRoot(session);
-  using reporter = new SyncReporter(command, session);
-  const result = await runSync(command, session);
-  await reporter.note(result);
-  terminal.give(session.tally.take(session.folder, result));
-  const { failed, remarks, refusal, count } = result;
-  for (const line of remarks) terminal.remark(line);
-  if (refusal === undefined) return requireNoneFailed(command, { verb: "sync", failed, count });
-  for (const file of failed) terminal.warn(failureLine(file));
-  throw refusal;
-}
-
-function makeRoot({ root, resets }: SyncSession): void {
-  if (!resets) requireItsDisk(root);
-  try {
-    Deno.mkdirSync(root, { recursive: true });
-  } catch (cause) {
-    const why = cause instanceof Deno.errors.AlreadyExists ? "it is not a folder" : reasonOf(cause);
-    throw new CliFailure(exitCodes.failed, `Cannot sync ${root}: ${why}`, { cause });
-  }
-}
-
-async function keepInStep(command: Command, given: SyncSession): Promise<ExitCode> {
-  const { signal, terminal } = command;
-  const rest = restWatch(command.now);
-  const session = { ...given, isRestless: rest.isRestless };
-  let told = new Set<string>();
-  const tell = (lines: readonly string[]) => {
-    for (const line of lines) if (!told.has(line)) terminal.warn(line);
-    told = new Set(lines);
-  };
-  terminal.say(`syncing ${session.root} with ${session.folder}/; press Ctrl-C to stop`);
-  while (!signal.aborted && !hasRoot(session, tell)) await waitFor(retryMs, signal);
-  if (signal.aborted) return exitCodes.interrupted;
-  const watch = watchSides(command, session);
-  using reporter = new SyncReporter(command, session);
-  let last: RunResult | undefined;
-  const linesOf = (result: RunResult | undefined) => [
-    ...result?.failed.map(failureLine) ?? [],
-    ...result?.refusal === undefined ? [] : [result.refusal.message],
-    ...terminal.quiet ? [] : result?.remarks ?? [],
-  ];
-  try {
-    while (!signal.aborted) {
-      let waitMsMax: number | undefined;
-      try {
-        reporter.beginPass();
-        last = await runSync(command, session);
-        const isNews = linesOf(last).some((line) => !told.has(line));
-        if (isNews || !session.tally.isEmpty) {
-          terminal.give(session.tally.take(session.folder, last));
-        }
-        tell(linesOf(last));
-        watch.follow(last);
-        await reporter.note(last);
-        if (last.failed.some(({ error }) => isFailureOfPool(error))) waitMsMax = retryMs;
-      } catch (error) {
-        if (signal.aborted) break;
-        if (error instanceof ReaderGone) throw error;
-        await reporter.note(undefined);
-        tell([...linesOf(last), `${failureOf(error).message}; trying again`]);
-        waitMsMax = retryMs;
-      }
-      await watch.changed(rest.endRun() ? restMs : waitMsMax);
-      await waitFor(gatherMs, signal);
-    }
-  } finally {
-    await watch.stop();
-    const names = last?.failed.map(({ name }) => name) ?? [];
-    if (names.length > 0) terminal.warn(`not synced: ${names.join(", ")}`);
-  }
-  return exitCodes.interrupted;
-}
-
-/** At the start of a system, `sync` may come before the folder's disk. Then it waits. */
-function hasRoot(session: SyncSession, tell: (lines: readonly string[]) => void): boolean {
-  try {
-    if (!session.resets) requireItsDisk(session.root);
-  } catch (error) {
-    tell([`${failureOf(error).message}; trying again`]);
-    return false;
-  }
-  makeRoot(session);
-  return true;
-}
-
-/** Knows which files may still be written, and since when. */
-function restWatch(now: () => number) {
-  let [before, since] = [new Map<string, number>(), new Map<string, number>()];
-  return {
-    isRestless: ({ inner, mtime }: LocalEntry): boolean => {
-      const age = Date.now() - mtime;
-      // A date a little ahead comes from a coarse disk or a file server, and not from the future.
-      if (Math.abs(age) >= restMs) return false;
-      const first = before.get(inner) ?? now();
-      if (now() - first > restlessMsMax && before.delete(inner)) return false;
-      since.set(inner, first);
-      return true;
-    },
-    /** @returns whether the run has left files for later */
-    endRun: (): boolean => {
-      [before, since] = [since, new Map()];
-      return before.size > 0;
-    },
-  };
+  return await syncFolder(command, { root, folder, host: { onStatus } });
 }

@@ -8,6 +8,7 @@ import type { IgnoreRules } from "../local/ignore_rules.ts";
 import { reasonOf } from "../local/local_entry.ts";
 import { isOwnName } from "../local/local_name.ts";
 import { unsentListName } from "../local/unsent_list.ts";
+import type { SyncHost } from "./sync_host.ts";
 import type { SyncedFolder } from "./sync_survey.ts";
 
 /** Changes that no event told are found at this interval. */
@@ -28,9 +29,12 @@ export interface SyncWatch {
 }
 
 /** Starts to watch. It ends with stop(). */
-export function watchSides(command: Command, synced: SyncedFolder): SyncWatch {
+export function watchSides(
+  command: Command,
+  synced: SyncedFolder & { readonly host?: SyncHost },
+): SyncWatch {
   const { root } = synced;
-  const { client, terminal, args } = command;
+  const { terminal, args } = command;
   const stopping = new AbortController();
   const signal = AbortSignal.any([command.signal, stopping.signal]);
   let change = new AbortController();
@@ -74,7 +78,12 @@ export function watchSides(command: Command, synced: SyncedFolder): SyncWatch {
   const listen = async () => {
     while (!signal.aborted) {
       try {
-        for await (const { kind, data } of client.events({ signal })) {
+        if (synced.host?.poolChanged) {
+          await synced.host.poolChanged(signal);
+          note();
+          continue;
+        }
+        for await (const { kind, data } of command.client.events({ signal })) {
           const isOurs = args.flags.has("hide-names") ||
             `${data["name"]}`.startsWith(`${synced.folder}/`);
           if (kind === "resync" || (kind === "file" && isOurs)) note();

@@ -1,0 +1,88 @@
+// The interface between the sync engine and the program that runs it. One engine syncs one local
+// folder with one pool folder, and a process can run several.
+
+import { sha256Text, toHex } from "../../../../shared/base/hash.ts";
+import type { FailedFile } from "../base/command.ts";
+
+/** A decision that blocks some changes until the user makes it. */
+export interface SyncQuestion {
+  readonly kind: "deletion" | "restore" | "rename";
+  /** A hash of the affected names, so that an answer never applies to other files. */
+  readonly id: string;
+  readonly text: string;
+  readonly choices: readonly { readonly value: string; readonly label: string }[];
+  /** The number of files that are not uploaded because ransomware may have written them. */
+  readonly suspicious?: number;
+  /** The first of those files, relative to the synced folder. */
+  readonly suspiciousNames?: readonly string[];
+}
+
+/** How much of the current batch of changes is done. */
+export interface SyncProgress {
+  readonly files: number;
+  readonly filesTotal: number;
+  readonly bytes: number;
+  readonly bytesTotal: number;
+}
+
+/** The state of one synced folder. During a pass, the lists are those of the previous pass. */
+export interface SyncStatus {
+  readonly phase: "scanning" | "transferring" | "idle" | "error";
+  /** The pool folder's current name. */
+  readonly folder: string;
+  readonly progress?: SyncProgress | undefined;
+  readonly failed: readonly FailedFile[];
+  /** The first conflict copies that still exist, relative to the synced folder. */
+  readonly conflicts: readonly string[];
+  readonly questions: readonly SyncQuestion[];
+  /** Why the whole pass failed. */
+  readonly error?: unknown;
+}
+
+/** Optional services that the calling program provides to the engine. */
+export interface SyncHost {
+  /**
+   * Resolves when the pool may have changed, an answer has arrived, or the signal aborts. With it,
+   * an idle engine makes no requests of its own.
+   */
+  poolChanged?(signal: AbortSignal): Promise<void>;
+  /** Returns the value of the chosen answer, if there is one yet. Each pass asks again. */
+  ask?(question: SyncQuestion): string | undefined;
+  /** Called frequently during transfers. The engine awaits only the call that ends a pass. */
+  onStatus?(status: SyncStatus): Promise<void> | void;
+  /** While this is true, local changes are kept and reported instead of being uploaded. */
+  isReadOnly?(): boolean;
+}
+
+/** Passes questions to the host, and collects those that remain unanswered. */
+export class Questions {
+  /** The prompts that were declined at the terminal. They are not shown again. */
+  readonly declined = new Set<string>();
+  readonly #open = new Map<string, SyncQuestion>();
+  readonly #host: SyncHost;
+
+  constructor(host: SyncHost) {
+    this.#host = host;
+  }
+
+  get open(): SyncQuestion[] {
+    return [...this.#open.values()];
+  }
+
+  /** Returns the host's answer, or else the result of `prompt`, which asks at the terminal. */
+  async ask(
+    { names, ...rest }: Omit<SyncQuestion, "id"> & { readonly names: readonly string[] },
+    prompt: () => Promise<string | undefined>,
+  ): Promise<string | undefined> {
+    const id = toHex(sha256Text([rest.kind, ...names.toSorted()].join("\n"))).slice(0, 32);
+    const given = this.#host.ask?.({ ...rest, id });
+    const answer = rest.choices.some(({ value }) => value === given) ? given : await prompt();
+    if (answer === undefined) this.#open.set(id, { ...rest, id });
+    return answer;
+  }
+
+  /** Discards the open questions of these kinds, before they are evaluated again. */
+  clear(...kinds: readonly SyncQuestion["kind"][]): void {
+    for (const [id, { kind }] of this.#open) if (kinds.includes(kind)) this.#open.delete(id);
+  }
+}
