@@ -54,6 +54,19 @@ jobs:
           init-shell: none
       - run: .ci/run --long --without-vectors
 
+  advisories:
+    name: Known vulnerabilities in dependencies
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-latest
+    container: node:20-bookworm
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: npm install --global "deno@$(node -p 'require("./package.json").config.deno')"
+      - run: deno audit
+
   node:
     name: A node and sync on ${{ matrix.os }}
     strategy:
