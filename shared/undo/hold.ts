@@ -10,6 +10,7 @@ import { ownFolders } from "../names/own_names.ts";
 import { type Caller, owns } from "../people/rights.ts";
 import { tokenAuthor } from "./authors.ts";
 import { type MassChange, massWindowMs } from "./mass_change.ts";
+import { shellCommand } from "../base/shell.ts";
 
 /** `ordinary`: the sampled files show no sign of encryption. */
 const grades = ["encrypted", "ordinary"] as const;
@@ -261,20 +262,17 @@ export function purgeHoldWords(files: number): string {
 export function undoCommand(
   hold: Pick<Hold, "folder" | "since" | "by"> & { readonly grade?: string | undefined },
 ): string {
-  const place = shellWord(`${hold.folder}@${new Date(hold.since - 1).toISOString()}`);
-  const by = shellWord(hold.by?.replace(/^key /, "") ?? tokenAuthor);
-  return `skyring restore ${place} --by ${by}${isAlarm(hold) ? " --trash-newer" : ""}`;
+  const place = `${hold.folder}@${new Date(hold.since - 1).toISOString()}`;
+  const flags = ["--by", hold.by?.replace(/^key /, "") ?? tokenAuthor];
+  if (isAlarm(hold)) flags.push("--trash-newer");
+  return shellCommand("skyring restore", [place], flags);
 }
 
 /** The command that accepts one change. */
 export function acceptCommand(
   { folder, id }: { readonly folder: string; readonly id?: string | undefined },
 ): string {
-  return `skyring holds --accept ${shellWord(folder)}${id === undefined ? "" : ` --change ${id}`}`;
-}
-
-function shellWord(text: string): string {
-  return /^[\w./@:-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
+  return shellCommand("skyring holds --accept", [folder], id === undefined ? [] : ["--change", id]);
 }
 
 /** A time to the second, for texts that people read in any time zone. */

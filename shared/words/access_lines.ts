@@ -2,6 +2,7 @@
 
 import { folderOfGrant } from "../people/key_grants.ts";
 import type { Grant } from "../people/rights.ts";
+import { shellWord } from "../base/shell.ts";
 
 /** A key that was made just now. */
 export interface NewKey {
@@ -17,13 +18,13 @@ export interface NewKey {
  * of Amazon `aws s3 presign` may use the old signatures, which Skyring refuses. @throws never
  */
 export function linesToPaste({ endpoint, id, secret, bucket }: NewKey): readonly string[] {
-  const name = bucket ?? "BUCKET";
-  const place = /^[\w./-]+$/.test(name) ? name : `'${name.replaceAll("'", "'\\''")}'`;
+  const [place, url] = [shellWord(bucket ?? "BUCKET"), shellWord(endpoint)];
   return [
-    `export AWS_ACCESS_KEY_ID=${id} AWS_SECRET_ACCESS_KEY=${secret} AWS_DEFAULT_REGION=skyring`,
-    `aws --endpoint-url ${endpoint} s3 ls`,
-    `restic -r s3:${endpoint}/${place}/restic init`,
-    `rclone --s3-provider Other --s3-endpoint ${endpoint} --s3-env-auth sync DIR :s3:${place}/DIR`,
+    `export AWS_ACCESS_KEY_ID=${shellWord(id)} AWS_SECRET_ACCESS_KEY=${shellWord(secret)} ` +
+    "AWS_DEFAULT_REGION=skyring",
+    `aws --endpoint-url ${url} s3 ls`,
+    `restic -r s3:${url}/${place}/restic init`,
+    `rclone --s3-provider Other --s3-endpoint ${url} --s3-env-auth sync DIR :s3:${place}/DIR`,
   ];
 }
 

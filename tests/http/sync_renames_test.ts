@@ -122,7 +122,7 @@ Deno.test("a rename that needs a confirmation waits for it, and the rest is sync
     assert.match(await failureOf(bench, ...sync), /renamed from team\/offers\/.*refused.*admin/);
     await withCommandLine(scene, async (admin) => {
       const told = await failureOf(admin, ...sync);
-      assert.match(told, /confirmation: .*office.*mv --yes "team\/offers\/" "team\/2026\/"/);
+      assert.match(told, /confirmation: .*office.*mv --yes team\/offers\/ team\/2026\//);
       assert.deepEqual((await names()).sort(), expected);
       assert.equal(await statusFor(anna, "team/offers/a.txt"), 200);
       admin.answers.push("y");

@@ -52,6 +52,7 @@ import { type AwakeClock, createAwakeClock } from "../../platform/work/clock.ts"
 import type { Log } from "../../platform/work/log.ts";
 import { voteLogMigrations } from "../../engine/names/vote_log.ts";
 import { changeLogMigrations } from "../../engine/names/change_log.ts";
+import { shellWord } from "../../../shared/base/shell.ts";
 
 export interface NodeDisk {
   readonly database: Database;
@@ -133,7 +134,9 @@ async function missingDatabase(folder: string): Promise<SkyringError | undefined
   const remains = remainsIn(folder);
   if (remains.length === 0) return undefined;
   const text = `Cannot start: data folder ${folder} has ${listed(remains)}, but no database.\n` +
-    `  ${damageAdvice}.\n  To copy the files out first: skyring rescue ${folder} --to DIR`;
+    `  ${damageAdvice}.\n  To copy the files out first: skyring rescue ${
+      shellWord(folder)
+    } --to DIR`;
   return new SkyringError("corrupt", text, { data: { folder } });
 }
 

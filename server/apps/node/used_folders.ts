@@ -17,6 +17,7 @@ import {
 import { holdsDatabase } from "../../platform/disk/renewal.ts";
 import type { Config } from "../launch/config.ts";
 import { usedNotePath } from "../../platform/disk/used_notes.ts";
+import { shellWord } from "../../../shared/base/shell.ts";
 
 type Settings = Pick<Config, "data" | "dataRoot" | "join" | "newPool">;
 
@@ -39,7 +40,7 @@ export async function requireUsedFolder(config: Settings): Promise<void> {
     return;
   }
   const ways = config.join.length > 0
-    ? [`The folder was ${ownDisk}. To use the system disk instead, run: rm ${note}`]
+    ? [`The folder was ${ownDisk}. To use the system disk instead, run: rm ${shellWord(note)}`]
     : [
       "If the data is lost and other nodes of the pool are running, add: --join ADDRESS",
       "To create a new, empty pool here, start once with: --new-pool",

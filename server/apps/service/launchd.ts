@@ -15,6 +15,7 @@ import {
   stopSeconds,
   xmlText,
 } from "./service_manager.ts";
+import { shellWord } from "../../../shared/base/shell.ts";
 
 const pollMs = 250;
 
@@ -106,8 +107,7 @@ function plistOf(
 /** launchd runs one program, so a shell runs the setup first. */
 function commandOf({ command, setup }: Service): readonly string[] {
   if (setup === undefined) return command;
-  const quoted = (text: string) => `'${text.replaceAll("'", "'\\''")}'`;
-  const first = ["/usr/bin/env", `PATH=${pathOfSetup(setup)}`, ...setup.command].map(quoted);
+  const first = ["/usr/bin/env", `PATH=${pathOfSetup(setup)}`, ...setup.command].map(shellWord);
   return ["/bin/sh", "-c", `${first.join(" ")}; exec "$@"`, "skyring", ...command];
 }
 

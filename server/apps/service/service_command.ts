@@ -35,6 +35,7 @@ import {
   mountPointOf,
   npmSetup,
 } from "./this_machine.ts";
+import { shellWord } from "../../../shared/base/shell.ts";
 
 const help = `Usage: skyring service install [node] [FLAGS OF A NODE]
        skyring service install sync DIR [FOLDER] [FLAGS OF SYNC]
@@ -184,7 +185,7 @@ function foregroundCommand({ words }: Order, { kind, secrets }: Service): string
   const shown = (words[0] === kind ? words.slice(1) : words).map((word) => {
     const secret = Object.values(secrets).find((text) => text !== "" && word.endsWith(text));
     const text = secret === undefined ? word : `${word.slice(0, -secret.length)}SECRET`;
-    return /^[\w/.,:=@+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+    return shellWord(text);
   });
   return ["skyring", kind, ...shown].join(" ");
 }

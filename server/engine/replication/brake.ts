@@ -13,6 +13,7 @@ import type { Database } from "../../platform/disk/database.ts";
 import { readIfThere, writeDurably } from "../../platform/disk/durable_file.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { countKeptSince, readCatalogLineage } from "../names/catalog_table.ts";
+import { shellWord } from "../../../shared/base/shell.ts";
 
 const brakeFile = "collector.json";
 
@@ -136,7 +137,7 @@ export async function openBrake(options: BrakeOptions): Promise<Brake> {
       }
       const reason = `${unreferenced.blocks} of the node's ${formatCount(held.blocks, "block")} ` +
         `(${formatSize(unreferenced.bytes)}) may belong to files whose metadata was lost`;
-      const help = `skyring rescue ${options.folder} --to DIR copies them out, ` +
+      const help = `skyring rescue ${shellWord(options.folder)} --to DIR copies them out, ` +
         "and skyring collect --force deletes them";
       if (!isLogged) log.warn("collector_waits", { reason, help });
       isLogged = true;

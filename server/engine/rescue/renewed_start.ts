@@ -31,6 +31,7 @@ import {
   surveySources,
 } from "./salvage.ts";
 import { poolIn, type SnapshotSource, takeSnapshot } from "./snapshots.ts";
+import { shellWord } from "../../../shared/base/shell.ts";
 
 /** What the settings of a start say about the node's pool. */
 export interface Told {
@@ -90,7 +91,7 @@ export async function requireWayOn(folder: string, told: Told): Promise<void> {
       "recovered.\n  If other nodes of the pool are running, add: --join ADDRESS\n  If it was " +
       "the only node, or all nodes have lost their databases, add: --new-pool\n" +
       "  To copy the files out " +
-      `first: skyring rescue ${folder} --to DIR`,
+      `first: skyring rescue ${shellWord(folder)} --to DIR`,
     { data: { folder } },
   );
 }

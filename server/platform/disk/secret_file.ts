@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { toString } from "uint8arrays/to-string";
 import { readIfThere, writeDurably } from "./durable_file.ts";
 import { blocksFolder } from "./disk_space.ts";
+import { shellWord } from "../../../shared/base/shell.ts";
 
 /** Which of the two files. */
 export type SecretName = "secret" | "token";
@@ -70,7 +71,7 @@ export async function exposesSecrets(folder: string): Promise<boolean> {
 
 /** What to do about exposesSecrets(). */
 export function privacyAdvice(folder: string): string {
-  return `chmod 700 ${folder}; on exFAT, FAT or NTFS, mount the disk with ` +
+  return `chmod 700 ${shellWord(folder)}; on exFAT, FAT or NTFS, mount the disk with ` +
     "umask=077,uid=UID instead, where UID is the ID of the user who runs the node";
 }
 

@@ -16,6 +16,8 @@ import {
 } from "../../../web/pages/base/words.ts";
 import { node, now, status } from "../../http/app_fixture.ts";
 import { type Changes, named, poolOf } from "../shared/health/sample_pool.ts";
+import { Advice } from "../../../web/pages/pool/advice.tsx";
+import { acceptCommand } from "../../../shared/undo/hold.ts";
 
 function view(changes: Changes = {}, rest: Partial<PoolView> = {}): PoolView {
   const facts = poolOf("a b c", changes);
@@ -148,5 +150,11 @@ Deno.test("cliCommand() quotes what a shell would read", () => {
     cliCommand("rm", ["it's; rm -rf $HOME"]),
     `deno task cli rm 'it'\\''s; rm -rf $HOME'`,
   );
-  assert.equal(cliCommand("trash", ["--restore"]), "deno task cli trash --restore");
+  assert.equal(cliCommand("download", ["--force"]), "deno task cli download -- --force");
+});
+
+Deno.test("Advice does not let a folder's name end the command around it", () => {
+  const text = `Check it. Run \`${acceptCommand({ folder: "a`. Run `it's $(x)" })}\`. Done.`;
+  assert.equal(String(Advice({ text })), 'Check it. Use <a href="/">Undo or accept</a>. Done.');
+  assert.equal(String(Advice({ text, hasButtons: true })), "Check it. Done.");
 });

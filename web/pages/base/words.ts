@@ -13,6 +13,7 @@ export {
   sizeOf,
   whole,
 } from "../../../shared/base/words.ts";
+import { shellCommand } from "../../../shared/base/shell.ts";
 
 // Locale formatting costs 0.1 ms per time, and a page has hundreds of them.
 const months = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split(" ");
@@ -41,10 +42,7 @@ export function roundTrip(ms: number | null): string {
 
 /** A command to copy; arguments that a shell would read are quoted. @throws never */
 export function cliCommand(verb: string, args: readonly string[] = []): string {
-  const quoted = args.map((text) =>
-    /^[\w./:@%+=,-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`
-  );
-  return ["deno task cli", verb, ...quoted].join(" ");
+  return shellCommand(`deno task cli ${verb}`, args);
 }
 
 /**

@@ -2,6 +2,7 @@
 
 import { type FrameView, Head, Page } from "../base/frame.tsx";
 import { Table } from "../base/table.tsx";
+import { shellWord } from "../../../shared/base/shell.ts";
 
 /** One operation in words. */
 export interface DocsOperation {
@@ -35,7 +36,7 @@ export function ApiDocsPage(
   },
 ) {
   const address = `${base}/api/files/notes/a.txt`;
-  const example = `curl -H "Authorization: Bearer TOKEN" -T a.txt ${address}`;
+  const example = `curl -H "Authorization: Bearer TOKEN" -T a.txt ${shellWord(address)}`;
   return (
     <Page view={frame} title="HTTP API" page={null}>
       <Head

@@ -71,7 +71,7 @@ export function PastPage({ view, frame }: PageProps<PastView>) {
       <div class="tools block-s">
         <Rows view={view} rows={all.length} />
         {prefix !== "" && !frame.user?.isMember && (
-          <Command text={cliCommand("download", ["-r", place])} />
+          <Command text={cliCommand("download -r", [place])} />
         )}
       </div>
     </Page>

@@ -22,6 +22,10 @@ const places: readonly (readonly [command: RegExp, name: string, href: string])[
 /** The commands for which Remedies has buttons. */
 const ofButtons = /`(skyring (health --accept|holds|restore)|--trash-newer)\b/;
 
+/** A command between backticks. Its quoted names may contain backticks and full stops. */
+const codeSpan = /`((?:'[^']*'|\\.|[^`'\\])*)`/;
+const sentence = new RegExp(`(?:${codeSpan.source}|.)+?(?:\\. (?=[A-Z])|$)`, "gs");
+
 /**
  * Advice. With `hasButtons`, the buttons of its problem follow it, and a sentence that only names
  * their commands is left out.
@@ -29,8 +33,9 @@ const ofButtons = /`(skyring (health --accept|holds|restore)|--trash-newer)\b/;
 export function Advice(
   { text, hasButtons = false }: { readonly text: string; readonly hasButtons?: boolean },
 ) {
-  const sentences = text.split(/(?<=\.) (?=[A-Z])/);
-  const parts = sentences.filter((one) => !hasButtons || !ofButtons.test(one)).join(" ").split("`");
+  const sentences: readonly string[] = text.match(sentence) ?? [];
+  const kept = sentences.filter((one) => !hasButtons || !ofButtons.test(one));
+  const parts = kept.join("").trimEnd().split(codeSpan);
   const placeOf = (command = "") =>
     places.find(([pattern]) => pattern.test(command.replace(/^skyring /, "")));
   return (

@@ -15,6 +15,7 @@ import { attempt, type BucketImport, ifThere, lose, needing } from "./bucket_imp
 import { type Setting, settings } from "./portable_settings.ts";
 import { childrenOf } from "../s3/s3_store.ts";
 import { statusOf } from "../s3/store_errors.ts";
+import { shellWord } from "../../../../shared/base/shell.ts";
 
 /** What the copy of the objects must know of a bucket. */
 export interface BucketFacts {
@@ -134,14 +135,16 @@ async function importSetting(
   const stays = query === "acl" ? present?.includes(allUsers) : present !== undefined;
   // Garage serves a website without a policy. Here that would also open the bucket to S3 requests.
   if (query === "policy" && !document && documents.get("website")) {
-    const why = `it stays private until you run: skyring bucket ${bucket} --public download`;
+    const why = `it stays private until you run: skyring bucket ${
+      shellWord(bucket)
+    } --public download`;
     if (stays) {
       notes.add(
         `${name}: not set in the source, but set in the pool, which makes the website public`,
       );
     } else lose(run, `website of ${bucket}`, why);
   } else if (stays && removal !== undefined) {
-    const how = removal.replace("NAME", bucket);
+    const how = removal.replace("NAME", () => shellWord(bucket));
     lose(run, name, `it is set in the pool, but not in the source; to remove it, run \`${how}\``);
   } else if (stays) notes.add(`${name}: it is set in the pool, but not in the source`);
 }
@@ -181,7 +184,7 @@ async function checkQuota(run: BucketImport): Promise<void> {
   lose(
     run,
     `quota of ${bucket}`,
-    `after the final import, run: skyring bucket ${bucket} --quota ${bytes}`,
+    `after the final import, run: skyring bucket ${shellWord(bucket)} --quota ${bytes}`,
   );
 }
 

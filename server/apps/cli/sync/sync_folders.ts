@@ -32,6 +32,7 @@ import type { Questions } from "./sync_host.ts";
 import type { SyncState } from "./sync_state.ts";
 import type { SyncTally } from "./sync_summary.ts";
 import type { Listing, SyncedFolder } from "./sync_survey.ts";
+import { shellCommand } from "../../../../shared/base/shell.ts";
 
 /** What the rounds of one run share. */
 export interface RenameOptions extends SyncedFolder {
@@ -211,7 +212,7 @@ async function reasonToWait(
   const obstacles = obstaclesIn(error);
   const advice = (why: string, flag?: string) =>
     `it was renamed from ${from}, and neither name is synced, because ${why}. Rename it back` +
-    (flag ? `, or run: skyring mv ${flag} ${JSON.stringify(from)} ${JSON.stringify(to)}` : "");
+    (flag ? `, or run: ${shellCommand(`skyring mv ${flag}`, [from, to])}` : "");
   if (obstacles) return advice(`the rename needs confirmation: ${obstacles}`, "--yes");
   if (hasCode(error, "not_found")) return "";
   if (!hasCode(error, "exists")) return advice(`the pool refused the rename: ${messageOf(error)}`);

@@ -24,6 +24,7 @@ import { forgetForeignFiles, forgetLostVersions } from "./sync_proofs.ts";
 import { requireNotRenamed } from "./sync_renames.ts";
 import type { SyncState } from "./sync_state.ts";
 import { recoverLostWrites } from "./sync_durability.ts";
+import { shellCommand } from "../../../../shared/base/shell.ts";
 
 /** A folder on this disk, and its name in the pool. */
 export interface SyncedFolder {
@@ -281,10 +282,7 @@ async function suggestOwnFolder(
   const me = await client.json("GET", "/api/me");
   const [dir = ""] = args.operands;
   if (typeof me["name"] !== "string" || me["isLimited"] || folder.includes("/")) return;
-  const words = [dir, `${me["name"]}/${folder}`].map((word) =>
-    /\s/.test(word) ? `"${word}"` : word
-  );
   const text = `Cannot sync ${folder}/: you have no access there. To sync to your home folder, ` +
-    `run: sync ${words.join(" ")}`;
+    `run: ${shellCommand("sync", [dir, `${me["name"]}/${folder}`])}`;
   throw new SkyringError("forbidden", text, { data: { name: `${folder}/` } });
 }

@@ -10,6 +10,7 @@ import { planShape } from "../../../../shared/api/job_answers.ts";
 import { CliFailure, exitCodes, misuse } from "../base/cli_failure.ts";
 import type { Command, Verb } from "../base/command.ts";
 import { agrees } from "../base/question.ts";
+import { shellWord } from "../../../../shared/base/shell.ts";
 
 const root = "/api/cluster/nodes";
 const changes = ["start", "stop", "kill", "pause", "resume", "remove"];
@@ -58,7 +59,7 @@ async function requireCopiesElsewhere(command: Command, name: string): Promise<v
   if (process?.state !== "running") return;
   const what = await missedWithout(command, name);
   if (what === undefined || await agrees(command, `${what}. Remove ${name}?`) === true) return;
-  const advice = `run skyring leave ${name} instead, or use --force`;
+  const advice = `run skyring leave ${shellWord(name)} instead, or use --force`;
   throw new CliFailure(exitCodes.notEnough, `Cannot remove ${name}: ${what}; ${advice}`);
 }
 

@@ -7,6 +7,7 @@ import { commonFlags, type VerbUsage } from "../base/cli_arguments.ts";
 import { misuse } from "../base/cli_failure.ts";
 import { programHelp } from "../base/cli_help.ts";
 import type { Command, Verb } from "../base/command.ts";
+import { shellWord } from "../../../../shared/base/shell.ts";
 
 interface Word {
   readonly name: string;
@@ -102,13 +103,12 @@ function bashScript(words: readonly Word[]): string {
 
 /** The end serves both ways to load it: from a folder of `$fpath`, and by `source`. */
 function zshScript(words: readonly Word[]): string {
-  const quoted = (text: string) => `'${text.replaceAll("'", "'\\''")}'`;
   return [
     "#compdef skyring",
     "_skyring() {",
     "  local -a verbs flags",
     "  if (( CURRENT == 2 )); then",
-    `    verbs=(${words.map(({ name, help }) => quoted(`${name}:${help}`)).join("\n      ")})`,
+    `    verbs=(${words.map(({ name, help }) => shellWord(`${name}:${help}`)).join("\n      ")})`,
     "    _describe verb verbs",
     "    return",
     "  fi",
@@ -124,9 +124,8 @@ function zshScript(words: readonly Word[]): string {
 }
 
 function fishScript(words: readonly Word[]): string {
-  const quoted = (text: string) => `'${text.replaceAll("\\", "\\\\").replaceAll("'", "\\'")}'`;
   return words.flatMap(({ name, help, flags }) => [
-    `complete -c skyring -n __fish_use_subcommand -f -a ${name} -d ${quoted(help)}`,
+    `complete -c skyring -n __fish_use_subcommand -f -a ${name} -d ${shellWord(help)}`,
     ...flags.map((flag) =>
       `complete -c skyring -n '__fish_seen_subcommand_from ${name}' -l ${flag}`
     ),

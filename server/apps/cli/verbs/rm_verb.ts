@@ -15,6 +15,7 @@ import { warnOfStayed, withJobProgress } from "../base/job_progress.ts";
 import { agrees, someOf } from "../base/question.ts";
 import { checkedName, filesBelow, orFolder } from "../base/remote_file.ts";
 import { lastingAttachments } from "./folder_reports.ts";
+import { shellCommand } from "../../../../shared/base/shell.ts";
 
 /** `rm` asks before it removes more files than this. */
 const askedFrom = 100;
@@ -167,7 +168,9 @@ async function tellAttached(command: Command, marks: readonly string[]): Promise
     if (lines.length === 0) continue;
     isClean = false;
     for (const line of lines) command.terminal.warn(`still attached: ${line}`);
-    const advice = detaches ? "" : `; to remove them, run rm -r --detach ${mark}`;
+    const advice = detaches
+      ? ""
+      : `; to remove them, run ${shellCommand("rm -r --detach", [mark])}`;
     command.terminal.warn(
       `the remaining access and settings will apply to any new folder named ${mark}${advice}`,
     );

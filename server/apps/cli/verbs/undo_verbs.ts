@@ -22,6 +22,7 @@ import { startProgress } from "../base/progress.ts";
 import { agrees } from "../base/question.ts";
 import { checkedName } from "../base/remote_file.ts";
 import { timeText } from "../base/terminal.ts";
+import { shellWord } from "../../../../shared/base/shell.ts";
 
 /** A plan shows so many names of the files that come back, and so many of the others. */
 const [restoredNamesShown, otherNamesShown] = [5, 20];
@@ -71,8 +72,8 @@ async function holds(
 function changeRows(hold: HeldChange & { readonly folder: string }): string[][] {
   const { folder, id, grade, by, undoneAt, keyIds = [] } = hold;
   const revocations = by?.startsWith("key ")
-    ? [`skyring access --revoke ${by.slice("key ".length)}`]
-    : keyIds.map((key) => `skyring key revoke ${key}`);
+    ? [`skyring access --revoke ${shellWord(by.slice("key ".length))}`]
+    : keyIds.map((key) => `skyring key revoke ${shellWord(key)}`);
   const verdict = grade === "encrypted" ? "ALARM: the files look encrypted" : "nothing unusual";
   return [
     ["change", `${changeWords(hold, folder)}, ${formatSize(hold.bytes)}`],
