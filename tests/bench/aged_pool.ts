@@ -1,27 +1,15 @@
 // Builds and starts a real pool with up to millions of files. The pool is formed normally and then
-// stopped, and its blocks, registers and catalog are written straight into each data folder. That
-// is a valid state only for one or three nodes, where every node stores and votes on everything.
+// stopped, and its files are written straight into the data folders (aged_folders.ts).
 
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { memoryVariable } from "../../server/apps/launch/machine_memory.ts";
-import { nodeMigrations } from "../../server/apps/node/node_disk.ts";
-import { openBlockFiles } from "../../server/engine/blocks/store/block_files.ts";
-import { registerStatements } from "../../server/engine/consensus/register_rows.ts";
-import { ringPlacement } from "../../server/engine/consensus/ring_placement.ts";
-import { putEntry, readAfter } from "../../server/engine/names/catalog_table.ts";
-import { openDatabase, type Statement } from "../../server/platform/disk/database.ts";
-import { blocksFolder } from "../../server/platform/disk/disk_space.ts";
-import { databaseFile } from "../../server/platform/disk/renewal.ts";
-import { registerKey } from "../../shared/consensus/register_key.ts";
-import type { Ballot } from "../../shared/consensus/value.ts";
-import { fileKey } from "../../shared/files/file_record.ts";
-import { markOf } from "../../shared/names/catalog_entry.ts";
-import { addAccounts, type Age, type AgedRecord, agedRecords } from "../aged/aged_records.ts";
+import { addAccounts, type Age, agedRecords } from "../aged/aged_records.ts";
 import { type Ask, asking } from "../http/team.ts";
 import { testToken } from "../http/token_fetch.ts";
+import { writeRecords } from "./aged_folders.ts";
 import { createFleet, type Fleet } from "./node_fleet.ts";
 
 export interface AgedPool {
@@ -35,7 +23,6 @@ export interface AgedPool {
 }
 
 const group = "aged";
-const batchRecords = 500;
 const restMs = 3_000;
 /** A node that uses less of a core than this has finished building its indexes. */
 const restingShare = 0.06;
@@ -62,7 +49,7 @@ export async function buildAgedPool(pool: AgedPool): Promise<void> {
   };
   const makerId = await formPool(pool, { age, shares: Math.min(80, scaled(3)) });
   const folders = Array.from({ length: nodes }, (_, at) => join(folder, group, `node-${at + 1}`));
-  await writeRecords(folders, agedRecords(age, { now: Date.now(), replicas: nodes, makerId }));
+  writeRecords(folders, agedRecords(age, { now: Date.now(), replicas: nodes, makerId }));
   await Deno.writeTextFile(marker, "");
 }
 
@@ -104,51 +91,6 @@ async function formPool(
   const { status, text } = await adminOf(fleet)("PATCH /api/users/anna", { body: { grants } });
   assert.equal(status, 200, text);
   return makerId;
-}
-
-async function writeRecords(
-  folders: readonly string[],
-  records: Iterator<AgedRecord>,
-): Promise<void> {
-  await using cleanup = new AsyncDisposableStack();
-  const nodes = [];
-  // The additions include the triggers of the vote log, which the next start would have to read.
-  const migrations = nodeMigrations.map(({ name, steps }) => ({ name, steps }));
-  for (const folder of folders) {
-    const database = await openDatabase({ path: join(folder, databaseFile), migrations });
-    cleanup.defer(() => database.stop());
-    const root = blocksFolder(folder);
-    const store = await openBlockFiles({ database, root, capacityBytes: 2 ** 40, now: Date.now });
-    cleanup.defer(() => store.stop());
-    nodes.push({ database, store });
-  }
-  // Every record takes a ballot that this pool has really used.
-  const version = nodes[0] &&
-    readAfter(nodes[0].database, { after: null, limit: 1 })[0]?.value.version;
-  assert.ok(version);
-  for (let written = batchRecords;; written += batchRecords) {
-    const batch: AgedRecord[] = Array.from({ length: batchRecords }, () => records.next().value)
-      .filter(Boolean);
-    if (batch.length === 0) return;
-    const statements = batch.flatMap((record) => statementsOf(record, version));
-    const blocks = batch.filter(({ content }) => content.length > 0);
-    await Promise.all(nodes.flatMap(({ database, store }) => [
-      database.write(statements, { synced: false }),
-      ...blocks.map(({ cid, content }) => store.put(cid, content, "leaf")),
-    ]));
-    if (written % 100_000 === 0) console.log(`  ${written} records`);
-  }
-}
-
-function statementsOf(
-  { name, deleted, body, changedAt }: AgedRecord,
-  version: Ballot,
-): Statement[] {
-  const value = { deleted, body, version, n: 1, recent: [version], stamp: [changedAt, 0] as const };
-  const entry = { key: fileKey(name), value };
-  const row = { key: registerKey(entry.key), promised: version, accepted: version, value };
-  const slot = ringPlacement.slotOf(row.key);
-  return [putEntry(entry, markOf(entry)), ...registerStatements([{ kind: "row", slot, row }])];
 }
 
 /** Moves a process into a new cgroup, v1 or v2. @returns a function that removes the cgroup */

@@ -61,9 +61,10 @@ interface Work {
 
 const statementsAtOnce = 500;
 /** A range with more records or roots is compared in parts. */
-const rangeRecordsMax = 256;
-/** The same where fingerprints tell which parts differ. */
+const rangeRecordsMax = 512;
+/** The limit for a range in which at most `differingPartsMax` parts have changed. */
 const differingRecordsMax = 16;
+const differingPartsMax = 3;
 
 /** Methods throw as ReferenceRows and walkContent() do. */
 export class ReferenceFeed {
@@ -149,8 +150,14 @@ export class ReferenceFeed {
     { covered, signal }: { readonly covered?: CoveredRanges; readonly signal: AbortSignal },
   ): Promise<number> {
     const { catalog, references: { rows } } = this.#ports;
+    // Each range costs a commit, so splitting a small one pays only if most parts can be skipped.
+    const isMostlyCovered = (range: TreeRange) =>
+      covered !== undefined &&
+      childrenOfRange(range).filter((part) => !covered.covers(part, catalog)).length <=
+        differingPartsMax;
     const isLarge = (range: TreeRange) =>
-      catalog.fingerprint(range).count > (covered ? differingRecordsMax : rangeRecordsMax) ||
+      catalog.fingerprint(range).count >
+        (isMostlyCovered(range) ? differingRecordsMax : rangeRecordsMax) ||
       rows.rootsIn(pointsOfRange(range), 2 * rangeRecordsMax).length === 2 * rangeRecordsMax;
     let range = rangeFrom(leaf);
     for (;;) {
@@ -178,13 +185,13 @@ export class ReferenceFeed {
     atPoint: readonly Root[],
     work: Work,
   ): Promise<Iterable<Root>> {
-    const record = hashOfText(registerKey(entry.key)) % 2 ** 31;
+    const record = recordHashOf(entry);
     const left = new Map<number, Root>();
     for (const root of atPoint) if (root.record === record) left.set(root.content, root);
     const walks: { readonly root: Root; readonly needed: NeededContent }[] = [];
     const file = entry.key.kind === "file" ? entry.key.name : null;
     // All roots of a record are in one commit, so that a root with its mark stands for all.
-    for (const [content, needed] of distinct(neededBy(entry, this.#ports))) {
+    for (const [content, needed] of contentsByHash(neededBy(entry, this.#ports))) {
       const old = left.get(content);
       left.delete(content);
       const only = onlyBlockOf(needed);
@@ -283,8 +290,13 @@ function newWork(how: Pick<Work, "signal" | "checks">): Work {
   return { ...how, statements: [], dropped: [], written: Promise.resolve() };
 }
 
+/** The value of `Root.record` for an entry. */
+export function recordHashOf({ key }: CatalogEntry): number {
+  return hashOfText(registerKey(key)) % 2 ** 31;
+}
+
 /** Contents by their hashes. Of equal ones, the one that stays longest counts. */
-function distinct(contents: readonly NeededContent[]): Map<number, NeededContent> {
+export function contentsByHash(contents: readonly NeededContent[]): Map<number, NeededContent> {
   const found = new Map<number, NeededContent>();
   for (const content of contents) {
     const { cid, size, replicas, need = 1, replacedAt = Infinity } = content;
