@@ -229,18 +229,19 @@ function sizeOf(entry: FileEntry, state: NameState): number {
 
 /** The repositories of git and restic in a folder, and when their program was at work. */
 export class Repositories {
-  readonly #from: number;
+  /** Earlier changes are irrelevant to the repositories. */
+  readonly from: number;
   readonly #work = new Map<string, { git: number[]; prune: number[] }>();
   readonly #damaged = new Set<string>();
 
   /** @param from the start of the counted changes, in ms since the epoch */
   constructor(from: number) {
-    this.#from = from - workMs;
+    this.from = from - workMs;
   }
 
   /** Whether a name that last changed at this time can tell anything about a repository. */
   needs(name: string, changedAt: number): boolean {
-    return changedAt >= this.#from && (gitFile.test(name) || resticFile.test(name));
+    return changedAt >= this.from && (gitFile.test(name) || resticFile.test(name));
   }
 
   /** Notes such a name. */
@@ -251,7 +252,7 @@ export class Repositories {
     const timeline = timelineOf(entry);
     const changes = timeline.filter((state, at) => {
       const before = timeline[at + 1]?.content ?? noFile;
-      return state.from >= this.#from && !state.isRoutine && before !== noFile &&
+      return state.from >= this.from && !state.isRoutine && before !== noFile &&
         before !== state.content;
     });
     // Neither program ever changes an object, nor removes the file that marks its repository.
@@ -265,7 +266,7 @@ export class Repositories {
     // A checkout changes HEAD or its log. Restic stores a lock, and renews it every five minutes.
     if (git !== null && !isPack) work.git.push(...changes.map(({ from }) => from));
     else if (main === undefined) {
-      work.prune.push(...timeline.map(({ from }) => from).filter((at) => at >= this.#from));
+      work.prune.push(...timeline.map(({ from }) => from).filter((at) => at >= this.from));
     }
     if (work.git.length + work.prune.length > 0) this.#work.set(root, work);
   }

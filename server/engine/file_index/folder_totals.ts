@@ -2,7 +2,6 @@
 // each ancestor once. Sums are adjusted by their difference. Newest times cannot be subtracted, so
 // they are read again from the folder's sorted children.
 
-import { foldName } from "../../../shared/base/name.ts";
 import { ownFolder } from "../../../shared/names/own_names.ts";
 import { hourMs } from "../../../shared/names/recent_changes.ts";
 import { sortKeyOf } from "../../../shared/names/sort_key.ts";
@@ -10,6 +9,7 @@ import {
   folderPart,
   type IndexTables,
   kinds,
+  searchTextOf,
   type StoredFolder,
   type Tree,
   trees,
@@ -107,7 +107,11 @@ export class FolderTotals {
     const sort = sortKeyOf(name.slice(parent?.name.length, -1));
     const sql = "INSERT INTO folders (name, tree, parent, sort) VALUES (?, ?, ?, ?)";
     const id = this.#tables.run(sql, name, tree, parent?.id ?? null, sort);
-    this.#tables.run("INSERT INTO folders_text (rowid, text) VALUES (?, ?)", id, foldName(name));
+    this.#tables.run(
+      "INSERT INTO folders_text (rowid, text) VALUES (?, ?)",
+      id,
+      searchTextOf(name),
+    );
     if (parent) parent.child_folders++;
     return id;
   }
@@ -115,7 +119,7 @@ export class FolderTotals {
   #delete({ id, name, parent }: OpenFolder): void {
     this.#tables.run("DELETE FROM folders WHERE id = ?", id);
     const sql = "INSERT INTO folders_text (folders_text, rowid, text) VALUES ('delete', ?, ?)";
-    this.#tables.run(sql, id, foldName(name));
+    this.#tables.run(sql, id, searchTextOf(name));
     if (parent) parent.child_folders--;
   }
 

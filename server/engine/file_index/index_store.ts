@@ -17,6 +17,7 @@ import { IndexTables } from "./index_tables.ts";
 import { type Cutoffs, type IndexChange, IndexWriter } from "./index_writer.ts";
 import { nameQueries } from "./name_queries.ts";
 import type { IndexedRecord } from "./record_facts.ts";
+import { timeQueries } from "./time_queries.ts";
 import { trashQueries } from "./trash_queries.ts";
 import { isDiskFull } from "../../platform/disk/disk_errors.ts";
 
@@ -29,7 +30,14 @@ export interface NameRange {
 /** Why an operation failed. Only `query` leaves the index usable. */
 export type IndexFault = "query" | "full" | "damaged";
 
-const queries = { ...folderQueries, ...trashQueries, ...nameQueries, checkSlice, readMarks };
+const queries = {
+  ...folderQueries,
+  ...trashQueries,
+  ...nameQueries,
+  ...timeQueries,
+  checkSlice,
+  readMarks,
+};
 
 type Command = "open" | "apply" | "replaceRange" | "expire" | "commit" | "close";
 

@@ -12,11 +12,12 @@
 //   *_text     trigrams of names and folders, for search
 
 import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite";
+import { foldName } from "../../../shared/base/name.ts";
 import { visitorName } from "../../../shared/people/account_forms.ts";
 import { prepareOnce } from "../../platform/disk/sqlite_statement.ts";
 
 /** Raise this whenever the schema or record_facts.ts changes. Other versions are rebuilt. */
-const schemaVersion = 1;
+const schemaVersion = 2;
 
 /** The values of the `tree` column. */
 export const trees = { live: 0, trash: 1 } as const;
@@ -51,14 +52,16 @@ const searchableAndSortable = (table: string, group: string): string => `
   CREATE INDEX ${table}_changed ON ${table} (${group}, changed DESC, sort) WHERE parent IS NOT NULL;
   CREATE VIRTUAL TABLE ${table}_text USING fts5 (
     text, content = '', columnsize = 0, detail = none, tokenize = 'trigram case_sensitive 1'
-  );`;
+  );
+  CREATE VIRTUAL TABLE ${table}_terms USING fts5vocab (${table}_text, instance);`;
 
 const schema = `
   CREATE TABLE names (
     id INTEGER PRIMARY KEY, name, mark, stamp, deleted, tree, parent, kind, sort, size, changed,
-    stored, author, versioned, last_expired, next_expiring, body
+    stored, author, revised, versioned, last_expired, next_expiring, body
   );
-  CREATE INDEX names_path ON names (name, tree, mark);
+  CREATE INDEX names_path ON names (name, tree, mark, revised, stamp);
+  CREATE INDEX names_stamp ON names (revised, stamp);
   CREATE INDEX names_stored ON names (parent, author, stored) WHERE stored IS NOT NULL;
   CREATE INDEX names_trash ON names (name) WHERE tree = ${trees.trash};
   CREATE INDEX names_versioned ON names (name) WHERE versioned = 1;
@@ -145,6 +148,11 @@ export class IndexTables {
 /** The bounds for `name >= ? AND name < ?` that select the names with a prefix. */
 export function prefixRange(prefix: string): [from: string, to: string] {
   return [prefix, `${prefix}\u{10FFFF}`];
+}
+
+/** The indexed text of a name. The padding makes each of its characters begin a trigram. */
+export function searchTextOf(name: string): string {
+  return `${foldName(name)}//`;
 }
 
 /** The part of a name up to and including its last slash. */

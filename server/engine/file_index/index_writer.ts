@@ -1,12 +1,12 @@
 // Applies file records to the index: subtracts what the stored record contributed, and adds the new
 // one. Applying a record twice changes nothing, so a rebuild can overlap with live changes.
 
-import { foldName } from "../../../shared/base/name.ts";
 import type { FileEntry } from "../../../shared/files/file_entry.ts";
 import { countedIn, quotaPrefixOf } from "../../../shared/files/quota.ts";
 import { sortKeyOf } from "../../../shared/names/sort_key.ts";
+import { changesOf } from "../../../shared/undo/mass_change.ts";
 import { FolderTotals, type OpenFolder } from "./folder_totals.ts";
-import { folderPart, type IndexTables, trees } from "./index_tables.ts";
+import { folderPart, type IndexTables, searchTextOf, trees } from "./index_tables.ts";
 import { factsOf, type IndexedRecord, type RecordFacts } from "./record_facts.ts";
 
 /** Versions replaced at or before these times have expired. The trash may expire sooner. */
@@ -24,7 +24,7 @@ interface StoredRecord extends IndexedRecord {
 }
 
 const selectRecord = "SELECT id, name, mark, stamp, deleted, last_expired, body FROM names";
-const insertRecord = `INSERT INTO names VALUES (${Array(17).fill("?").join()})`;
+const insertRecord = `INSERT INTO names VALUES (${Array(18).fill("?").join()})`;
 const expiredAtOnce = 1_000;
 
 /** The write path of one index. After an error, its transaction must be discarded. */
@@ -94,7 +94,7 @@ export class IndexWriter {
     }
     if ((before?.item === undefined) === (after?.item === undefined)) return;
     const sql = "INSERT INTO names_text (names_text, rowid, text) VALUES (?, ?, ?)";
-    tables.run(sql, after?.item ? null : "delete", id, foldName(name));
+    tables.run(sql, after?.item ? null : "delete", id, searchTextOf(name));
   }
 
   #insert(id: number | null, record: IndexedRecord, facts: RecordFacts): number {
@@ -111,7 +111,9 @@ export class IndexWriter {
       item.stored,
       item.author,
     ];
-    const history = [Number(entry.objectVersions.length > 0), lastExpired, nextExpiring, body];
+    const isRevised = deleted === 1 || changesOf({ name, entry }, 0).length > 0;
+    const flags = [isRevised, entry.objectVersions.length > 0].map(Number);
+    const history = [...flags, lastExpired, nextExpiring, body];
     return this.#tables.run(insertRecord, id, name, mark, stamp, deleted, ...place, ...history);
   }
 

@@ -22,10 +22,13 @@ export interface SearchSlice<Cursor> {
 
 /** More trigrams rarely exclude further names, and each one costs an index lookup. */
 const trigramsMax = 24;
+/** A short word that begins more trigrams than this is common, so a scan finds it quickly. */
+const alternativesMax = 200;
 
 /** The queries of this file, by their operation names. */
 export const nameQueries = {
   scanNames,
+  compileSearch,
   matchNames,
   readFiles,
   readByContent,
@@ -56,24 +59,46 @@ function scanNames(
 }
 
 /**
- * Searches the next `rows` candidates of the trigram index, which are not in name order.
- * @returns undefined if all words are too short to have a trigram
+ * Translates words into a query for the trigram index. A word of one or two characters matches
+ * every indexed trigram that begins with it. @returns "" if no word narrows the search
  */
+function compileSearch(
+  tables: IndexTables,
+  { table, words }: Pick<WordQuery, "table" | "words">,
+): string {
+  const quote = (trigram: string) => `"${trigram.replaceAll('"', '""')}"`;
+  const folded = words.map(foldName);
+  const trigrams = folded.flatMap((word) => [...word.matchAll(/(?=(\P{C}{3}))/gu)])
+    .map(([, trigram = ""]) => quote(trigram));
+  const step = Math.ceil(trigrams.length / trigramsMax);
+  const nextTerm = `SELECT term FROM ${table}_terms WHERE term >= ? LIMIT 1`;
+  const alternatives = folded.filter((word) => /^\P{C}{1,2}$/u.test(word)).flatMap((word) => {
+    // The padded word keeps the list from being empty, which would be a syntax error.
+    const terms = [[...word, "/", "/"].slice(0, 3).join("")];
+    for (let from = word; terms.length <= alternativesMax;) {
+      const term = tables.get<{ term: string }>(nextTerm, from)?.term;
+      if (!term?.startsWith(word)) return [`(${terms.map(quote).join(" OR ")})`];
+      terms.push(term);
+      from = `${term}\x01`;
+    }
+    return [];
+  });
+  return [...trigrams.filter((_, at) => at % step === 0), ...alternatives].join(" AND ");
+}
+
+/** Searches the next `rows` candidates of the trigram index, which are not in name order. */
 function matchNames(
   tables: IndexTables,
   query: WordQuery & {
     readonly rows: number;
+    /** The result of compileSearch(). */
+    readonly match: string;
     readonly afterId: number;
     /** Set once the caller has enough matches that sort before this name. */
     readonly before: string | undefined;
   },
-): SearchSlice<number> | undefined {
-  const { table, tree, prefix, words, after = "", afterId, rows } = query;
-  const trigrams = words.flatMap((word) => [...foldName(word).matchAll(/(?=(\P{C}{3}))/gu)])
-    .map(([, trigram = ""]) => `"${trigram.replaceAll('"', '""')}"`);
-  if (trigrams.length === 0) return undefined;
-  const step = Math.ceil(trigrams.length / trigramsMax);
-  const match = trigrams.filter((_, at) => at % step === 0).join(" ");
+): SearchSlice<number> {
+  const { table, tree, prefix, match, after = "", afterId, rows } = query;
   const sql = `SELECT json_group_array(name)
       FILTER (WHERE tree = ? AND name >= ? AND name < ? AND name > ?) AS names,
       count(*) AS count, max(id) AS last

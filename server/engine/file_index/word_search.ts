@@ -16,17 +16,20 @@ export async function searchWords(
 ): Promise<string[]> {
   const [scanned, matched]: [string[], string[]] = [[], []];
   let [after, afterId] = [query.after, 0];
+  let match: string | undefined;
   for (let rows = rowsMin;; rows = Math.min(2 * rows, rowsMax)) {
     const scan = await call("scanNames", { ...query, after, rows });
     if (scanned.push(...scan.names) >= limit || scan.next === undefined) {
       return scanned.slice(0, limit);
     }
     after = scan.next;
-    const match = await call("matchNames", { ...query, afterId, rows, before: matched[limit - 1] });
-    if (match === undefined) continue;
-    matched.push(...match.names);
+    match ??= await call("compileSearch", query);
+    if (match === "") continue;
+    const before = matched[limit - 1];
+    const slice = await call("matchNames", { ...query, match, afterId, rows, before });
+    matched.push(...slice.names);
     matched.sort(compareAsListed).splice(limit);
-    if (match.next === undefined) return matched;
-    afterId = match.next;
+    if (slice.next === undefined) return matched;
+    afterId = slice.next;
   }
 }

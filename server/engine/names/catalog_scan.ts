@@ -48,15 +48,19 @@ export async function* scanCatalog(
     const { entries, next } = await catalog.whenCached(() =>
       readRange(catalog, { ...range, after })
     );
-    if (catalog.cleared !== cleared) {
-      const text = "Cannot list all files yet: this node is rebuilding its file catalog";
-      throw new SkyringError("unavailable", text, { retriable: true });
-    }
+    assertNotCleared(catalog, cleared);
     if (entries.length > 0) yield entries;
     if (next === undefined) return;
     after = next;
     await clock.sleep(pace?.(Math.abs(clock.now() - beganAt)) ?? 0, signal);
   }
+}
+
+/** @throws {SkyringError} unavailable if the catalog was emptied since `cleared` was read */
+export function assertNotCleared(catalog: Pick<Catalog, "cleared">, cleared: number): void {
+  if (catalog.cleared === cleared) return;
+  const text = "Cannot list all files yet: this node is rebuilding its file catalog";
+  throw new SkyringError("unavailable", text, { retriable: true });
 }
 
 /** One page of a range, and the key to go on after. For callers that must read between merges. */

@@ -22,12 +22,12 @@ import {
   secondChangeAt,
   sumOf,
 } from "../../../shared/undo/mass_change.ts";
-import type { ScanPorts } from "../names/catalog_scan.ts";
+import type { ChangedScanPorts } from "../names/changed_scan.ts";
 import type { Grader } from "./change_grading.ts";
 import { type AuthorCount, countLosses } from "./folder_losses.ts";
 
 /** What a search needs. */
-export interface FinderPorts extends ScanPorts {
+export interface FinderPorts extends ChangedScanPorts {
   /** The current permissions of an author; undefined if they are not known. */
   readonly callerOf: (author: Author) => Promise<Caller | undefined>;
 }

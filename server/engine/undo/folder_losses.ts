@@ -1,7 +1,7 @@
 // Scans a folder for the files that were replaced, renamed or deleted: those of the last hour for a
 // hold, and all of them for the marks on the dashboard's control for the time.
 
-import { decodeCurrent, decodeEntry } from "../../../shared/files/file_entry.ts";
+import { decodeEntry } from "../../../shared/files/file_entry.ts";
 import { timelineOf } from "../../../shared/files/timeline_changes.ts";
 import {
   type Amount,
@@ -17,7 +17,7 @@ import {
   sumOf,
 } from "../../../shared/undo/mass_change.ts";
 import type { Catalog } from "../names/catalog.ts";
-import { scanCatalog, type ScanPorts } from "../names/catalog_scan.ts";
+import { type ChangedScanPorts, countFiles, scanChanged } from "../names/changed_scan.ts";
 import type { PastFolder } from "./past_folder.ts";
 
 /** What a scan has found in a folder. */
@@ -53,15 +53,14 @@ const [markedFilesLeast, markedShareLeast] = [10, 0.2];
 
 /** Counts the losses of a folder. @throws as scanCatalog() */
 export async function countLosses(
-  ports: ScanPorts,
+  ports: ChangedScanPorts,
   { folder: prefix, signal, ...counted }: Counted & {
     readonly folder: string;
     readonly signal: AbortSignal | undefined;
   },
 ): Promise<FolderCount> {
-  const range = { kind: "file", prefix, signal } as const;
   const repositories = new Repositories(counted.from);
-  for await (const page of scanCatalog(ports, range)) {
+  for await (const page of scanChanged(ports, { prefix, since: repositories.from, signal })) {
     for (const { key: { name }, value } of page) {
       if (repositories.needs(name, value.stamp[0])) {
         repositories.add({ name, entry: decodeEntry(value) });
@@ -74,24 +73,31 @@ export async function countLosses(
     tallies.set(by, tally);
     return tally;
   };
-  let folder = noAmount;
-  for await (const page of scanCatalog(ports, range)) {
+  let [changed, changedNow] = [noAmount, noAmount];
+  for await (const page of scanChanged(ports, { prefix, since: counted.from, signal })) {
     for (const { key: { name }, value } of page) {
-      const entry = value.stamp[0] >= counted.from ? decodeEntry(value) : undefined;
-      const losses = entry === undefined ? [] : lossesOf({ name, entry }, counted);
-      const file = value.deleted ? undefined : entry?.current ?? decodeCurrent(value.body);
+      const entry = decodeEntry(value);
+      const losses = lossesOf({ name, entry }, counted);
+      const file = entry.current;
       const bytes = losses[0]?.bytes ?? file?.size;
       if (bytes === undefined || name.endsWith("/")) continue;
-      folder = sumOf(folder, { files: 1, bytes });
+      changed = sumOf(changed, { files: 1, bytes });
+      if (file) changedNow = sumOf(changedNow, { files: 1, bytes: file.size });
       for (const [by, own] of Map.groupBy(losses, ({ by }) => by)) {
         tallyOf(by).add(own, repositories);
       }
-      const [state] = entry && file && losses.length === 0 ? timelineOf(entry) : [];
+      const [state] = file && losses.length === 0 ? timelineOf(entry) : [];
       if (state && !state.isRoutine && counted.counts(state.by ?? null, state.from)) {
         tallyOf(state.by).addCreated(name, state.from);
       }
     }
   }
+  // Count last: a file deleted during the scan would otherwise count twice, and delay a hold.
+  const { files, bytes } = await countFiles(ports, { prefix, signal });
+  const folder = sumOf(changed, {
+    files: Math.max(0, files - changedNow.files),
+    bytes: Math.max(0, bytes - changedNow.bytes),
+  });
   return { folder, authors: new Map([...tallies].map(([by, tally]) => [by, tally.count()])) };
 }
 
@@ -146,7 +152,9 @@ export async function findMarks(
   for (const past of folders) {
     const limit = Math.ceil(markedFilesLeast / markedShareLeast);
     files += catalog.namesOnly("file", { prefix: past.folder, after: undefined, limit }).length;
-    for await (const { names } of past.names(past.folder, { isChanged: true, signal })) {
+    for await (
+      const { names } of past.names(past.folder, { isChanged: true, skipsNew: true, signal })
+    ) {
       for (const change of names.flatMap((named) => changesOf(named, from))) {
         (change.isRoutine ? routine : usual).add(change);
       }

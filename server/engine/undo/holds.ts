@@ -42,13 +42,14 @@ import {
 import type { StepReport } from "../../platform/work/workers.ts";
 import type { HoldRules } from "../files/history_changes.ts";
 import type { Catalog, CatalogChange } from "../names/catalog.ts";
-import { readRange, scanCatalog } from "../names/catalog_scan.ts";
+import { type ChangedScanPorts, scanChanged } from "../names/changed_scan.ts";
+import { readRange } from "../names/catalog_scan.ts";
 import type { OwnRecords } from "../own/own_records.ts";
 import { findChanges, type FinderPorts, type Found } from "./change_finder.ts";
 import { copiesApartMs, Grader, type GradingPorts } from "./change_grading.ts";
 
 export interface HoldsPorts extends FinderPorts, GradingPorts {
-  readonly catalog: Pick<Catalog, "page" | "whenCached" | "cleared" | "get" | "onChange">;
+  readonly catalog: ChangedScanPorts["catalog"] & Pick<Catalog, "get" | "onChange">;
   /** A function, since the store of own records is made from a pool that obeys holds. */
   readonly own: () => OwnRecords;
   /** The bytes of files that the pool has room for. */
@@ -168,11 +169,10 @@ export class Holds implements HoldRules {
 
   /** Counts the recent changes below a prefix again, which a restart has forgotten. */
   async #recount(prefix: string, signal?: AbortSignal): Promise<void> {
-    const from = this.#ports.now() - massWindowMs;
-    for await (const page of scanCatalog(this.#ports, { kind: "file", prefix, signal })) {
+    const since = this.#ports.now() - massWindowMs;
+    for await (const page of scanChanged(this.#ports, { prefix, since, signal })) {
       for (const entry of page) {
-        const isRecent = entry.value.stamp[0] >= from && !isOwnName(entry.key.name);
-        if (isRecent) this.#note({ entry, before: undefined });
+        if (!isOwnName(entry.key.name)) this.#note({ entry, before: undefined });
       }
     }
   }

@@ -26,7 +26,8 @@ import {
 import { Histories } from "../files/history_changes.ts";
 import type { Pool } from "../files/pool.ts";
 import type { PoolPorts } from "../files/pool_service.ts";
-import { scanCatalog, type ScanPorts } from "../names/catalog_scan.ts";
+import type { ChangeQuery } from "../file_index/time_queries.ts";
+import { type ChangedScanPorts, scanChanged } from "../names/changed_scan.ts";
 import { followedMoves, type RenamesToUndo, renamesToUndo } from "./renamed_folders.ts";
 
 export interface PastPorts extends PoolPorts {
@@ -51,8 +52,7 @@ export interface FolderViewpoint extends Viewpoint {
   readonly folder: string;
 }
 
-interface NameRange {
-  readonly after?: string | undefined;
+interface NameRange extends Pick<ChangeQuery, "after" | "skipsNew"> {
   /** Only the names that have changed since the time of the view. */
   readonly isChanged?: boolean;
   readonly signal?: AbortSignal | undefined;
@@ -109,6 +109,11 @@ export class PastFolder {
   /** The time of the view, in ms since the epoch. */
   get at(): number {
     return this.#look.at;
+  }
+
+  /** A record with an earlier stamp is the same now as at the time of the view. */
+  get changedSince(): number {
+    return this.#look.at - clockSlackMs;
   }
 
   /** Whether the time is so long ago that files which were deleted since may have left no trace. */
@@ -220,56 +225,42 @@ export class PastFolder {
   /** The same without the histories, which take most of the time to read. */
   async *bareNames(
     prefix: string,
-    { after, isChanged = false, signal }: NameRange,
+    { isChanged = false, ...range }: NameRange,
   ): AsyncGenerator<NamePage<string>> {
-    const since = isChanged ? this.#look.at - clockSlackMs : -Infinity;
+    const since = isChanged ? this.changedSince : -Infinity;
     const scans = this.#following.followed.formerPrefixes(prefix)
-      .map((place) => scanUnderCurrentNames(this.#ports, { ...place, after, signal }));
+      .map((place) => scanUnderCurrentNames(this.#ports, { ...place, ...range, since }));
     for await (const page of mergedPages(scans)) {
-      const due = page.filter(({ name, changedAt }) => !isOwnName(name) && changedAt > since);
-      yield { names: [...new Set(due.map(({ name }) => name))], last: page.at(-1)?.name ?? prefix };
+      const names = [...new Set(page)].filter((name) => !isOwnName(name));
+      yield { names, last: page.at(-1) ?? prefix };
     }
   }
 }
 
-/** A name in a scan, and the stamp of its record. */
-interface Scanned {
-  readonly name: string;
-  readonly changedAt: number;
-}
-
 async function* scanUnderCurrentNames(
-  ports: ScanPorts,
-  { former, current, after, signal }: FormerPrefix & {
-    readonly after: string | undefined;
-    readonly signal: AbortSignal | undefined;
-  },
-): AsyncGenerator<Scanned[]> {
-  const start = after?.startsWith(current)
-    ? fileKey(former + after.slice(current.length))
-    : undefined;
+  ports: ChangedScanPorts,
+  { former, current, after, ...range }: FormerPrefix & NameRange & Pick<ChangeQuery, "since">,
+): AsyncGenerator<string[]> {
+  const start = after?.startsWith(current) ? former + after.slice(current.length) : undefined;
   if (after !== undefined && start === undefined && compareAsListed(after, current) > 0) return;
-  const range = { kind: "file", prefix: former, after: start, signal } as const;
-  for await (const page of scanCatalog(ports, range)) {
-    yield page.map(({ key, value }) => (
-      { name: current + key.name.slice(former.length), changedAt: value.stamp[0] }
-    ));
+  for await (const page of scanChanged(ports, { ...range, prefix: former, after: start })) {
+    yield page.map(({ key }) => current + key.name.slice(former.length));
   }
 }
 
 /** Several scans as one, in the order of lists. Equal names are in the same page. */
 async function* mergedPages(
-  scans: readonly AsyncGenerator<Scanned[]>[],
-): AsyncGenerator<Scanned[]> {
-  const heads = scans.map((scan) => ({ scan, page: new Array<Scanned>() }));
+  scans: readonly AsyncGenerator<string[]>[],
+): AsyncGenerator<string[]> {
+  const heads = scans.map((scan) => ({ scan, page: new Array<string>() }));
   for (;;) {
     for (const head of heads) {
       if (head.page.length === 0) head.page = (await head.scan.next()).value ?? [];
     }
-    const [last] = heads.flatMap(({ page }) => page.at(-1)?.name ?? []).sort(compareAsListed);
+    const [last] = heads.flatMap(({ page }) => page.at(-1) ?? []).sort(compareAsListed);
     if (last === undefined) return;
     yield heads.flatMap(({ page }) =>
-      page.splice(0, page.findLastIndex(({ name }) => compareAsListed(name, last) <= 0) + 1)
-    ).sort((one, other) => compareAsListed(one.name, other.name));
+      page.splice(0, page.findLastIndex((name) => compareAsListed(name, last) <= 0) + 1)
+    ).sort(compareAsListed);
   }
 }

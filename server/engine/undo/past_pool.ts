@@ -3,7 +3,6 @@
 import { nothing } from "../../../shared/base/bytes.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { decodeEntry } from "../../../shared/files/file_entry.ts";
-import { type FolderLevel, LevelCount } from "../../../shared/names/folder_level.ts";
 import { allowedBelow, type Caller } from "../../../shared/people/rights.ts";
 import { utcText } from "../../../shared/undo/hold.ts";
 import type { PastFile } from "../../../shared/undo/past_state.ts";
@@ -20,19 +19,14 @@ export interface PastPage extends FilePage {
   readonly withheld: number;
 }
 
-/** One level of a time, and how many names below it have a hole there. */
-export type PastLevel = FolderLevel & { readonly unknown: number };
-
 /** Who looks at which time, in ms since the epoch. */
-interface Looking {
+export interface Looking {
   readonly caller: Caller;
   readonly at: number;
 }
 
 /** A page of a list ends after so many names, even if few of them had a file. */
 const scannedMax = 20_000;
-/** A level is counted in part beyond so many names. */
-const levelNamesMax = 100_000;
 
 /** How a caller sees a folder. A pattern of buckets counts for the bucket of that folder. */
 export function viewpointOf({ caller, at }: Looking, folder: string): FolderViewpoint {
@@ -111,23 +105,6 @@ export async function listPast(
     }
   }
   return { ...page, next: null };
-}
-
-/** The folders and files directly below a folder. `prefixes` are its readable parts. */
-export async function pastLevel(
-  ports: PastPorts,
-  { folder, ...query }: Looking & { readonly folder: string; readonly prefixes: readonly string[] },
-): Promise<PastLevel> {
-  const count = new LevelCount(folder);
-  let [after, left]: [string | undefined, number] = [undefined, levelNamesMax];
-  let unknown = 0;
-  do {
-    const page: PastPage = await listPast(ports, { ...query, after, limit: 1_000 });
-    for (const { name, size, mtime = 0 } of page.items) count.add({ name, size, changedAt: mtime });
-    unknown += page.unknown.length + page.withheld;
-    [after, left] = [page.next ?? undefined, left - page.items.length];
-  } while (after !== undefined && left > 0);
-  return { ...count.result(after === undefined), unknown };
 }
 
 function pastInfo(ports: PastPorts, name: string, { file, from }: PastFile): FileInfo {

@@ -24,15 +24,9 @@ import { assertNoObstacles } from "../folders/restore_access.ts";
 import { assertMay, authorOf, forAdmins } from "../people/guarded_pool.ts";
 import { withAudit } from "../people/pending_commands.ts";
 import { findMarks, type Mark } from "./folder_losses.ts";
-import {
-  listPast,
-  openPast,
-  type PastLevel,
-  pastLevel,
-  type PastPage,
-  viewpointOf,
-} from "./past_pool.ts";
+import { listPast, openPast, type PastPage, viewpointOf } from "./past_pool.ts";
 import { PastFolder } from "./past_folder.ts";
+import { type PastLevel, pastLevel, type RowRange } from "./past_level.ts";
 import { countPast, type PastSize } from "./past_size.ts";
 import { runUndo, type UndoOrder, type UndoPorts } from "./undo_job.ts";
 import { planUndo } from "./undo_plan.ts";
@@ -61,7 +55,7 @@ export interface PastPool {
   list(
     query: { readonly prefix: string; readonly after: string | undefined; readonly limit: number },
   ): Promise<PastPage>;
-  level(folder: string): Promise<PastLevel>;
+  level(folder: string, rows: RowRange): Promise<PastLevel>;
 }
 
 /** Which changes to accept. */
@@ -260,8 +254,8 @@ function pastPool(
       const prefixes = listable(caller, storedForm(ports, prefix));
       return await listPast(ports, { ...page, caller, at, prefixes });
     },
-    level: async (folder) =>
-      await pastLevel(ports, { caller, at, folder, prefixes: listable(caller, folder) }),
+    level: async (folder, rows) =>
+      await pastLevel(ports, { ...rows, caller, at, folder, prefixes: listable(caller, folder) }),
   };
 }
 

@@ -1,7 +1,7 @@
 // A folder as it was at a time, with previews and downloads, and the way to restore it.
 
 import { formatSize } from "../../../shared/base/units.ts";
-import type { FolderLevel } from "../../../shared/names/folder_level.ts";
+import type { LevelPage } from "../../../shared/names/folder_level.ts";
 import type { PreviewKind } from "../base/file_view.ts";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { Command, Notice } from "../base/picture.tsx";
@@ -16,8 +16,8 @@ import { pastHref, TimeControl, type TimesView, undoHref } from "./times.tsx";
 /** What the page shows. */
 export interface PastView extends TimesView {
   readonly at: number;
-  /** In the order of names. */
-  readonly level: FolderLevel & { readonly unknown: number };
+  /** The rows to show, in name order. */
+  readonly level: LevelPage & { readonly unknown: number };
   /** The first row that is shown. */
   readonly row: number;
   readonly mayRestore: boolean;
@@ -28,16 +28,15 @@ export interface PastView extends TimesView {
 /** The whole page. */
 export function PastPage({ view, frame }: PageProps<PastView>) {
   const { prefix, at, level, file } = view;
-  const all = [...level.folders, ...level.files.map(({ size }) => ({ files: 1, bytes: size }))];
-  const sum = (of: "files" | "bytes") => all.reduce((total, one) => total + one[of], 0);
-  const many = `${level.isWhole ? "" : "more than "}${counted(sum("files"), "file")}`;
+  const rows = level.folderCount + level.fileCount;
+  const many = `${level.isWhole ? "" : "more than "}${counted(level.total.files, "file")}`;
   const place = `${prefix}@${new Date(at).toISOString()}`;
   return (
     <Page view={frame} title="Files at an earlier time" page="files">
       <Head
         above={<PastFolders prefix={prefix} at={at} />}
         title={`${prefix.split("/").at(-2) ?? "The pool"} had ${many}, ${
-          formatSize(sum("bytes"))
+          formatSize(level.total.bytes)
         }.`}
         says={`As of ${exactTime(at)}.`}
       >
@@ -67,9 +66,9 @@ export function PastPage({ view, frame }: PageProps<PastView>) {
             : <Preview {...file} query={`?at=${at}`} />}
         </section>
       )}
-      {all.length > 0 && <PastTable view={view} />}
+      {rows > 0 && <PastTable view={view} />}
       <div class="tools block-s">
-        <Rows view={view} rows={all.length} />
+        <Rows view={view} rows={rows} />
         {prefix !== "" && !frame.user?.isMember && (
           <Command text={cliCommand("download -r", [place])} />
         )}
@@ -95,7 +94,7 @@ function PastTable({ view: { prefix, at, level, row } }: { readonly view: PastVi
   const rows = [
     ...level.folders.map((one) => ({ ...one, name: one.prefix, size: one.bytes })),
     ...level.files.map((one) => ({ ...one, files: undefined })),
-  ].slice(row, row + pageRows);
+  ];
   const preview = (name: string) => `${pastHref(prefix, at, { name, row: String(row) })}#preview`;
   return (
     <Table

@@ -1,7 +1,7 @@
 // The past on the dashboard: a folder at an earlier time, the plan to restore it, and the form that
 // starts the job. They work without script.
 
-import { sortLevel } from "../../../../shared/names/folder_level.ts";
+import { pageRows } from "../../../../web/pages/files/files_view.ts";
 import { may } from "../../../../shared/people/rights.ts";
 import { filesHref } from "../../../../web/pages/files/file_list.tsx";
 import { PastPage, type PastView } from "../../../../web/pages/files/past.tsx";
@@ -92,15 +92,16 @@ async function pastView(services: Services, { url, signal }: Request): Promise<P
   const [prefix, utc, name] = [folderOf(query.get("prefix")), query.get("utc"), query.get("name")];
   const at = readAt(utc === null ? query.get("at") ?? String(now) : `${utc}Z`);
   const past = undo.at(at);
-  const level = await past.level(prefix);
+  const row = queryInteger(query.get("row") ?? "0", { name: "row", min: 0, max: 1e9 });
+  const level = await past.level(prefix, { from: row, limit: pageRows });
   const size = name === null ? 0 : (await past.open(name)).info.size;
   return {
     ...await undo.marks(prefix, signal),
     prefix,
     now,
     at,
-    level: { ...sortLevel(level, "name"), unknown: level.unknown },
-    row: queryInteger(query.get("row") ?? "0", { name: "row", min: 0, max: 1e9 }),
+    level,
+    row,
     mayRestore: prefix !== "" && may(caller, "write", prefix),
     file: name === null ? null : { name, preview: previewKind(name, size) },
   };
