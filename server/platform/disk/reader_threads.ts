@@ -16,7 +16,7 @@ const surplusIdleMs = 10_000;
 
 const cacheEpoch = new Int32Array(new SharedArrayBuffer(4));
 
-/** Changes whenever a reader thread of any database empties the caches of all connections. */
+/** Changes whenever a reader thread of any database may have evicted pages from SQLite's pool. */
 export function currentCacheEpoch(): number {
   return Atomics.load(cacheEpoch, 0);
 }

@@ -15,13 +15,21 @@ export interface ThreadQuery extends Statement {
 export interface ReaderRequest {
   readonly path: string;
   readonly queries: readonly ThreadQuery[];
-  /** A shared counter that changes whenever a thread empties SQLite's caches. */
+  /** A shared count of batches. Each may have evicted pages that other connections had cached. */
   readonly cacheEpoch: Int32Array;
 }
 
 /** The reply has one result for each query. */
 export type QueryResult = { readonly rows: unknown[]; readonly tookMs: number } | Failure;
 
+/**
+ * A preload must read the file to fill the OS page cache, so the connection's own cache is dropped
+ * after this time, by closing it. `PRAGMA shrink_memory` would empty the caches of all connections
+ * to all databases, because Deno builds SQLite with one page pool per process.
+ */
+const connectionMs = 100;
+
+let closeTimer: ReturnType<typeof setTimeout> | undefined;
 let database: DatabaseSync | undefined;
 let prepare: ReturnType<typeof cacheStatements> | undefined;
 
@@ -29,21 +37,17 @@ if (typeof WorkerGlobalScope !== "undefined" && self instanceof WorkerGlobalScop
   const scope = self as DedicatedWorkerGlobalScope;
   scope.onmessage = ({ data: { path, queries, cacheEpoch } }: MessageEvent<ReaderRequest>) => {
     const results = queries.map((query) => run(path, query));
-    if (queries.length === 0) database?.close();
-    else emptyCaches(cacheEpoch);
+    if (queries.length === 0) close();
+    else closeTimer ??= setTimeout(close, connectionMs);
+    Atomics.add(cacheEpoch, 0, 1);
     scope.postMessage(results);
   };
 }
 
-/**
- * Makes the next preload read the file, so that it fills the OS page cache. Deno builds SQLite with
- * one page pool per process, so this empties the cache of every connection to every database.
- */
-function emptyCaches(cacheEpoch: Int32Array): void {
-  Atomics.add(cacheEpoch, 0, 1);
-  database?.exec("PRAGMA shrink_memory");
-  // Pages that another thread read since the first increment may have been dropped too.
-  Atomics.add(cacheEpoch, 0, 1);
+function close(): void {
+  clearTimeout(closeTimer);
+  database?.close();
+  database = prepare = closeTimer = undefined;
 }
 
 function run(path: string, { sql, params, returnsRows }: ThreadQuery): QueryResult {
