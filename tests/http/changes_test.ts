@@ -102,9 +102,11 @@ Deno.test("a long poll ends with a visible change, a changed share or a revoked 
 
 Deno.test("a cursor expires only after its issuer has been unreachable for two minutes", async () => {
   const state = { now: 1e12, offlineSince: undefined as number | undefined };
+  const [ports, totals] = [createPoolPorts(() => state.now), { files: 1_000_000 }];
+  ports.catalog.index.tryRead = () => Promise.resolve(totals as never);
   const feedOf = (self: string) =>
     new ChangeFeed({
-      ...createPoolPorts(() => state.now),
+      ...ports,
       self: asNodeId(self),
       signingKey: () => new Uint8Array(32),
       offlineSince: () => state.offlineSince,
@@ -126,5 +128,8 @@ Deno.test("a cursor expires only after its issuer has been unreachable for two m
   await failsAfter(60, "cursor_expired");
   state.offlineSince = state.now;
   await failsAfter(119, "not_ready");
+  await failsAfter(1, "cursor_expired");
+  [state.offlineSince, totals.files] = [state.now, 500];
+  await failsAfter(9, "not_ready");
   await failsAfter(1, "cursor_expired");
 });

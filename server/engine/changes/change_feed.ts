@@ -30,7 +30,7 @@ import {
 
 export interface ChangeFeedPorts extends ChangeSourcePorts {
   readonly self: NodeId;
-  readonly catalog: ChangeSourcePorts["catalog"] & Pick<Catalog, "onChange">;
+  readonly catalog: ChangeSourcePorts["catalog"] & Pick<Catalog, "onChange" | "index">;
   readonly readPeer: ReadPeerChanges;
   /** When an offline node was last seen: 0 if it has left the pool, undefined if it is online. */
   readonly offlineSince: (node: NodeId) => number | undefined;
@@ -60,8 +60,12 @@ interface Poll {
   wake: AbortController;
 }
 
-/** A cursor expires once its node is unavailable for this long, which outlasts a restart. */
-const outageMsMax = 120_000;
+/**
+ * A cursor expires once its node is unavailable for `outageMsPerFile` per file, within limits:
+ * a small folder is quickly listed again, while a large one is worth waiting for a restart.
+ */
+const [outageMsMin, outageMsMax] = [10_000, 120_000];
+const outageMsPerFile = 1;
 
 /** The feed of one node. */
 export class ChangeFeed {
@@ -153,11 +157,21 @@ export class ChangeFeed {
       since = earlier && now() - earlier.lastAt < outageMsMax ? earlier.firstAt : now();
       this.#failures.set(node, { firstAt: since, lastAt: now() });
     }
+    const isOverdue = now() - since >= await this.#outageLimit(request.prefixes);
     // Expire the cursor only if this node reaches the pool. Otherwise relisting would not help.
-    if (now() - since >= outageMsMax && await freshCatalog()) throw cursorExpired("node");
+    if (isOverdue && await freshCatalog()) throw cursorExpired("node");
     const text =
       "Cannot read changes: the node that issued the cursor is not responding; try again";
     throw new SkyringError("not_ready", text, { retriable: true });
+  }
+
+  async #outageLimit(prefixes: readonly string[]): Promise<number> {
+    const { index } = this.#ports.catalog;
+    const totals = await Promise.all(
+      prefixes.map((prefix) => index.tryRead(prefix, (call) => call("readTotals", prefix))),
+    );
+    const files = totals.reduce((sum, one) => sum + (one?.files ?? Infinity), 0);
+    return Math.max(outageMsMin, Math.min(outageMsMax, files * outageMsPerFile));
   }
 }
 

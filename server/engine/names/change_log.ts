@@ -12,11 +12,17 @@ import { ownFolder, renameFolder } from "../../../shared/names/own_names.ts";
 import type { Database, Migrations } from "../../platform/disk/database.ts";
 import type { ListedName } from "./name_search.ts";
 
-/** The log's capacity, about 20 MB. A client that has missed more changes must list again. */
+/** The log's capacity, at most 32 MB. A client that has missed more changes must list again. */
 export const changesKept = 250_000;
 /** Dropping entries in batches keeps the log's first page out of most commits. */
 const droppedAtOnce = 1_000;
 const epochsKept = 1_000;
+
+/** An entry takes one sequence number per 128 bytes, so limits on numbers also limit bytes. */
+const weightOf = (...columns: string[]): string =>
+  `(1 + (${columns.map((one) => `ifnull(octet_length(${one}), 0)`).join(" + ")}) / 128)`;
+const entryWeight = weightOf("name", "old_body", "new_body");
+const lastSeq = "ifnull((SELECT max(seq) FROM change_log), 0)";
 
 /** The log's tables, for openDatabase(). They must follow the catalog's. */
 export const changeLogMigrations: Migrations = {
@@ -31,15 +37,18 @@ export const changeLogMigrations: Migrations = {
     );
     CREATE TEMP TRIGGER log_file_change BEFORE INSERT ON main.catalog
       WHEN new.kind = 'file' AND new.name NOT GLOB '${ownFolder}*'
-      BEGIN INSERT INTO change_log (name) VALUES (new.name); END;
+      BEGIN
+        INSERT INTO change_log (seq, name) VALUES (${lastSeq} + ${weightOf("new.name")}, new.name);
+      END;
     CREATE TEMP TRIGGER log_rename BEFORE INSERT ON main.catalog
       WHEN new.kind = 'file' AND new.name GLOB '${renameFolder}*' AND new.deleted = 0
       BEGIN
-        INSERT INTO change_log (name, new_body, old_body) VALUES (new.name, new.body,
-          (SELECT body FROM catalog WHERE kind = 'file' AND name = new.name AND deleted = 0));
+        INSERT INTO change_log SELECT ${lastSeq} + ${entryWeight}, * FROM (SELECT new.name AS name,
+          (SELECT body FROM catalog WHERE kind = 'file' AND name = new.name AND deleted = 0)
+            AS old_body, new.body AS new_body);
       END;
     CREATE TEMP TRIGGER trim_change_log AFTER INSERT ON main.change_log
-      WHEN new.seq % ${droppedAtOnce} = 0
+      WHEN new.seq % ${droppedAtOnce} < ${weightOf("new.name", "new.old_body", "new.new_body")}
       BEGIN DELETE FROM change_log WHERE seq <= new.seq - ${changesKept}; END;
     CREATE TEMP TRIGGER reset_change_log BEFORE INSERT ON main.catalog_rebuilding
       BEGIN DELETE FROM change_epoch; END;`,
@@ -133,7 +142,8 @@ export class ChangeLog {
 
   #bounds(): { readonly first: number; readonly last: number } {
     const row = this.#database.readOne<{ first: number | null; last: number | null }>(
-      `SELECT (SELECT min(seq) FROM change_log) AS first, (SELECT max(seq) FROM change_log) AS last`,
+      `SELECT (SELECT seq - ${entryWeight} + 1 FROM change_log ORDER BY seq LIMIT 1) AS first,
+         ${lastSeq} AS last`,
     );
     return { first: row?.first ?? 1, last: row?.last ?? 0 };
   }

@@ -4,12 +4,16 @@ import assert from "node:assert/strict";
 import {
   catalogMigrations,
   clearCatalog,
+  putEntry,
 } from "../../../../../server/engine/names/catalog_table.ts";
 import {
   ChangeLog,
   changeLogMigrations,
   changesKept,
 } from "../../../../../server/engine/names/change_log.ts";
+import { markOf } from "../../../../../shared/names/catalog_entry.ts";
+import { renameFolder } from "../../../../../shared/names/own_names.ts";
+import { entryOf, fileOfSize } from "../file_index/indexed_node.ts";
 import { memoryDatabase } from "../files/real_pool.ts";
 
 function emptyLog() {
@@ -63,4 +67,19 @@ Deno.test("ChangeLog keeps only the documented number of changes", async () => {
   await append(1_000);
   assert.ok(!log.covers(position));
   assert.deepEqual(await log.read({ after: 0, through: 1_000 }), []);
+});
+
+Deno.test("ChangeLog keeps at most 32 MB of large entries, and knows where they begin", async () => {
+  const { start, database } = emptyLog();
+  const log = await start(1);
+  const { key, value } = entryOf(`${renameFolder}a`, { current: fileOfSize(0) });
+  const entry = { key, value: { ...value, body: new Uint8Array(20_000) } };
+  const positions = [];
+  for (let count = 0; count < 1_000; count++) {
+    positions.push(await log.head());
+    await database.write([putEntry(entry, markOf(entry))]);
+  }
+  const { length } = await log.read({ after: 0, through: (await log.head()).seq });
+  assert.ok(length > 790 && length <= 803, `${length} entries of 40 kB`);
+  assert.deepEqual(positions.filter((one) => log.covers(one)), positions.slice(-length));
 });
