@@ -73,6 +73,35 @@ Deno.test("a link keeps its version until it expires, is revoked, or the owner p
   });
 });
 
+Deno.test("a fixed link is created, follows moves and is revoked during an index build", () =>
+  withOffice(async (office) => {
+    const { bob, ports: { catalog } } = office;
+    const [{ index }, built] = [catalog, Promise.withResolvers<void>()];
+    const [readComplete, deferred] = [index.readComplete.bind(index), new Array<unknown>()];
+    index.tryRead = () => Promise.resolve(undefined);
+    index.readComplete = (prefixes, query, waitMs) => {
+      if (prefixes[0] !== "") return readComplete(prefixes, query);
+      assert.equal(waitMs, Infinity, "a request waits for the whole index");
+      const result = built.promise.then(() => readComplete(prefixes, query));
+      deferred.push(result);
+      return result;
+    };
+    await put(bob, { "bob/a/doc": "first" });
+    const link = await office.link(bob, { names: ["bob/a/doc"] });
+    await move(bob, "bob/a/doc", "bob/a/prices");
+    await move(bob, "bob/a/", "bob/b/");
+    await put(bob, { "bob/b/prices": "second" });
+    assert.equal(await visit(office, link), "first");
+    assert.ok((await bob(`DELETE /api/links/${link.id}`)).status < 300);
+    const retained = () =>
+      pastContentsOf(catalog.getAny(fileKey("bob/b/prices")), Date.now() + hourMs).length;
+    assert.equal(retained(), 1);
+    index.readComplete = readComplete;
+    built.resolve();
+    await Promise.all(deferred);
+    assert.equal(retained(), 0);
+  }));
+
 Deno.test("a quota evicts a linked version last", () =>
   withOffice(async (office) => {
     const dora = await office.add("dora", { quota: 1_000 });

@@ -88,9 +88,14 @@ export function createIndexedReads({ catalog: { index }, assertReadable }: {
 export async function* recordsByContent(
   index: FileIndex,
   query: { readonly prefixes: readonly string[]; readonly key: string },
+  waitMs?: number,
 ): AsyncGenerator<Omit<IndexedRecord, "mark">> {
   const pageAfter = (afterId: number) =>
-    index.readComplete(query.prefixes, (call) => call("readByContent", { ...query, afterId }));
+    index.readComplete(
+      query.prefixes,
+      (call) => call("readByContent", { ...query, afterId }),
+      waitMs,
+    );
   for (let page = await pageAfter(0); page.length > 0;) {
     yield* page;
     page = await pageAfter(page.at(-1)?.id ?? 0);

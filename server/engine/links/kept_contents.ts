@@ -13,11 +13,13 @@ import { fileKey } from "../../../shared/files/file_record.ts";
 import { retainedFrom } from "../../../shared/files/linked_versions.ts";
 import { isOwnRecord } from "../../../shared/names/own_names.ts";
 import type { KeptVersions } from "../files/pool.ts";
+import type { PoolPorts } from "../files/pool_service.ts";
 import { versionPages } from "../files/version_lists.ts";
 import type { Catalog } from "../names/catalog.ts";
 import type { FreshCatalog } from "../names/fresh_page.ts";
 import { pagedVersionsKey } from "../file_index/record_facts.ts";
 import { recordsByContent } from "../files/indexed_reads.ts";
+import { followMoves, indexWaitMs } from "./moved_names.ts";
 
 /** A content behind a link. */
 export interface SoughtContent {
@@ -35,7 +37,7 @@ export type FindContents = <Sought extends SoughtContent>(
   sought: readonly Sought[],
 ) => Promise<readonly Sought[]>;
 
-interface ContentPorts {
+interface ContentPorts extends Pick<PoolPorts, "renames"> {
   readonly catalog: Pick<Catalog, "getAny" | "whenCached" | "index" | "rebuilding">;
   readonly freshCatalog: FreshCatalog;
   readonly assertReadable: () => Promise<void>;
@@ -112,9 +114,15 @@ async function keeps(
 }
 
 async function findName(ports: ContentPorts, sought: SoughtContent): Promise<string | undefined> {
+  // A folder rename updates the link's name, but earlier moves stay recorded under the old one.
+  const lineage = await ports.renames.lineage();
+  for await (const name of followMoves(ports.catalog, lineage.formerNames(sought.name))) {
+    if (await keeps(ports, { ...sought, name })) return name;
+  }
   // Older object versions are stored outside their record, so the index lacks their CIDs.
   for (const key of [sought.cid, pagedVersionsKey(sought.name)]) {
-    for await (const { name } of recordsByContent(ports.catalog.index, { prefixes: [""], key })) {
+    const records = recordsByContent(ports.catalog.index, { prefixes: [""], key }, indexWaitMs);
+    for await (const { name } of records) {
       if (await keeps(ports, { ...sought, name })) return name;
     }
   }

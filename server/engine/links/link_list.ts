@@ -1,6 +1,6 @@
 // Lists links, changes their expiry and revokes them. mayRevokeLink() says who sees which.
 
-import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
+import { isRefusal, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { asCid, type Cid } from "../../../shared/base/ids.ts";
 import { shareLifetimeMsMax } from "../../../shared/base/limits.ts";
 import { liveLinksFeature } from "../../../shared/base/version.ts";
@@ -195,7 +195,9 @@ export async function tryToUpdateRetention(
 ): Promise<void> {
   try {
     const cids = await fixedContentsOf(ports, link);
-    if (cids.length > 0) await ports.files.updateRetention(cids, expiry);
+    if (cids.length > 0) {
+      await ports.files.whenIndexed(() => ports.files.updateRetention(cids, expiry));
+    }
   } catch (error) {
     if (!isRefusal(error)) throw error;
   }
@@ -269,7 +271,9 @@ async function working(ports: LinkPorts, links: readonly ListedLink[]): Promise<
     }
   );
   const gone = new Set(single.map(({ linkId }) => linkId));
-  for (const { linkId } of await ports.findContents(single)) gone.delete(linkId);
+  // During an index build, list a link whose file may be gone, so that it can still be revoked.
+  const found = await undefinedIf("not_ready", ports.findContents(single)) ?? single;
+  for (const { linkId } of found) gone.delete(linkId);
   return links.filter(({ id }, at) => rights[at] !== undefined && !gone.has(id));
 }
 

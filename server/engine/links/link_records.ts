@@ -146,6 +146,8 @@ export interface LinkedFiles {
   namesOf(fileId: string, likelyName?: string): Promise<string[]>;
   /** The ID of a name's current or deleted file. */
   idOf(name: string): string | undefined;
+  /** Runs best-effort work now, or during an index build, in the background once that has ended. */
+  whenIndexed(work: () => Promise<void>): Promise<void>;
   /** Updates how long versions are kept for a link. New links omit `old`, revoked ones `new`. */
   updateRetention(
     cids: readonly Cid[],

@@ -63,5 +63,9 @@ export function createLinkedFiles(ports: PoolPorts): LinkedFiles {
         }
       }
     },
+    async whenIndexed(work) {
+      if (await catalog.index.tryRead("", () => Promise.resolve(true))) return await work();
+      void Promise.allSettled([catalog.index.readComplete([""], work, Infinity)]);
+    },
   };
 }

@@ -1,0 +1,27 @@
+// Finds where a link's file may be now, preferably without the file index, which takes minutes to
+// build after an upgrade of a large pool.
+
+import { decodeEntry } from "../../../shared/files/file_entry.ts";
+import { fileKey } from "../../../shared/files/file_record.ts";
+import { hasFile } from "../../../shared/files/timeline.ts";
+import { timelineOf } from "../../../shared/files/timeline_changes.ts";
+import type { Catalog } from "../names/catalog.ts";
+
+/** How long a visitor waits for the index if the recorded moves do not lead to the file. */
+export const indexWaitMs = 5_000;
+const namesMax = 16;
+
+/** Yields some names, and those to which their files have moved. Callers must verify each. */
+export async function* followMoves(
+  catalog: Pick<Catalog, "getAny" | "whenCached">,
+  start: readonly string[],
+): AsyncGenerator<string> {
+  const names = new Set(start);
+  for (const name of names.values().take(namesMax)) {
+    const entry = await catalog.whenCached(() => catalog.getAny(fileKey(name)));
+    yield name;
+    for (const state of timelineOf(decodeEntry(entry?.value))) {
+      if (!hasFile(state) && state.other !== undefined) names.add(state.other);
+    }
+  }
+}
