@@ -63,6 +63,21 @@ Deno.test("Recent says who changed what, and only in the visitor's folders", () 
     assert.match(await wordsOn(carl, "/ui/recent"), /Nothing has been stored yet/);
   }));
 
+Deno.test("a purged folder leaves Shared with me until it exists again", () =>
+  withOffice(async ({ anna, carl, order, ports }) => {
+    await anna("PUT /api/files/anna/trip/a.txt", { body: "a" });
+    await order("PATCH /api/users/carl", { grants: [{ folder: "planned", access: "write" }] });
+    const share = { name: "anna/trip/", holder: "user:carl", access: "read" };
+    await anna("POST /ui/sharing", { body: new URLSearchParams(share) });
+    const listed = async () => (await wordsOn(carl, "/ui/shared")).match(/planned|trip/g)?.join();
+    for (const name of ["a.txt", ""]) await ports.pool.remove(`anna/trip/${name}`);
+    assert.equal(await listed(), "planned,trip");
+    await anna("DELETE /api/trash?prefix=anna/");
+    assert.equal(await listed(), "planned");
+    await anna("PUT /api/files/anna/trip/b.txt", { body: "b" });
+    assert.equal(await listed(), "planned,trip");
+  }));
+
 Deno.test("a folder is shared, found and left by forms, and says who can reach it", () =>
   withOffice(async ({ anna, carl, link, order }) => {
     const send = (ask: Ask, fields: Record<string, string>) =>

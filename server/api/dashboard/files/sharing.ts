@@ -150,12 +150,19 @@ async function sharingView(
 
 async function sharedView(services: Services): Promise<Omit<SharedView, "told" | "refusal">> {
   const { caller, accounts, pool } = services;
-  const { users } = await accounts.directory();
+  const { users, groups } = await accounts.directory();
+  const user = users.get(caller.name ?? "")?.stored;
+  const grants = [user, ...groups.values().filter(({ id }) => user?.groups.includes(id))]
+    .flatMap((holder) => holder?.grants ?? []);
   const unseen = await unseenShares(services);
   await unlessRefused(markSharesSeen(services));
   const folders: SharedView["folders"][number][] = [];
   for (const totals of await Promise.all(sharedFolders(caller).map((one) => pool.totals(one)))) {
-    const { prefix } = totals;
+    const { prefix, changedAt, isPartial } = totals;
+    // Hide shares of purged folders. An admin's grant stays, as its folder may not exist yet.
+    const isShare = grants.every(({ folder, isShared }) => folder !== prefix || isShared);
+    const isMissing = isShare && changedAt === 0 && totals.files === 0 && !isPartial;
+    if (isMissing && (await pool.trashSize(prefix)).files === 0) continue;
     folders.push({
       ...totals,
       access: may(caller, "write", prefix) ? "write" : "read",
