@@ -44,7 +44,7 @@ export async function agedCosts(
     await using fleet = await startAgedPool(pool);
     figures.push(await measure(fleet));
     if (figures.length < counts.length) continue;
-    const limit = memory ? `, each limited to ${formatSize(memory.bytes)}` : "";
+    const limit = memory ? `, each with ${formatSize(memory.bytes)}` : "";
     report.heading(`a member's actions, by the number of files; nodes: ${nodes}${limit}`);
     for (const row of figures[0]?.keys() ?? []) {
       const values = counts.map((count, at) => ({
@@ -53,6 +53,8 @@ export async function agedCosts(
       }));
       report.compare(row, row.includes("memory") ? "MiB" : "CPU ms", values);
     }
+    const peak = Math.max(...fleet.peakBytes());
+    assert.ok(peak <= (memory?.bytes ?? Infinity), `a node has used ${formatSize(peak)}`);
     if (browseMs === 0) return;
     const urls = fleet.nodes.map(({ url }) => url).join(" ");
     console.log(`\nLog in as anna (member) or boss (admin) with "${password}": ${urls}`);
@@ -102,6 +104,9 @@ async function actionsOf(url: string, secret: string): Promise<Record<string, Ac
     "open Shared with me": page("shared"),
     "open the Share page": page("sharing?name=office/"),
     "search for a name": page("files?q=report 777.txt"),
+    "search for two characters": page("files?q=qz"),
+    "open the largest folder's past": page(`past?prefix=office/&at=${Date.now()}`),
+    "plan a restore of that folder": page(`undo?folder=office/&at=${Date.now()}`),
     "list 1,000 names": () => api("GET /api/files?prefix=office/&limit=1000&copies=0"),
     "list a folder over WebDAV": () =>
       api("PROPFIND /dav/office/small/", { headers: { depth: "1" } }),

@@ -16,16 +16,14 @@ export interface AgedPool {
   readonly folder: string;
   readonly files: number;
   readonly nodes: number;
-  /** The limit for each node, and a cgroup directory in which the benchmark may create groups. */
-  readonly memory: { readonly bytes: number; readonly cgroup: string } | undefined;
+  /** Each node's memory. With a cgroup directory to create groups in, the kernel enforces it. */
+  readonly memory: { readonly bytes: number; readonly cgroup: string | undefined } | undefined;
   /** Flags for `deno run`. */
   readonly flags: readonly string[];
 }
 
 const group = "aged";
-const restMs = 3_000;
-/** A node that uses less of a core than this has finished building its indexes. */
-const restingShare = 0.06;
+const [pollMs, reportMs] = [1_000, 30_000];
 
 /** Sends requests to the first node, with the admin token. */
 export function adminOf({ nodes }: Fleet): Ask {
@@ -61,20 +59,37 @@ export async function startAgedPool(
   const cgroups = cleanup.use(new DisposableStack());
   const limit = memory && {
     env: { [memoryVariable]: String(memory.bytes) },
-    onSpawn: (pid: number) => cgroups.defer(limitMemory(pid, memory)),
+    onSpawn(pid: number) {
+      if (memory.cgroup) cgroups.defer(limitMemory(pid, memory.bytes, memory.cgroup));
+    },
   };
   const fleet = createFleet({ folder, flags, group, ...limit });
   cleanup.defer(fleet.stop);
   for (let count = 0; count < nodes; count++) await fleet.add();
   await fleet.untilReady(nodes);
-  for (let quiet = 0; quiet < 2;) {
-    const before = fleet.cpuSeconds();
-    await pause(restMs);
-    const share = (fleet.cpuSeconds() - before) / nodes / (restMs / 1_000);
-    quiet = share < restingShare ? quiet + 1 : 0;
-  }
+  await untilSettled(fleet);
   const running = cleanup.move();
   return { ...fleet, [Symbol.asyncDispose]: () => running.disposeAsync() };
+}
+
+/** Waits until no node builds its index or runs a background task, and reports those that do. */
+async function untilSettled(fleet: Fleet): Promise<void> {
+  for (let [quiet, reportedAt] = [0, Date.now()]; quiet < 3; await pause(pollMs)) {
+    const tasks: string[] = [];
+    for (const { name, url } of fleet.nodes) {
+      const admin = asking(url, { authorization: `Bearer ${testToken}` });
+      const { json: index } = await admin("GET /api/index");
+      assert.notEqual(index.state, "failed", index.problem);
+      if (index.state !== "ready") tasks.push(`${name} index: ${index.state}`);
+      for (const worker of (await admin("GET /api/status")).json.workers) {
+        if (worker.state === "running") tasks.push(`${name} ${worker.name}: ${worker.progress}`);
+      }
+    }
+    quiet = tasks.length === 0 ? quiet + 1 : 0;
+    if (Date.now() - reportedAt < reportMs) continue;
+    reportedAt = Date.now();
+    console.log(`  ${fleet.cpuSeconds().toFixed(0)} CPU s; waiting for ${tasks.join("; ")}`);
+  }
 }
 
 /** @returns anna's id */
@@ -94,7 +109,7 @@ async function formPool(
 }
 
 /** Moves a process into a new cgroup, v1 or v2. @returns a function that removes the cgroup */
-function limitMemory(pid: number, { bytes, cgroup }: NonNullable<AgedPool["memory"]>): () => void {
+function limitMemory(pid: number, bytes: number, cgroup: string): () => void {
   const path = join(cgroup, `skyring-bench-${pid}`);
   Deno.mkdirSync(path);
   const file = existsSync(join(path, "memory.max")) ? "memory.max" : "memory.limit_in_bytes";

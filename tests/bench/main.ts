@@ -77,11 +77,12 @@ const { values: args } = parseArgs({
     "last-release": { type: "boolean", default: false },
     /**
      * For aged, which also takes --sizes, --keep and --nodes (1 or 3): the minutes for which the
-     * last pool keeps running, and a memory limit per node, enforced in groups below --cgroup.
+     * last pool keeps running, and the memory that no node may exceed. With --cgroup, the kernel
+     * enforces that in new groups below this directory; otherwise the peak is only checked.
      */
     browse: { type: "string", default: "0" },
     "memory-mb": { type: "string" },
-    cgroup: { type: "string", default: "/sys/fs/cgroup" },
+    cgroup: { type: "string" },
     /** For pools: their numbers of nodes. */
     pools: { type: "string", default: "3,12,25" },
     /** For crowd: the size of the class. */

@@ -147,6 +147,16 @@ Deno.test("A start reads no record and no block, and a roster only the slots tha
   assert.ok(missing > 100 && lookups < 2 * missing, `${lookups} blocks read, ${missing} moved`);
 });
 
+Deno.test("A start enters thousands of missed changes in few commits", async () => {
+  const world = await settledWorld(1);
+  await world.node.sweep.stop();
+  for (const at of range(1, 2_000)) world.write(`f${at}`, world.content([at], copied));
+  world.start();
+  await world.run();
+  assertKnowsAll(world, "afterwards");
+  assert.ok(world.node.references.commits < 60, `${world.node.references.commits} commits`);
+});
+
 Deno.test("Collector removes nothing on the word of a table that lacks references", async () => {
   const world = await settledWorld(20);
   world.write("tree", world.content(range(100, 5), copied));
