@@ -61,6 +61,11 @@ const rules: Partial<Record<ProblemCode, Rule>> = {
       "the affected node.",
     ];
   },
+  index_failed: ({ name, report }) =>
+    report?.indexFailed && [
+      `The file index of ${name} has failed, so folder pages and quotas may not work there.`,
+      "Check that node's free disk space and its log, then run `skyring doctor --rebuild-index`.",
+    ],
   scrub_overdue: ({ name, report }, { now }) =>
     !report?.scrub?.isOverdue ? undefined : [
       report.scrub.lastAt === null

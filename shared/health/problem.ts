@@ -42,6 +42,7 @@ export const problemKinds = {
   backup_overdue: { severity: "warning", title: "Backup overdue" },
   rename_unfinished: { severity: "warning", title: "Rename unfinished" },
   collector_waits: { severity: "warning", title: "Collection paused" },
+  index_failed: { severity: "warning", title: "File index failed" },
   scrub_overdue: { severity: "warning", title: "Scrub overdue" },
   worker_stopped: { severity: "warning", title: "Worker stopped" },
   keys_old_secret: { severity: "warning", title: "Access keys need an old secret" },

@@ -82,6 +82,8 @@ export const nodeReportShape = v.object({
   slowDisk: fact(v.object({ syncMs: count })),
   /** Present while the file system has no space, whatever the node's capacity says. */
   diskFull: fact(v.literal(true)),
+  /** Present while its file index cannot be used or completed. */
+  indexFailed: fact(v.literal(true)),
   /** Present while there is not even space for votes. */
   cannotVote: fact(v.literal(true)),
   /** Present while the disk can hold much less than the capacity: how many bytes of blocks. */

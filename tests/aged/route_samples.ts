@@ -23,6 +23,7 @@ export const targets: Readonly<Record<string, string>> = {
   "for a long folder": "name=office/scans/&prefix=office/scans/&folder=office/scans/",
   "for a file": "name=office/small/1.txt&key=k",
   "for the past": "name=office/small/1.txt&prefix=office/small/&folder=office/small/&at=$start",
+  "for a search for short words": "q=qz&words=qz",
   "for a search": "q=small&words=small",
 };
 

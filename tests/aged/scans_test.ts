@@ -20,7 +20,6 @@ import { RowCounter } from "./row_counter.ts";
 
 /** Large enough to fill a page of any listing, which would otherwise seem to grow. */
 const small: Age = { files: 1_200, deleted: 600, links: 120, renames: 20, users: 10 };
-const slowPages = /^\/ui\/(past|part\/times|undo)$/;
 const isGrowth = (rows: number, before: number) => rows > 1.5 * before + 60;
 
 type Allowance = readonly [request: RegExp, query: RegExp, reason: string, rowsMax?: number];
@@ -48,11 +47,6 @@ const allowed: readonly Allowance[] = [
     /FROM names .*OFFSET/,
     "the sample that detects an album has a bounded offset",
   ],
-  [
-    /^POST \/ui\/trash\/empty .* anna/,
-    /FROM catalog WHERE .kind, name. >/,
-    "the first purge after a start checks its top folder for a mass change",
-  ],
   [/^GET \/ui\/(part\/)?recent /, /getAny/, "it checks that each listed rename still exists", 150],
   [
     /^GET \/ui\/((part\/)?recent|sharing for a large) /,
@@ -62,10 +56,23 @@ const allowed: readonly Allowance[] = [
   [/ for a search /, /json_group_array/, "the small pool does not fill the search's first batch"],
   [/^GET \/api\/folders for a large/, /RecordIndex.below/, "it returns every link in the folder"],
   [
-    /^GET \/ui\/(past|part\/times|undo) for a long/,
-    /./,
-    "a folder's past has no index, and is computed from all of its names",
+    /^GET \/ui\/(past|part\/times) (without|for a large)/,
+    /getAny|FROM catalog WHERE kind = . AND name = |revised IN .1./,
+    "its marks read each file that was replaced or deleted in the last 30 days",
+    2.5 * 10 * small.deleted,
   ],
+  [
+    /^GET \/ui\/(past|part\/times) for a long/,
+    /revised IN .1./,
+    "it reads the index entries of the pool's recent changes or of the folder, whichever are fewer",
+  ],
+  [
+    /^GET \/ui\/(past|part\/times|undo) (without|for a large)/,
+    /RecordIndex.* of . from,to /,
+    "it visits the folder's renames in memory",
+  ],
+  [/./, /revised IN .0, 1./, "the larger pool has just created more home folders", 2_500],
+  [/^GET \/ui\/past without.* boss/, /getAny|FROM (folders|names)/, "a row per home folder", 500],
   [/sample/, /RecordIndex.all.. of . user /, "a change to an account recomputes all permissions"],
 ];
 
@@ -96,8 +103,8 @@ class Pass {
       const filled = path.replace(/\*|:\w+(\{.*\})?/g, (part) => pathValues[part] ?? "none");
       await this.#saveAsColleague();
       for (const [target, query] of Object.entries(targets)) {
-        // These pages are known to read the whole folder, which takes long in the larger ones.
-        if (slowPages.test(path) && !/small|long|past/.test(target)) continue;
+        // For these pages, those targets would only repeat the slow request without a query.
+        if (/^\/ui\/(past|part\/times)$/.test(path) && /file|search/.test(target)) continue;
         await this.#measure(browser, [`GET ${filled}?${query}`], `GET ${path} ${target}`);
       }
     }

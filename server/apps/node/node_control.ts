@@ -180,6 +180,7 @@ function reportFacts({ network, engines, disk }: NodeControlOptions, clock: Cloc
     ...engines.repair.report(),
     diskFull: disk.blocks.isDiskFull() || undefined,
     cannotVote: network.consensus.stuck() || undefined,
+    indexFailed: engines.catalog.index.hasFailed || undefined,
     slowDisk: disk.database.syncs.slowness(),
     clock: clock.report(),
   }));

@@ -137,7 +137,7 @@ export function createNodeView(options: NodeViewOptions): NodeView {
     profile,
     ready,
     refusal,
-    fileCount: () => options.catalog.userFiles,
+    fileCount: () => Math.max(0, options.catalog.userFiles - options.catalog.index.markers),
     writable,
     maintains,
     nodes,

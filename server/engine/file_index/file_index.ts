@@ -68,6 +68,9 @@ export class FileIndex {
   #checkError: string | undefined;
   #isClosed = false;
   #generation = 0;
+  /** Failures since the index was last complete. */
+  #unrecovered = 0;
+  #markers = 0;
 
   /** Without a file, the index is built in this thread's memory on first use. */
   constructor(source: IndexSource, file?: IndexFile) {
@@ -79,6 +82,16 @@ export class FileIndex {
   /** Changes whenever results may change without a call to the catalog's listeners. */
   get generation(): number {
     return this.#generation;
+  }
+
+  /** Whether automatic recovery keeps failing, or a build waits for space. It reads nothing. */
+  get hasFailed(): boolean {
+    return this.#unrecovered >= attemptsMax || this.#session?.build?.needsSpace === true;
+  }
+
+  /** The number of folder markers at the last commit, a few seconds ago at most. */
+  get markers(): number {
+    return this.#markers;
   }
 
   /** Call once the catalog is open, before its first change. */
@@ -180,7 +193,7 @@ export class FileIndex {
   /** Deletes the file, and builds it again in the background. Never throws. */
   rebuild(): void {
     [this.#session, this.#fault, this.#finding] = [undefined, "damaged", undefined];
-    [this.#failures, this.#checkError] = [[], undefined];
+    [this.#failures, this.#checkError, this.#unrecovered] = [[], undefined, 0];
     this.invalidate();
   }
 
@@ -262,6 +275,7 @@ export class FileIndex {
       if ("result" in reply) return reply.result as never;
       if (reply.fault !== "query" && session === this.#session) {
         this.#file?.onError(reply.message);
+        this.#unrecovered++;
         this.#failures.push({ at: performance.now(), message: reply.message });
         [this.#session, this.#fault] = [undefined, reply.fault];
         if (this.#checking) this.#finding = reply.message;
@@ -308,6 +322,7 @@ export class FileIndex {
     if (this.#file) await call("expire", this.#file.cutoffs());
     const isComplete = session.build?.isDone ?? true;
     const isSaved = await call("commit", isComplete ? this.#source.fingerprint() : null);
+    if (isComplete) [this.#markers, this.#unrecovered] = [await call("countMarkers", ""), 0];
     return { isSaved, isComplete };
   }
 }

@@ -37,7 +37,13 @@ const pictureGapMax = 2_048;
 const inRange = "AND name >= ? AND name < ?";
 
 /** The queries of this file, by their operation names. */
-export const folderQueries = { readLevel, readTotals, readAdjacentPictures, readRecent };
+export const folderQueries = {
+  readLevel,
+  readTotals,
+  countMarkers,
+  readAdjacentPictures,
+  readRecent,
+};
 
 /** One page of the folders and files directly below a prefix. */
 function readLevel(
@@ -90,6 +96,12 @@ function readTotals(tables: IndexTables, prefix: string): FolderRow {
   const newest = (from: number) => readLevel(tables, { prefix, order: "changed", from, limit: 1 });
   const files = newest(folderCount).files.map((file) => ({ ...file, files: 1, bytes: 0 }));
   return { ...[...newest(0).folders, ...files].reduce(addToFolder, empty), ...total };
+}
+
+/** The number of folder markers below a folder. */
+function countMarkers(tables: IndexTables, folder: string): number {
+  const { names = 0, files = 0 } = tables.folder(trees.live, folder) ?? {};
+  return names - files;
 }
 
 /** The nearest pictures before and after a file in its folder, by name. */

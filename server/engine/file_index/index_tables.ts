@@ -1,7 +1,8 @@
 // The schema of the file index, and its SQLite connection. Live files and the trash are two
 // separate folder trees in the same tables, so they share the code for totals and sorting.
 //
-//   names      every file record of the catalog; `tree` is NULL if neither tree shows it
+//   names      every file record of the catalog; `tree` is NULL if neither tree shows it, and
+//              `revised` is 0 for a file that was only created, and NULL for internal records
 //   folders    the totals and newest change of everything below each folder
 //   recent     how many files each author stored or deleted in a folder, by hour
 //   trash      each deleted file under each of its ancestors, for paging by time

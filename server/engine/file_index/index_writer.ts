@@ -3,6 +3,7 @@
 
 import type { FileEntry } from "../../../shared/files/file_entry.ts";
 import { countedIn, quotaPrefixOf } from "../../../shared/files/quota.ts";
+import { isOwnName } from "../../../shared/names/own_names.ts";
 import { sortKeyOf } from "../../../shared/names/sort_key.ts";
 import { changesOf } from "../../../shared/undo/mass_change.ts";
 import { FolderTotals, type OpenFolder } from "./folder_totals.ts";
@@ -112,7 +113,7 @@ export class IndexWriter {
       item.author,
     ];
     const isRevised = deleted === 1 || changesOf({ name, entry }, 0).length > 0;
-    const flags = [isRevised, entry.objectVersions.length > 0].map(Number);
+    const flags = [isOwnName(name) ? null : +isRevised, +(entry.objectVersions.length > 0)];
     const history = [...flags, lastExpired, nextExpiring, body];
     return this.#tables.run(insertRecord, id, name, mark, stamp, deleted, ...place, ...history);
   }

@@ -1,11 +1,10 @@
 // Index queries that separate the records that changed after a time from those that did not.
 
 import type { FolderRow, LevelPage, NamedFile } from "../../../shared/names/folder_level.ts";
-import { hiddenFrom } from "../../../shared/names/own_names.ts";
 import { type IndexTables, kinds, prefixRange, type StoredFolder, trees } from "./index_tables.ts";
 import type { SearchSlice } from "./name_queries.ts";
 
-/** Selects the records below a prefix that changed at or after `since`, including tombstones. */
+/** Selects the user files below a prefix that changed at or after `since`, even deleted ones. */
 export interface ChangeQuery {
   readonly prefix: string;
   readonly since: number;
@@ -116,11 +115,9 @@ function sumChanges(
     `SELECT iif(${slash}, substr(name, 1, length(?2) + ${slash}), kind) AS part,
       count(*) AS names, total(kind <> ${kinds.marker}) AS files, total(size) AS size
       FROM names INDEXED BY ${isFolderSmaller ? "names_path" : "names_stamp"}
-      WHERE ${isChanged} AND tree = ${trees.live} AND name >= ?2 AND name < ?3
-        AND NOT (name >= ?4 AND name < ?5) GROUP BY part`,
+      WHERE ${isChanged} AND tree = ${trees.live} AND name >= ?2 AND name < ?3 GROUP BY part`,
     since,
     ...prefixRange(prefix),
-    ...prefixRange(hiddenFrom(prefix)),
   );
   const sum = (of: keyof Sums) => rows.reduce((all, row) => all + row[of], 0);
   return new Map<string | number | undefined, Sums>(rows.map((row) => [row.part, row]))

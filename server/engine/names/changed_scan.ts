@@ -4,6 +4,7 @@
 import { decodeCurrent } from "../../../shared/files/file_entry.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
 import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
+import { isOwnName } from "../../../shared/names/own_names.ts";
 import type { ChangeQuery } from "../file_index/time_queries.ts";
 import { assertNotCleared, scanCatalog, type ScanPorts } from "./catalog_scan.ts";
 import type { Catalog } from "./catalog.ts";
@@ -13,7 +14,7 @@ export interface ChangedScanPorts extends ScanPorts {
 }
 
 /** Index rows per query. The upper limit keeps other queries from waiting long. */
-const [rowsMin, rowsMax] = [1_000, 16_000];
+const [rowsMin, rowsMax] = [250, 16_000];
 const pageEntries = 500;
 
 /** The changed entries in name order, in pages that are never empty. @throws as scanCatalog() */
@@ -46,7 +47,9 @@ export async function* scanChanged(
   }
   const start = after === undefined ? undefined : fileKey(after);
   for await (const page of scanCatalog(ports, { kind: "file", prefix, after: start, signal })) {
-    const entries = page.filter(({ value }) => value.stamp[0] >= since);
+    const entries = page.filter(({ key, value }) =>
+      value.stamp[0] >= since && !isOwnName(key.name)
+    );
     if (entries.length > 0) yield entries;
   }
 }

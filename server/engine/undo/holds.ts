@@ -172,7 +172,7 @@ export class Holds implements HoldRules {
     const since = this.#ports.now() - massWindowMs;
     for await (const page of scanChanged(this.#ports, { prefix, since, signal })) {
       for (const entry of page) {
-        if (!isOwnName(entry.key.name)) this.#note({ entry, before: undefined });
+        this.#note({ entry, before: undefined });
       }
     }
   }

@@ -231,7 +231,7 @@ export class PastFolder {
     const scans = this.#following.followed.formerPrefixes(prefix)
       .map((place) => scanUnderCurrentNames(this.#ports, { ...place, ...range, since }));
     for await (const page of mergedPages(scans)) {
-      const names = [...new Set(page)].filter((name) => !isOwnName(name));
+      const names = [...new Set(page)];
       yield { names, last: page.at(-1) ?? prefix };
     }
   }

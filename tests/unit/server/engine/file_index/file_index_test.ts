@@ -9,6 +9,8 @@ import {
   type IndexCall,
   type IndexSource,
 } from "../../../../../server/engine/file_index/index_build.ts";
+import { countFiles, scanChanged } from "../../../../../server/engine/names/changed_scan.ts";
+import { systemClock } from "../../../../../server/platform/work/clock.ts";
 
 const start = 1_700_000_000_000;
 
@@ -124,9 +126,10 @@ Deno.test("a clean restart trusts the index, and check() repairs wrong rows", as
 Deno.test("an index file that cannot be created is replaced by one in memory", async () => {
   using file = temporaryIndex();
   const node = await openNode(memoryDatabase(), { ...file, path: `${file.path}/missing/index.db` });
-  await fill(node, numbered("a/", 3));
+  await fill(node, [...numbered("a/", 3), "a/empty/"]);
   assert.equal((await node.pool.totals("a/")).files, 3);
   await node.catalog.close();
+  assert.deepEqual([node.catalog.index.hasFailed, node.catalog.index.markers], [false, 1]);
 });
 
 Deno.test("the trash and file search work while the index has failed", async () => {
@@ -141,6 +144,14 @@ Deno.test("the trash and file search work while the index has failed", async () 
   assert.deepEqual(await node.pool.trashSize("a/"), { files: 1, bytes: 2 });
   const search = { prefix: "", words: ["here"], after: undefined, limit: 9, counted: false };
   assert.equal((await node.pool.list(search)).items.length, 1);
+  assert.ok(node.catalog.index.hasFailed);
+  const ports = { ...node, clock: systemClock };
+  const changed = await Array.fromAsync(scanChanged(ports, { prefix: "a/", since: start }));
+  assert.deepEqual(changed.flat().map(({ key }) => key.name), ["a/gone"]);
+  assert.deepEqual(await countFiles(ports, { prefix: "a/", signal: undefined }), {
+    files: 1,
+    bytes: 1,
+  });
   await node.catalog.close();
 });
 
@@ -158,4 +169,29 @@ Deno.test("a large build pauses on a full disk, and resumes where it stopped", a
   assert.deepEqual([pages, build.needsSpace, await build.cover("")], [200, true, false]);
   hasSpace = true;
   assert.deepEqual([await build.cover("", Infinity), pages, build.needsSpace], [true, 300, false]);
+});
+
+Deno.test("short words and recent changes are found beyond the first scanned names", async () => {
+  const node = await openNode(memoryDatabase(), { now: () => start });
+  const names = [...numbered("a/", 3_000), "b/Q3 plan", 'b/q"', "b/年度報告"];
+  await node.catalog.merge(
+    names.map((name, at) => entryOf(name, { current: fileOfSize(1), changedAt: at + 1 })),
+  );
+  for (
+    const words of [["q3"], ["q"], ['"'], ["報告"], ["告"], ["q", "plan"], ["zz"], ["-9", "8."]]
+  ) {
+    const query = { prefix: "", words, after: undefined, limit: 99, counted: false };
+    assert.deepEqual(
+      (await node.pool.list(query)).items.map(({ name }) => name),
+      names.filter((name) => words.every((word) => name.toLowerCase().includes(word))).sort(),
+    );
+  }
+  for (const since of [1, 1_500, 2_004, 2_005, 2_999]) {
+    const query = { prefix: "a/", since, after: "a/scan-1600.jpg" };
+    const pages = await Array.fromAsync(scanChanged({ ...node, clock: systemClock }, query));
+    assert.deepEqual(
+      pages.flat().map(({ key }) => key.name),
+      names.slice(since - 1, 3_000).filter((name) => name > query.after).sort(),
+    );
+  }
 });
