@@ -4,6 +4,7 @@ import * as v from "valibot";
 import { keyGrantShape } from "../people/key_grants.ts";
 import { accessLevels, actions, callerKinds, type Maker, roles } from "../people/rights.ts";
 import { answer, bytes, link, listOf, type Shaped, text, texts, time } from "./fields.ts";
+import { revokeKeysField } from "./login_answers.ts";
 
 const access = v.picklist(accessLevels);
 const role = v.picklist(roles);
@@ -43,6 +44,18 @@ export const userAnswer = answer(
     hasPassword: v.boolean(),
     invitedUntil: v.pipe(v.nullable(time), v.description("When a pending invitation expires")),
     madeAt: time,
+    suspendedAt: v.optional(time),
+    requiresSecondFactor: v.pipe(
+      v.optional(v.boolean()),
+      v.description("Whether this user needs a second factor regardless of the login policy"),
+    ),
+    secondFactor: v.optional(
+      v.object({ isEnabled: v.boolean(), isRequired: v.boolean(), recoveryCodesLeft: v.number() }),
+    ),
+    failedLogins: v.pipe(
+      v.optional(v.number()),
+      v.description("Consecutive wrong passwords and codes from unknown browsers"),
+    ),
     sso: v.optional(v.object({
       subject: v.pipe(text, v.description("The user's identity at the single sign-on provider")),
       keysPauseAt: v.pipe(
@@ -69,7 +82,15 @@ const userFields = {
 };
 
 /** A change of a user. What it leaves out stays. */
-export const userChangeShape = v.strictObject(userFields);
+export const userChangeShape = v.strictObject({
+  ...userFields,
+  suspended: v.pipe(
+    v.optional(v.boolean()),
+    v.description("Revokes the user's sessions, and disables their login, keys and links"),
+  ),
+  requiresSecondFactor: v.optional(v.boolean()),
+  revokeKeys: revokeKeysField,
+});
 export type UserChange = Shaped<typeof userChangeShape>;
 
 /** What becomes of the rights, keys, links and public access that a folder has from before. */
@@ -257,6 +278,9 @@ export const visitorQuestionShape = v.object({
       client: text,
       device: v.optional(text),
       browser: v.optional(text),
+      address: v.optional(text),
+      challenge: v.optional(text),
+      code: v.optional(text),
     }),
   ),
   logout: v.optional(v.object({ sessions: texts, tokenSessions: texts })),
@@ -271,7 +295,7 @@ export const visitorAnswer = answer(
     sso: v.optional(v.object({ label: text, passwords: v.boolean() })),
     caller: v.optional(v.object(callerAnswer.entries)),
     haveEnded: v.optional(v.boolean()),
-    login: v.optional(v.object({ session: text, device: text })),
+    login: v.optional(v.object({ session: text, device: text, recoveryCodes: v.optional(texts) })),
   }),
 );
 

@@ -35,6 +35,7 @@ export const knownFeatures: readonly string[] = [
   votersFeature,
   "crowds",
   liveLinksFeature,
+  "login-rules",
 ];
 
 /** What to know about a node of a release that is too far back; "" for any other version. */

@@ -13,10 +13,12 @@ import {
   isOwnName,
   isSecretName,
   linkFolder,
+  loginPolicyFolder,
   policyFolder,
   ssoFolder,
   valueHeader,
 } from "../names/own_names.ts";
+import { loginRulesFeature } from "../people/login_policy.ts";
 
 /** The only links that a node of 0.1.0 serves as they are meant. */
 const plainLink = v.pipe(
@@ -48,6 +50,19 @@ const limitedKeys = v.pipe(
       }),
     }),
   ]),
+);
+
+/** A user whom a node of 0.6.0 would wrongly let in with the password alone. */
+const guardedUser = v.pipe(
+  v.string(),
+  v.parseJson(),
+  v.object({
+    user: v.union([
+      v.object({ secondFactor: v.object({}) }),
+      v.object({ requiresSecondFactor: v.literal(true) }),
+      v.object({ suspendedAt: v.number() }),
+    ]),
+  }),
 );
 
 /** The features that keep out the nodes which would serve or damage this record. */
@@ -85,6 +100,10 @@ export function featuresOfOwnRecord(
     ...account !== undefined && /^(users|groups)\/..$/.test(account) ? ["short-names"] : [],
     ...isSecretName(name) && v.is(limitedKeys, headers?.[valueHeader]) ? [grantsFeature] : [],
     ...name.startsWith(ssoFolder) ? [ssoFeature] : [],
+    ...name.startsWith(loginPolicyFolder) ? [loginRulesFeature] : [],
+    ...account !== undefined && v.is(guardedUser, headers?.[valueHeader])
+      ? [loginRulesFeature]
+      : [],
     ...name.startsWith(policyFolder) ? [erasureFeature] : [],
     ...link !== undefined && !v.is(plainLink, link) ? ["links"] : [],
     ...v.is(liveLink, link) ? [liveLinksFeature] : [],

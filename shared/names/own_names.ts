@@ -26,6 +26,9 @@ export const ssoFolder = `${accountFolder}sso/` as const;
 /** The folder of the setting whether members may share. */
 export const sharingFolder = `${accountFolder}sharing/` as const;
 
+/** The folder of the login policy. */
+export const loginPolicyFolder = `${accountFolder}login-policy/` as const;
+
 /** The folder of the pool's address for notifications. */
 export const notifyFolder = `${ownFolders.secret}notify/` as const;
 

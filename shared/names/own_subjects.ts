@@ -3,6 +3,7 @@
 import * as v from "valibot";
 import {
   accountFolder,
+  loginPolicyFolder,
   notifyFolder,
   ownFolders,
   policyFolder,
@@ -30,6 +31,7 @@ export function subjectOfRecord(name: string, json: string | undefined): string 
   }
   if (name.startsWith(ssoFolder)) return value["sso"] === null ? null : "the single sign-on";
   if (name.startsWith(sharingFolder)) return "the member sharing setting";
+  if (name.startsWith(loginPolicyFolder)) return "the login policy";
   if (name.startsWith(notifyFolder)) return "the notification address";
   if (name.startsWith(repairFolder)) return "the repair limit";
   // A removed user or group keeps a record, so that nothing of it comes back.

@@ -1,5 +1,5 @@
-// Limits wrong passwords. They count for the one who tries, and never for the account alone. So a
-// stranger can only lock themselves out. Pure: the caller gives the time.
+// The limits on wrong passwords and codes: a rate for each client, and a total for each account.
+// Pure: the caller gives the time.
 
 import { SkyringError } from "../base/errors.ts";
 import { RecentMap } from "../base/recent_map.ts";
@@ -18,6 +18,33 @@ const perTarget = { free: 5, everyMs: 60_000 };
 const perClient = { free: 50, everyMs: 10_000 };
 const keptMax = 20_000;
 
+/** After the free guesses, one is allowed per period. Source of `max`: NIST SP 800-63B, 3.2.2 */
+const perAccount = { free: { password: 30, code: 10 }, everyMs: 15 * 60_000, max: 100 };
+
+/** Consecutive wrong guesses at an account, and the time of the last one in ms. */
+export interface Failures {
+  readonly count: number;
+  readonly lastAt: number;
+}
+
+/** Refuses another guess at an account that has too many failures. @throws {SkyringError} busy */
+export function assertMayGuess(
+  { count, lastAt }: Failures,
+  { factor, now }: { readonly factor: "password" | "code"; readonly now: number },
+): void {
+  const { free, everyMs, max } = perAccount;
+  // The absolute difference keeps a node whose clock was far ahead from extending the wait.
+  const waitMs = count >= max ? everyMs : everyMs - Math.abs(now - lastAt);
+  if (count < free[factor] || waitMs <= 0) return;
+  const advice = count >= max
+    ? "Ask an admin to reset your password"
+    : `Try again in ${Math.ceil(waitMs / 60_000)} min`;
+  const text = `Cannot check the ${factor}: too many failed attempts for this account. ${advice}`;
+  throw new SkyringError("busy", text, {
+    data: { reason: "locked", retryAfterSeconds: Math.ceil(waitMs / 1_000) },
+  });
+}
+
 /** The tries at one node. Source: the generic cell rate algorithm, ITU-T I.371 */
 export class Attempts {
   /** When each has all its free tries again, in ms. */
@@ -35,7 +62,9 @@ export class Attempts {
     const seconds = Math.ceil(Math.max(...counts.map(({ waitMs }) => waitMs)) / 1_000);
     if (seconds > 0) {
       const text = `Cannot check the password: too many failed attempts. Try again in ${seconds} s`;
-      throw new SkyringError("busy", text, { data: { retryAfterSeconds: seconds } });
+      throw new SkyringError("busy", text, {
+        data: { reason: "throttled", retryAfterSeconds: seconds },
+      });
     }
     for (const { key, restedAt } of counts) this.#restedAt.set(key, restedAt);
   }

@@ -13,6 +13,7 @@ import {
   type Grant,
   isChange,
   prefixAt,
+  sees,
 } from "./rights.ts";
 
 /** Nodes without this feature would give such a key all rights of its user. */
@@ -111,7 +112,17 @@ export function limitedBy(caller: Caller, { access, folder, grants: given }: Key
   const grants = caller.role === "admin"
     ? limits
     : caller.grants.flatMap((right) => limits.flatMap((limit) => overlapOf(right, limit)));
-  return { ...caller, role: "member", grants, maySeed: false, mayWrite, isLimited: true };
+  const limited: Caller = {
+    ...caller,
+    role: "member",
+    grants,
+    maySeed: false,
+    mayWrite,
+    isLimited: true,
+  };
+  // `/api/me` returns this list, which must not name folders that the key cannot reach.
+  const inherited = caller.inherited?.filter((folder) => sees(limited, folder));
+  return { ...limited, ...inherited && { inherited } };
 }
 
 /** What both a right of a user and a limit of their key allow. */

@@ -1,9 +1,10 @@
 // Users and their rights in words, for the dashboard and the command line.
 
 import type { UserRow } from "../api/people_answers.ts";
-import { formatSize } from "../base/units.ts";
+import { formatCount, formatDuration, formatSize } from "../base/units.ts";
 import { sizeOf } from "../base/words.ts";
 import type { Grant } from "../people/rights.ts";
+import type { LoginPolicy } from "../people/login_policy.ts";
 
 /** An access level in words. */
 export const accessWords = { read: "read only", write: "read and write" } as const;
@@ -17,10 +18,39 @@ export function grantsText(grants: readonly Grant[]): string {
 }
 
 /** Whether a user can log in. */
-export function loginText({ hasPassword, invitedUntil, sso }: UserRow): string {
+export function loginText(user: UserRow): string {
+  const { hasPassword, invitedUntil, sso, suspendedAt, secondFactor } = user;
+  if (suspendedAt !== undefined) return "suspended";
   if (sso !== undefined) return "single sign-on";
-  if (hasPassword) return "has a password";
+  if (hasPassword) return secondFactor?.isEnabled ? "password and second factor" : "has a password";
   return invitedUntil === null ? "needs an invitation" : "invited";
+}
+
+/** The state of a user's second factor, such as "on, with 9 recovery codes left". */
+export function secondFactorText({ secondFactor }: UserRow): string {
+  const { isEnabled, isRequired, recoveryCodesLeft = 0 } = secondFactor ?? {};
+  if (!isEnabled) return isRequired ? "required, but not set up yet" : "off";
+  const codes = formatCount(recoveryCodesLeft, "recovery code");
+  return `on${isRequired ? " and required" : ""}, with ${codes} left`;
+}
+
+/** A warning about guesses at a user's account; undefined if there have been none. */
+export function failedLoginsText({ failedLogins }: UserRow): string | undefined {
+  if (!failedLogins) return undefined;
+  return `${formatCount(failedLogins, "failed login")} in a row from unknown browsers.`;
+}
+
+/** The choices of the login policy for the second factor. */
+export const secondFactorRuleWords = {
+  optional: "optional",
+  admins: "required for admins",
+  all: "required for all users",
+} as const;
+
+/** The login policy in one line. */
+export function loginPolicyText({ secondFactor, idleMinutes }: LoginPolicy): string {
+  const timeout = idleMinutes === null ? "none" : formatDuration(idleMinutes * 60_000);
+  return `second factor ${secondFactorRuleWords[secondFactor]}; inactivity timeout ${timeout}`;
 }
 
 /** What a user's own folder holds. */

@@ -167,6 +167,11 @@ const accounts: readonly Sample[] = [
   ["POST $url", { password, again: password }],
   ["GET /api/users/$new/logins", undefined, { id: "items.0.id" }],
   ["DELETE /api/users/$new/logins/$id"],
+  ["DELETE /api/users/$new/logins"],
+  ["POST /ui/person/suspend", { name: "$new" }],
+  ["POST /ui/person/reinstate", { name: "$new" }],
+  ["PATCH /api/login-policy", { secondFactor: "optional" }],
+  ["POST /ui/people/login-policy", { secondFactor: "optional" }],
   ["POST /ui/person/invite", { name: "$new" }],
   ["POST /ui/person", { name: "$new", role: "member" }],
   ["POST /ui/person/rights", { name: "$new", folder: "$dir/g/", access: "read" }],
@@ -227,9 +232,10 @@ export const unmeasured: Readonly<Record<string, RegExp>> = {
   "the fixture fakes the management of nodes":
     /\/(nodes?|voters|workers|heal|collect|maintenance|cluster|tab|token|invites?|health|jobs?)\b/,
   "the fixture fakes this store": /\/(policies|sets?|kv|backup)\b|\/ui\/key\b/,
+  "it changes every user, and would revoke the sessions of this test": /^DELETE \/api\/logins$/,
   "it reads no records": /\/(static|package|ipns|theme)\b/,
   "it reads and writes one internal record by its name":
-    /\/(backups|records|repair|password|logout)\b/,
+    /\/(backups|records|repair|password|logout|second-factor)\b/,
   "it is a measured upload in another encoding": /\/(imports|cars|upload)$|^POST \/s\/\*/,
   "it needs a hold, which the pool does not have": /^DELETE \/api\/holds|\/undo\/(accept|revoke)/,
   "its purpose is to read everything": /^POST \/api\/index\//,

@@ -18,6 +18,7 @@ export type Need =
   | "systemd-nspawn"
   | "cjpeg"
   | "openssl"
+  | "fail2ban-regex"
   | "fish"
   | "fuse"
   | "firefox-esr"
@@ -74,6 +75,7 @@ const remedies: Readonly<Record<Need, string>> = {
   cjpeg: "the Debian package libjpeg-turbo-progs",
   openssl: "the Debian package openssl",
   "firefox-esr": "the Debian package firefox-esr",
+  "fail2ban-regex": "the Debian package fail2ban",
   fish: "the Debian package fish",
   fuse: "a kernel with FUSE and time namespaces, and permission to mount (root)",
   glewlwyd: "the Debian package glewlwyd",

@@ -6,7 +6,8 @@ import { pathsOf } from "../../server/api/rest/openapi.ts";
 import type { Operation } from "../../server/api/app/routes.ts";
 import { openSetNodes } from "../unit/server/engine/sets/set_nodes.ts";
 import { ssoId, ssoRecords } from "../../server/engine/people/account_records.ts";
-import { createFixture, type Fixture } from "./app_fixture.ts";
+import { createFixture, type Fixture, now } from "./app_fixture.ts";
+import { totpCode } from "./authenticator.ts";
 
 /** Requests in this order, with the operation that describes each. */
 const requests: readonly (readonly [operation: string, path: string, json?: unknown])[] = [
@@ -34,6 +35,9 @@ const requests: readonly (readonly [operation: string, path: string, json?: unkn
   ["POST /api/users", "/api/users", { name: "anna" }],
   ["PATCH /api/users/{name}", "/api/users/anna", { maySeed: true }],
   ["POST /api/users/{name}/invitation", "/api/users/anna/invitation"],
+  ["POST /api/users/{name}/password-reset", "/api/users/anna/password-reset", {}],
+  ["PATCH /api/login-policy", "/api/login-policy", { idleMinutes: 60 }],
+  ["GET /api/login-policy", "/api/login-policy"],
   ["POST /api/users/{name}/keys", "/api/users/anna/keys", { label: "laptop" }],
   ["GET /api/users/{name}/keys", "/api/users/anna/keys"],
   ["GET /api/users/{name}/logins", "/api/users/anna/logins"],
@@ -164,6 +168,24 @@ async function* partRequests(
   yield [`POST ${at}/{id}`, `${path}/${id}`, { parts: [(await begin()).parts[0].cid] }];
 }
 
+/** These requests need a user's key, and each depends on the previous response. */
+async function* secondFactorAnswers(ask: Fixture["ask"]): AsyncGenerator<[string, unknown]> {
+  const headers: Record<string, string> = { "content-type": "application/json" };
+  const send = async (method: string, path: string, body: object) =>
+    await (await ask(path, { method, headers, body: JSON.stringify(body) })).json();
+  const [password, path] = ["a long password", "/api/me/second-factor"];
+  await send("POST", "/api/users", { name: "totp", password });
+  const key = await send("POST", "/api/users/totp/keys", { label: "a" });
+  headers["authorization"] = `Bearer ${key.secret}`;
+  const setup = await send("POST", path, { password });
+  yield [`POST ${path}`, setup];
+  const proof = { challenge: setup.challenge, code: totpCode(setup.secret, now) };
+  const enabled = await send("PUT", path, proof);
+  yield [`PUT ${path}`, enabled];
+  const given = { password, code: enabled.recoveryCodes[0] };
+  yield [`POST ${path}/recovery-codes`, await send("POST", `${path}/recovery-codes`, given)];
+}
+
 const oneByte = { body: "x", headers: { "content-length": "1" } };
 
 function nameOf(operation: Operation): string {
@@ -213,6 +235,10 @@ Deno.test("the description says exactly which fields the answers have", async ()
       const value = JSON.parse(text);
       // Shapes drop the fields that they do not have.
       assert.deepEqual(v.parse(gives, value), value, operation);
+    }
+    for await (const [operation, value] of secondFactorAnswers(ask)) {
+      assert.deepEqual(v.parse(shapes.get(operation) ?? v.never(), value), value, operation);
+      asked.add(operation);
     }
     const json = app.operations.filter(({ gives }) => gives !== undefined).map(nameOf);
     assert.deepEqual(json.filter((each) => !asked.has(each)), [], "every JSON answer was checked");

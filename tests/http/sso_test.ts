@@ -134,6 +134,14 @@ Deno.test("keys pause without a login, and at once when the provider refuses the
     assert.ok(featuresOfOwnRecord(".skyring/secret/people/sso/provider", {}).includes("sso"));
   }));
 
+Deno.test("single sign-on needs no code, and refuses a suspended user", () =>
+  withSso(async ({ logIn, order }) => {
+    await order("PATCH /api/login-policy", { secondFactor: "all" });
+    assert.equal((await logIn({ person: dora })).status, 200);
+    await order("PATCH /api/users/dora-b", { suspended: true });
+    assert.equal((await logIn({ person: dora })).status, 401);
+  }));
+
 Deno.test("passwords can be off, and the token and keys work while the provider is down", () =>
   withSso(({ app, issuer, order, stranger, admin, anna, stop }) =>
     withVerbs(async ({ run }) => {

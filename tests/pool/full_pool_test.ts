@@ -6,6 +6,7 @@ import { asking } from "../http/team.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { inProcess, LocalPool } from "./local_pool.ts";
 import { runVerb } from "./local_verbs.ts";
+import { totpCode } from "../http/authenticator.ts";
 
 Deno.test({
   ...inProcess,
@@ -40,6 +41,12 @@ Deno.test({
     assert.equal((await asking(node.url)("POST /login", { body: anna })).status, 303);
     const { id, secret } =
       (await admin("POST /api/users/anna/keys", { body: { label: "a" } })).json;
+    await cli("user", "set", "anna", "--second-factor=required");
+    const logIn = (body: object) => asking(node.url)("POST /login", { body });
+    const { challenge, secret: seed } = (await logIn(anna)).json;
+    const { recoveryCodes: [code] } = (await logIn({ challenge, code: totpCode(seed) })).json;
+    assert.equal((await logIn({ ...anna, code })).status, 303);
+    for (const verb of ["suspend", "reinstate", "logout"]) await cli("user", verb, "anna");
     await node.json(`/api/users/anna/keys/${id}`, { method: "DELETE" });
     const revoked = asking(node.url, { authorization: `Bearer ${secret}` });
     assert.equal((await revoked("GET /api/me")).status, 401);

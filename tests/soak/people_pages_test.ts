@@ -10,6 +10,7 @@ import { NodePool } from "../e2e/node_pool.ts";
 import { untilMsMax } from "../e2e/until.ts";
 import { needing } from "../gate/needs.ts";
 import { testToken } from "../http/token_fetch.ts";
+import { totpCode } from "../http/authenticator.ts";
 
 const host = "pool.test";
 const password = "correct horse battery";
@@ -32,7 +33,7 @@ Deno.test({
       const bases = pool.nodes.map(({ url }) => url.replace("127.0.0.1", host));
       await withBrowser(async (browser) => {
         const team: Team = { browser, bases, findings: [], pages: {}, links: {} };
-        for (const step of [invite, accept, work, cooperate, share, drop, remove]) {
+        for (const step of [invite, accept, work, cooperate, share, drop, secure, remove]) {
           if (!await test.step(step.name, () => step(team))) break;
         }
         assert.deepEqual(team.findings, []);
@@ -220,6 +221,43 @@ async function drop(team: Team): Promise<void> {
   await guest.goto(at(folder, 1));
   await seen(guest, "the folder", "main", /Größe\.txt.*IMG 1\.bin.*plan \(2\)\.txt/s);
   await look(team, guest, "folder");
+}
+
+async function secure(team: Team): Promise<void> {
+  const [page, admin] = [pageOf(team, "anna"), pageOf(team, "admin")];
+  await page.goto(`${team.bases[0]}/ui/account`);
+  await follow(page, "Set up an app…");
+  await page.getByLabel("Your password").fill(password);
+  await press(page, "Continue");
+  await seen(page, "the setup", "h1", /Set up your second factor/);
+  await look(team, page, "factor-setup");
+  const secret = (await page.locator("code").innerText()).replaceAll(" ", "");
+  await page.getByLabel("6-digit code").fill(totpCode(secret));
+  await press(page, "Turn on");
+  const [download] = await Promise.all([page.waitForEvent("download"), follow(page, "Download")]);
+  const [code = ""] = (await Deno.readTextFile(await download.path())).split("\n");
+  await look(team, page, "factor-codes");
+  await follow(page, "I have saved them");
+  await seen(page, "the state", "main", /on, with 10 recovery codes left/);
+  await look(team, page, "factor-account");
+  await admin.goto(`${team.bases[0]}/ui/person?name=anna`);
+  await follow(admin, "Suspend…");
+  await press(admin, "Suspend anna");
+  await seen(admin, "the suspension", "h1", /anna is suspended/);
+  await look(team, admin, "suspended");
+  await press(admin, "Reinstate");
+  await seen(admin, "the reinstatement", "h1", /anna is a member/);
+  await follow(admin, "Reset password…");
+  await shoot(admin, "team-reset");
+  await page.goto(`${team.bases[1]}/ui/account`);
+  await look(team, page, "factor-login");
+  await page.getByLabel("Name").fill("anna");
+  await page.getByLabel("Password").fill(password);
+  await page.keyboard.press("Enter");
+  await page.getByLabel("6-digit code").fill(code);
+  await look(team, page, "factor-prompt");
+  await press(page, "Log in");
+  await seen(page, "her account", "main", /9 recovery codes left/);
 }
 
 async function remove(team: Team): Promise<void> {

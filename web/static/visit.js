@@ -123,6 +123,8 @@
     const given = submitter?.getAttribute("formaction") ?? form.getAttribute("action") ?? "";
     const url = new URL(given, document.baseURI);
     if (url.pathname === "/logout") return; // the browser asks before it ends the uploads
+    // These respond with a standalone page that is shown only once, so it must not be fetched.
+    if (url.pathname.startsWith("/ui/account/second-factor/")) return;
     if (!isPage(url)) {
       openApart(form);
       return;

@@ -15,9 +15,17 @@ import { readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import { type App, route } from "./routes.ts";
 import type { Services } from "./services.ts";
+import { codeField, revokeKeysField } from "../../../shared/api/login_answers.ts";
+import { addressOf } from "./gateway_word.ts";
+import { logInWithPassword } from "../../engine/people/password_login.ts";
 
 const nameBody = v.strictObject({ displayName: text });
-const passwordBody = v.strictObject({ old: text, password: text });
+const passwordBody = v.strictObject({
+  old: text,
+  password: text,
+  code: codeField,
+  revokeKeys: revokeKeysField,
+});
 
 /** Adds the routes. */
 export function routeCallers(app: App, services: Services): void {
@@ -50,8 +58,9 @@ export function routeCallers(app: App, services: Services): void {
     access: "member",
     body: passwordBody,
     statuses: [204],
-    handle: async ({ req }) => {
-      await changePassword(services, await readJson(req.raw, passwordBody));
+    handle: async ({ req, env: connection }) => {
+      const address = addressOf(req.raw, { ...services, connection });
+      await changePassword(services, { ...await readJson(req.raw, passwordBody), address });
       return new Response(null, { status: 204 });
     },
   });
@@ -69,7 +78,7 @@ export function routeCallers(app: App, services: Services): void {
         ...await accounts.waysIn(),
         caller: credential && await accounts.identify(credential),
         haveEnded: tokenSessions && await accounts.haveEnded(tokenSessions),
-        login: login && await accounts.logIn(login),
+        login: login && await logInWithPassword(accounts, login),
       });
     },
   });

@@ -16,6 +16,8 @@ import type { Connection } from "../http/http_sockets.ts";
 import { urlOf } from "../http/plain_request.ts";
 import { problemResponse } from "../http/problems.ts";
 import { type LoginDesk, loginPage, wantsLogin } from "./login.ts";
+import { hasCode } from "../../../shared/base/errors.ts";
+import { addressOf } from "./gateway_word.ts";
 
 /** Who asks. */
 export interface Authentication {
@@ -25,11 +27,14 @@ export interface Authentication {
 }
 
 export interface FrontOptions {
-  readonly desk: Pick<LoginDesk, "config" | "now" | "accounts">;
+  readonly desk: Pick<LoginDesk, "config" | "now" | "accounts" | "log">;
   readonly connection: Partial<Connection> | undefined;
   /** Answers a request that is allowed. */
   readonly answer: (who: Authentication) => Response | Promise<Response>;
 }
+
+/** Open pages request these by themselves, even when nobody is at the computer. */
+const pollingPath = /^\/(ui\/part\/|(ui|api)\/events$)/;
 
 type Fields = readonly (readonly [name: string, value: string])[];
 
@@ -80,6 +85,10 @@ export async function answerAtFront(
       ? new Response(null, { status: 204, headers: { "access-control-max-age": "86400" } })
       : await answer(who);
   } catch (error) {
+    if (hasCode(error, "unauthorized") && request.headers.has("authorization")) {
+      // A device with a revoked key retries by itself, so this is not logged as a failed login.
+      desk.log.info("credential_refused", { address: addressOf(request, { config, connection }) });
+    }
     response = wantsLogin(error, request)
       ? await loginPage(401, request, desk)
       : problemResponse(error);
@@ -100,9 +109,14 @@ async function authenticated(
     readonly question: AccessQuestion;
   },
 ): Promise<Authentication> {
+  const { method, url } = question;
+  const isActivity = method !== "GET" || !pollingPath.test(url.pathname);
   const identify = async (): Promise<Caller | undefined> => {
+    if ("sessions" in claim) return await accounts.identify({ ...claim, isActivity });
     if (!("tokenSessions" in claim)) return await accounts.identify(claim);
-    return await accounts.haveEnded(claim.tokenSessions, question) ? undefined : tokenHolder;
+    return await accounts.haveEnded(claim.tokenSessions, { method, isActivity })
+      ? undefined
+      : tokenHolder;
   };
   const caller = await identify();
   if (caller === undefined) throw notLetIn(question);

@@ -70,8 +70,8 @@ export function ownOrigin(request: Request, { publicUrl }: HttpConfig): string {
   return isHidden || advertised.host === seen.host ? advertised.origin : seen.origin;
 }
 
-/** Who makes a request, for limits on wrong passwords. */
-export function clientOf(
+/** The IP address of the client, even behind a gateway or a trusted proxy. */
+export function addressOf(
   request: Request,
   { config, connection }: {
     readonly config: HttpConfig;
@@ -79,9 +79,7 @@ export function clientOf(
   },
 ): string {
   const told = readWord(request.headers, config)?.client;
-  return networkOf(
-    told ?? visitorAddress(request, { peer: connection?.remoteAddress ?? "", config }),
-  );
+  return told ?? visitorAddress(request, { peer: connection?.remoteAddress ?? "", config });
 }
 
 /**
@@ -102,7 +100,11 @@ export function visitorAddress(
     address = told.pop()?.trim().slice(0, 64) ?? "";
     isProxy = isInRanges(address, trustedProxies);
   }
-  return address;
+  // Some proxies append the client's port, which would give each connection limits of its own.
+  return address.replace(/^\[(.*)\](?::\d+)?$|^([\d.]+):\d+$/, "$1$2").replace(
+    /^::ffff:(?=\d+\.)/i,
+    "",
+  );
 }
 
 /** An address as limits count it. One household has a whole /64 of IPv6. */

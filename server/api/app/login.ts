@@ -2,9 +2,10 @@
 // with name and password or the token, or by an address with ?token= (the token, or a code for one
 // use). The answer to such an address is a redirect, so no secret stays in the address bar.
 
+import * as v from "valibot";
 import { browserText } from "../../../shared/words/people_words.ts";
 import { isSame } from "../../engine/auth/signing.ts";
-import { hasCode, isRefusal, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
+import { isRefusal, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { LoginPage, type LoginRefusal } from "../../../web/pages/access/login.tsx";
 import { UnsavedPage } from "../../../web/pages/files/edit.tsx";
 import { editFormBytesMax } from "../http/previews.ts";
@@ -26,10 +27,15 @@ import {
   userSessionsIn,
 } from "../http/session.ts";
 import { styleSheet } from "./static_files.ts";
-import type { Login, Sessions, Visitors } from "../../engine/people/accounts.ts";
+import type { Login, LoginWish, Sessions, Visitors } from "../../engine/people/accounts.ts";
 import { statusOf } from "../http/problems.ts";
-import { clientOf, visitedOrigin } from "./gateway_word.ts";
+import { addressOf, networkOf, visitedOrigin } from "./gateway_word.ts";
 import { logoutCookie } from "./sso_state.ts";
+import type { Log } from "../../platform/work/log.ts";
+import { loginRefused, logLogin } from "../../engine/auth/login_log.ts";
+import { nameIn } from "../../engine/auth/credentials.ts";
+import { type Challenge, challengeShape } from "../../../shared/people/login_policy.ts";
+import { ChallengePage, RecoveryCodesPage } from "../../../web/pages/access/second_factor.tsx";
 
 const loginBytesMax = 4_096;
 
@@ -38,13 +44,25 @@ export interface LoginDesk {
   readonly config: HttpConfig;
   readonly codes: LoginCodes;
   readonly accounts: Visitors;
+  /** Runs logInWithPassword() here, or on a node if this is a gateway. */
+  readonly logIn: (wish: LoginWish) => Promise<Login>;
+  readonly log: Log;
   /** Milliseconds since the epoch. */
   readonly now: () => number;
 }
 
+/** Where a login arrives, and the IP address that it comes from. */
+interface Visit {
+  readonly desk: LoginDesk;
+  readonly address: string;
+}
+
 /** Adds the routes. They come before the pages, because `/` is one of them. @throws never */
 export function routeLogin(app: App, desk: LoginDesk): void {
-  app.get("/", async ({ req }, next) => await answerLogin(req.raw, { desk }) ?? await next());
+  app.get("/", async ({ req, env: connection }, next) => {
+    const address = addressOf(req.raw, { ...desk, connection });
+    return await answerLogin(req.raw, { desk, address }) ?? await next();
+  });
   route(app, "GET /login", {
     summary: "The login form",
     answers: "text/html",
@@ -52,12 +70,12 @@ export function routeLogin(app: App, desk: LoginDesk): void {
     handle: ({ req }) => loginPage(200, req.raw, desk),
   });
   route(app, "POST /login", {
-    summary: "Logs in with a user name and password, or with the admin token",
+    summary: "Logs in with `name`, `password` and any second factor's `code`, or with `token`",
     takes: "application/x-www-form-urlencoded",
     statuses: [303],
     access: "public",
     handle: ({ req, env }) =>
-      logInByForm(req.raw, { desk, client: clientOf(req.raw, { ...desk, connection: env }) }),
+      logInByForm(req.raw, { desk, address: addressOf(req.raw, { ...desk, connection: env }) }),
   });
   route(app, "POST /logout", {
     summary: "Logs out this browser's session",
@@ -79,18 +97,20 @@ export function routeLogin(app: App, desk: LoginDesk): void {
  */
 export async function answerLogin(
   request: Request,
-  { desk, client = "" }: { readonly desk: LoginDesk; readonly client?: string },
+  { desk, address }: Visit,
 ): Promise<Response | undefined> {
   const { pathname, searchParams } = new URL(request.url);
   switch (`${request.method} ${pathname}`) {
     case "GET /": {
       const given = searchParams.get("token");
-      return given === null ? undefined : logIn(given, request.headers, desk);
+      return given === null
+        ? undefined
+        : logInWithToken(given, { request, desk, address, next: "/" });
     }
     case "GET /login":
       return await loginPage(200, request, desk);
     case "POST /login":
-      return await logInByForm(request, { desk, client });
+      return await logInByForm(request, { desk, address });
     case "POST /logout":
       return await logOut(request, desk);
     case "POST /api/logins":
@@ -117,9 +137,9 @@ export function wantsLogin(error: unknown, request: Request): boolean {
 export async function loginPage(
   status: number,
   request: Request,
-  { config, now, accounts, refused = refusalOf(request) }:
+  { config, now, accounts, refused = refusalOf(request), target = "/" }:
     & Pick<LoginDesk, "config" | "now" | "accounts">
-    & { readonly refused?: LoginRefusal | null },
+    & { readonly refused?: LoginRefusal | null; readonly target?: string },
 ): Promise<Response> {
   const { pathname, search } = new URL(request.url);
   const unsaved = `${request.method} ${pathname}` === "POST /ui/edit" && await unsavedPage(request);
@@ -128,7 +148,7 @@ export async function loginPage(
     await isLoggedIn(request.headers, { config, now, accounts });
   // Two slashes would lead to another host.
   const onward = isKnown ? pathname.replace(/^\/+/, "/") + search : null;
-  const next = request.method === "GET" && status === 401 ? ownPath(pathname + search) : "/";
+  const next = request.method === "GET" && status === 401 ? ownPath(pathname + search) : target;
   const ways = await undefinedIf("not_ready", accounts.waysIn());
   return lonePage(LoginPage({ style: styleSheet.text, refused, onward, next, ...ways }), status);
 }
@@ -196,7 +216,7 @@ function newLogin({ codes, config }: LoginDesk): JsonResponse<Shaped<typeof logi
   return jsonResponse(placeOf(`/?token=${codes.make(config.token)}`, config), { status: 201 });
 }
 
-/** 303 to a path of this node, with the cookies of a user's login. */
+/** Sets a user's login cookies, and redirects to `next` or first shows new recovery codes. */
 export function loggedIn(
   login: Login,
   { request, config, next }: {
@@ -207,24 +227,52 @@ export function loggedIn(
 ): Response {
   const { headers } = request;
   const secure = isSecure(headers, config) || visitedOrigin(request, config).startsWith("https:");
-  return goTo(ownPath(next), userCookies(login, { headers, port: config.port, secure }));
+  const cookies = userCookies(login, { headers, port: config.port, secure });
+  const { recoveryCodes } = login;
+  if (recoveryCodes === undefined) return goTo(ownPath(next), cookies);
+  const page = wantsHtml(request)
+    ? recoveryCodesPage(recoveryCodes, ownPath(next))
+    : jsonResponse({ recoveryCodes });
+  for (const cookie of cookies) page.headers.append("set-cookie", cookie);
+  return page;
 }
 
-async function logInByForm(
-  request: Request,
-  { desk, client }: { readonly desk: LoginDesk; readonly client: string },
-): Promise<Response> {
-  const { token, name, password, next } = await readLogin(request);
-  if (name === "") return logIn(token, request.headers, desk, ownPath(next));
+/** The page that shows new recovery codes, with a link to `next`. */
+export function recoveryCodesPage(codes: readonly string[], next: string): Response {
+  return lonePage(RecoveryCodesPage({ style: styleSheet.text, codes, next }), 200);
+}
+
+/** The page for the second step of a login. */
+export function challengePage(
+  challenge: Challenge,
+  { next, isRetry = false }: { readonly next: string; readonly isRetry?: boolean },
+): Response {
+  const refusal = isRetry
+    ? "The code is wrong or has already been used. Wait for the next one, and check your phone's clock."
+    : null;
+  const html = ChallengePage({ ...challenge, style: styleSheet.text, next, refusal });
+  return lonePage(html, isRetry ? 401 : 200);
+}
+
+async function logInByForm(request: Request, { desk, address }: Visit): Promise<Response> {
+  const { token, next, ...given } = await readLogin(request);
+  const name = given.challenge ? nameIn(given.challenge) : given.name;
+  if (name === "") return logInWithToken(token, { request, desk, address, next });
   const browser = browserText(request.headers.get("user-agent") ?? "");
   const device = deviceIn(request.headers, name.trim().toLowerCase());
   try {
-    const login = await desk.accounts.logIn({ name, password, client, device, browser });
-    return loggedIn(login, { request, config: desk.config, next });
+    const wish = { ...given, address, client: networkOf(address), device, browser };
+    return loggedIn(await desk.logIn(wish), { request, config: desk.config, next });
   } catch (error) {
-    if (!hasCode(error, "unauthorized", "busy") || !wantsHtml(request)) throw error;
-    const refused = error.code === "busy" ? "tries" : "password";
-    return await loginPage(statusOf(error.code), request, { ...desk, refused });
+    if (!isRefusal(error) || !wantsHtml(request)) throw error;
+    const { code, data } = error;
+    const isRetry = data["reason"] === "wrong_code";
+    if (v.is(challengeShape, data)) return challengePage(data, { next, isRetry });
+    const refused = (["locked", "suspended", "expired"] as const).find((one) =>
+      one === data["reason"]
+    ) ??
+      (code === "busy" ? "tries" : code === "unauthorized" ? "password" : "unavailable");
+    return await loginPage(statusOf(code), request, { ...desk, refused, target: next });
   }
 }
 
@@ -233,22 +281,26 @@ function wantsHtml(request: Request): boolean {
 }
 
 /** 303 to where the visitor wanted to go, with the session cookie. */
-function logIn(given: string, headers: Headers, desk: LoginDesk, next = "/"): Response {
-  const { config: { port }, config, codes } = desk;
+function logInWithToken(
+  given: string,
+  { request: { method, headers }, desk, address, next }: Visit & { request: Request; next: string },
+): Response {
+  const { config: { port }, config, codes, log } = desk;
   const now = desk.now();
   const tokens = adminTokens(config);
   const token = tokens.find((one) => isSame(given, one)) ??
     (codes.take(given, tokens) && config.token);
   if (token !== false) {
+    logLogin(log, { address, method: "token" });
     const secure = isSecure(headers, config);
     return goTo(next, [sessionCookie(token, { port, secure, now })]);
   }
   // The user opened a used address again, and is logged in already.
   if (tokenSessionsIn(headers, { tokens, now }).length > 0) return goTo(next, []);
-  throw new SkyringError(
-    "unauthorized",
-    "Cannot log in: the token is wrong, or the login URL has expired or has already been used",
-  );
+  // Another site could embed such URLs to get its visitors banned, so they are logged apart.
+  if (method === "GET") log.info("credential_refused", { address });
+  else logLogin(log, { address, method: "token", reason: "wrong_token" });
+  throw loginRefused("wrong_token");
 }
 
 /** The browser loses its cookies also if the pool cannot note that, and the visitor is told. */
@@ -290,7 +342,7 @@ function isLogin(request: Request): boolean {
 
 async function readLogin(
   request: Request,
-): Promise<Record<"token" | "name" | "password" | "next", string>> {
+): Promise<Record<"token" | "name" | "password" | "challenge" | "code" | "next", string>> {
   const body = new TextDecoder().decode(await readSmall(request, loginBytesMax));
   const isJson = (request.headers.get("content-type") ?? "").startsWith("application/json");
   const fields: unknown = isJson ? parseJson(body) : Object.fromEntries(new URLSearchParams(body));
@@ -303,7 +355,9 @@ async function readLogin(
     token: text("token").trim(),
     name: text("name"),
     password: text("password"),
-    next: text("next"),
+    challenge: text("challenge"),
+    code: text("code"),
+    next: ownPath(text("next")),
   };
 }
 

@@ -20,14 +20,14 @@ import {
   verdictOf,
 } from "../../../shared/people/sso.ts";
 import { browserText } from "../../../shared/words/people_words.ts";
-import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
+import { hasCode, isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import { SsoFailure, SsoOnward, SsoTest } from "../../../web/pages/access/sso_login.tsx";
 import { loginAddress, type Person, personOf } from "../../engine/sso/provider.ts";
 import { providerOf, requireSso } from "../../engine/sso/sso_setting.ts";
 import { admit, linkedUser, linkUser, notAdmitted } from "../../engine/sso/sso_users.ts";
 import type { Connection } from "../http/http_sockets.ts";
 import { statusOf } from "../http/problems.ts";
-import { clientOf, visitedOrigin } from "./gateway_word.ts";
+import { addressOf, visitedOrigin } from "./gateway_word.ts";
 import { lonePage, ownPath } from "./login.ts";
 import type { Services } from "./services.ts";
 import {
@@ -41,6 +41,7 @@ import {
   logoutCookie,
 } from "./sso_state.ts";
 import { styleSheet } from "./static_files.ts";
+import { logLogin } from "../../engine/auth/login_log.ts";
 
 /** Adds the routes. */
 export function routeSsoLogin(app: App, services: Services): void {
@@ -136,7 +137,12 @@ async function finish(
       sso,
       begun,
     });
-  }, (error) => services.log.warn("sso_refused", { ...error.data, reason: error.message }));
+  }, (error) => {
+    services.log.warn("sso_refused", { ...error.data, reason: error.message });
+    if (!hasCode(error, "unauthorized", "forbidden")) return;
+    const address = addressOf(request, { ...services, connection });
+    logLogin(services.log, { address, method: "sso", reason: "refused" });
+  });
   answer.headers.append("set-cookie", endOfBegun(begun, sso));
   return answer;
 }
@@ -162,9 +168,10 @@ async function logIn(
     await linkUser({ ...services, caller }, { name, person });
   }
   const user = await admit(services, { person, verdict });
-  const address = clientOf(request, { config, connection });
+  const address = addressOf(request, { config, connection });
   const browser = browserText(request.headers.get("user-agent") ?? "");
   const login = await accounts.loginOf(user, { address, browser });
+  logLogin(services.log, { address, method: "sso", user: user.name });
   // After a redirect from another site, a browser would not send the new `Strict` cookie. So a page
   // of this site goes on.
   const page = lonePage(

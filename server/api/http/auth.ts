@@ -90,7 +90,8 @@ export function checkAccess(question: AccessQuestion, config: HttpConfig): Claim
 export function notLetIn(question: AccessQuestion): SkyringError {
   const isKey = keyIdIn(sentToken(question) ?? "") !== undefined;
   const detail = isKey
-    ? "Access denied: this key is wrong, expired or revoked, or suspended until its user logs in"
+    ? "Access denied: this key is wrong, expired or revoked, or suspended until its user logs in " +
+      "or is reinstated"
     : "Access denied: a valid token is required";
   return new SkyringError("unauthorized", detail, {
     data: isDrive(question) ? { scheme: "Basic" } : {},

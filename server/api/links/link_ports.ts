@@ -16,8 +16,8 @@ export function linkPortsOf(services: Services): LinkPorts {
   const { own, shareKey, accessKeys: poolKeys, now, links, accounts, pool } = services;
   const rightsOf: LinkPorts["rightsOf"] = async (maker) => {
     if (maker === undefined) return { pool, may: () => true };
-    const caller = await accounts.callerOf(maker);
-    return caller && rightsWith(servicesOf(services, caller).pool, caller);
+    const { caller, isSuspended = false } = await accounts.findMaker(maker) ?? {};
+    return caller && { ...rightsWith(servicesOf(services, caller).pool, caller), isSuspended };
   };
   const audited: LinkPorts["audited"] = ({ verb, id, kind, folder, name }, change) => {
     const deed = { action: `link.${verb}`, subject: folder + name, detail: `${kind}, ${id}` };

@@ -13,13 +13,14 @@ import { type LinkVisit, visitorPage } from "./link_visit.ts";
 import { styleSheet } from "../app/static_files.ts";
 import { seeOther } from "../app/page_answer.ts";
 import { readForm } from "../app/form_fields.ts";
+import { logLogin } from "../../engine/auth/login_log.ts";
 
 /**
  * The answer to a visitor who has not shown the password yet, or shows it by the form. undefined
  * for all others. @throws {SkyringError} unauthorized, busy
  */
 export async function answerLocked(
-  { request, link: { id, record }, ports, services, client }: LinkVisit,
+  { request, link: { id, record }, ports, services, address, client }: LinkVisit,
   passwords: LinkPasswords,
 ): Promise<Response | undefined> {
   const hash = record?.password;
@@ -27,7 +28,11 @@ export async function answerLocked(
   const { headers } = request;
   const keyed = { id, key: await ports.keyOf(id) };
   const cookie = `skyring-link-${id}=${passOf(keyed)}`;
-  const isRight = (password: string) => passwords.isRight(password, { ...keyed, hash, client });
+  const isRight = async (password: string) => {
+    if (await passwords.isRight(password, { ...keyed, hash, client })) return true;
+    logLogin(services.log, { address, method: "link", reason: "wrong_password" });
+    return false;
+  };
   const form = (refused: "wrong" | "busy" | null) =>
     visitorPage(LinkPasswordPage({ style: styleSheet.text, refused }), {
       status: refused === "busy" ? 429 : 401,

@@ -13,7 +13,9 @@ export interface LinkVisit {
   readonly services: Services;
   readonly ports: LinkPorts;
   readonly link: OpenLink;
-  /** The visitor's network, as clientOf() gives it. */
+  /** The visitor's IP address, for the log. */
+  readonly address: string;
+  /** The visitor's network, as networkOf() gives it. */
   readonly client: string;
   /** The path up to the name, with its slash. */
   readonly root: string;

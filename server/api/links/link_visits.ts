@@ -17,7 +17,7 @@ import { isCrowdRequest, readCrowdScript } from "./link_crowd.ts";
 import { routeLinkParts } from "./link_parts.ts";
 import { linkPortsOf } from "./link_ports.ts";
 import { wantsPage } from "./link_request.ts";
-import { clientOf } from "../app/gateway_word.ts";
+import { addressOf, networkOf } from "../app/gateway_word.ts";
 import { type App, bytesType, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import { answerRead } from "./link_reads.ts";
@@ -100,8 +100,9 @@ async function visitOf(
   const key = await ports.keyOf(linkIdIn(grant) ?? "");
   const opened = openGrant(grant, { name: isLive ? "" : name, key });
   const link = await openLink(ports, opened);
-  const client = clientOf(request, { ...services, connection });
-  return { request, services, ports, link, client, root: `/s/${grant}/`, name };
+  const address = addressOf(request, { ...services, connection });
+  const client = networkOf(address);
+  return { request, services, ports, link, address, client, root: `/s/${grant}/`, name };
 }
 
 function partsOf(url: string): { readonly grant: string; readonly name: string } {

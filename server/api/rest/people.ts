@@ -2,7 +2,7 @@
 // what (engine/people/).
 
 import * as v from "valibot";
-import { text } from "../../../shared/api/fields.ts";
+import { isOn, text } from "../../../shared/api/fields.ts";
 import {
   auditListAnswer,
   groupAnswer,
@@ -21,7 +21,12 @@ import {
   userListAnswer,
   userRemovalShape,
 } from "../../../shared/api/people_answers.ts";
-import { endLogin, listLogins } from "../../engine/people/user_logins.ts";
+import {
+  endAllLogins,
+  endLogin,
+  listLogins,
+  logOutEveryone,
+} from "../../engine/people/user_logins.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { auditPage } from "../../engine/people/audit.ts";
 import { changeGroup, listGroups, removeGroup } from "../../engine/people/groups.ts";
@@ -84,7 +89,7 @@ function routeUsers(app: App, services: Services): void {
     handle: async ({ req }) => jsonResponse(await findUser(services, req.param("name"))),
   });
   route(app, "PATCH /api/users/:name", {
-    summary: "Changes the role, password, quota or permissions of a user",
+    summary: "Changes a user's role, password, quota or permissions, or suspends the user",
     body: userChangeShape,
     gives: userAnswer,
     handle: async ({ req }) => {
@@ -162,6 +167,27 @@ function routeLogins(app: App, services: Services): void {
     gives: loginListAnswer,
     handle: async ({ req }) =>
       jsonResponse({ items: await listLogins(services, req.param("name")), next: null }),
+  });
+  route(app, "DELETE /api/logins", {
+    summary: "Logs out the sessions of all users; requires `all=1`",
+    query: { all: isOn },
+    statuses: [204],
+    handle: async ({ req }) => {
+      if (req.query("all") !== "1") {
+        throw new SkyringError("bad_setting", "Cannot log out all users: confirm with all=1");
+      }
+      await logOutEveryone(services);
+      return new Response(null, { status: 204 });
+    },
+  });
+  route(app, "DELETE /api/users/:name/logins", {
+    summary: "Logs out all of a user's sessions",
+    access: "member",
+    statuses: [204],
+    handle: async ({ req }) => {
+      await endAllLogins(services, req.param("name"));
+      return new Response(null, { status: 204 });
+    },
   });
   route(app, "DELETE /api/users/:name/logins/:id", {
     summary: "Logs out a user's session",

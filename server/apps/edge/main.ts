@@ -18,7 +18,7 @@ import { joinAsEdge } from "./edge_blocks.ts";
 import { onStopSignals } from "../../platform/work/system.ts";
 import { bypassProxy } from "../launch/proxy_bypass.ts";
 import { supervisorGone } from "../launch/supervisor.ts";
-import { visitorsOf } from "../gateway/node_visitors.ts";
+import { loginThrough, visitorsOf } from "../gateway/node_visitors.ts";
 
 const defaultPort = 8_000;
 /** The process needs about 180 MiB beside it, and small hosts offer 512 MB. */
@@ -68,6 +68,8 @@ async function run(args: readonly string[]): Promise<void> {
   const desk = {
     codes: new LoginCodes(() => performance.now()),
     accounts: visitorsOf(known),
+    logIn: loginThrough(known, log),
+    log,
     now: Date.now,
     config: {
       version,

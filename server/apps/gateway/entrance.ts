@@ -9,7 +9,6 @@ import { urlOf } from "../../api/http/plain_request.ts";
 import { jsonResponse } from "../../api/http/responses.ts";
 import {
   type ClusterWord,
-  networkOf,
   ownOrigin,
   sealWord,
   visitorAddress,
@@ -54,7 +53,7 @@ export async function answerAtEntrance(
   // A code for one login is worth the admin token.
   const entered = isMember(caller)
     ? undefined
-    : await answerLogin(request, { desk, client: networkOf(client) });
+    : await answerLogin(request, { desk, address: client });
   if (entered !== undefined) return entered;
   // The node cannot judge this itself, because it gets its own Host and no Origin.
   if (isOwnPage({ method, url, headers, now: desk.now() })) {

@@ -34,7 +34,7 @@ import { createHeldBodies } from "./held_body.ts";
 import { NodeSet, type TokenSource } from "./node_set.ts";
 import { joinUpgrades } from "./upgrades.ts";
 import { answerAtEntrance } from "./entrance.ts";
-import { visitorsOf } from "./node_visitors.ts";
+import { loginThrough, visitorsOf } from "./node_visitors.ts";
 
 /** Routes that the gateway answers itself, and their description. */
 export interface OwnRoutes {
@@ -86,7 +86,8 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   const passing: ForwardOptions = { nodes, bodies: createHeldBodies(), log };
   const config = accessOf(options, nodes);
   const codes = new LoginCodes(() => performance.now());
-  const desk: LoginDesk = { config, codes, now: Date.now, accounts: visitorsOf(nodes) };
+  const [accounts, logIn] = [visitorsOf(nodes), loginThrough(nodes, log)];
+  const desk: LoginDesk = { config, codes, now: Date.now, log, accounts, logIn };
   const s3 = { answer: createS3Forward(passing, config), domains: options };
   const handler: FetchHandler = (request, connection) => {
     const answer = ({ caller }: Authentication) => {

@@ -7,8 +7,10 @@ import type { Shaped } from "../../../shared/api/fields.ts";
 import { visitorAnswer, type visitorQuestionShape } from "../../../shared/api/people_answers.ts";
 import { isRefusal, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { RecentMap } from "../../../shared/base/recent_map.ts";
-import type { Visitors } from "../../engine/people/accounts.ts";
+import type { Login, LoginWish, Visitors } from "../../engine/people/accounts.ts";
 import type { KnownNode, NodeSet } from "./node_set.ts";
+import type { Log } from "../../platform/work/log.ts";
+import { withLoginLog } from "../../engine/auth/login_log.ts";
 
 type Question = Shaped<typeof visitorQuestionShape>;
 type Answer = Shaped<typeof visitorAnswer>;
@@ -21,7 +23,11 @@ const waitMs = { login: 20_000, other: 3_000 };
 const refusalShape = v.object({
   code: v.picklist(["unauthorized", "busy"]),
   detail: v.string(),
-  retryAfterSeconds: v.optional(v.number(), 1),
+  retryAfterSeconds: v.exactOptional(v.number()),
+  reason: v.exactOptional(v.string()),
+  challenge: v.exactOptional(v.string()),
+  secret: v.exactOptional(v.string()),
+  uri: v.exactOptional(v.string()),
 });
 
 /** The visitors as the nodes know them. */
@@ -52,17 +58,24 @@ export function visitorsOf(nodes: NodeSet): Visitors {
     haveEnded: async (ids, { method }) =>
       method !== "GET" &&
       (await undefinedIf("not_ready", lately({ tokenSessions: [...ids] })))?.haveEnded === true,
-    async logIn(wish) {
-      const { login } = await askAny({ login: wish }, nodes);
-      if (login !== undefined) return login;
-      throw new SkyringError("unauthorized", "Cannot log in: this pool has no users");
-    },
     // The form for the token must appear also while no node answers.
     waysIn: () =>
       lately({}).then(({ hasUsers, sso }) => ({ hasUsers, sso }), (error) => {
         if (isRefusal(error)) return { hasUsers: false };
         throw error;
       }),
+  };
+}
+
+/** Lets a node check password logins. They are logged here too, where a ban would take effect. */
+export function loginThrough(nodes: NodeSet, log: Log): (wish: LoginWish) => Promise<Login> {
+  return (wish) => {
+    const method = wish.challenge || wish.code ? "code" : "password";
+    return withLoginLog({ log, address: wish.address ?? wish.client, method }, async () => {
+      const { login } = await askAny({ login: wish }, nodes);
+      if (login !== undefined) return login;
+      throw new SkyringError("unauthorized", "Cannot log in: this pool has no users");
+    });
   };
 }
 
@@ -105,6 +118,6 @@ async function askOne(
   // A node that does not know accounts is in a pool that has none.
   if (response.status === 404) return { hasUsers: false };
   if (question.login === undefined || response.ok) return v.parse(visitorAnswer, body);
-  const { code, detail, retryAfterSeconds } = v.parse(refusalShape, body);
-  throw new SkyringError(code, detail, { data: code === "busy" ? { retryAfterSeconds } : {} });
+  const { code, detail, ...data } = v.parse(refusalShape, body);
+  throw new SkyringError(code, detail, { data });
 }

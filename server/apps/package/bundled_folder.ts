@@ -85,14 +85,23 @@ async function takePackageNames(folder: string, packages: Map<string, string>): 
 
 async function licencesOf(packages: ReadonlyMap<string, string>): Promise<string> {
   const texts = [...packages].sort(([one], [other]) => one < other ? -1 : 1)
-    .map(async ([id, place]) => `${id.replace(/\/([^/]+)$/, " $1")}\n\n${await licenceIn(place)}`);
+    .map(async ([id, place]) =>
+      [
+        `${id.replace(/\/([^/]+)$/, " $1")}\n`,
+        await licenceIn(place),
+        ...await readFiles(place, /^notice/i),
+      ].join("\n")
+    );
   return (await Promise.all(texts)).join(`\n${"-".repeat(80)}\n`);
 }
 
+function readFiles(place: string, pattern: RegExp): Promise<string[]> {
+  const files = [...Deno.readDirSync(place)].filter(({ name }) => pattern.test(name));
+  return Promise.all(files.map(({ name }) => Deno.readTextFile(join(place, name))));
+}
+
 async function licenceIn(place: string): Promise<string> {
-  const names = [...Deno.readDirSync(place)].map(({ name }) => name)
-    .filter((name) => /^licen[cs]e/i.test(name));
-  const texts = await Promise.all(names.map((name) => Deno.readTextFile(join(place, name))));
+  const texts = await readFiles(place, /^licen[cs]e/i);
   if (texts.length > 0) return texts.join("\n");
   // Some packages only name their licence.
   const { license, author, homepage } = JSON.parse(

@@ -85,7 +85,9 @@ const allRights: AccessRights = {
 
 export interface KeyPorts {
   readonly own: OwnRecords;
-  readonly accounts: { callerOf(maker: Maker): Promise<Caller | undefined> };
+  readonly accounts: {
+    findMaker(maker: Maker): Promise<{ readonly isSuspended: boolean } | undefined>;
+  };
   /** The pool's keys for access keys, the newest first. */
   readonly poolKeys: () => readonly Uint8Array[];
   readonly now: () => number;
@@ -238,7 +240,7 @@ async function findKeys(
 /** A key that works now; undefined when it is unknown, expired or revoked. It needs no quorum. */
 export async function liveKey(ports: KeyPorts, id: string): Promise<LiveKey | undefined> {
   const key = await workingKey(ports, id);
-  if (key === undefined) return undefined;
+  if (key === undefined || key.isSuspended) return undefined;
   const grants = grantsOfKey(key.facts);
   const caller: Caller = {
     kind: "access-key",
@@ -267,15 +269,17 @@ function searchKeysOf({ maker, ...rights }: Partial<KeyFacts>): string[] {
 interface FoundKey {
   readonly facts: KeyFacts;
   readonly secrets: readonly string[];
+  /** A suspended user's key signs nothing, but is still listed and follows folder renames. */
+  readonly isSuspended?: boolean;
 }
 
 async function workingKey(ports: KeyPorts, id: string): Promise<FoundKey | undefined> {
   const key = await findKey(ports, id);
   const { expiresAt = Infinity, maker } = key?.facts ?? {};
   if (ports.now() >= expiresAt) return undefined;
-  return maker === undefined || await ports.accounts.callerOf(maker) !== undefined
-    ? key
-    : undefined;
+  if (key === undefined || maker === undefined) return key;
+  const found = await ports.accounts.findMaker(maker);
+  return found && { ...key, isSuspended: found.isSuspended };
 }
 
 async function findKey(

@@ -89,3 +89,8 @@ export function isSessionOf(
 export function deviceOf({ name, stored }: SessionOwner): string {
   return `${name}~${sign("device", stored.sessionKey)}`;
 }
+
+/** A fingerprint of a user's session key, for records that must expire when that key changes. */
+export function sessionKeyMark({ sessionKey }: SessionOwner["stored"]): string {
+  return sign("logins", sessionKey).slice(0, 8);
+}

@@ -5,11 +5,11 @@ import * as v from "valibot";
 import {
   expiryOfSession,
   sessionIdIn,
+  sessionKeyMark,
   sessionMs,
   sessionOf,
   type SessionOwner,
 } from "./credentials.ts";
-import { sign } from "./signing.ts";
 import { isRefusal } from "../../../shared/base/errors.ts";
 import { ownFolders } from "../../../shared/names/own_names.ts";
 import type { OwnRecords } from "../own/own_records.ts";
@@ -66,7 +66,12 @@ export class Logins {
     // Sessions differ only in the second at which they expire.
     while (taken.has(sessionIdIn(sessionOf(user, endsAt)))) endsAt += 1_000;
     const session = sessionOf(user, endsAt);
-    const login = { ...origin, id: sessionIdIn(session), keyMark: keyMarkOf(user), madeAt };
+    const login = {
+      ...origin,
+      id: sessionIdIn(session),
+      keyMark: sessionKeyMark(user.stored),
+      madeAt,
+    };
     try {
       await this.#own.change(loginRecords, {
         id: user.stored.id,
@@ -86,7 +91,7 @@ export class Logins {
   async of(user: SessionOwner): Promise<Stored["open"]> {
     const { open } = (await this.#own.get(loginRecords, user.stored.id))?.value ?? none;
     return open.filter(({ id, keyMark }) =>
-      keyMark === keyMarkOf(user) && expiryOfSession(id) > this.#now()
+      keyMark === sessionKeyMark(user.stored) && expiryOfSession(id) > this.#now()
     ).reverse();
   }
 
@@ -121,8 +126,4 @@ function withEnded(last: Stored, { ids, now }: { ids: readonly string[]; now: nu
     !ids.includes(id) && expiryOfSession(id) > Math.max(now, endedUntil)
   );
   return { open, ended: all.slice(-endedMax), endedUntil };
-}
-
-function keyMarkOf({ stored }: SessionOwner): string {
-  return sign("logins", stored.sessionKey).slice(0, 8);
 }

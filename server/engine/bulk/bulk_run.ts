@@ -145,7 +145,8 @@ export class BulkRun {
     if (maker === undefined || !this.isDetached || this.mustFinish) return this.initialCaller;
     const caller = await this.#repeat(() => this.#ports.accounts.callerOf(maker));
     if (caller !== undefined) return caller;
-    const text = `Cannot continue the job: user ${maker.name} or their key has been removed`;
+    const text =
+      `Cannot continue the job: user ${maker.name} or their key has been removed or suspended`;
     throw new SkyringError("forbidden", text);
   }
 

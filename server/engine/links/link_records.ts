@@ -135,6 +135,8 @@ export const crowdsFeature = "crowds";
 
 /** What somebody may do now. */
 export interface MakerRights {
+  /** A suspended user's links do not open, but can still be listed and revoked. */
+  readonly isSuspended?: boolean;
   /** The pool as this person sees it. */
   readonly pool: Pool;
   may(action: "read" | "create", name: string): boolean;

@@ -47,7 +47,7 @@ export async function openLink(ports: LinkPorts, grant: Grant): Promise<OpenLink
   if (ports.now() >= expiresAt) throw linkRefused("expired", { expires: expiresAt });
   const isEnded = record === undefined ? !isUnlisted(id) : record.endedAt !== undefined;
   const maker = isEnded ? undefined : await ports.rightsOf(record && makerOfLink(record));
-  if (maker === undefined) throw linkRefused("ended");
+  if (maker === undefined || maker.isSuspended) throw linkRefused("ended");
   const isLive = record !== undefined && record.kind !== "files";
   if (isLive && !maker.may(record.kind === "upload" ? "create" : "read", record.folder)) {
     throw linkRefused("ended");

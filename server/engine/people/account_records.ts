@@ -6,6 +6,7 @@ import * as v from "valibot";
 import { ssoSettingShape } from "../../../shared/api/sso_answers.ts";
 import {
   accountFolder,
+  loginPolicyFolder,
   ownFolders,
   sharingFolder,
   ssoFolder,
@@ -14,6 +15,7 @@ import { makerShape } from "../auth/credentials.ts";
 import { keyGrantShape } from "../../../shared/people/key_grants.ts";
 import { syncReportShape } from "../../../shared/people/sync_report.ts";
 import { accessLevels, roles } from "../../../shared/people/rights.ts";
+import { loginPolicyShape } from "../../../shared/people/login_policy.ts";
 
 const access = v.picklist(accessLevels);
 const grants = v.array(v.looseObject({
@@ -49,6 +51,17 @@ const user = v.looseObject({
   password: v.optional(v.string()),
   /** Seals the user's sessions. A new one ends them all. */
   sessionKey: v.string(),
+  secondFactor: v.optional(v.looseObject({
+    /** Not encrypted, since anyone who can read it can also forge sessions with `sessionKey`. */
+    secret: v.string(),
+    /** The time step of the last accepted code. Only later steps are valid. */
+    lastStep: v.number(),
+    /** A random ID, by which a request recognizes that its own write used up a code. */
+    lastUse: v.optional(v.string()),
+    recoveryHashes: v.array(v.string()),
+  })),
+  requiresSecondFactor: v.optional(v.boolean()),
+  suspendedAt: v.optional(v.number()),
   invitation: v.optional(
     v.object({ hash: v.string(), expiresAt: v.number() }),
   ),
@@ -129,6 +142,28 @@ export const sharingRecords = {
 
 /** The id of that record. */
 export const sharingId = "members";
+
+/** There is at most one such record, with the id `loginPolicyId`. */
+export const loginPolicyRecords = {
+  folder: loginPolicyFolder,
+  shape: v.object({
+    ...loginPolicyShape.entries,
+    /** Inactivity before this time does not count toward the timeout. */
+    idleSince: v.number(),
+  }),
+  isUrgent: true,
+} as const;
+export type StoredLoginPolicy = v.InferOutput<typeof loginPolicyRecords.shape>;
+
+/** The id of the login policy's record. */
+export const loginPolicyId = "pool";
+
+/** The policy of a pool whose admins have never changed it. */
+export const defaultLoginPolicy: StoredLoginPolicy = {
+  secondFactor: "optional",
+  idleMinutes: null,
+  idleSince: 0,
+};
 
 /** When a key was last used, by its id. These change often, and decide nothing. */
 export const keyUseRecords = {

@@ -1,4 +1,4 @@
-// Tells who a visitor is, by a key, a session or a password. One of these serves a whole node.
+// Tells who a visitor is, by a key or a session. One of these serves a whole node.
 //
 // Invariant: the answer follows this node's catalog. A change of a user ends only when all members
 // that answer have it, and a node that has just started knows nobody before it has caught up.
@@ -13,7 +13,7 @@ import type { Caller, Maker } from "../../../shared/people/rights.ts";
 import type { Log } from "../../platform/work/log.ts";
 import type { Catalog } from "../names/catalog.ts";
 import type { OwnRecords } from "../own/own_records.ts";
-import { keyUseRecords, type StoredKey, userRecords } from "./account_records.ts";
+import { keyUseRecords, type StoredKey, type StoredUser, userRecords } from "./account_records.ts";
 import {
   deviceOf,
   expiryOfSession,
@@ -28,20 +28,34 @@ import {
   callerOfKey,
   callerOfMaker,
   type Directory,
+  isSuspended,
   type KnownUser,
   readDirectory,
 } from "./directory.ts";
 import { PasswordChecks } from "../auth/passwords.ts";
+import { requiresSecondFactor } from "../../../shared/people/login_policy.ts";
+import { GuessLimits } from "../auth/guess_limits.ts";
+import { IdleSessions } from "./idle_sessions.ts";
 
 /** What a request shows: the secret of a user's key, or the sessions in its cookies. */
-export type Credential = { readonly key: string } | { readonly sessions: readonly string[] };
+export type Credential = { readonly key: string } | {
+  readonly sessions: readonly string[];
+  /** Whether the request restarts the inactivity timeout. A page's own polling does not. */
+  readonly isActivity?: boolean;
+};
 
 /** What a visitor gives to log in. */
 export interface LoginWish {
   readonly name: string;
   readonly password: string;
-  /** Their address. */
+  /** From the refusal of an earlier attempt. It replaces the name and the password. */
+  readonly challenge?: string | undefined;
+  /** A code from the authenticator app, or a recovery code. */
+  readonly code?: string | undefined;
+  /** The client's network, by which guesses are throttled. */
   readonly client: string;
+  /** The client's full IP address. A gateway of 0.6.0 does not send it. */
+  readonly address?: string | undefined;
   /** What their browser got at an earlier login. */
   readonly device?: string | undefined;
   /** Words for their browser, for the list of their logins. */
@@ -60,6 +74,8 @@ export interface Sessions {
 export interface Login {
   readonly session: string;
   readonly device: string;
+  /** Set if this login has also enabled a second factor. */
+  readonly recoveryCodes?: readonly string[] | undefined;
 }
 
 /** What the login page offers beside the admin token. */
@@ -72,12 +88,13 @@ export interface WaysIn {
 export interface Visitors {
   /** undefined for what is wrong, has expired or was ended. @throws {SkyringError} not_ready */
   identify(credential: Credential): Promise<Caller | undefined>;
-  /** @throws {SkyringError} unauthorized, busy, not_ready */
-  logIn(wish: LoginWish): Promise<Login>;
   /** Ends sessions at all nodes. @throws {SkyringError} while the pool cannot write */
   logOut(sessions: Sessions): Promise<void>;
   /** Whether somebody has logged out of all these sessions of the admin token. */
-  haveEnded(tokenSessions: readonly string[], asked: { readonly method: string }): Promise<boolean>;
+  haveEnded(
+    tokenSessions: readonly string[],
+    asked: { readonly method: string; readonly isActivity?: boolean },
+  ): Promise<boolean>;
   waysIn(): Promise<WaysIn>;
 }
 
@@ -103,6 +120,8 @@ export class Accounts implements Visitors {
   readonly options: AccountsOptions;
   readonly passwords: PasswordChecks;
   readonly logins: Logins;
+  readonly guesses: GuessLimits;
+  readonly idleSessions: IdleSessions;
   #known: { readonly directory: Promise<Directory>; readonly cleared: number } | undefined;
   readonly #startedAt: number;
   #displayNames: ReadonlyMap<string, string> = new Map();
@@ -115,6 +134,8 @@ export class Accounts implements Visitors {
     this.passwords = new PasswordChecks(options.now);
     this.#startedAt = options.now();
     this.logins = new Logins(options.own, options.now);
+    this.guesses = new GuessLimits(options);
+    this.idleSessions = new IdleSessions(options);
   }
 
   /** All users and groups. @throws as OwnRecords.all(); {SkyringError} not_ready */
@@ -170,7 +191,9 @@ export class Accounts implements Visitors {
       return found.caller;
     }
     for (const { user, id } of await this.#signed(credential.sessions)) {
-      if (!await this.logins.hasEnded(user.stored.id, id)) return user.caller;
+      if (!await this.#hasEnded(user.stored.id, { id, isActivity: credential.isActivity })) {
+        return user.caller;
+      }
     }
     return undefined;
   }
@@ -182,7 +205,10 @@ export class Accounts implements Visitors {
     if (tokenSessions.length > 0) await this.logins.end(tokenOwner, tokenSessions);
   }
 
-  async haveEnded(tokenSessions: readonly string[]): Promise<boolean> {
+  async haveEnded(
+    tokenSessions: readonly string[],
+    { isActivity }: { readonly isActivity?: boolean } = {},
+  ): Promise<boolean> {
     // An admin must reach a node that finds no pool. So a login since its start works at once.
     const isNew = (id: string) => expiryOfSession(id) - sessionMs > this.#startedAt - 1_000;
     const isUncertain = () => !this.options.isInStep() && !tokenSessions.some(isNew);
@@ -194,24 +220,11 @@ export class Accounts implements Visitors {
       throw new SkyringError("not_ready", text, { retriable: true, data: { needsLogin: true } });
     }
     for (const id of tokenSessions) {
-      if (!await undefinedIf("not_ready", this.logins.hasEnded(tokenOwner, id))) return false;
+      if (!await undefinedIf("not_ready", this.#hasEnded(tokenOwner, { id, isActivity }))) {
+        return false;
+      }
     }
     return true;
-  }
-
-  async logIn({ name: given, password, client, device, browser = "" }: LoginWish): Promise<Login> {
-    const name = given.trim().toLowerCase();
-    const user = (await this.current()).users.get(name);
-    await this.assertPasswordsOn();
-    // A browser that was here before has tries of its own, which no stranger can use up.
-    const isKnown = user !== undefined && device !== undefined && isSame(device, deviceOf(user));
-    const attempt = { client: isKnown ? `device of ${name}` : client, target: name };
-    const stored = user?.stored.password;
-    const isRight = await this.passwords.check(password, { ...attempt, stored });
-    if (user !== undefined && isRight) {
-      return await this.loginOf(user, { address: client, browser });
-    }
-    throw new SkyringError("unauthorized", "Cannot log in: the name or the password is wrong");
   }
 
   /** A new session of a user. */
@@ -228,9 +241,19 @@ export class Accounts implements Visitors {
     return { session: await this.logins.begin(user, origin), device: deviceOf(user) };
   }
 
-  /** As callerOfMaker(). @throws {SkyringError} not_ready */
+  /** As callerOfMaker(), but undefined during a suspension. @throws {SkyringError} not_ready */
   async callerOf(maker: Maker): Promise<Caller | undefined> {
-    return callerOfMaker(await this.current(), { maker, now: this.options.now() });
+    const found = await this.findMaker(maker);
+    return found?.isSuspended ? undefined : found?.caller;
+  }
+
+  /** As callerOfMaker(), for lists that must keep showing a suspended user's keys and links. */
+  async findMaker(
+    maker: Maker,
+  ): Promise<{ readonly caller: Caller; readonly isSuspended: boolean } | undefined> {
+    const directory = await this.current();
+    const caller = callerOfMaker(directory, { maker, now: this.options.now() });
+    return caller && { caller, isSuspended: isSuspended(directory, maker) };
   }
 
   /** A key that works now, and who comes with it. The caller must still check its secret. */
@@ -240,6 +263,7 @@ export class Accounts implements Visitors {
     const directory = await this.current();
     const [{ user, key } = {}, now] = [directory.keys.get(id), this.options.now()];
     if (now >= (keysPauseAt(user?.stored ?? {}, directory.sso) ?? Infinity)) return undefined;
+    if (user && isSuspended(directory, { name: user.name, key: id })) return undefined;
     const caller = callerOfKey(directory, { id, now });
     return key && caller && { key, caller };
   }
@@ -260,13 +284,27 @@ export class Accounts implements Visitors {
     return Math.max(stored ?? 0, this.#notedAt.get(id) ?? 0) || undefined;
   }
 
+  async #hasEnded(
+    owner: string,
+    { id, isActivity = false }: { readonly id: string; readonly isActivity: boolean | undefined },
+  ): Promise<boolean> {
+    if (await this.logins.hasEnded(owner, id)) return true;
+    if (!await this.idleSessions.check({ owner, id, isActivity })) return false;
+    // Otherwise a longer timeout would later revive the session.
+    await this.logins.end(owner, [id])
+      .catch((error) => this.options.log.debug("idle_session_not_revoked", { error }));
+    return true;
+  }
+
   /** Those of the sessions that a user has got, and that have not expired. */
   async #signed(sessions: readonly string[]): Promise<{ user: KnownUser; id: string }[]> {
-    const { users } = await this.current();
+    const directory = await this.current();
     return sessions.flatMap((session) => {
-      const user = users.get(nameIn(session));
+      const user = directory.users.get(nameIn(session));
       const isSigned = user && isSessionOf(user, { session, now: this.options.now() });
-      return isSigned ? [{ user, id: sessionIdIn(session) }] : [];
+      return isSigned && mayHaveSession(user.stored, directory)
+        ? [{ user, id: sessionIdIn(session) }]
+        : [];
     });
   }
 
@@ -277,6 +315,13 @@ export class Accounts implements Visitors {
       "Cannot check permissions yet: this node is still synchronizing user accounts; try again";
     return Promise.reject(new SkyringError("not_ready", text, { retriable: true }));
   }
+}
+
+/** Users who lack a required second factor must log in again, unless they use single sign-on. */
+function mayHaveSession(user: StoredUser, { loginPolicy, sso }: Directory): boolean {
+  if (user.suspendedAt !== undefined) return false;
+  const usesSso = sso !== undefined && user.sso?.issuer === sso.issuer;
+  return usesSso || user.secondFactor !== undefined || !requiresSecondFactor(user, loginPolicy);
 }
 
 /** Display names by user. One that could be taken for somebody else gets the name of its user. */

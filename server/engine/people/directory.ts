@@ -11,13 +11,17 @@ import {
 } from "../../../shared/people/rights.ts";
 import type { OwnRecords } from "../own/own_records.ts";
 import {
+  defaultLoginPolicy,
   groupRecords,
+  loginPolicyId,
+  loginPolicyRecords,
   sharingId,
   sharingRecords,
   ssoId,
   ssoRecords,
   type StoredGroup,
   type StoredKey,
+  type StoredLoginPolicy,
   type StoredSso,
   type StoredUser,
   userRecords,
@@ -30,6 +34,9 @@ export interface KnownUser {
   readonly caller: Caller;
 }
 
+/** A user's name and record. */
+export type NamedUser = Pick<KnownUser, "name" | "stored">;
+
 export interface Directory {
   /** By name, in the order of the names. */
   readonly users: ReadonlyMap<string, KnownUser>;
@@ -38,6 +45,7 @@ export interface Directory {
   readonly keys: ReadonlyMap<string, { readonly user: KnownUser; readonly key: StoredKey }>;
   readonly sso: StoredSso | undefined;
   readonly membersShare: boolean;
+  readonly loginPolicy: StoredLoginPolicy;
   /** Whether the pool has ever had a user. */
   readonly isUsed: boolean;
 }
@@ -93,6 +101,21 @@ export function hasItsMaker(
   return maker === undefined || callerOfMaker(directory, { maker, now }) !== undefined;
 }
 
+/** Whether a user is suspended, or acts through a key that a suspended user has created. */
+export function isSuspended(
+  directory: Directory,
+  { name, key }: Pick<Maker, "name" | "key">,
+): boolean {
+  if (directory.users.get(name)?.stored.suspendedAt !== undefined) return true;
+  const maker = directory.keys.get(key ?? "")?.key.maker;
+  return maker !== undefined && isSuspended(directory, maker);
+}
+
+/** The login policy in this node's catalog. */
+export async function readLoginPolicy(own: OwnRecords): Promise<StoredLoginPolicy> {
+  return (await own.peek(loginPolicyRecords, loginPolicyId))?.value ?? defaultLoginPolicy;
+}
+
 /** Stored rights as callers and answers have them. */
 export function plainGrants(grants: readonly Grant[]): Pick<Grant, "folder" | "access">[] {
   return grants.map(({ folder, access }) => ({ folder, access }));
@@ -126,6 +149,7 @@ export async function readDirectory(own: OwnRecords): Promise<Directory> {
     keys: new Map(users.flatMap((user) => user.stored.keys.map((key) => [key.id, { user, key }]))),
     sso,
     membersShare: (await own.peek(sharingRecords, sharingId))?.value.isOn ?? true,
+    loginPolicy: await readLoginPolicy(own),
     isUsed: records.length > 0 || sso !== undefined,
   };
 }

@@ -1,30 +1,35 @@
 // How people choose their own password: by an invitation from an admin, or with their old one.
 
 import { expiryWithin, makerOf } from "../../../shared/people/rights.ts";
-import { tidyDisplayName } from "../../../shared/people/account_forms.ts";
+import { assertPasswordFits, tidyDisplayName } from "../../../shared/people/account_forms.ts";
 import { isSame } from "../auth/signing.ts";
 import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import type { StoredUser } from "./account_records.ts";
 import { withAudit } from "./pending_commands.ts";
-import { hashOf, nameIn, randomId, type SessionOwner } from "../auth/credentials.ts";
+import { hashOf, nameIn, randomId } from "../auth/credentials.ts";
 import {
   assertAdmin,
-  assertSelfOrAdmin,
   editUser,
+  editUserAndKeys,
   type PeoplePorts,
   requireUser,
 } from "./user_changes.ts";
 import { isOpenInvitation, newPassword } from "./users.ts";
+import type { PasswordReset } from "../../../shared/api/login_answers.ts";
+import type { NamedUser } from "./directory.ts";
+import { changeOwnLogin, type Confirmation, confirmIdentity } from "./second_factor.ts";
 
 const invitationMs = 7 * 24 * 3_600_000;
 
 /**
- * An invitation, in the place of the last one. A password that the user has works until it is used.
+ * Creates an invitation, replacing the last one. Without `revokeSessions`, the current password
+ * works until the invitation is used.
  * @returns its path, and when it expires in ms @throws {SkyringError} not_found, forbidden
  */
 export async function inviteUser(
   ports: PeoplePorts,
   name: string,
+  { revokeSessions, revokeKeys }: PasswordReset = {},
 ): Promise<{ readonly path: string; readonly expires: number }> {
   assertAdmin(ports.caller);
   if ((await ports.accounts.directory()).sso?.passwords === false) {
@@ -36,11 +41,18 @@ export async function inviteUser(
   const code = `${name}~${randomId()}`;
   const expiresAt = expiryWithin(ports.caller, ports.now() + invitationMs);
   const invitation = { hash: hashOf(code), expiresAt };
-  const inviter = { hash: invitation.hash, maker: makerOf(ports.caller, ports.now()) };
+  // An invitation is revoked with the key that created it, which this reset may be about to revoke.
+  const isOwnKeyRevoked = revokeKeys && ports.caller.name === name;
+  const creator = isOwnKeyRevoked ? { ...ports.caller, keyId: undefined } : ports.caller;
+  const inviter = { hash: invitation.hash, maker: makerOf(creator, ports.now()) };
+  const revoked = revokeSessions && { password: undefined, sessionKey: randomId() };
+  const edit = (user: StoredUser) => ({ ...user, ...revoked, invitation, inviter });
+  const detail = [revokeSessions && "password and sessions revoked", revokeKeys && "keys revoked"]
+    .filter(Boolean).join(", ");
   await withAudit(
     ports,
-    { action: "user.invite", subject: name },
-    () => editUser(ports.own, { name, edit: (user) => ({ ...user, invitation, inviter }) }),
+    { action: "user.invite", subject: name, detail },
+    () => editUserAndKeys(ports.own, { name, edit, revokeKeys }),
   );
   return { path: `/invitation/${code}`, expires: invitation.expiresAt };
 }
@@ -61,7 +73,7 @@ export async function acceptInvitation(
     readonly password: string;
     readonly displayName?: string;
   },
-): Promise<SessionOwner> {
+): Promise<NamedUser> {
   const ended = new SkyringError(
     "not_found",
     "Cannot use this invitation: it has been used or has expired",
@@ -76,6 +88,12 @@ export async function acceptInvitation(
       name,
       edit(user) {
         if (!isInvited(user, { code, now: ports.now() })) throw ended;
+        if (user.suspendedAt !== undefined) {
+          throw new SkyringError(
+            "forbidden",
+            "Cannot use this invitation: the account is suspended",
+          );
+        }
         return {
           ...user,
           ...fields,
@@ -92,32 +110,17 @@ export async function acceptInvitation(
  */
 export async function changePassword(
   ports: PeoplePorts,
-  { old, password }: { readonly old: string; readonly password: string },
-): Promise<SessionOwner> {
-  const { accounts, caller, own } = ports;
-  const { name } = caller;
-  if (name === undefined) {
-    throw new SkyringError(
-      "bad_request",
-      "Cannot change a password: the admin token does not belong to a user",
-    );
-  }
-  assertSelfOrAdmin(caller, name);
-  const wrong = new SkyringError("forbidden", "Cannot change the password: the old one is wrong");
-  const was = (await requireUser(own, name)).password;
-  const attempt = { client: `session of ${name}`, target: name, stored: was };
-  if (!await accounts.passwords.check(old, attempt)) throw wrong;
+  { old, password, revokeKeys, ...given }: Confirmation & {
+    readonly old: string;
+    readonly revokeKeys?: boolean | undefined;
+  },
+): Promise<NamedUser> {
+  // Validating first keeps a password that is too short from using up the code.
+  assertPasswordFits(password);
+  const user = await confirmIdentity(ports, { ...given, password: old });
   const fields = await newPassword(password);
-  const deed = { action: "user.password", subject: name };
-  const stored = await withAudit(ports, deed, () =>
-    editUser(own, {
-      name,
-      edit(user) {
-        if (user.password !== was) throw wrong;
-        return { ...user, ...fields };
-      },
-    }));
-  return { name, stored };
+  const change = { user, action: "user.password", revokeKeys, edit: () => fields };
+  return await changeOwnLogin(ports.accounts, change);
 }
 
 function isInvited(

@@ -57,6 +57,8 @@ export async function unseenShares(ports: ActivityPorts): Promise<string[]> {
 
 /** Records that the caller has seen all their shared folders. @throws as OwnRecords.change() */
 export async function markSharesSeen(ports: ActivityPorts): Promise<void> {
+  // A restricted key sees only some of the shares, and would mark the others as new again.
+  if (ports.caller.isLimited) return;
   const seenShares = sharedFolders(ports.caller).map(shortHash);
   if (seenShares.join() === ((await readActivity(ports)).seenShares ?? []).join()) return;
   await changeActivity(ports, () => ({ seenShares }));
@@ -82,7 +84,7 @@ export async function markUploadsSeen(
   ports: ActivityPorts,
   changes: readonly RecentChange[],
 ): Promise<void> {
-  if (await countUnseenUploads(ports, changes) === 0) return;
+  if (ports.caller.isLimited || await countUnseenUploads(ports, changes) === 0) return;
   const uploads = changes.filter(isUpload);
   await changeActivity(ports, () => ({
     seenUploadsAt: Math.max(...uploads.map(({ at }) => at)),

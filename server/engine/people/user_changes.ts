@@ -12,7 +12,7 @@ import type { Caller, Grant } from "../../../shared/people/rights.ts";
 import { keepFolder } from "../files/folder_marks.ts";
 import type { Pool } from "../files/pool.ts";
 import type { OwnRecords } from "../own/own_records.ts";
-import { type StoredUser, userRecords } from "./account_records.ts";
+import { keyUseRecords, type StoredUser, userRecords } from "./account_records.ts";
 import type { Accounts } from "./accounts.ts";
 import type { Buckets } from "../buckets/bucket_rules.ts";
 
@@ -47,6 +47,16 @@ export function assertSelfOrAdmin(caller: Caller, name: string, access?: Grant["
   throw new SkyringError("forbidden", "Cannot manage this account with a restricted key");
 }
 
+/** The caller's user name. @throws {SkyringError} for the admin token or a restricted key */
+export function accountNameOf(caller: Caller): string {
+  if (caller.name === undefined) {
+    const text = "Cannot open an account: the admin token does not belong to a user";
+    throw new SkyringError("bad_request", text);
+  }
+  assertSelfOrAdmin(caller, caller.name);
+  return caller.name;
+}
+
 /** Refuses a name that no user or group can have. @throws {SkyringError} bad_name */
 export function assertAccountName(name: string): void {
   if (isAccountName(name)) return;
@@ -70,6 +80,7 @@ export async function editUser<Next extends StoredUser | null>(
   { name, edit }: { readonly name: string; readonly edit: (user: StoredUser) => Next },
 ): Promise<Next> {
   let next = edit(await requireUser(own, name));
+  await own.prepareForValue(userRecords, { user: next });
   await own.change(userRecords, {
     id: name,
     edit(record) {
@@ -78,6 +89,22 @@ export async function editUser<Next extends StoredUser | null>(
     },
   });
   return next;
+}
+
+/** Like editUser(), and with `revokeKeys` it revokes all of the user's keys in the same write. */
+export async function editUserAndKeys(
+  own: OwnRecords,
+  { name, edit, revokeKeys }: {
+    readonly name: string;
+    readonly edit: (user: StoredUser) => StoredUser;
+    readonly revokeKeys: boolean | undefined;
+  },
+): Promise<StoredUser> {
+  if (!revokeKeys) return await editUser(own, { name, edit });
+  const { keys } = await requireUser(own, name);
+  const stored = await editUser(own, { name, edit: (user) => ({ ...edit(user), keys: [] }) });
+  await Promise.allSettled(keys.map(({ id }) => own.remove(keyUseRecords, id)));
+  return stored;
 }
 
 /** Rights after changes. @throws {SkyringError} bad_name, forbidden, too_large */

@@ -1,10 +1,16 @@
 // The logins of a user, which that user and admins can see and end.
 
 import type { LoginRow } from "../../../shared/api/people_answers.ts";
-import { expiryOfSession } from "../auth/credentials.ts";
-import { beginCommand, findCommand, finishCommand } from "./pending_commands.ts";
-import { assertSelfOrAdmin, type PeoplePorts, requireUser } from "./user_changes.ts";
-import { SkyringError } from "../../../shared/base/errors.ts";
+import { expiryOfSession, randomId } from "../auth/credentials.ts";
+import { beginCommand, findCommand, finishCommand, withAudit } from "./pending_commands.ts";
+import {
+  assertAdmin,
+  assertSelfOrAdmin,
+  editUser,
+  type PeoplePorts,
+  requireUser,
+} from "./user_changes.ts";
+import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 
 /** The newest first. @throws {SkyringError} not_found, forbidden */
 export async function listLogins(ports: PeoplePorts, name: string): Promise<LoginRow[]> {
@@ -35,4 +41,22 @@ export async function endLogin(
   }
   await ports.accounts.logins.end((await requireUser(ports.own, name)).id, [id]);
   await finishCommand(ports, pending);
+}
+
+/** Revokes all sessions of a user, including unlisted ones. @throws as endLogin() */
+export async function endAllLogins(ports: PeoplePorts, name: string): Promise<void> {
+  assertSelfOrAdmin(ports.caller, name);
+  await withAudit(
+    ports,
+    { action: "user.logout", subject: name },
+    () => editUser(ports.own, { name, edit: (user) => ({ ...user, sessionKey: randomId() }) }),
+  );
+}
+
+/** Revokes the sessions of all users. @throws {SkyringError} forbidden */
+export async function logOutEveryone(ports: PeoplePorts): Promise<void> {
+  assertAdmin(ports.caller);
+  for (const name of (await ports.accounts.current()).users.keys()) {
+    await undefinedIf("not_found", endAllLogins(ports, name));
+  }
 }

@@ -34,6 +34,7 @@ import {
   assertAdmin,
   assertSelfOrAdmin,
   editUser,
+  editUserAndKeys,
   grantWords,
   makeFolders,
   noUser,
@@ -41,6 +42,7 @@ import {
   requireUser,
   withGrants,
 } from "./user_changes.ts";
+import { requiresSecondFactor } from "../../../shared/people/login_policy.ts";
 
 /** The detail of the audit entry of a removal, by what happens to the user's folder. */
 export const removalDetails = { keep: "folder kept", trash: "folder moved to the trash" } as const;
@@ -152,17 +154,25 @@ export async function changeUser(
 ): Promise<UserRow> {
   if (Object.keys(change).join() === "displayName") assertSelfOrAdmin(ports.caller, name);
   else assertAdmin(ports.caller);
+  const { suspended, revokeKeys } = change;
+  if (suspended && name === ports.caller.name) {
+    throw new SkyringError("conflict", "Cannot suspend your own account: ask another admin");
+  }
   const password = await newPassword(change.password);
   await requireUser(ports.own, name);
   const deed = { action: "user.change", subject: name, detail: wordsOf(change) };
   const pending = await beginCommand(ports, { key: Object.values(deed), deed });
-  const step = editUser(ports.own, {
+  const step = editUserAndKeys(ports.own, {
     name,
+    revokeKeys,
     edit: (user) => ({
       ...user,
       ...password,
       displayName: tidyDisplayName(change.displayName ?? user.displayName ?? ""),
       ...roleChange(user, { role: change.role, now: ports.now() }),
+      ...suspended && { suspendedAt: user.suspendedAt ?? ports.now(), sessionKey: randomId() },
+      ...suspended === false && { suspendedAt: undefined },
+      requiresSecondFactor: (change.requiresSecondFactor ?? user.requiresSecondFactor) || undefined,
       maySeed: change.maySeed ?? user.maySeed,
       grants: withGrants(user.grants, change.grants),
     }),
@@ -230,7 +240,8 @@ export async function removeAccount(
   }
   const [userId = "", ...keyIds] = pending.cleanup;
   for (const id of keyIds) await own.remove(keyUseRecords, id);
-  await ports.accounts.logins.forget(userId);
+  const { logins, guesses, idleSessions } = ports.accounts;
+  for (const records of [logins, guesses, idleSessions]) await records.forget(userId);
   await own.remove(activityRecords, userId);
   if (folder === "trash") await keepClaimed(ports, { pending, step: trashFolder() });
   await finishCommand(ports, pending);
@@ -285,7 +296,9 @@ async function rowOf(
   { name, stored }: { readonly name: string; readonly stored: StoredUser },
 ): Promise<UserRow> {
   const { role, maySeed, grants, madeAt, invitation } = stored;
-  const { groups, sso } = await accounts.directory();
+  const { groups, sso, loginPolicy } = await accounts.directory();
+  const failures = async (factor: "password" | "code") =>
+    (await accounts.guesses.stored({ user: { name, stored }, factor, source: "unknown" })).count;
   const used = await buckets.usedBy(name);
   return {
     name,
@@ -302,13 +315,26 @@ async function rowOf(
       ? invitation.expiresAt
       : null,
     madeAt,
+    ...stored.suspendedAt !== undefined && { suspendedAt: stored.suspendedAt },
+    requiresSecondFactor: stored.requiresSecondFactor === true,
+    secondFactor: {
+      isEnabled: stored.secondFactor !== undefined,
+      isRequired: requiresSecondFactor(stored, loginPolicy),
+      recoveryCodesLeft: stored.secondFactor?.recoveryHashes.length ?? 0,
+    },
+    failedLogins: await failures("password") + await failures("code"),
     ...stored.sso && stored.sso.issuer === sso?.issuer &&
       { sso: { subject: stored.sso.subject, keysPauseAt: keysPauseAt(stored, sso) ?? null } },
   };
 }
 
-function wordsOf({ role, password, quota, maySeed, grants, displayName }: UserChange): string {
+function wordsOf(change: UserChange): string {
+  const { role, password, quota, maySeed, grants, displayName } = change;
+  const { suspended, requiresSecondFactor: isRequired, revokeKeys } = change;
   return [
+    suspended !== undefined && (suspended ? "suspended" : "reinstated"),
+    isRequired !== undefined && `second factor ${isRequired ? "required" : "optional"}`,
+    revokeKeys && "keys revoked",
     displayName !== undefined && `display name "${tidyDisplayName(displayName) ?? ""}"`,
     role !== undefined && `role ${role}`,
     password !== undefined && "password set",

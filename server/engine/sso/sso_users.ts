@@ -14,6 +14,7 @@ import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import type { FolderPorts } from "../folders/attachments.ts";
 import { addUser } from "../folders/reused_names.ts";
 import type { Person } from "./provider.ts";
+import { loginRefused } from "../auth/login_log.ts";
 
 /** Who made the changes of a login, for the audit log. No user can have a name with a space. */
 const auditName = "single sign-on";
@@ -42,8 +43,8 @@ export async function admit(
   const { name: known, stored: { sso: { maker } = {} } = {} } = linkedUser(directory, person) ?? {};
   if (known !== undefined && maker !== undefined && !await ports.accounts.callerOf(maker)) {
     const text =
-      `Cannot log in as ${known}: the admin who linked you was removed. Ask an admin to link ` +
-      "your account again";
+      `Cannot log in as ${known}: the admin who linked you was removed or suspended. Ask an ` +
+      "admin to link your account again";
     throw new SkyringError("forbidden", text);
   }
   if (!verdict.isAdmitted) {
@@ -55,6 +56,7 @@ export async function admit(
   const [{ issuer, subject }, now] = [person, ports.now()];
   const edit = (user: StoredUser): StoredUser => {
     if (!isLinked(user, person)) throw notAdmitted(person, verdict);
+    if (user.suspendedAt !== undefined) throw loginRefused("suspended");
     const own = ownGroups(user);
     const given = groups.filter((id) => !own.includes(id));
     return {

@@ -13,7 +13,7 @@ import { type Act, type Actor, allOf, pickActor, pickAdmin, pickFolder } from ".
 import type { Step } from "./step.ts";
 import type { Visitor } from "./visitor.ts";
 
-const password = "a-long-password";
+export const password = "a-long-password";
 /** A login lasts seven days. No sum of the times that pass comes close to that. */
 const loginMs = 7 * dayMs;
 
@@ -106,24 +106,30 @@ export function makeAccessKey(
 export function logIn(model: Model, user: string | undefined): Act {
   const id = `${user?.toUpperCase() ?? "ADMIN"}_LOGIN${model.step}`;
   const title = `${user ?? "the admin"}'s login`;
+  const unused = model.users.get(user ?? "")?.recoveryCodes;
   const login = { id, title, kind: "login", user, access: "write" } as const;
   return {
     who: token,
     way: "dashboard",
     says: `lets ${user ?? "a browser"} log in`,
     names: [],
-    outcome: "done",
+    outcome: allOf(unused?.length !== 0),
+    situations: { "a login with a recovery code": unused !== undefined },
     async perform(visitor) {
       if (user !== undefined && !model.users.get(user)?.hasPassword) {
         await visitor.json("PATCH", `/api/users/${user}`, { password });
       }
-      const fields = user ? { name: user, password } : { token: visitor.stage.value("TOKEN") };
+      const code = unused?.[0] && visitor.stage.value(unused[0]);
+      const fields = user
+        ? { name: user, password, code }
+        : { token: visitor.stage.value("TOKEN") };
       const answer = await visitor.form("/login", fields);
       if (answer.ok) visitor.keep({ [id]: /skyring-\d+=[^;]+/ });
       return answer;
     },
     apply(model) {
       Object.assign(model.users.get(user ?? "") ?? {}, { hasPassword: true });
+      model.users.get(user ?? "")?.recoveryCodes?.shift();
       model.credentials.push({ ...login, endsAt: model.now + loginMs });
     },
   };

@@ -137,7 +137,8 @@ export interface Model {
   readonly nodes: number;
   stoppedNode?: number | undefined;
   readonly files: Map<string, Entry>;
-  readonly users: Map<string, Holder & { hasPassword: boolean }>;
+  /** A user with a second factor has `recoveryCodes`: the variables of their unused codes. */
+  readonly users: Map<string, Holder & { hasPassword: boolean; recoveryCodes?: string[] }>;
   readonly groups: Map<string, Holder & { readonly members: Set<string> }>;
   membersShare: boolean;
   /** Also those that have ended. */

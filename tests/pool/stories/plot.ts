@@ -12,6 +12,7 @@ import { heirSteps } from "./heir_steps.ts";
 import { holdSteps } from "./hold_steps.ts";
 import { keySteps } from "./key_steps.ts";
 import { linkSteps } from "./link_steps.ts";
+import { loginSteps } from "./login_steps.ts";
 import { type Content, emptyModel, type Model } from "./model.ts";
 import { deleteFile, expireFiles, giveUpVersions, putFile, usage } from "./model_files.ts";
 import { addPoint } from "./model_past.ts";
@@ -35,6 +36,7 @@ export const allSteps: readonly Step[] = [
   ...peopleSteps,
   ...shareSteps,
   ...keySteps,
+  ...loginSteps,
   ...appendSteps,
   ...linkSteps,
   ...heirSteps,

@@ -2,7 +2,12 @@
 
 import type { KeyRow, LoginRow, UserRow } from "../../../shared/api/people_answers.ts";
 import type { Grant } from "../../../shared/people/rights.ts";
-import { grantsText, keysPauseText, usedText } from "../../../shared/words/people_words.ts";
+import {
+  failedLoginsText,
+  grantsText,
+  keysPauseText,
+  usedText,
+} from "../../../shared/words/people_words.ts";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { DisplayNameField, NewPassword } from "./invitation.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
@@ -10,6 +15,8 @@ import { Section } from "../base/picture.tsx";
 import { KeyFields, KeyLevels, KeyTable, shownUserKey } from "./key_parts.tsx";
 import { LoginTable } from "./logins.tsx";
 import { type NewUserKey, NewUserKeyBox } from "./user_keys.tsx";
+import { RevokeKeysField } from "./login_controls.tsx";
+import { ConfirmationFields, SecondFactorSection } from "./second_factor.tsx";
 
 interface AccountView extends FormOutcome {
   readonly now: number;
@@ -49,7 +56,11 @@ export function AccountPage({ view, frame }: PageProps<AccountView>) {
         />
         <NewKey />
       </Section>
-      <Section id="logins" title="Logins" small="A session lasts a week, unless you log out.">
+      <Section
+        id="logins"
+        title="Logins"
+        small={failedLoginsText(user) ?? "A session lasts at most a week."}
+      >
         <LoginTable {...view} name={name} action="/ui/account/logout" />
       </Section>
       {view.sso && (
@@ -59,12 +70,17 @@ export function AccountPage({ view, frame }: PageProps<AccountView>) {
             : <a class="btn" href="/ui/account/sso">Link my account at {view.sso.label}</a>}
         </Section>
       )}
-      {user.hasPassword && view.sso?.passwords !== false && <Password name={name} />}
+      {user.hasPassword && view.sso?.passwords !== false && (
+        <>
+          <SecondFactorSection user={user} />
+          <Password user={user} />
+        </>
+      )}
     </Page>
   );
 }
 
-function Password({ name }: { readonly name: string }) {
+function Password({ user }: Pick<AccountView, "user">) {
   return (
     <Section
       id="password"
@@ -72,17 +88,9 @@ function Password({ name }: { readonly name: string }) {
       small="Changing your password logs out your other browsers."
     >
       <form method="post" action="/ui/account/password" class="form form-s">
-        <label class="field">
-          <span>Current password</span>
-          <input
-            class="input"
-            type="password"
-            name="old"
-            autocomplete="current-password"
-            required
-          />
-        </label>
-        <NewPassword name={name} />
+        <ConfirmationFields user={user} label="Current password" />
+        <NewPassword name={user.name} />
+        <RevokeKeysField />
         <button type="submit" class="btn">Change password</button>
       </form>
     </Section>

@@ -5,8 +5,8 @@ import { ssoPath } from "../../../shared/people/sso.ts";
 import { LoneBox } from "../base/lone_page.tsx";
 import { Command, Notice } from "../base/picture.tsx";
 
-/** What was refused: a token, an address with a token, a password, one try too many, a logout. */
-export type LoginRefusal = "token" | "address" | "password" | "tries" | "logout";
+/** Why the login form is shown again. */
+export type LoginRefusal = keyof typeof refusals;
 
 /**
  * The whole document. `onward` is an address on this node that another site linked to, and `next`
@@ -57,7 +57,7 @@ export function LoginPage(
       )}
       {hasUsers && !sso && <PasswordForm next={next} />}
       {hasUsers && sso?.passwords && (
-        <details open={refused === "password" || refused === "tries"}>
+        <details open={refused !== null && !["token", "address", "logout"].includes(refused)}>
           <summary>Log in with a password</summary>
           <PasswordForm next={next} />
         </details>
@@ -100,6 +100,10 @@ function PasswordForm({ next }: { readonly next: string }) {
         />
       </label>
       <button type="submit" class="btn btn-main">Log in</button>
+      <p class="caption">
+        Forgot your password? Ask an admin of this pool for a reset link. If you are the admin, log
+        in with the admin token and open People.
+      </p>
     </form>
   );
 }
@@ -131,10 +135,21 @@ function TokenForm({ next, hasFocus }: { readonly next: string; readonly hasFocu
   );
 }
 
-const refusals: Readonly<Record<LoginRefusal, readonly [string, string]>> = {
+const refusals = {
   token: ["This token is wrong.", "It may contain an extra space, or belong to another pool."],
-  password: ["The name or the password is wrong.", "An admin can send you a new invitation."],
+  password: ["The name or the password is wrong.", "Check both, and try again."],
   tries: ["Too many failed login attempts.", "Try again in a minute."],
+  locked: [
+    "This account has had too many failed login attempts.",
+    "Use a browser in which you have logged in before, or try again in 15 minutes. If that fails, " +
+    "ask an admin to reset your password.",
+  ],
+  suspended: ["This account is suspended.", "An admin can reinstate it."],
+  expired: ["This login has expired.", "Enter your password again."],
+  unavailable: [
+    "The pool cannot check this login right now.",
+    "It is starting, or too few of its nodes are online. Try again later, or use the admin token.",
+  ],
   logout: [
     "Only this browser is logged out.",
     "The pool is read-only right now, so a copy of your session cookie would still work. To " +

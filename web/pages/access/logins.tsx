@@ -15,29 +15,35 @@ export function LoginTable({ logins, now, name, action, ownIds = [] }: {
 }) {
   if (logins.length === 0) return <p class="soft">There are no logins.</p>;
   return (
-    <Table
-      label="Logins"
-      look="table-stack table-pairs"
-      columns={["Browser", "Address", "Logged in", ["Log out", "sr"]]}
-    >
-      {logins.map(({ id, browser, address, madeAt }) => (
-        <tr>
-          <td class="name">{browser || "A browser"}{ownIds.includes(id) && " (this one)"}</td>
-          <td>{address}</td>
-          <td>
-            <Ago at={madeAt} now={now} />
-          </td>
-          <td class="num">
-            <form method="post" action={action}>
-              <input type="hidden" name="name" value={name} />
-              <input type="hidden" name="id" value={id} />
-              <button type="submit" class="btn">
-                Log out<span class="sr">: {browser} at {address}</span>
-              </button>
-            </form>
-          </td>
-        </tr>
-      ))}
-    </Table>
+    <>
+      <Table
+        label="Logins"
+        look="table-stack table-pairs"
+        columns={["Browser", "Address", "Logged in", ["Log out", "sr"]]}
+      >
+        {logins.map(({ id, browser, address, madeAt }) => (
+          <tr>
+            <td class="name">{browser || "A browser"}{ownIds.includes(id) && " (this one)"}</td>
+            <td>{address}</td>
+            <td>
+              <Ago at={madeAt} now={now} />
+            </td>
+            <td class="num">
+              <form method="post" action={action}>
+                <input type="hidden" name="name" value={name} />
+                <input type="hidden" name="id" value={id} />
+                <button type="submit" class="btn">
+                  Log out<span class="sr">: {browser} at {address}</span>
+                </button>
+              </form>
+            </td>
+          </tr>
+        ))}
+      </Table>
+      <form method="post" action={action} class="acts block-s">
+        <input type="hidden" name="name" value={name} />
+        <button type="submit" class="btn" name="all" value="1">Revoke all sessions</button>
+      </form>
+    </>
   );
 }

@@ -11,12 +11,15 @@ import { groupHref, personHref, QuotaField, RoleField } from "./rights.tsx";
 import { type SsoPart, SsoSection } from "./sso_setting.tsx";
 import { Table } from "../base/table.tsx";
 import { counted } from "../base/words.ts";
+import type { LoginPolicy } from "../../../shared/people/login_policy.ts";
+import { LoginPolicySection } from "./login_controls.tsx";
 
 export interface PeopleView extends FormOutcome {
   readonly users: readonly UserRow[];
   readonly groups: readonly GroupRow[];
   readonly sso: SsoPart;
   readonly membersShare: boolean;
+  readonly loginPolicy: LoginPolicy;
   /** What a refused form had. */
   readonly typed: URLSearchParams;
   /** A folder that has the name of the new user already. */
@@ -60,6 +63,7 @@ export function PeoplePage({ view, frame }: PageProps<PeopleView>) {
           </button>
         </form>
       </Section>
+      <LoginPolicySection policy={view.loginPolicy} />
       <SsoSection part={view.sso} />
     </Page>
   );

@@ -3,7 +3,12 @@
 import type { FolderView } from "../../../shared/api/folder_answers.ts";
 import type { GroupRow, KeyRow, LoginRow, UserRow } from "../../../shared/api/people_answers.ts";
 import { formatSize } from "../../../shared/base/units.ts";
-import { keysPauseText, loginText, usedText } from "../../../shared/words/people_words.ts";
+import {
+  failedLoginsText,
+  keysPauseText,
+  loginText,
+  usedText,
+} from "../../../shared/words/people_words.ts";
 import { attachedWithin } from "../../../shared/folders/attachment.ts";
 import { AttachmentList } from "../files/attachments.tsx";
 import type { ShareLink } from "../base/file_view.ts";
@@ -18,6 +23,7 @@ import { DisplayNameField } from "./invitation.tsx";
 import { isBucketName } from "../../../shared/names/bucket_name.ts";
 import { LoginTable } from "./logins.tsx";
 import { exactTime } from "../base/words.ts";
+import { AccountSheets, SecondFactorControls } from "./login_controls.tsx";
 
 export interface PersonView extends FormOutcome {
   readonly now: number;
@@ -46,16 +52,12 @@ export function PersonPage({ view, frame }: PageProps<PersonView>) {
     <Page view={frame} title={name} page="people">
       <Head
         above={<Crumbs href="/ui/people" group="People" here={name} />}
-        title={`${name} is ${role === "admin" ? "an admin" : "a member"}.`}
+        title={`${name} is ${
+          user.suspendedAt ? "suspended" : role === "admin" ? "an admin" : "a member"
+        }.`}
         says={`Folder ${user.folder}: ${usedText(user)}. Login: ${loginText(user)}.`}
       >
-        <form method="post" action="/ui/person/invite" class="acts">
-          <input type="hidden" name="name" value={name} />
-          <button type="submit" class="btn">
-            {user.hasPassword ? "Create a link to reset the password" : "Create a new invitation"}
-          </button>
-          <a class="btn btn-risk" href="#remove" data-sheet="remove">Remove…</a>
-        </form>
+        <Actions user={user} />
       </Head>
       <Outcome {...view} />
       {!isBucketName(name) && (
@@ -90,10 +92,12 @@ export function PersonPage({ view, frame }: PageProps<PersonView>) {
           action="/ui/person/revoke"
         />
       </Section>
-      <Section id="logins" title="Logins">
+      <SecondFactorControls user={user} />
+      <Section id="logins" title="Logins" small={failedLoginsText(user)}>
         <LoginTable logins={view.logins} now={now} name={name} action="/ui/person/logout" />
       </Section>
       {view.sso && <SsoLink user={user} label={view.sso.label} now={now} />}
+      <AccountSheets user={user} />
       <Removal view={view} />
     </Page>
   );
@@ -102,6 +106,25 @@ export function PersonPage({ view, frame }: PageProps<PersonView>) {
 /** A quota as the form shows it. */
 export function quotaText({ quota }: UserRow): string {
   return quota === null ? "" : formatSize(quota);
+}
+
+function Actions({ user: { name, hasPassword, suspendedAt } }: Pick<PersonView, "user">) {
+  return (
+    <form method="post" action="/ui/person/invite" class="acts">
+      <input type="hidden" name="name" value={name} />
+      {hasPassword
+        ? <a class="btn" href="#reset" data-sheet="reset">Reset password…</a>
+        : <button type="submit" class="btn">Create a new invitation</button>}
+      {suspendedAt === undefined
+        ? <a class="btn" href="#suspend" data-sheet="suspend">Suspend…</a>
+        : (
+          <button type="submit" class="btn btn-main" formaction="/ui/person/reinstate">
+            Reinstate
+          </button>
+        )}
+      <a class="btn btn-risk" href="#remove" data-sheet="remove">Remove…</a>
+    </form>
+  );
 }
 
 function SsoLink(

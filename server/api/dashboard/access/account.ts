@@ -1,8 +1,8 @@
 // On these pages users accept an invitation and manage their account.
 
 import { userSessionsIn } from "../../http/session.ts";
-import { sessionIdIn, type SessionOwner } from "../../../engine/auth/credentials.ts";
-import { endLogin, listLogins } from "../../../engine/people/user_logins.ts";
+import { sessionIdIn } from "../../../engine/auth/credentials.ts";
+import { endAllLogins, endLogin, listLogins } from "../../../engine/people/user_logins.ts";
 import { browserText } from "../../../../shared/words/people_words.ts";
 import { isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
 import { limitsOfChoice } from "../../../../shared/words/key_words.ts";
@@ -15,15 +15,27 @@ import { changeUser, findUser } from "../../../engine/people/users.ts";
 import { allInOrder } from "../../../platform/work/all_in_order.ts";
 import { statusOf } from "../../http/problems.ts";
 import { queryInteger } from "../../http/requests.ts";
-import { clientOf, visitedOrigin } from "../../app/gateway_word.ts";
+import { addressOf, visitedOrigin } from "../../app/gateway_word.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
-import { type Asked, fieldOf, formPage } from "../base/form_page.ts";
+import { type Asked, fieldOf, type FormPage, formPage } from "../base/form_page.ts";
 import { visitorPage } from "../../links/link_visit.ts";
-import { loggedIn } from "../../app/login.ts";
+import { challengePage, loggedIn, recoveryCodesPage } from "../../app/login.ts";
 import { styleSheet } from "../../app/static_files.ts";
 import { readForm } from "../../app/form_fields.ts";
 import type { Ui } from "../base/page_routes.ts";
+import { assertPasswordFits } from "../../../../shared/people/account_forms.ts";
+import { logLogin } from "../../../engine/auth/login_log.ts";
+import { isWeakPassword } from "../../../engine/auth/weak_passwords.ts";
+import type { NamedUser } from "../../../engine/people/directory.ts";
+import { challengeFor } from "../../../engine/people/password_login.ts";
+import {
+  beginSetup,
+  type Confirmation,
+  disableSecondFactor,
+  renewRecoveryCodes,
+} from "../../../engine/people/second_factor.ts";
+import { accountNameOf } from "../../../engine/people/user_changes.ts";
 
 const dayMs = 86_400_000;
 
@@ -41,6 +53,8 @@ export function routeAccountPage(app: App, ui: Ui): void {
       ended: "The session was signed out.",
       name: "Your name was saved.",
       password: "Your password was changed. Your keys still work.",
+      secured: "Your password was changed, and your keys were revoked.",
+      disabled: "Your second factor was turned off.",
     },
     async render({ frame, outcome, request, secret: made }) {
       const name = ownName();
@@ -81,38 +95,68 @@ export function routeAccountPage(app: App, ui: Ui): void {
     return "/ui/account?done=revoked";
   });
   form("/ui/account/logout", async (asked) => {
-    await endLogin(services, { name: ownName(), id: fieldOf(asked, "id") });
+    if (asked.fields.has("all")) await endAllLogins(services, ownName());
+    else await endLogin(services, { name: ownName(), id: fieldOf(asked, "id") });
     return "/ui/account?done=ended";
   });
+  addLoginForms(form, services);
+}
+
+/** Adds the forms that change how the caller logs in. Each asks for their factors again. */
+function addLoginForms(form: FormPage<never>["form"], services: Services): void {
+  const confirmationIn = ({ request, connection, fields }: Asked): Confirmation => ({
+    password: fields.get("old") ?? "",
+    code: fields.get("code") ?? "",
+    address: addressOf(request, { ...services, connection }),
+  });
   form("/ui/account/password", async (asked) => {
-    const { fields } = asked;
-    const change = { old: fields.get("old") ?? "", password: newPasswordIn(fields) };
+    const password = await newPasswordIn(asked, { services, name: userNameOf(services) });
+    const [given, revokeKeys] = [confirmationIn(asked), asked.fields.has("revokeKeys")];
+    const change = { ...given, old: given.password, password, revokeKeys };
     const user = await changePassword(services, change);
-    return await logInAs(user, { ...asked, services, next: "/ui/account?done=password" });
+    const next = `/ui/account?done=${revokeKeys ? "secured" : "password"}`;
+    return await logInAs(user, { ...asked, services, next, isConfirmed: true });
+  });
+  form(
+    "/ui/account/second-factor/setup",
+    async (asked) =>
+      challengePage(await beginSetup(services, confirmationIn(asked)), { next: "/ui/account" }),
+  );
+  form(
+    "/ui/account/second-factor/codes",
+    async (asked) =>
+      recoveryCodesPage(await renewRecoveryCodes(services, confirmationIn(asked)), "/ui/account"),
+  );
+  form("/ui/account/second-factor/disable", async (asked) => {
+    const user = await disableSecondFactor(services, confirmationIn(asked));
+    const next = "/ui/account?done=disabled";
+    return await logInAs(user, { ...asked, services, next, isConfirmed: true });
   });
 }
 
-/** The name of the calling user. @throws {SkyringError} bad_request for the admin token */
+/** The name of the calling user. @throws {SkyringError} for the admin token or a restricted key */
 export function userNameOf({ caller }: Services): string {
-  if (caller.name !== undefined) return caller.name;
-  throw new SkyringError(
-    "bad_request",
-    "Cannot show an account: the admin token does not belong to a user",
-  );
+  return accountNameOf(caller);
 }
 
-/** Logs in a user who has just chosen their password. */
+/** Logs in a user whose sessions a change has just revoked, or asks for a missing second factor. */
 async function logInAs(
-  user: SessionOwner,
-  { request, connection, services: { accounts, config }, next }:
+  user: NamedUser,
+  { request, connection, services: { accounts, config, log }, next, isConfirmed }:
     & Pick<Asked, "request" | "connection">
     & {
       readonly services: Services;
       readonly next: string;
+      /** Whether this request has verified all factors that the user has. An invitation has not. */
+      readonly isConfirmed: boolean;
     },
 ): Promise<Response> {
-  const address = clientOf(request, { config, connection });
+  const hasEnteredCode = isConfirmed && user.stored.secondFactor !== undefined;
+  const challenge = hasEnteredCode ? undefined : await challengeFor(accounts, user);
+  if (challenge !== undefined) return challengePage(challenge, { next });
+  const address = addressOf(request, { config, connection });
   const browser = browserText(request.headers.get("user-agent") ?? "");
+  if (!isConfirmed) logLogin(log, { address, method: "invitation", user: user.name });
   return loggedIn(await accounts.loginOf(user, { address, browser }), { request, config, next });
 }
 
@@ -135,12 +179,17 @@ export function routeInvitation(app: App, services: Services): void {
     try {
       const fields = await readForm(request);
       displayName = fields.get("displayName") ?? "";
-      const user = await acceptInvitation(services, {
-        code,
-        password: newPasswordIn(fields),
-        displayName,
+      const name = await invitedBy(services, code);
+      if (name === undefined) return await show(code);
+      const password = await newPasswordIn({ request, fields }, { services, name });
+      const user = await acceptInvitation(services, { code, password, displayName });
+      return await logInAs(user, {
+        request,
+        connection: env,
+        services,
+        next: "/",
+        isConfirmed: false,
       });
-      return await logInAs(user, { request, connection: env, services, next: "/" });
     } catch (error) {
       if (!isRefusal(error)) throw error;
       return await show(code, error, displayName);
@@ -148,8 +197,21 @@ export function routeInvitation(app: App, services: Services): void {
   });
 }
 
-function newPasswordIn(fields: URLSearchParams): string {
+/** Only forms refuse weak passwords: in the API, that would break existing scripts. */
+async function newPasswordIn(
+  { request, fields }: Asked,
+  { services: { accounts, config }, name }: { readonly services: Services; readonly name: string },
+): Promise<string> {
   const password = fields.get("password") ?? "";
-  if (password === fields.get("again")) return password;
-  throw new SkyringError("bad_setting", "Cannot save the password: the two entries differ");
+  if (password !== fields.get("again")) {
+    throw new SkyringError("bad_setting", "Cannot save the password: the two entries differ");
+  }
+  assertPasswordFits(password);
+  const { displayName = "" } = (await accounts.directory()).users.get(name)?.stored ?? {};
+  const { hostname } = new URL(visitedOrigin(request, config));
+  const context = [name, displayName, fields.get("displayName") ?? "", hostname];
+  if (!await isWeakPassword(password, context)) return password;
+  const text = "Cannot use this password: it is too common or too easy to guess. Use several " +
+    "unrelated words, and leave out your name";
+  throw new SkyringError("bad_setting", text);
 }

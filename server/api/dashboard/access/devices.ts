@@ -41,6 +41,7 @@ export function routeDevicesPage(app: App, ui: Ui): void {
     return await show(asked, await makeUserKey(services, wish));
   });
   form("/ui/devices/remove", async (asked) => {
+    userNameOf(services); // Refuses a restricted key.
     await setSyncReport(services, { id: fieldOf(asked, "id"), report: undefined });
     return "/ui/devices?done=removed";
   });

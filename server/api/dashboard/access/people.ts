@@ -1,6 +1,6 @@
 // The pages on which admins manage users and groups. The engine checks who may do what.
 
-import { endLogin, listLogins } from "../../../engine/people/user_logins.ts";
+import { listLogins } from "../../../engine/people/user_logins.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import {
   formerAccessIn,
@@ -32,6 +32,8 @@ import type { App } from "../../app/routes.ts";
 import { type Asked, fieldOf, formPage } from "../base/form_page.ts";
 import { linkTo } from "../base/address.ts";
 import type { Ui } from "../base/page_routes.ts";
+import { viewLoginPolicy } from "../../../engine/people/login_policy.ts";
+import { addPolicyForms, addUserLoginForms } from "./login_controls.ts";
 
 const done = {
   saved: "The change was saved and applies to all nodes.",
@@ -39,6 +41,10 @@ const done = {
   ended: "The session was signed out.",
   removed: "The user was removed. Their login, keys and links no longer work.",
   unset: "Single sign-on was turned off. Users without a password need an invitation.",
+  suspend: "The user was suspended. Their login, keys and links no longer work.",
+  reinstate: "The user was reinstated. Their login, keys and links work again.",
+  reset: "The second factor was removed, and the user was logged out.",
+  loggedOut: "All sessions were signed out.",
   deleted: "The group was deleted.",
 };
 
@@ -74,6 +80,7 @@ export function routePeoplePages(app: App, ui: Ui): void {
           hasFormerAccess,
           sso,
           membersShare,
+          loginPolicy: await viewLoginPolicy(services),
         },
       });
     },
@@ -92,6 +99,7 @@ export function routePeoplePages(app: App, ui: Ui): void {
     if ((await ssoView(services)).setting?.passwords === false) return personHref(name);
     return await invite({ ...asked, fields: new URLSearchParams({ name }) });
   });
+  addPolicyForms(form, services);
   form("/ui/people/sharing", async (asked) => {
     await switchSharing(services, fieldOf(asked, "sharing") === "on");
     return "/ui/people?done=saved";
@@ -133,7 +141,10 @@ function routePerson(app: App, ui: Ui): (asked: Asked) => Promise<Response> {
     },
   });
   const invite = async (asked: Asked) => {
-    const { path, expires } = await inviteUser(services, fieldOf(asked, "name"));
+    const { path, expires } = await inviteUser(services, fieldOf(asked, "name"), {
+      revokeSessions: asked.fields.has("revokeSessions"),
+      revokeKeys: asked.fields.has("revokeKeys"),
+    });
     return await show(asked, { ...linkTo(path, asked.request, ui), expires });
   };
   form("/ui/person/invite", invite);
@@ -172,11 +183,7 @@ function routePerson(app: App, ui: Ui): (asked: Asked) => Promise<Response> {
     await linkBySubject(services, name, fieldOf(asked, "subject"));
     return `${personHref(name)}&done=saved`;
   });
-  form("/ui/person/logout", async (asked) => {
-    const name = fieldOf(asked, "name");
-    await endLogin(services, { name, id: fieldOf(asked, "id") });
-    return `${personHref(name)}&done=ended`;
-  });
+  addUserLoginForms(form, services);
   form("/ui/person/remove", async (asked) => {
     const folder = fieldOf(asked, "folder");
     if (folder !== "keep" && folder !== "trash") {

@@ -6,9 +6,11 @@ import { userAnswer, type UserRemoval } from "../../../../shared/api/people_answ
 import { formatSize, parseSize, sizeAdvice } from "../../../../shared/base/units.ts";
 import { undefinedIf } from "../../../../shared/base/errors.ts";
 import {
+  failedLoginsText,
   grantsText,
   keysPauseText,
   loginText,
+  secondFactorText,
   usedText,
 } from "../../../../shared/words/people_words.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
@@ -18,7 +20,7 @@ import { formerAccessOf, lastingAttachments, withFormerAccessFlag } from "./fold
 import { namingEndedKeys } from "./key_reports.ts";
 import { newPassword, passwordFlags } from "../base/new_password.ts";
 import { grantOf, type Orders, runOrder } from "./orders.ts";
-import { askHidden } from "../base/secrets.ts";
+import { loginOrders, userPath } from "./user_login_orders.ts";
 
 const userShape = allFieldsOf(userAnswer);
 const passwords = Object.keys(passwordFlags);
@@ -31,30 +33,39 @@ const orders: Orders = {
     run: add,
   },
   show: { takes: "NAME", run: show },
-  set: { takes: "NAME", flags: ["role", "name", "quota", "seed", ...passwords], run: set },
+  set: {
+    takes: "NAME",
+    flags: ["role", "name", "quota", "seed", "second-factor", "revoke-keys", ...passwords],
+    run: set,
+  },
   grant: { takes: "NAME read|write|none FOLDER", run: grant },
-  invite: { takes: "NAME", run: invite },
   remove: { takes: "NAME", flags: ["keep-folder", "trash-folder", "heir"], run: remove },
-  password: { takes: "", run: ownPassword },
+  ...loginOrders,
   sharing: { takes: "on|off", run: switchSharing },
 };
 
 /** The verb `user`. */
 export const userVerb: Verb = {
   group: "Sharing and access",
-  usage: "user [list] | user add|show|set|invite|remove NAME | " +
-    "user grant NAME read|write|none FOLDER | user password | user sharing on|off",
+  usage: "user [list] | user add|show|set|invite|suspend|reinstate|remove NAME | " +
+    "user grant NAME read|write|none FOLDER | user logout [NAME...] | user password | " +
+    "user second-factor on|off|codes | user reset-second-factor NAME | user policy | " +
+    "user sharing on|off",
   help: "manages user accounts and their home folders",
   details: "Without a password, `add` prints an invitation link. `invite` prints a new link, " +
-    "which can also reset a password. `password` changes your own password. `sharing` " +
+    "which can also reset a password. `suspend` disables a user's login, keys and links until " +
+    "`reinstate`. `password` and `second-factor` change your own login; `codes` replaces your " +
+    "recovery codes. `policy` shows or changes the rules for all logins. `sharing` " +
     "sets whether members can share their own folders.",
   examples: [
     "user add anna --quota 50GB",
     "user grant anna read reports",
     "user set anna --role admin",
+    "user invite anna --revoke-sessions --revoke-keys",
+    "user policy --second-factor admins --idle 1h",
     "user remove anna --keep-folder --heir ben",
   ],
-  operands: [0, 4],
+  operands: [0, Infinity],
   flags: {
     "admin": "switch",
     "name": "value",
@@ -67,6 +78,11 @@ export const userVerb: Verb = {
     "keep-folder": "switch",
     "trash-folder": "switch",
     "heir": "value",
+    "second-factor": "value",
+    "idle": "value",
+    "revoke-sessions": "switch",
+    "revoke-keys": "switch",
+    "all": "switch",
   },
   flagHelp: {
     "--admin": "add: grants the same access as the admin token",
@@ -76,6 +92,11 @@ export const userVerb: Verb = {
     "--seed yes|no": "set: allows seeding from a browser tab, which gives access to all files",
     "--password": "add, set: prompts for the password",
     "--password-file FILE": "add, set: reads the password from a file",
+    "--second-factor RULE": "set: required or optional; policy: optional, admins or all",
+    "--idle DURATION|none": "policy: logs out sessions after this long without activity",
+    "--revoke-sessions": "invite: revokes the user's sessions and old password immediately",
+    "--revoke-keys": "invite, set, password: revokes all of the user's keys",
+    "--all": "logout: logs out all users",
     "--take-folder": "add: uses the folder NAME as the home folder even if it contains files",
     "--former-access keep|end": "add: keeps or revokes others' access to the folder",
     "--keep-folder": "remove: keeps the user's folder",
@@ -84,10 +105,6 @@ export const userVerb: Verb = {
   },
   run: (command) => runOrder(command, { verb: "user", orders }),
 };
-
-function pathOf(name: string): string {
-  return `/api/users/${encodeURIComponent(name)}`;
-}
 
 async function list({ client, terminal }: Command): Promise<void> {
   const items = readShape(v.array(userShape), await client.items("/api/users"));
@@ -117,7 +134,10 @@ async function add(command: Command, [name = ""]: readonly string[]): Promise<vo
   });
   const created = `created ${name}, with the folder ${name}/`;
   if (password !== undefined) return terminal.report(created, user);
-  const invited = await undefinedIf("conflict", client.json("POST", `${pathOf(name)}/invitation`));
+  const invited = await undefinedIf(
+    "conflict",
+    client.json("POST", `${userPath(name)}/invitation`),
+  );
   if (invited === undefined) {
     return terminal.report(
       `${created}. Password login is disabled: link the user to the provider with \`sso link\``,
@@ -129,18 +149,8 @@ async function add(command: Command, [name = ""]: readonly string[]): Promise<vo
   terminal.say(link);
 }
 
-async function invite(
-  { client, terminal }: Command,
-  [name = ""]: readonly string[],
-): Promise<void> {
-  const answer = await client.json("POST", `${pathOf(name)}/invitation`);
-  const link = linkIn(answer, client);
-  terminal.say(link);
-  terminal.give({ ...answer, link });
-}
-
 async function show(command: Command, [name = ""]: readonly string[]): Promise<void> {
-  print(command, await command.client.json("GET", pathOf(name)));
+  print(command, await command.client.json("GET", userPath(name)));
 }
 
 async function set(command: Command, [name = ""]: readonly string[]): Promise<void> {
@@ -150,20 +160,34 @@ async function set(command: Command, [name = ""]: readonly string[]): Promise<vo
     throw misuse("Expected --role admin or member");
   }
   if (![undefined, "yes", "no"].includes(seed)) throw misuse("Expected --seed yes or no");
+  const factor = flags.get("second-factor");
+  if (![undefined, "required", "optional"].includes(factor)) {
+    throw misuse("Expected --second-factor required or optional");
+  }
   const password = newPassword(command, `Password for ${name}`);
   const [displayName, maySeed] = [flags.get("name"), seed && seed === "yes"];
-  const json = { role, password, displayName, maySeed, ...quotaOf(command) };
+  const json = {
+    role,
+    password,
+    displayName,
+    maySeed,
+    ...quotaOf(command),
+    requiresSecondFactor: factor && factor === "required",
+    revokeKeys: flags.has("revoke-keys") || undefined,
+  };
   if (Object.values(json).every((value) => value === undefined)) {
-    throw misuse("Nothing to change: give --name, --role, --quota, --seed or --password");
+    throw misuse(
+      "Nothing to change: give --name, --role, --quota, --seed, --second-factor or --password",
+    );
   }
-  const change = async () => print(command, await client.json("PATCH", pathOf(name), { json }));
+  const change = async () => print(command, await client.json("PATCH", userPath(name), { json }));
   await (role === "member"
     ? namingEndedKeys(command, { user: name, isDemotion: true, end: change })
     : change());
 }
 
 async function grant(command: Command, [name = "", ...right]: readonly string[]): Promise<void> {
-  print(command, await command.client.json("PATCH", pathOf(name), { json: grantOf(right) }));
+  print(command, await command.client.json("PATCH", userPath(name), { json: grantOf(right) }));
 }
 
 async function remove(command: Command, [name = ""]: readonly string[]): Promise<void> {
@@ -172,7 +196,7 @@ async function remove(command: Command, [name = ""]: readonly string[]): Promise
   const folder = await fateOfFolder(command, name);
   const before = folder === "trash" ? await lastingAttachments(command, `${name}/`, name) : [];
   const query = new URLSearchParams({ folder, ...(heir && { heir }) });
-  const end = () => client.request("DELETE", `${pathOf(name)}?${query}`);
+  const end = () => client.request("DELETE", `${userPath(name)}?${query}`);
   await namingEndedKeys(command, { user: name, end });
   const fate = folder === "trash" ? "is in the trash" : heir ? `now belongs to ${heir}` : "stays";
   const line = `removed ${name} with their keys and links; ${name}/ ${fate}`;
@@ -193,19 +217,11 @@ async function fateOfFolder(
   ];
   if (keeps && trashes) throw misuse("Cannot use --keep-folder together with --trash-folder");
   if (keeps || trashes) return keeps ? "keep" : "trash";
-  const { used } = readShape(userShape, await client.json("GET", pathOf(name)));
+  const { used } = readShape(userShape, await client.json("GET", userPath(name)));
   const question = `${name}/ contains ${formatSize(used)}. Keep it, or move it to the trash? `;
   const answer = (await terminal.ask(`${question}[keep/trash] `, signal))?.trim().toLowerCase();
   if (answer === "keep" || answer === "trash") return answer;
   throw misuse(`Choose what happens to the folder ${name}/: add --keep-folder or --trash-folder`);
-}
-
-async function ownPassword(command: Command): Promise<void> {
-  if (!Deno.stdin.isTerminal()) throw misuse("Cannot ask for a password without a terminal");
-  const old = askHidden("Current password: ");
-  const json = { old, password: newPassword(command, "New password", true) };
-  await command.client.request("PUT", "/api/me/password", { json });
-  command.terminal.report("changed your password", { changed: true });
 }
 
 async function switchSharing(
@@ -234,7 +250,8 @@ function print({ terminal }: Command, answer: unknown): void {
   terminal.table([
     ["name", user.displayName ? `${user.name} (${user.displayName})` : user.name],
     ["role", user.role + (user.maySeed ? ", may seed" : "")],
-    ["login", loginText(user)],
+    ["login", [loginText(user), failedLoginsText(user)].filter(Boolean).join("; ")],
+    ["second factor", secondFactorText(user)],
     ...user.sso
       ? [[
         "subject",

@@ -93,6 +93,8 @@ Deno.test("restoreRecord() switches on what a link or a user needs, and nothing 
       [linkFolder, { kind: "files", password: "x" }, ["links"]],
       [linkFolder, { kind: "upload" }, ["links"]],
       [accountFolder, { user: null }, ["secrets", "accounts"]],
+      [accountFolder, { user: { suspendedAt: 1 } }, ["secrets", "accounts", "login-rules"]],
+      [accountFolder, { user: { secondFactor: {} } }, ["secrets", "accounts", "login-rules"]],
     ] as const;
     for (const [folder, value, features] of cases) {
       const kind = { folder, shape: v.looseObject({}) };

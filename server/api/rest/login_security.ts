@@ -1,0 +1,111 @@
+// The routes for second factors, password resets and the login policy.
+
+import {
+  confirmationShape,
+  factorProofShape,
+  factorSetupAnswer,
+  loginPolicyAnswer,
+  loginPolicyChangeShape,
+  passwordResetShape,
+  recoveryCodesAnswer,
+} from "../../../shared/api/login_answers.ts";
+import { invitationAnswer } from "../../../shared/api/people_answers.ts";
+import { inviteUser } from "../../engine/people/invitations.ts";
+import { changeLoginPolicy, viewLoginPolicy } from "../../engine/people/login_policy.ts";
+import {
+  beginSetup,
+  type Confirmation,
+  disableSecondFactor,
+  finishSetup,
+  renewRecoveryCodes,
+  resetSecondFactor,
+} from "../../engine/people/second_factor.ts";
+import { addressOf } from "../app/gateway_word.ts";
+import { type App, route } from "../app/routes.ts";
+import type { Services } from "../app/services.ts";
+import { placeOf } from "../http/auth.ts";
+import type { Connection } from "../http/http_sockets.ts";
+import { readJson } from "../http/requests.ts";
+import { jsonResponse } from "../http/responses.ts";
+
+/** Adds the routes. */
+export function routeLoginSecurity(app: App, services: Services): void {
+  routeOwnFactor(app, services);
+  route(app, "GET /api/login-policy", {
+    summary: "Who needs a second factor, and when idle sessions expire",
+    gives: loginPolicyAnswer,
+    handle: async () => jsonResponse(await viewLoginPolicy(services)),
+  });
+  route(app, "PATCH /api/login-policy", {
+    summary: "Changes the login policy",
+    body: loginPolicyChangeShape,
+    gives: loginPolicyAnswer,
+    handle: async ({ req }) => {
+      const change = await readJson(req.raw, loginPolicyChangeShape);
+      return jsonResponse(await changeLoginPolicy(services, change));
+    },
+  });
+  route(app, "DELETE /api/users/:name/second-factor", {
+    summary: "Removes a user's lost second factor, and revokes their sessions",
+    statuses: [204],
+    handle: async ({ req }) => {
+      await resetSecondFactor(services, req.param("name"));
+      return new Response(null, { status: 204 });
+    },
+  });
+  // These are not options of the invitation route, where an older node would silently ignore them.
+  route(app, "POST /api/users/:name/password-reset", {
+    summary: "Creates an invitation link, and optionally revokes the user's sessions and keys",
+    body: passwordResetShape,
+    gives: invitationAnswer,
+    statuses: [201],
+    handle: async ({ req }) => {
+      const reset = await readJson(req.raw, passwordResetShape);
+      const { path, expires } = await inviteUser(services, req.param("name"), reset);
+      return jsonResponse({ ...placeOf(path, services.config), expires }, { status: 201 });
+    },
+  });
+}
+
+function routeOwnFactor(app: App, services: Services): void {
+  const read = async (request: Request, connection: Connection): Promise<Confirmation> => ({
+    ...await readJson(request, confirmationShape),
+    address: addressOf(request, { config: services.config, connection }),
+  });
+  route(app, "POST /api/me/second-factor", {
+    summary: "Starts setting up an authenticator app; PUT completes the setup",
+    access: "member",
+    body: confirmationShape,
+    gives: factorSetupAnswer,
+    handle: async ({ req, env }) =>
+      jsonResponse(await beginSetup(services, await read(req.raw, env))),
+  });
+  route(app, "PUT /api/me/second-factor", {
+    summary: "Enables the new authenticator app, and revokes the caller's sessions",
+    access: "member",
+    body: factorProofShape,
+    gives: recoveryCodesAnswer,
+    handle: async ({ req }) => {
+      const proof = await readJson(req.raw, factorProofShape);
+      return jsonResponse({ recoveryCodes: await finishSetup(services, proof) });
+    },
+  });
+  route(app, "POST /api/me/second-factor/disable", {
+    summary: "Removes the caller's second factor, and revokes their sessions",
+    access: "member",
+    body: confirmationShape,
+    statuses: [204],
+    handle: async ({ req, env }) => {
+      await disableSecondFactor(services, await read(req.raw, env));
+      return new Response(null, { status: 204 });
+    },
+  });
+  route(app, "POST /api/me/second-factor/recovery-codes", {
+    summary: "Replaces the caller's recovery codes",
+    access: "member",
+    body: confirmationShape,
+    gives: recoveryCodesAnswer,
+    handle: async ({ req, env }) =>
+      jsonResponse({ recoveryCodes: await renewRecoveryCodes(services, await read(req.raw, env)) }),
+  });
+}

@@ -1,0 +1,166 @@
+// The subcommands of `user` that manage logins: passwords, second factors, suspension and policy.
+
+import { renderANSI } from "uqr";
+import { allFieldsOf } from "../../../../shared/api/fields.ts";
+import {
+  factorSetupAnswer,
+  loginPolicyAnswer,
+  recoveryCodesAnswer,
+} from "../../../../shared/api/login_answers.ts";
+import { hasCode } from "../../../../shared/base/errors.ts";
+import { parseDuration } from "../../../../shared/base/units.ts";
+import { idleMinutesRange, secondFactorRules } from "../../../../shared/people/login_policy.ts";
+import { loginPolicyText } from "../../../../shared/words/people_words.ts";
+import { readShape } from "../../../../web/client/answer_shape.ts";
+import { misuse } from "../base/cli_failure.ts";
+import { type Command, linkIn } from "../base/command.ts";
+import { newPassword } from "../base/new_password.ts";
+import { askHidden } from "../base/secrets.ts";
+import type { Orders } from "./orders.ts";
+
+const factorPath = "/api/me/second-factor";
+
+/** The subcommands, by name. */
+export const loginOrders: Orders = {
+  "invite": { takes: "NAME", flags: ["revoke-sessions", "revoke-keys"], run: invite },
+  "suspend": { takes: "NAME", run: (command, [name = ""]) => setSuspended(command, name, true) },
+  "reinstate": { takes: "NAME", run: (command, [name = ""]) => setSuspended(command, name, false) },
+  "logout": { takes: "[NAME...]", flags: ["all"], run: logOut },
+  "reset-second-factor": { takes: "NAME", run: resetFactor },
+  "password": { takes: "", flags: ["revoke-keys"], run: changeOwnPassword },
+  "second-factor": { takes: "on|off|codes", run: changeOwnFactor },
+  "policy": { takes: "", flags: ["second-factor", "idle"], run: showOrSetPolicy },
+};
+
+/** The API path of a user. */
+export function userPath(name: string): string {
+  return `/api/users/${encodeURIComponent(name)}`;
+}
+
+async function invite(command: Command, [name = ""]: readonly string[]): Promise<void> {
+  const { client, terminal, args: { flags } } = command;
+  const [revokeSessions, revokeKeys] = [flags.has("revoke-sessions"), flags.has("revoke-keys")];
+  const { hasPassword } = await client.json("GET", userPath(name));
+  const json = { revokeSessions, revokeKeys };
+  const answer = revokeSessions || revokeKeys
+    ? await client.json("POST", `${userPath(name)}/password-reset`, { json })
+    : await client.json("POST", `${userPath(name)}/invitation`);
+  const link = linkIn(answer, client);
+  terminal.say(link);
+  terminal.give({ ...answer, link });
+  if (revokeKeys) terminal.remark(`revoked the keys of ${name}`);
+  if (revokeSessions) terminal.remark(`revoked the password and sessions of ${name}`);
+  else if (hasPassword) {
+    terminal.remark(
+      "the old password works until the link is used; if someone else knows it, run the command " +
+        "again with --revoke-sessions --revoke-keys",
+    );
+  }
+}
+
+async function setSuspended(command: Command, name: string, suspended: boolean): Promise<void> {
+  const user = await command.client.json("PATCH", userPath(name), { json: { suspended } });
+  const others = user["role"] === "admin" ? ", including keys that they created for others" : "";
+  const line = suspended
+    ? `suspended ${name}; their login, links and keys no longer work${others}`
+    : `reinstated ${name}; their login, links and keys work again`;
+  command.terminal.report(line, user);
+}
+
+async function logOut(command: Command, names: readonly string[]): Promise<void> {
+  const { client, terminal, args: { flags } } = command;
+  const all = flags.has("all");
+  if (all === (names.length > 0)) {
+    throw misuse("Expected: user logout NAME... or user logout --all");
+  }
+  if (all) await client.request("DELETE", "/api/logins?all=1");
+  for (const name of names) await client.request("DELETE", `${userPath(name)}/logins`);
+  terminal.report(`logged out ${all ? "all users" : names.join(", ")}`, { all, names });
+}
+
+async function resetFactor(command: Command, [name = ""]: readonly string[]): Promise<void> {
+  await command.client.request("DELETE", `${userPath(name)}/second-factor`);
+  command.terminal.report(`removed the second factor of ${name}, and logged them out`, { name });
+}
+
+async function changeOwnPassword(command: Command): Promise<void> {
+  const old = askCurrentPassword();
+  const revokeKeys = command.args.flags.has("revoke-keys") || undefined;
+  const json = { old, password: newPassword(command, "New password", true), revokeKeys };
+  await withCode((code) =>
+    command.client.request("PUT", "/api/me/password", { json: { ...json, code } })
+  );
+  const line = `changed your password${revokeKeys ? ", and revoked your keys" : ""}`;
+  command.terminal.report(line, { changed: true });
+}
+
+async function changeOwnFactor(command: Command, [word = ""]: readonly string[]): Promise<void> {
+  const { client, terminal } = command;
+  if (!/^(on|off|codes)$/.test(word)) throw misuse("Expected: user second-factor on|off|codes");
+  const password = askCurrentPassword();
+  if (word === "off") {
+    const path = `${factorPath}/disable`;
+    await withCode((code) => client.request("POST", path, { json: { password, code } }));
+    return terminal.report("turned off your second factor", { isEnabled: false });
+  }
+  const path = word === "on" ? factorPath : `${factorPath}/recovery-codes`;
+  const first = await withCode((code) => client.json("POST", path, { json: { password, code } }));
+  const answer = word === "on" ? await setUpApp(command, first) : first;
+  const { recoveryCodes } = readShape(allFieldsOf(recoveryCodesAnswer), answer);
+  terminal.report("your second factor is on. Save these recovery codes; each works once:", answer);
+  for (const code of recoveryCodes) terminal.say(code);
+}
+
+async function setUpApp({ client, terminal }: Command, setup: unknown): Promise<unknown> {
+  const { challenge, secret, uri = "" } = readShape(allFieldsOf(factorSetupAnswer), setup);
+  terminal.complain(
+    `${renderANSI(uri)}\nScan this with an authenticator app, or enter the key ${secret}\n`,
+  );
+  for (;;) {
+    const code = askHidden("Code from the new app: ");
+    try {
+      return await client.json("PUT", factorPath, { json: { challenge, code } });
+    } catch (error) {
+      if (code === "" || !hasReason(error, "wrong_code")) throw error;
+      terminal.warn("the code is wrong; try again");
+    }
+  }
+}
+
+async function showOrSetPolicy({ client, terminal, args: { flags } }: Command): Promise<void> {
+  const [secondFactor, idle] = [flags.get("second-factor"), flags.get("idle")];
+  if (secondFactor !== undefined && !secondFactorRules.some((rule) => rule === secondFactor)) {
+    throw misuse("Expected --second-factor optional, admins or all");
+  }
+  const json = { secondFactor, idleMinutes: idle === undefined ? undefined : parseIdle(idle) };
+  const answer = (secondFactor ?? idle) === undefined
+    ? await client.json("GET", "/api/login-policy")
+    : await client.json("PATCH", "/api/login-policy", { json });
+  terminal.report(loginPolicyText(readShape(allFieldsOf(loginPolicyAnswer), answer)), answer);
+}
+
+function parseIdle(text: string): number | null {
+  if (text === "none") return null;
+  const minutes = Math.round((parseDuration(text) ?? 0) / 60_000);
+  if (minutes >= idleMinutesRange.min && minutes <= idleMinutesRange.max) return minutes;
+  throw misuse(`Cannot use --idle ${text}: expected none, or a duration from 5min to 7d`);
+}
+
+function askCurrentPassword(): string {
+  if (!Deno.stdin.isTerminal()) throw misuse("Cannot ask for a password without a terminal");
+  return askHidden("Current password: ");
+}
+
+/** Sends a request without a code, and prompts for one only if the node asks for it. */
+async function withCode<Result>(send: (code?: string) => Promise<Result>): Promise<Result> {
+  try {
+    return await send();
+  } catch (error) {
+    if (!hasReason(error, "code_required")) throw error;
+    return await send(askHidden("Code from your app, or a recovery code: "));
+  }
+}
+
+function hasReason(error: unknown, reason: string): boolean {
+  return hasCode(error, "forbidden") && error.data["reason"] === reason;
+}

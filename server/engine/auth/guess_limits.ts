@@ -1,0 +1,141 @@
+// Counts an account's consecutive wrong passwords and codes across all nodes. Each kind of client
+// has its own counters, so a stranger cannot use up the guesses of a browser that the user has
+// logged in with.
+//
+// A guess counts in memory first, and is added to the account's record in the background. The limit
+// therefore also applies to parallel requests and without a quorum, and the response time does not
+// reveal which accounts exist.
+
+import * as v from "valibot";
+import { RecentMap } from "../../../shared/base/recent_map.ts";
+import { ownFolders } from "../../../shared/names/own_names.ts";
+import { assertMayGuess, type Failures } from "../../../shared/people/attempts.ts";
+import type { Log } from "../../platform/work/log.ts";
+import type { OwnRecords } from "../own/own_records.ts";
+import { sessionKeyMark, type SessionOwner } from "./credentials.ts";
+
+/** By user ID. The counters expire with the session key, so a password reset clears them. */
+const guessRecords = {
+  folder: `${ownFolders.secret}login-failures/`,
+  shape: v.object({
+    keyMark: v.string(),
+    counters: v.record(v.string(), v.object({ count: v.number(), lastAt: v.number() })),
+  }),
+  isUrgent: true,
+} as const;
+
+/** A browser without a device cookie, one with it, or a caller who is already authenticated. */
+export type GuessSource = "unknown" | "device" | "session";
+
+/** Identifies a counter. A name without an account has no `stored`, and is limited all the same. */
+interface Guess {
+  readonly user: { readonly name: string; readonly stored?: SessionOwner["stored"] };
+  readonly factor: "password" | "code";
+  readonly source: GuessSource;
+}
+
+interface GuessPorts {
+  readonly own: OwnRecords;
+  readonly now: () => number;
+  readonly log: Log;
+}
+
+/** Failures that are not in the record yet, and the number of checks that are still running. */
+interface LocalFailures {
+  count: number;
+  lastAt: number;
+  running: number;
+  /** The last queued write. Writes run in order, so a reset never overtakes a failure. */
+  write: Promise<void>;
+}
+
+const none: Failures = { count: 0, lastAt: 0 };
+const countersMax = 20_000;
+
+/** One node's view of the counters. */
+export class GuessLimits {
+  readonly #ports: GuessPorts;
+  readonly #local = new RecentMap<string, LocalFailures>(countersMax);
+
+  constructor(ports: GuessPorts) {
+    this.#ports = ports;
+  }
+
+  /**
+   * Runs `verify` if the counter allows another guess. It does not count if `verify` throws.
+   * @returns the result of `verify` @throws {SkyringError} busy
+   */
+  async check(guess: Guess, verify: () => Promise<boolean>): Promise<boolean> {
+    const stored = await this.stored(guess);
+    const [local, now] = [this.#localOf(guess), this.#ports.now()];
+    assertMayGuess({
+      count: stored.count + local.count + local.running,
+      lastAt: local.running > 0 ? now : Math.max(stored.lastAt, local.lastAt),
+    }, { factor: guess.factor, now });
+    local.running++;
+    try {
+      if (await verify()) return await this.clear(guess).then(() => true);
+      [local.count, local.lastAt] = [local.count + 1, now];
+      this.#enqueue(guess, async () => {
+        const added = local.count;
+        if (added === 0) return;
+        await this.#store(guess, ({ count }) => ({ count: count + added, lastAt: local.lastAt }));
+        local.count = Math.max(0, local.count - added);
+      });
+      return false;
+    } finally {
+      local.running--;
+    }
+  }
+
+  /** Resets a counter. It writes nothing if there have been no failures. */
+  async clear(guess: Guess): Promise<void> {
+    const local = this.#localOf(guess);
+    if (local.count + (await this.stored(guess)).count === 0) return;
+    local.count = 0;
+    this.#enqueue(guess, () => this.#store(guess, () => none));
+    await local.write;
+  }
+
+  /** The failures in this node's copy of the record. */
+  async stored({ user: { stored }, factor, source }: Guess): Promise<Failures> {
+    if (stored === undefined) return none;
+    const record = (await this.#ports.own.peek(guessRecords, stored.id))?.value;
+    if (record?.keyMark !== sessionKeyMark(stored)) return none;
+    return record.counters[`${factor} ${source}`] ?? none;
+  }
+
+  /** Deletes the record of a removed user. */
+  forget(userId: string): Promise<void> {
+    return this.#ports.own.remove(guessRecords, userId);
+  }
+
+  #localOf({ user: { name, stored }, factor, source }: Guess): LocalFailures {
+    const key = [factor, source, stored?.sessionKey, name.slice(0, 64)].join(" ");
+    const local = this.#local.get(key) ?? { ...none, running: 0, write: Promise.resolve() };
+    this.#local.set(key, local);
+    return local;
+  }
+
+  #enqueue(guess: Guess, write: () => Promise<void>): void {
+    if (guess.user.stored === undefined) return;
+    const local = this.#localOf(guess);
+    local.write = local.write.then(write)
+      .catch((error) => this.#ports.log.debug("login_failures_not_stored", { error }));
+  }
+
+  async #store(
+    { user: { stored }, factor, source }: Guess,
+    update: (failures: Failures) => Failures,
+  ): Promise<void> {
+    if (stored === undefined) return;
+    const [keyMark, key] = [sessionKeyMark(stored), `${factor} ${source}`];
+    await this.#ports.own.change(guessRecords, {
+      id: stored.id,
+      edit(record) {
+        const counters = record?.keyMark === keyMark ? record.counters : {};
+        return { keyMark, counters: { ...counters, [key]: update(counters[key] ?? none) } };
+      },
+    });
+  }
+}

@@ -1,0 +1,21 @@
+// Detects passwords that an attacker would try early: leaked ones, their variations, keyboard
+// patterns, and words from the account itself. Source: zxcvbn, USENIX Security 2016
+
+/** zxcvbn gives this score from an estimated 10^8 guesses. */
+const scoreMin = 3;
+/** The estimate blocks the event loop, and its cost grows quickly with both of these. */
+const effort = { maxLength: 64, l33tMaxSubstitutions: 16 };
+const productWords = ["skyring", "pool", "admin", "member"];
+
+/** `context` has texts that an attacker would know, such as the user's name and the host name. */
+export async function isWeakPassword(
+  password: string,
+  context: readonly string[],
+): Promise<boolean> {
+  const { ZxcvbnFactory } = await import("@zxcvbn-ts/core");
+  const { dictionary, adjacencyGraphs: graphs } = await import("@zxcvbn-ts/language-common");
+  const words = context.flatMap((text) => [text, ...text.split(/[^\p{L}\p{N}]+/u)]).filter(Boolean);
+  // Passwords are rarely set, so the estimator's tables are not kept in memory.
+  const estimator = new ZxcvbnFactory({ dictionary, graphs, ...effort });
+  return estimator.check(password.normalize("NFKC"), [...words, ...productWords]).score < scoreMin;
+}

@@ -1,0 +1,46 @@
+// The requests and responses for second factors, password resets and the login policy.
+
+import * as v from "valibot";
+import { challengeShape, loginPolicyShape } from "../people/login_policy.ts";
+import { answer, type Shaped, text, texts } from "./fields.ts";
+
+/** The pool's rules for dashboard logins. */
+export const loginPolicyAnswer = answer("LoginPolicy", loginPolicyShape);
+
+/** Changes the login policy. Omitted fields are unchanged. */
+export const loginPolicyChangeShape = v.partial(v.strictObject(loginPolicyShape.entries));
+export type LoginPolicyChange = Shaped<typeof loginPolicyChangeShape>;
+
+/** A code of the caller's second factor. */
+export const codeField = v.pipe(
+  v.optional(text),
+  v.description("A code from the app, or a recovery code; required with a second factor"),
+);
+
+/** The option to revoke keys together with a change of the password. */
+export const revokeKeysField = v.pipe(
+  v.optional(v.boolean()),
+  v.description("Revokes all of the user's keys, and the links and keys created with them"),
+);
+
+/** The factors that a user enters again to confirm a change. */
+export const confirmationShape = v.strictObject({ password: text, code: codeField });
+
+/** The secret for a new authenticator app, as text and as an `otpauth:` URI. */
+export const factorSetupAnswer = answer("SecondFactorSetup", challengeShape);
+
+/** The first code of a new authenticator app. */
+export const factorProofShape = v.strictObject({ challenge: text, code: text });
+
+/** New recovery codes. The pool stores only their hashes. */
+export const recoveryCodesAnswer = answer("RecoveryCodes", v.object({ recoveryCodes: texts }));
+
+/** What a password reset revokes immediately. */
+export const passwordResetShape = v.strictObject({
+  revokeSessions: v.pipe(
+    v.optional(v.boolean()),
+    v.description("Revokes the user's sessions and the current password"),
+  ),
+  revokeKeys: revokeKeysField,
+});
+export type PasswordReset = Shaped<typeof passwordResetShape>;

@@ -1,0 +1,154 @@
+// The pages of a second factor: the code prompt, the setup, the recovery codes, and the section of
+// the Account page. The first three are shown before a session exists, so they load no other file.
+
+import { raw } from "hono/html";
+import type { UserRow } from "../../../shared/api/people_answers.ts";
+import type { Challenge } from "../../../shared/people/login_policy.ts";
+import { secondFactorText } from "../../../shared/words/people_words.ts";
+import { qrCode } from "../../charts/qr_code.ts";
+import { LoneBox } from "../base/lone_page.tsx";
+import { Outcome } from "../base/outcome.tsx";
+import { Section } from "../base/picture.tsx";
+import { Sheet } from "../base/sheet.tsx";
+
+/** Asks for a code. If the challenge has a secret, it first shows how to add that to an app. */
+export function ChallengePage({ style, challenge, secret, uri, next, refusal }: Challenge & {
+  readonly style: string;
+  readonly next: string;
+  readonly refusal: string | null;
+}) {
+  const heading = uri ? "Set up your second factor." : "Enter your code.";
+  return (
+    <LoneBox title="Second factor" heading={heading} style={style}>
+      <Outcome told={null} refusal={refusal} />
+      {uri && (
+        <>
+          <p>
+            Scan this with an authenticator app, such as Aegis, Google Authenticator or your
+            password manager. Each login will then need a code from that app.
+          </p>
+          {raw(qrCode(uri))}
+          <p class="caption">
+            If the app is on this device, <a href={uri}>open it</a> or enter this key:
+          </p>
+          <code>{secret?.replace(/.{4}(?!$)/g, "$& ")}</code>
+        </>
+      )}
+      <form method="post" action="/login">
+        <input type="hidden" name="challenge" value={challenge} />
+        <input type="hidden" name="next" value={next} />
+        <CodeField label="6-digit code from your authenticator app" hasFocus={!uri} />
+        <div class="acts">
+          <button type="submit" class="btn btn-main">{uri ? "Turn on" : "Log in"}</button>
+          <a class="btn" href={next}>Cancel</a>
+        </div>
+      </form>
+      {!uri && (
+        <p class="caption">
+          Lost your phone? Enter a recovery code instead, or ask an admin to reset your second
+          factor.
+        </p>
+      )}
+    </LoneBox>
+  );
+}
+
+/** Shows new recovery codes, once. */
+export function RecoveryCodesPage({ style, codes, next }: {
+  readonly style: string;
+  readonly codes: readonly string[];
+  readonly next: string;
+}) {
+  const text = `${codes.join("\n")}\n`;
+  return (
+    <LoneBox title="Recovery codes" heading="Save your recovery codes." style={style}>
+      <p>
+        Your second factor is on. If you lose your phone, each of these codes replaces it for one
+        login. Keep them somewhere else: they will not be shown again.
+      </p>
+      <pre><code>{text}</code></pre>
+      <div class="acts">
+        <a
+          class="btn"
+          href={`data:text/plain,${encodeURIComponent(text)}`}
+          download="skyring-recovery-codes.txt"
+        >
+          Download
+        </a>
+        <a class="btn btn-main" href={next}>I have saved them</a>
+      </div>
+    </LoneBox>
+  );
+}
+
+/** The state of the user's own second factor, with a dialog for each possible change. */
+export function SecondFactorSection({ user }: { readonly user: UserRow }) {
+  const { isEnabled, isRequired } = user.secondFactor ?? {};
+  const logsOut = "This logs out your other browsers. Your keys keep working.";
+  const changes = [
+    { id: "setup", label: isEnabled ? "Move to another app" : "Set up an app", says: logsOut },
+    isEnabled && { id: "codes", label: "New recovery codes", says: "The old codes stop working." },
+    isEnabled && !isRequired && { id: "disable", label: "Turn off", says: logsOut },
+  ].filter((change) => !!change);
+  return (
+    <Section
+      id="second-factor"
+      title="Second factor"
+      small="A code from your phone protects your account if someone learns your password."
+    >
+      <p>Your second factor is {secondFactorText(user)}.</p>
+      <div class="acts block-s">
+        {changes.map(({ id, label }) => <a class="btn" href={`#${id}`} data-sheet={id}>{label}…
+        </a>)}
+      </div>
+      {changes.map(({ id, label, says }) => (
+        <Sheet
+          id={id}
+          action={`/ui/account/second-factor/${id}`}
+          title={label}
+          says={says}
+          given={{}}
+          deed="Continue"
+        >
+          <div class="form">
+            <ConfirmationFields user={user} label="Your password" />
+          </div>
+        </Sheet>
+      ))}
+    </Section>
+  );
+}
+
+/** Asks for the current password and, if the user has a second factor, for a code. */
+export function ConfirmationFields(
+  { user, label }: { readonly user: UserRow; readonly label: string },
+) {
+  return (
+    <>
+      <label class="field">
+        <span>{label}</span>
+        <input class="input" type="password" name="old" autocomplete="current-password" required />
+      </label>
+      {user.secondFactor?.isEnabled && <CodeField label="Code from your app, or a recovery code" />}
+    </>
+  );
+}
+
+function CodeField(
+  { label, hasFocus = false }: { readonly label: string; readonly hasFocus?: boolean },
+) {
+  return (
+    <label class="field">
+      <span>{label}</span>
+      <input
+        class="input"
+        name="code"
+        autocomplete="one-time-code"
+        autocapitalize="none"
+        spellcheck={false}
+        required
+        autofocus={hasFocus}
+      />
+    </label>
+  );
+}
