@@ -54,6 +54,8 @@ export interface MeetingOptions {
 const recentHellos = 10;
 /** A node that lost its pool, or is not taken into one, waits this many times longer. */
 const lostPatience = 15;
+/** Every vote also reveals a missed roster change, so idle distant members need few greetings. */
+const distantPicksPerHello = 12;
 
 /** The meetings of one node. @throws never */
 export function createMeeting(core: Core, options: MeetingOptions): Meeting {
@@ -67,6 +69,7 @@ export function createMeeting(core: Core, options: MeetingOptions): Meeting {
   let outsideSince: number | undefined;
   let followed: Lineage | undefined;
   let helloAt = 0;
+  let distantPicks = 0;
 
   const isRecent = (at: number) => core.now - at <= recentHellos * settings.helloMs;
   /** Whether a member of a pool sent at least two messages: a single one proves little. */
@@ -90,13 +93,22 @@ export function createMeeting(core: Core, options: MeetingOptions): Meeting {
     core.send(to, founds() ? { kind: "hello", founds: true } : { kind: "hello" });
   }
 
+  /** Picks a random peer to greet. Distant members of a stable pool are mostly skipped. */
+  function pickRoutinePeer(peers: ReadonlySet<NodeId>): NodeId | undefined {
+    const chosen = core.prng.pick([...peers]);
+    const isStable = isMember(core) && core.settledEpoch === rosterOf(core)?.epoch &&
+      peers.values().every((id) => core.settled.has(id) && core.alive.has(id));
+    if (chosen === undefined || !isStable || core.paths.distanceMs(chosen) === 0) return chosen;
+    return ++distantPicks % distantPicksPerHello === 0 ? chosen : undefined;
+  }
+
   function hello(): void {
     helloAt = core.now + settings.helloMs;
     const ours = rosterOf(core);
     const members = ours?.members.map(({ id }) => id) ?? [];
     const peers = new Set([...members, ...core.alive]);
     peers.delete(core.self);
-    const chosen = core.prng.pick([...peers]);
+    const chosen = pickRoutinePeer(peers);
     const asked = ours === undefined ? [...peers] : chosen === undefined ? [] : [chosen];
     const better = ours === undefined ? [] : betterPools(ours);
     // An outsider asks its council, whose members may be in another pool by now.
