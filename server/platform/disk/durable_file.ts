@@ -34,9 +34,10 @@ export async function writeDurably(
  * Writes a file's content from an offset onward again, and syncs it. After a failed fsync, Linux
  * marks the unwritten pages as clean: they stay readable, and a second fsync succeeds without
  * writing them. No other process may be writing the file.
- * @throws {SkyringError} disk_failed, except for a missing file or a full copy-on-write disk
+ * @returns false if the file is missing, or a copy-on-write disk is too full to rewrite it
+ * @throws {SkyringError} disk_failed
  */
-export async function rewriteDurably(path: string, from = 0): Promise<void> {
+export async function rewriteDurably(path: string, from = 0): Promise<boolean> {
   try {
     using file = await Deno.open(path, { read: true, write: true });
     const buffer = new Uint8Array(4 * MiB);
@@ -46,10 +47,10 @@ export async function rewriteDurably(path: string, from = 0): Promise<void> {
       await writeAll(file, buffer.subarray(0, count));
     }
     await file.syncData();
+    return true;
   } catch (thrown) {
-    if (!isMissingFile(thrown) && !isDiskFull(thrown)) {
-      throw diskFailure(thrown, { action: "write", path });
-    }
+    if (isMissingFile(thrown) || isDiskFull(thrown)) return false;
+    throw diskFailure(thrown, { action: "write", path });
   }
 }
 

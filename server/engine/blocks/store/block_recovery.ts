@@ -31,6 +31,9 @@ import {
   segmentOf,
 } from "./segment_format.ts";
 import type { SegmentEnd } from "./segment_writer.ts";
+import { DirectReader } from "../../../platform/disk/direct_reader.ts";
+import { blockBytesMax } from "../../../../shared/base/limits.ts";
+import { matches } from "./verified_store.ts";
 
 interface Recovery {
   readonly database: Database;
@@ -68,8 +71,9 @@ export async function recoverBlocks(recovery: Recovery): Promise<SegmentEnd> {
     if (isBack) await enterAgain(recovery, segment);
     if (segment >= segmentOf(indexed)) {
       const from = segment === segmentOf(indexed) ? offsetOf(indexed) : 0;
-      if (segment === segments.at(-1)) await rewriteLastGroup(paths.segment(segment), from);
-      last = await enterRecords(recovery, { segment, end: from });
+      const trustsCache = segment !== segments.at(-1) ||
+        await rewriteLastGroup(paths.segment(segment), from);
+      last = await enterRecords(recovery, { segment, end: from, trustsCache });
     } else if (isBack && usedOf(database, segment) === 0) {
       await Deno.remove(paths.segment(segment));
     }
@@ -78,12 +82,25 @@ export async function recoverBlocks(recovery: Recovery): Promise<SegmentEnd> {
   return last ?? { segment: Math.max(segmentOf(indexed), segments.at(-1) ?? 0) + 1, end: 0 };
 }
 
-/** The writer stops at its first failed sync, so only its last group can be missing on disk. */
-async function rewriteLastGroup(path: string, indexedBytes: number): Promise<void> {
+/**
+ * The writer stops at its first failed sync, so only its last group can be missing on disk.
+ * @returns whether the disk now has what the page cache shows
+ */
+async function rewriteLastGroup(path: string, indexedBytes: number): Promise<boolean> {
   const { size } = await Deno.stat(path);
-  if (size > indexedBytes) {
+  return size <= indexedBytes ||
     await rewriteDurably(path, Math.max(indexedBytes, size - syncGroupBytesMax));
-  }
+}
+
+/** Verifies a block past the page cache. Without direct I/O, the block is assumed to be intact. */
+async function isOnDisk(
+  reader: DirectReader,
+  path: string,
+  { cid, bytes, end }: FoundRecord,
+): Promise<boolean> {
+  const content = new Uint8Array(bytes);
+  return await reader.read({ path, offset: end - bytes, bytes }, content)
+    .then((wasRead) => !wasRead || matches(cid, content), () => false);
 }
 
 /**
@@ -123,7 +140,7 @@ function entryOf(
  */
 async function enterRecords(
   { database, paths, now }: Recovery,
-  { segment, end: from }: SegmentEnd,
+  { segment, end: from, trustsCache }: SegmentEnd & { readonly trustsCache: boolean },
 ): Promise<SegmentEnd> {
   using file = await Deno.open(paths.segment(segment), { read: true, write: true });
   const { size } = await file.stat();
@@ -131,7 +148,9 @@ async function enterRecords(
   let end = from;
   const rows: Statement[] = [];
   const enter = () => database.write([...rows.splice(0), markIndexed(placeAt(segment, end))]);
+  const reader = new DirectReader(blockBytesMax);
   for (const record of scanRecords(file, from)) {
+    if (!trustsCache && !await isOnDisk(reader, paths.segment(segment), record)) continue;
     const entry = entryOf(record, { file, segment, at: now() });
     rows.push(...countPoints([entry]), ...replaceBlock(entry));
     end = record.end;

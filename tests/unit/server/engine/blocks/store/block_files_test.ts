@@ -385,6 +385,36 @@ Deno.test({
   },
 });
 
+Deno.test({
+  ...needing(driveNeeds, "openBlockFiles() skips a cached block that a full disk cannot rewrite"),
+  async fn() {
+    await using drive = await Drive.create();
+    const path = `${drive.path}/blocks/segments/1`;
+    await during(drive.path, async ({ store }) => void await put(store, large(1)));
+    await loseRows(drive.path, async ({ store }) => {
+      for (const seed of [2, 3]) await put(store, large(seed));
+    });
+    using file = await Deno.open(path, { write: true });
+    const tail = large(3).bytes.subarray(-16);
+    const tailAt = (await file.stat()).size - tail.length;
+    const overwrite = async (bytes: Uint8Array) => {
+      await file.seek(tailAt, Deno.SeekMode.Start);
+      await file.write(bytes);
+      await file.syncData();
+    };
+    await overwrite(new Uint8Array(100));
+    drive.set({ markedFailures: 1 });
+    await assert.rejects(overwrite(Buffer.concat([tail, Buffer.from(failureMarker)])));
+    const { write } = Deno.FsFile.prototype;
+    const full = Object.assign(new Error("No space left on device"), { code: "ENOSPC" });
+    Deno.FsFile.prototype.write = () => Promise.reject(full);
+    await during(drive.path, async ({ store }) => {
+      assert.deepEqual([1, 2, 3].filter((seed) => store.has(large(seed).cid)), [1, 2]);
+      assert.deepEqual(await store.get(large(2).cid), large(2).bytes);
+    }).finally(() => Deno.FsFile.prototype.write = write);
+  },
+});
+
 Deno.test("put() lets 32 MiB share one sync where syncs are costly", () =>
   inFolder(async (folder) => {
     const { store, database } = await open(folder, 128 * MiB);
