@@ -15,6 +15,8 @@ const answerBytes = 128;
 
 /** Rows read from disk at once: a page of large values must not fill the memory. */
 const rowsPerScan = 16;
+/** In a large pool, the rows of this many slots fill one response. */
+const preloadedSlots = 32;
 
 /**
  * Answers as many of the asked slots as fit one message. This node's registers may have become
@@ -47,6 +49,18 @@ export function answerSlotRead(
   if (slots.length > 0) {
     core.send(from, { kind: "slot-rows", ask: body.ask, slots }, { epoch });
   }
+}
+
+/** The first queries of a handover response, which a node can run ahead to cache their pages. */
+export function firstReadsOf(
+  questions: readonly SlotQuestion[],
+): ((rows: Core["rows"]) => unknown)[] {
+  return [
+    (rows) => rows.occupied(questions.map(({ slot }) => slot)),
+    ...questions.slice(0, preloadedSlots).map(({ slot, after }) => (rows: Core["rows"]) =>
+      rows.scan(slot, { after, limit: rowsPerScan })
+    ),
+  ];
 }
 
 interface Page {

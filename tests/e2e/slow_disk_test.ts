@@ -66,7 +66,7 @@ Deno.test({
         await Promise.all([peer, pool.add()].map((other) => other.start()));
         await pool.formed();
         await settled();
-        // The handover after a roster change still reads on the main thread.
+        // A node reads its own share of a handover on the main thread.
         await until("the end of the handover's writes", async () => {
           const before = drive.counts();
           await waitFor(2_500);

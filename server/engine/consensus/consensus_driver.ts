@@ -40,6 +40,7 @@ import { acceptedChange, ownChange } from "./own_change.ts";
 import { ringPlacement } from "./ring_placement.ts";
 import { isRoutine, type Later, TickTimer } from "./tick_timer.ts";
 import type { RegisterHead, WrittenRows } from "./written_rows.ts";
+import { firstReadsOf } from "../../../shared/consensus/slot_reader.ts";
 
 /** What this node believes about the members. The driver asks once a second. */
 export interface ConsensusOpinions {
@@ -391,8 +392,13 @@ class Driver implements ConsensusDriver {
     }
     const { body } = message;
     const needsRow = "key" in body && !replies.has(body.kind);
-    if (needsRow && this.#loadingMessages >= loadingMessagesMax) return;
-    const loading = needsRow ? this.#preload(body.key) : undefined;
+    const readsDisk = needsRow || body.kind === "slot-read";
+    if (readsDisk && this.#loadingMessages >= loadingMessagesMax) return;
+    const loading = body.kind === "slot-read"
+      ? this.#options.database.preload(firstReadsOf(body.slots), (read) => read(this.#rows))
+      : needsRow
+      ? this.#preload(body.key)
+      : undefined;
     if (loading === undefined) return this.#input({ kind: "message", from, message });
     const expiresAt = this.#options.now() + operationDeadlineMs;
     this.#loadingMessages++;

@@ -210,6 +210,7 @@ async function beginPass(
   state.before = undefined; // an abort loses the written rows, so that a whole pass must follow
   // A handover may end during the wait, and `written` does not have its rows.
   const epoch = options.settledIn();
+  await options.database.preload([options.database], readLastRegisterNumber);
   const lastVote = await options.database.whenCached(() => readLastVote(options.database));
   const written = await orAborted(options.takeWritten(), signal);
   const rows = lacked && joined(lacked, written);

@@ -130,10 +130,13 @@ async function look(
   const { late, after } = pass;
   const names = [...late].slice(0, pageRows);
   for (const name of names) late.delete(name);
-  const page = after === undefined ? [] : readKeys(database, { after, limit: pageRows });
+  const page = after === undefined
+    ? []
+    : await database.whenCached(() => readKeys(database, { after, limit: pageRows }));
   const without = page.flatMap(({ name, hasContent }) => hasContent ? [] : name);
-  const bare = [...new Set([...names, ...without])]
-    .flatMap((name) => readEntry(database, keyOf(name)) ?? []).filter(isBare);
+  const keys = [...new Set([...names, ...without])].map(keyOf);
+  await database.preload(keys, (key) => readEntry(database, key));
+  const bare = keys.flatMap((key) => readEntry(database, key) ?? []).filter(isBare);
   const done = await copyContents(bare, options);
   if (done.unanswered > 0) { for (const name of names) late.add(name); }
   else pass.after = page.length < pageRows ? undefined : page.at(-1)?.name;

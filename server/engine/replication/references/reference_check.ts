@@ -61,7 +61,7 @@ export async function checkStep(
     case "slots": {
       let from = at.from;
       for (let blocks = 0; blocks < pageBlocks; from++) {
-        const slot = from < slotCount ? references.rows.usedSlotFrom(from) : undefined;
+        const slot = from < slotCount ? await references.loadUsedSlotFrom(from) : undefined;
         if (slot === undefined) return { phase: "held", after: null };
         blocks += await references.survey(slot, signal);
         from = slot;

@@ -37,7 +37,10 @@ import { addUnused, addUse, dropRoot, dropUse, putRoot, type Root } from "./refe
 import type { References } from "./references.ts";
 
 export interface FeedPorts extends WalkPorts {
-  readonly catalog: Pick<Catalog, "fingerprint" | "marksIn" | "marked" | "rebuilding">;
+  readonly catalog: Pick<
+    Catalog,
+    "fingerprint" | "marksIn" | "marked" | "rebuilding" | "whenCached"
+  >;
   readonly references: References;
 }
 
@@ -127,8 +130,9 @@ export class ReferenceFeed {
   /** Enters the records of a range that have no roots, and drops the roots of other versions. */
   async compare(range: TreeRange, signal: AbortSignal): Promise<void> {
     const { catalog, references: { rows } } = this.#ports;
-    const marks = new Map(catalog.marksIn(range).map((mark) => [toHex(mark.id), mark]));
-    const roots = rows.rootsIn(pointsOfRange(range));
+    const roots = await rows.whenCached(() => rows.rootsIn(pointsOfRange(range)));
+    const inRange = await catalog.whenCached(() => catalog.marksIn(range));
+    const marks = new Map(inRange.map((mark) => [toHex(mark.id), mark]));
     const isOutdated = ({ id }: Root) => !marks.has(toHex(id));
     const outdated = roots.filter(isOutdated);
     // A crash may have come between two contents of a record, or before the end of its old ones.
@@ -155,10 +159,11 @@ export class ReferenceFeed {
       covered !== undefined &&
       childrenOfRange(range).filter((part) => !covered.covers(part, catalog)).length <=
         differingPartsMax;
-    const isLarge = (range: TreeRange) =>
+    const someRoots = (range: TreeRange) => rows.rootsIn(pointsOfRange(range), 2 * rangeRecordsMax);
+    const isLarge = async (range: TreeRange) =>
       catalog.fingerprint(range).count >
         (isMostlyCovered(range) ? differingRecordsMax : rangeRecordsMax) ||
-      rows.rootsIn(pointsOfRange(range), 2 * rangeRecordsMax).length === 2 * rangeRecordsMax;
+      (await rows.whenCached(() => someRoots(range))).length === 2 * rangeRecordsMax;
     let range = rangeFrom(leaf);
     for (;;) {
       if (covered?.covers(range, catalog)) {
@@ -167,7 +172,7 @@ export class ReferenceFeed {
         continue;
       }
       const [first] = childrenOfRange(range);
-      if (first === undefined || !isLarge(range)) break;
+      if (first === undefined || !await isLarge(range)) break;
       range = first;
     }
     await this.compare(range, signal);

@@ -369,7 +369,8 @@ export class ReferenceSweep implements WantedView {
     const { references, clock } = this.#options;
     if (await references.refill(signal)) return true;
     if (this.#feed.unknownFiles > 0 && this.#since("retry") >= everyMs) {
-      const roots = references.rows.partialRoots(this.#retriedTo, rootsAtOnce);
+      const { rows } = references;
+      const roots = await rows.whenCached(() => rows.partialRoots(this.#retriedTo, rootsAtOnce));
       await this.#feed.renew(roots, signal);
       this.#retriedTo = roots[rootsAtOnce - 1]?.root ?? 0;
       if (this.#retriedTo > 0) return true;

@@ -223,16 +223,26 @@ export class References {
     const unlisted = Object.values(this.#unlisted);
     let [work, empty] = [0, { from: 0, to: 0 }];
     for (const slot of stale) {
-      stale.delete(slot);
-      // Most slots of a small pool are empty, and one question tells of many.
-      if (slot < empty.from || slot >= empty.to) {
-        empty = { from: slot, to: this.rows.usedSlotFrom(slot) ?? slotCount };
+      // Most slots of a small pool are empty, and one query skips a whole run of them.
+      if (slot < empty.from || slot > empty.to) {
+        empty = { from: slot, to: await this.loadUsedSlotFrom(slot) ?? slotCount };
         work++;
       }
+      stale.delete(slot);
       if (slot === empty.to) work += await this.survey(slot, signal);
       else for (const counts of unlisted) counts.take(slot, counts.at(slot));
       if (work >= surveyedAtOnce) return;
     }
+  }
+
+  /** Finds the next slot with blocks, and caches their rows so that its survey needs no disk. */
+  async loadUsedSlotFrom(from: number): Promise<Slot | undefined> {
+    const [{ rows }, { store }] = [this, this.#ports];
+    const slot = await rows.whenCached(() => rows.usedSlotFrom(from));
+    if (slot === undefined) return undefined;
+    const uses = await rows.whenCached(() => rows.usesIn(slot, undefined, surveyedAtOnce));
+    await store.preload?.(uses, ({ cid }) => store.has(cid));
+    return slot;
   }
 
   /** Surveys a slot whose blocks did not fit a list, if there is room. @returns whether it did */
