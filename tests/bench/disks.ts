@@ -135,11 +135,14 @@ async function measureSmallPuts(store: Store): Promise<Figures> {
   };
   const { ms, perNode } = await costOf(store, hardDisk, putAll);
   store.drives[1]?.set({ flushMs: 200 });
+  const whileAdapting = await costOf(store, {}, putAll);
+  store.drives[1]?.set({ flushMs: 200 });
   const withSlowPeer = await costOf(store, {}, putAll);
   return [
     ["4 KiB PUT", ms / count, "ms"],
     ["4 KiB PUT", perNode("flushes") / count, "flushes"],
-    ["4 KiB PUT, one peer at 400 ms per fsync", withSlowPeer.ms / count, "ms"],
+    ["4 KiB PUT, one peer at 400 ms per fsync: first 20", whileAdapting.ms / count, "ms"],
+    ["4 KiB PUT, one peer at 400 ms per fsync: next 20", withSlowPeer.ms / count, "ms"],
   ];
 }
 
