@@ -15,8 +15,9 @@ const MiB = 2 ** 20;
 const fileBytes = 4 * MiB;
 
 /** Pushes files until one is refused. @returns how many went in */
-async function fill(node: NodeChild): Promise<number> {
+async function fill(node: NodeChild, beforeEach = async () => {}): Promise<number> {
   for (let index = 0; index < 100; index++) {
+    await beforeEach();
     const { status, answer } = await put(node, `fill/${index}`, {
       body: bytesOf(index, fileBytes),
     });
@@ -26,6 +27,22 @@ async function fill(node: NodeChild): Promise<number> {
     return index;
   }
   throw new Error("Cannot fill the node: all of 400 MiB went in");
+}
+
+/**
+ * Waits until no database log has changed for three seconds. Linux kills a process that touches
+ * SQLite's mapped `-shm` file while a btrfs quota has no byte left. The manual lists this limit.
+ */
+async function databasesIdle(node: NodeChild): Promise<void> {
+  const logs = [...Deno.readDirSync(node.data)].filter(({ name }) => name.endsWith("-wal"));
+  assert.ok(logs.length > 0);
+  await until(
+    "idle databases",
+    () =>
+      logs.every(({ name }) =>
+        Date.now() - Number(Deno.statSync(`${node.data}/${name}`).mtime) > 3_000
+      ),
+  );
 }
 
 async function allThere(node: NodeChild, count: number): Promise<void> {
@@ -113,7 +130,7 @@ Deno.test({
         await command("btrfs", ["qgroup", "limit", "48M", folder]);
         await NodePool.with({ nodes: 1, folder }, async (pool) => {
           const node = pool.node(0);
-          const count = await fill(node);
+          const count = await fill(node, () => databasesIdle(node));
           assert.ok(count >= 2 && count <= 8, `${count} files beside a reserve that takes space`);
           await until("that the database finds no room", async () => {
             await takeAll(`${folder}/other`);
