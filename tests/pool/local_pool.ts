@@ -8,6 +8,7 @@
 //   } });
 
 import assert from "node:assert/strict";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Config } from "../../server/apps/launch/config.ts";
 import { readProcessConfig } from "../../server/apps/launch/process_config.ts";
@@ -34,6 +35,8 @@ export class LocalNode {
   readonly log: string[] = [];
   /** What later starts use in place of the configuration, for values that have no flag. */
   overrides: Partial<Config> = {};
+  /** Wraps later starts, for example to give the node its own clock. */
+  aroundStart = (start: () => Promise<RunningNode>): Promise<RunningNode> => start();
   readonly #args: readonly string[];
   #started: { readonly node: RunningNode; readonly seat: Seat } | undefined;
 
@@ -67,7 +70,10 @@ export class LocalNode {
     };
     const log = createLog({ format: "text", level: "info", write, now: Date.now });
     try {
-      this.#started = { seat, node: await startNode({ config, seat, log }) };
+      this.#started = {
+        seat,
+        node: await this.aroundStart(() => startNode({ config, seat, log })),
+      };
     } catch (error) {
       await seat.lock.release();
       throw error;
@@ -109,9 +115,13 @@ export class LocalPool {
 
   /** Starts `nodes` nodes, each with `flags`, and waits until they are one pool. */
   static async start(
-    { nodes, flags = [] }: { readonly nodes: number; readonly flags?: readonly string[] },
+    { nodes, flags = [], dir = tmpdir() }: {
+      readonly nodes: number;
+      readonly flags?: readonly string[];
+      readonly dir?: string | undefined;
+    },
   ): Promise<LocalPool> {
-    const pool = new LocalPool(await Deno.makeTempDir({ prefix: "skyring-pool-" }), flags);
+    const pool = new LocalPool(await Deno.makeTempDir({ dir, prefix: "skyring-pool-" }), flags);
     try {
       await pool.add();
       const added = await Promise.allSettled(Array.from({ length: nodes - 1 }, () => pool.add()));

@@ -2,13 +2,14 @@
 
 import { Socket } from "node:net";
 
-/**
- * Delays everything that arrives on connections accepted at `port`, until the result is disposed.
- */
-export function delayPort(port: number, { ms }: { readonly ms: number }): Disposable {
+/** Delays everything that arrives on the selected connections, until the result is disposed. */
+export function delaySockets(ms: number, isDelayed: (socket: Socket) => boolean): Disposable {
   const { push } = Socket.prototype;
+  const choices = new WeakMap<Socket, boolean>();
   Socket.prototype.push = function (this: Socket, chunk, encoding) {
-    if (this.localPort !== port) return push.call(this, chunk, encoding);
+    // A closed socket has no addresses, but its end must not overtake its data.
+    if (!choices.has(this)) choices.set(this, isDelayed(this));
+    if (!choices.get(this)) return push.call(this, chunk, encoding);
     // Timers of equal length fire in order, which preserves the order of the stream.
     setTimeout(() => this.destroyed || push.call(this, chunk, encoding), ms);
     return true;

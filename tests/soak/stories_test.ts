@@ -6,20 +6,21 @@
 //   --nodes=1|3   only pools of this size  --shrink=N    seconds for shrinking a failure (300)
 //   --delay=MS    latency to the first node (0); 12 is enough to make it a distant one
 //   --go-on       prints each failure, and does not end with the first
-//   --renames     only the stories with many renames and skewed clocks
+//   --renames     only the stories of 40 renames; one node means the HTTP fixture
 
 import assert from "node:assert/strict";
 import { inProcess } from "../pool/local_pool.ts";
 import { allSteps } from "../pool/stories/plot.ts";
 import { tellRenameStory } from "../pool/stories/rename_story.ts";
+import { PoolVenue, withFixtureVenue } from "../pool/stories/rename_venues.ts";
 import { Storyteller } from "../pool/stories/story.ts";
 
 const given = (name: string) =>
   Deno.args.find((arg) => arg.split("=")[0] === `--${name}`)?.slice(name.length + 3);
 const poolSizes = given("nodes") === undefined ? [1, 3] : [Number(given("nodes"))];
 const sizes = given("renames") === undefined ? poolSizes : [];
-const tellsRenames = given("nodes") === undefined;
-const seconds = Number(given("seconds") ?? 120) / (sizes.length + Number(tellsRenames));
+const renameSizes = given("nodes") === undefined || sizes.length === 0 ? poolSizes : [];
+const seconds = Number(given("seconds") ?? 120) / (sizes.length + renameSizes.length);
 const firstSeed = Number(given("seed") ?? Math.floor(Math.random() * 1e9));
 const stories = Number(given("stories") ?? Infinity);
 const delayMs = Number(given("delay") ?? 0);
@@ -30,30 +31,49 @@ for (const nodes of sizes) {
     ...inProcess,
     name: `new stories hold in a pool of ${nodes}, from seed ${firstSeed}`,
     async fn() {
-      await using teller = await Storyteller.open(nodes, { delayMs });
-      const endsAt = performance.now() + seconds * 1_000;
-      const failed: number[] = [];
-      let seed = firstSeed;
-      for (; seed - firstSeed < stories && performance.now() < endsAt; seed++) {
-        const failure = await teller.tell(seed, { shrinkMs });
-        if (failure === undefined) continue;
-        if (given("go-on") === undefined) assert.fail(failure);
-        console.log(failure);
-        failed.push(seed);
-      }
-      console.log(`  ${seed - firstSeed} stories with ${teller.steps} steps`);
+      await using teller = await Storyteller.open(nodes);
+      await trySeeds((seed) => teller.tell(seed, { shrinkMs, delayMs }));
       const left = allSteps.map(({ name }) => name).filter((name) => !teller.reached.has(name));
-      if (left.length > 0) console.log(`  never done: ${left.join(", ")}`);
-      assert.deepEqual(failed, []);
+      console.log(`  ${teller.steps} steps; never done: ${left.join(", ") || "none"}`);
     },
   });
 }
 
-if (tellsRenames) {
-  Deno.test(`new rename stories hold, from seed ${firstSeed}`, async () => {
-    const endsAt = performance.now() + seconds * 1_000;
-    for (let told = 0; told < stories && performance.now() < endsAt; told++) {
-      await tellRenameStory(firstSeed + told);
-    }
+for (const nodes of renameSizes) {
+  Deno.test({
+    ...inProcess,
+    name: `new rename stories hold in a pool of ${nodes}, from seed ${firstSeed}`,
+    async fn() {
+      await using pool = nodes > 1 ? await PoolVenue.open({ delayMs }) : undefined;
+      await trySeeds(async (seed) => {
+        try {
+          await pool?.reset();
+          if (pool) await tellRenameStory(pool, { seed });
+          else await withFixtureVenue((venue) => tellRenameStory(venue, { seed }));
+        } catch (error) {
+          const flags = `--renames --seed=${seed} --nodes=${nodes} --delay=${delayMs} --stories=1`;
+          return `${
+            Deno.inspect(error)
+          }\nAgain: deno task soak tests/soak/stories_test.ts -- ${flags}`;
+        }
+      });
+      if (pool) console.log(`  ${pool.crashes} crashes`);
+    },
   });
+}
+
+/** Runs consecutive seeds until the time is up. `tell` returns the report of a failure. */
+async function trySeeds(tell: (seed: number) => Promise<string | undefined>): Promise<void> {
+  const endsAt = performance.now() + seconds * 1_000;
+  const failed: number[] = [];
+  let seed = firstSeed;
+  for (; seed - firstSeed < stories && performance.now() < endsAt; seed++) {
+    const failure = await tell(seed);
+    if (failure === undefined) continue;
+    if (given("go-on") === undefined) assert.fail(failure);
+    console.log(failure);
+    failed.push(seed);
+  }
+  console.log(`  ${seed - firstSeed} stories`);
+  assert.deepEqual(failed, []);
 }

@@ -72,8 +72,8 @@ interface Plot {
   readonly writes: number;
   readonly ending: Ending;
   /** An ordinary step elsewhere in the pool. */
-  readonly other: Act | undefined;
-  readonly later: LaterChange | undefined;
+  readonly other?: Act | undefined;
+  readonly later?: LaterChange | undefined;
 }
 
 /** Which parts of a plot took place. The node does not crash if the act needs too few writes. */
@@ -110,7 +110,7 @@ export const crashSteps: Step[] = [
           { [`a later change in "${step.name}"`]: plot.later?.content !== undefined },
       },
       async perform(visitor) {
-        course = await play(visitor, plot);
+        course = await playCrash(visitor, plot);
         return { ok: true, isMissed: course.isMissed };
       },
       apply(model) {
@@ -221,7 +221,11 @@ function laterChange(
   return { name, content, allowed, original: act.renames && filesBelow(model).get(source) };
 }
 
-async function play(visitor: Visitor, plot: Plot): Promise<Course> {
+/** Performs an act, crashes its node, and lets the pool finish. All nodes run again afterwards. */
+export async function playCrash(
+  visitor: Visitor,
+  plot: Omit<Plot, "act"> & { readonly act: Pick<Act, "perform" | "renames"> },
+): Promise<Course> {
   const { stage, who, lines } = visitor;
   const { act, writes } = plot;
   const node = stage.pool.nodes.find(({ url }) => url === visitor.url) ?? stage.pool.node(0);
@@ -248,6 +252,8 @@ async function play(visitor: Visitor, plot: Plot): Promise<Course> {
   }
   // Without a record in the pool the operation is over, and only a repeat can finish it.
   const isOpen = (plot.isJob ? crash.openJobs : crash.openCommands).size > 0;
+  // The manual protects a change only if its timestamp is later than the start of the job.
+  if (isOpen && plot.later) await stage.pause();
   const later = isOpen && plot.later && await change(as(token), plot.later) || undefined;
   const ending = isOpen ? plot.ending : "repeat";
   resume?.();

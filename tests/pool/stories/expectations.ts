@@ -9,6 +9,7 @@ import { contentsOf, filesBelow } from "./model_files.ts";
 import { type Reader, readersIn } from "./model_past.ts";
 import { readPastAs } from "./reads.ts";
 import { type Act, knownFolders, queryOf, Violation } from "./step.ts";
+import { contentsIn } from "./survey.ts";
 import { Visitor } from "./visitor.ts";
 
 /** For each user, the names that had a file, trash or versions while the user could list them. */
@@ -17,6 +18,8 @@ export type SeenNames = Map<string, Set<string>>;
 /** The pool and the model after a step, and what that step was. */
 interface Aftermath extends Scene {
   readonly before: Model;
+  /** Before a restore: the contents that the pool had under each name. */
+  readonly stored: ReadonlyMap<string, readonly string[]> | undefined;
   /** undefined if the pool refused the step. */
   readonly done: Act | undefined;
   /** All responses that the actor received, including any plan. */
@@ -112,36 +115,45 @@ async function renameKeepsTrash(step: Aftermath, lines: string[]): Promise<strin
 
 /** One reader lists an earlier time of a folder that has been renamed since, perhaps repeatedly. */
 async function renameKeepsPast(step: Aftermath, lines: string[]): Promise<string | undefined> {
-  const { model, dice, done, admin: { stage, url } } = step;
-  const points = model.points.filter((point) => movedFilesOf(model, point).length > 0);
+  const { model, dice, done, admin, admin: { stage, url } } = step;
+  const points = model.points.filter(({ renames }) => renames.length > 0);
   const earlier = dice.pick("renamed time", points, { key: ({ step }) => `${step}` });
   const point = done?.renames ? points.at(-1) : earlier;
-  const moved = point ? movedFilesOf(model, point) : [];
-  const prefix = dice.pick("renamed folder", new Set(moved.map(parentOf)));
+  const rows = point ? rowsOfPastViews(model, point) : [];
+  const renamed = rows.flatMap(({ folder, isRenamed }) => isRenamed ? folder : []);
+  const prefix = dice.pick("renamed folder", new Set(renamed));
   if (point === undefined || prefix === undefined) return;
   const readers = model.credentials.filter((one) =>
     listsAsUser(model, one) && may(model, one, "read", prefix)
   );
   const who = dice.pick("reader", readers, { key: ({ title }) => title }) ?? token;
   const query = queryOf({ prefix, at: stage.timeOf(point.step), limit: "1000" });
-  const { text } = await new Visitor(stage, { who, url, lines }).api("GET", `/api/files${query}`);
-  // A folder that was renamed inside this one appears under its old name.
-  const lost = moved.find((name) => parentOf(name) === prefix && !namesIn(text).includes(name));
-  return lost && `the list of $T${point.step} for ${who.title} lacks ${lost}`;
+  const { items } = await new Visitor(stage, { who, url, lines }).get(`/api/files${query}`);
+  const expected = Map.groupBy(rows.filter(({ folder }) => folder === prefix), ({ name }) => name);
+  // After a merge, a name has several pasts, and shows one of them.
+  for (const [name, pasts] of expected) {
+    const [found] = await contentsIn(
+      admin,
+      items.filter((row: { name: string }) => row.name === name),
+    );
+    if (pasts.some(({ id, isKept }) => found === undefined ? !isKept : found === id)) continue;
+    return `the list of $T${point.step} for ${who.title} has ${found ?? "nothing"} as ${name}`;
+  }
 }
 
-/** The present names of the files of a point whose folders have been renamed since. */
-function movedFilesOf(model: Model, { files, renames }: Point): string[] {
-  return [...renames.length > 0 ? files : []].flatMap(([first, { content }]) => {
-    let name = first;
-    for (const { from, to, isMerge } of renames) {
-      // After a merge, the new name has two pasts.
-      if (name.startsWith(to) || isMerge && name.startsWith(from)) return [];
-      if (name.startsWith(from)) name = to + name.slice(from.length);
-    }
-    const entry = model.files.get(name);
-    const isKept = entry && contentsOf(model, entry).some(({ id }) => id === content.id);
-    return name !== first && isKept ? [name] : [];
+/** How each file of a point appears in the past of each of its folders, under their current names. */
+function rowsOfPastViews(model: Model, { files, renames }: Point) {
+  return [...files].flatMap(([oldName, { content: { id } }]) => {
+    const currentName = renames.reduce(follow, oldName);
+    const entry = model.files.get(currentName);
+    const isStored = entry !== undefined && contentsOf(model, entry).some((one) => one.id === id);
+    return [...oldName.matchAll(/\//g)].map(({ index }) => {
+      const folder = renames.reduce(follow, oldName.slice(0, index + 1));
+      // A folder that was renamed inside this one appears under its old name.
+      const name = folder + oldName.slice(index + 1);
+      const isKept = isStored && currentName.startsWith(folder);
+      return { folder, name, id, isKept, isRenamed: currentName !== oldName };
+    });
   });
 }
 
@@ -170,13 +182,12 @@ function restoreNamesReaders(step: Aftermath): string | undefined {
   // A restricted key is warned of other access, but does not learn whose it is.
   if (isConfirmed && done.who.folder && step.heard.includes("other users' access")) return;
   for (const [name, { id }] of filesBelow(model, done.restores.folder)) {
-    // The last point is the one after the restore.
-    const earlier = model.points.slice(0, -1).flatMap((point) =>
+    const earlier = model.points.filter((point) => point.step < before.step).flatMap((point) =>
       namesAt(point, { name, id }).flatMap((old) => point.readers.get(old) ?? [])
     );
     const gains = (reader: Reader) =>
       may(model, reader.who, "read", name) && !earlier.includes(reader.id) &&
-      !couldRead(before, { reader, name, id, points: model.points });
+      !couldRead(step, { reader, id });
     const reader = readersIn(model).find((one) =>
       gains(one) && !(isConfirmed && isNamed(step, one))
     );
@@ -184,30 +195,17 @@ function restoreNamesReaders(step: Aftermath): string | undefined {
   }
 }
 
-/** Whether a reader could get the content that a restore is about to give to `name`. */
+/** Whether a reader could get a content before the restore. */
 function couldRead(
-  before: Model,
-  { reader, name, id, points }: { reader: Reader; name: string; id: string; points: Point[] },
+  { before, stored }: Aftermath,
+  { reader, id }: { reader: Reader; id: string },
 ): boolean {
   const who = readersIn(before).find((one) => one.id === reader.id)?.who ?? reader.who;
-  // Users can read earlier versions and the trash, and links cannot.
-  const places = [...before.files].filter(([, entry]) =>
-    who.kind === "link"
-      ? entry.present?.content.id === id
-      : contentsOf(before, entry).some((one) => one.id === id)
-  ).map(([place]) => place);
-  // The pool may keep a version that the model no longer claims.
-  const wasAt = (place: string) => {
-    const { placed, departed } = before.files.get(place) ?? {};
-    return placed?.has(id) && !departed?.has(id);
-  };
-  if (who.kind !== "link" && (wasAt(name) || places.length === 0)) places.push(name);
-  // It is then under the name that the renames of its folder have given it.
-  const renamed = points.filter(({ files }) => files.get(name)?.content.id === id)
-    .flatMap(({ renames }) => renames.map((_, at) => renames.slice(0, at + 1).reduce(follow, name)))
-    .filter(wasAt);
-  if (who.kind !== "link") places.push(...renamed);
-  return places.some((place) => may(before, who, "read", place));
+  return [...before.files].some(([name, { present, departed }]) =>
+    // Users can read earlier versions and the trash, and links cannot.
+    (who.kind === "link" ? present?.content.id === id : stored?.get(name)?.includes(id)) &&
+    may(before, who, "read", departed.get(id) ?? name)
+  );
 }
 
 function follow(name: string, { from, to }: Pair): string {

@@ -10,7 +10,7 @@ import {
   readableContents,
   topOf,
 } from "./model.ts";
-import { bringPast, deleteFile, filesBelow, moveFile, putFile } from "./model_files.ts";
+import { bringPast, deleteFile, entryOf, moveFile, putFile } from "./model_files.ts";
 import { allOf, allWays, byQuota, cidOf, filePath, pickActor, pickFile } from "./step.ts";
 import { pickTarget, reachesByS3, type Step, transferByDav } from "./step.ts";
 import { bySync, orSync } from "./sync_way.ts";
@@ -37,7 +37,9 @@ const copy: Step = {
       // Who has only the CID gets the bytes, and not the labels of a source that they cannot read.
       const isLabelled = content.isLabelled && (way !== "api" || may(model, who, "read", from));
       putFile(model, to, { ...content, isLabelled });
-      if (variant) bringPast(model, { from, to });
+      if (!variant) return;
+      bringPast(model, { from, to });
+      entryOf(model, to).unfinishedRename = content.id;
     };
     // The API copies by CID, and so also from another name that has this content.
     const mayHaveIt = way === "api" && readableContents(model, who).has(content.id);
@@ -81,19 +83,18 @@ const move: Step = {
     const { who, way } = actor;
     const replace = way !== "dashboard" && dice.chance("replace", 0.8);
     const apply = (model: Model) => moveFile(model, { from, to });
-    // A client that has not finished one rename of a content gets no free space for the next.
-    const hasTwin = [...filesBelow(model)].some(([name, { id }]) =>
-      name !== from && id === content.id
-    );
-    const mayCount = hasTwin && model.buckets.get(topOf(to))?.quota !== undefined;
     const outcome = allOf(
       isAllowed(who),
       replace || !model.files.get(to)?.present,
-      topOf(from) === topOf(to) ? !mayCount || "either" : byQuota(model, apply),
+      topOf(from) === topOf(to) || byQuota(model, apply),
     );
     // Clients of earlier releases give the new name, and then delete the old one.
     const isSplit = way === "api" && outcome === "done" && dice.chance("split", 0.4);
-    const fitsTwice = !isSplit || byQuota(model, (model) => putFile(model, to, content)) === "done";
+    // Otherwise, a client could exceed a quota without limit by never deleting the old names.
+    const mayCountTwice = (isSplit || way === "sync") && outcome === "done" &&
+      model.files.values().some(({ unfinishedRename }) => unfinishedRename === content.id);
+    const fitsTwice = !mayCountTwice ||
+      byQuota(model, (model) => putFile(model, to, content)) === "done";
     const perform = async (visitor: Visitor) => {
       if (way === "sync") return await bySync(visitor, { from, to });
       if (way === "cli") return await visitor.cli("mv", replace && "--force", from, to);

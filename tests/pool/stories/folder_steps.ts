@@ -97,7 +97,7 @@ const copy: Step = {
       ...actor,
       says: `copies ${from} to ${to}`,
       names: [from, to],
-      outcome: allOf(isAllowed(who), isFree, byQuota(model, apply, { isInParts: true })),
+      outcome: allOf(isAllowed(who), isFree, byQuota(model, apply, { mustFit: true })),
       situations: { "a copy job merges two folders": way !== "dav" && isTaken },
       perform: (visitor) => sendCopy(visitor, { ...pair, way, replace }),
       apply,
@@ -216,11 +216,10 @@ async function sendCopy(
 }
 
 export function renameFolder(model: Model, { from, to, way, who }: Pair & Actor): void {
-  const isMerge = knownFolders(model).has(to);
   // The drive replaces a folder. The other ways merge the two.
   if (way === "dav") deleteFiles(model, to);
   moveAttachments(model, { from, to, user: who.user });
-  for (const { renames } of model.points) renames.push({ from, to, isMerge });
+  for (const { renames } of model.points) renames.push({ from, to });
   for (const [name, { present }] of [...model.files]) {
     if (present || !name.startsWith(from)) continue;
     moveTrash(model, { from: name, to: to + name.slice(from.length) });
@@ -256,7 +255,11 @@ export function byAttachments(model: Model, { from, to, who, way }: Pair & Actor
       !may(model, one, "read", name) && may(next, next.credentials[index] ?? one, "read", name)
     )
   );
-  const isPlain = !hasAttachments(model, from) && !hasAttachments(model, to);
+  const isUnused = !model.files.keys().some((name) => name.startsWith(to)) &&
+    !hasAttachments(model, to);
+  const isMerge = way !== "dav" && filesBelow(model, to).size > 0;
+  const mayStrandVersions = model.buckets.get(topOf(from))?.versioning !== undefined &&
+    (parentOf(from) === "" || isShared(model, from));
   const hasShares = [...model.users.values(), ...model.groups.values()].flatMap(sharesOf)
     .some((folder) => folder.startsWith(from));
   return allOf(
@@ -266,9 +269,28 @@ export function byAttachments(model: Model, { from, to, who, way }: Pair & Actor
     !losesAttachments(model, { from, to }),
     !opensTarget,
     versions.every(({ lockedUntil }) => lockedUntil <= model.now),
-    model.buckets.get(topOf(from))?.versioning === undefined || "either",
-    isPlain || isAdmin(model, who) && isNew(model, to) || "either",
+    !mayStrandVersions || "either",
+    isAdmin(model, who) || mayMemberMove(model, { from, to, who }),
+    // The model does not know whether a name that was in use still has a marker or trash.
+    (hasAttachments(model, from) ? isUnused : isMerge || !hasAttachments(model, to)) || "either",
   );
+}
+
+/** Members move their own attachments anywhere, and those of others only by a rename in place. */
+function mayMemberMove(model: Model, { from, to, who }: Pair & Pick<Actor, "who">): boolean {
+  const credentials = credentialsOn(model, from);
+  const hasSettings = Object.values(model.buckets.get(from) ?? {}).some(Boolean);
+  if (hasSettings || credentials.some(({ kind }) => kind === "access")) return false;
+  if (parentOf(from) === parentOf(to) && may(model, who, "write", parentOf(from))) return true;
+  if (who.folder !== undefined) return !hasAttachments(model, from);
+  const isOwner = (folder = "") => owns(model, who.user, folder);
+  return !model.policies.keys().some((folder) => folder.startsWith(from)) &&
+    credentials.every(({ user, kind, folder }) =>
+      user === who.user || kind === "link" && isOwner(folder)
+    ) &&
+    [...model.users.values(), ...model.groups.values()].every(({ grants, shares }) =>
+      grants.keys().every((one) => !one.startsWith(from) || shares?.has(one) && isOwner(one))
+    );
 }
 
 /** A drive cannot ask, so its delete ends the rights, keys and links that the caller may end. */

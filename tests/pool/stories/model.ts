@@ -37,7 +37,7 @@ export interface Point {
   /** Files whose content has since left its name, so that the pool may no longer know it. */
   readonly doubtful: Set<string>;
   /** The folders that have been renamed since. Their past has followed them. */
-  readonly renames: (Pair & { readonly isMerge: boolean })[];
+  readonly renames: Pair[];
 }
 
 /** An upload in parts that is open. */
@@ -64,6 +64,8 @@ export interface Entry {
   isEmptied?: boolean;
   /** It got a file again after an earlier one was deleted or moved away. */
   wasReused?: boolean;
+  /** The content of a two-request rename to this name, whose client never sent the delete. */
+  unfinishedRename?: string;
   /** A file was once renamed to this name. */
   hasArrival?: boolean;
   /** Its last file was deleted while its bucket had versioning, on or suspended. */

@@ -52,7 +52,15 @@ export function addPoint(model: Model, who: Credential): void {
     }
   }
   if (model.wasRestored) model.points = [];
-  else model.points.push(point);
+  else if (hasExactTime(model, step)) model.points.push(point);
+}
+
+/**
+ * Whether a story waits out the clock skew after a step. Only then is there one time that separates
+ * it from the next step on all nodes. The steps between two such pauses overlap by the clocks.
+ */
+export function hasExactTime({ nodes }: Model, step: number): boolean {
+  return nodes === 1 || step % 5 === 0;
 }
 
 /** Whether a folder rename since that point concerns a name, a part of it, or a parent of it. */

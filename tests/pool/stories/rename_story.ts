@@ -1,20 +1,14 @@
-// A story of 40 renames and merges among a few folder names. Each request runs under one of three
-// clocks, 30 seconds apart at most, as if three nodes served them. Every step must succeed, and the
-// pool must match the model (rename_model.ts).
+// A story of many renames and merges among a few folder names, under skewed clocks. Every step must
+// succeed, and the pool must match the model (rename_model.ts).
 
 import assert from "node:assert/strict";
-import { type Office, withOffice } from "../../http/office.ts";
 import { move, restore } from "../../http/past_steps.ts";
 import type { Ask } from "../../http/team.ts";
 import { Dice } from "./dice.ts";
 import { parentOf, topOf } from "./model.ts";
-import { MovedClock } from "./moved_clock.ts";
 import { RenameModel, type Snapshot } from "./rename_model.ts";
+import type { Venue } from "./rename_venues.ts";
 
-const renamesPerStory = 40;
-const skewsMs = [0, 5_000, 30_000];
-/** After this pause, every clock has passed the times of all earlier changes. */
-const pauseMs = 40_000;
 /** Keeps a story within the time for which the fixture retains versions. */
 const pausesMax = 20;
 const tops = ["work/", "bob/"];
@@ -24,7 +18,7 @@ const fileNames = ["x", "y", "z"];
 const writesPerFileNameMax = 18;
 
 interface Story {
-  readonly office: Office;
+  readonly venue: Venue;
   readonly model: RenameModel;
   readonly told: string[];
   readonly written: string[];
@@ -32,43 +26,40 @@ interface Story {
 }
 
 /** Runs the story of a seed. @throws an error that lists the steps so far */
-export async function tellRenameStory(seed: number): Promise<void> {
-  using clock = new MovedClock();
-  const told: string[] = [];
-  await withOffice(async (office) => {
-    const story: Story = { office, model: new RenameModel(), told, written: [], ids: new Set() };
+export async function tellRenameStory(
+  venue: Venue,
+  { seed, renames = 40 }: { readonly seed: number; readonly renames?: number },
+): Promise<void> {
+  const story: Story = { venue, model: new RenameModel(), told: [], written: [], ids: new Set() };
+  const { model, told } = story;
+  try {
     for (const user of ["anna", "bob"]) {
-      await grant(office, user, { folder: "work/", access: "write" });
+      await grant(venue, user, { folder: "work/", access: "write" });
     }
-    for (const name of await office.names()) await office.order(`DELETE /api/files/${name}`);
-    let elapsedMs = 0;
-    for (let [step, renames] = [0, 0]; renames < renamesPerStory; step++) {
+    for (let step = 0; renames > 0; step++) {
       const dice = new Dice(seed, `${seed} ${step}`);
-      const skewMs = choose(dice, "clock", skewsMs);
-      clock.aheadMs = elapsedMs + skewMs;
-      told.push(`+${skewMs / 1_000}s`);
+      told.push(await venue.chooseNode(dice));
       if (dice.chance("rename", 0.45) && await renameFolder(story, dice)) {
-        renames++;
+        renames--;
         await checkPresent(story);
         await checkNewReader(story, dice);
-        const snapshot = dice.pick("time", story.model.snapshots.keys());
-        if (snapshot !== undefined) await checkPast(story, story.model.snapshots[snapshot]);
+        const snapshot = dice.pick("time", model.snapshots.keys());
+        if (snapshot !== undefined) await checkPast(story, model.snapshots[snapshot]);
       } else await changeFile(story, dice);
-      if (!dice.chance("pause", 0.15) || story.model.snapshots.length === pausesMax) continue;
-      clock.aheadMs = elapsedMs += pauseMs;
-      story.model.takeSnapshot(Date.now());
-      told.push(`time ${story.model.snapshots.at(-1)?.at}`);
-      elapsedMs += 1_000;
+      if (!dice.chance("pause", 0.15) || model.snapshots.length === pausesMax) continue;
+      model.takeSnapshot(await venue.pause());
+      told.push(`time ${model.snapshots.at(-1)?.at}`);
     }
-    clock.aheadMs = elapsedMs;
-    await checkRestore(story, new Dice(seed, `${seed} end`));
-  }).catch((cause) => {
+    const dice = new Dice(seed, `${seed} end`);
+    told.push(await venue.chooseNode(dice));
+    await checkRestore(story, dice);
+  } catch (cause) {
     throw new Error(`Rename story ${seed} failed after:\n${told.join("\n")}`, { cause });
-  });
+  }
 }
 
 async function renameFolder(story: Story, dice: Dice): Promise<boolean> {
-  const { office, model } = story;
+  const { venue, model } = story;
   const from = dice.pick("from", folders.filter((one) => model.files(one).length > 0));
   if (from === undefined) return false;
   const to = choose(
@@ -77,15 +68,14 @@ async function renameFolder(story: Story, dice: Dice): Promise<boolean> {
     folders.filter((one) => !one.startsWith(from) && !from.startsWith(one)),
   );
   say(story, `rename ${from} to ${to}`);
-  const body = { from, to, replace: true, confirm: true };
-  const { json, text } = await office.bob("POST /api/moves", { body });
-  assert.deepEqual(json.stayed, [], text);
+  const files = model.files(from).length;
+  await venue.rename({ from, to }, { dice, files, say: (text) => say(story, text) });
   model.renameFolder({ from, to });
   return true;
 }
 
 async function changeFile(story: Story, dice: Dice): Promise<void> {
-  const { office: { bob }, model, written, ids } = story;
+  const { venue: { bob }, model, written, ids } = story;
   const kind = choose(dice, "change", [
     "create",
     "create too",
@@ -121,18 +111,18 @@ async function changeFile(story: Story, dice: Dice): Promise<void> {
   model.set(name, { id, size });
 }
 
-async function checkPresent({ office: { bob }, model }: Story): Promise<void> {
+async function checkPresent({ venue: { bob }, model }: Story): Promise<void> {
   const lines = (files) => files.map(({ name, size, id }) => `${name} ${size} ${id}`).sort();
   assert.deepEqual(lines(await list(bob, "")), lines(model.files()));
 }
 
 /** A user who gets one folder sees all its versions, and none of an earlier folder's. */
-async function checkNewReader({ office, model }: Story, dice: Dice): Promise<void> {
+async function checkNewReader({ venue, model }: Story, dice: Dice): Promise<void> {
   const folder = choose(dice, "granted", folders);
-  await grant(office, "carl", { folder, access: "read" });
+  await grant(venue, "carl", { folder, access: "read" });
   const readable = new Set(model.files(folder).map(({ size }) => size));
   for (const [name, { past }] of [...model.slots].filter(([one]) => one.startsWith(folder))) {
-    const { json } = await office.carl(`GET /api/files/${name}?view=versions`);
+    const { json } = await venue.carl(`GET /api/files/${name}?view=versions`);
     const seen = new Set<number>(json.items?.map(({ size }) => size));
     const allowed = past.union(model.tracesFor(name, folder));
     assert.deepEqual([...past.difference(seen)], [], `${name} lacks versions for ${folder}`);
@@ -140,18 +130,18 @@ async function checkNewReader({ office, model }: Story, dice: Dice): Promise<voi
     for (const size of allowed) readable.add(size);
   }
   for (const { at } of model.snapshots.slice(-2)) {
-    const files = await list(office.carl, `prefix=${folder}&at=${at}`);
+    const files = await list(venue.carl, `prefix=${folder}&at=${at}`);
     assert.deepEqual(
       linesOf(files.filter(({ size }) => !readable.has(size))),
       [],
       `${folder} at ${at}`,
     );
   }
-  await grant(office, "carl", { folder, access: "none" });
+  await grant(venue, "carl", { folder, access: "none" });
 }
 
 /** A top-level folder shows the names of that time, and a renamed folder shows its own past. */
-async function checkPast({ office: { bob } }: Story, { at, files }: Snapshot): Promise<void> {
+async function checkPast({ venue: { bob } }: Story, { at, files }: Snapshot): Promise<void> {
   for (const top of tops) {
     assert.deepEqual(
       linesOf(await list(bob, `prefix=${top}&at=${at}`)),
@@ -170,9 +160,9 @@ async function checkPast({ office: { bob } }: Story, { at, files }: Snapshot): P
 }
 
 async function checkRestore(story: Story, dice: Dice): Promise<void> {
-  const { office: { bob }, model } = story;
+  const { venue: { bob }, model } = story;
   const { at, files } = model.snapshots[choose(dice, "time", [...model.snapshots.keys()])];
-  story.told.push(`restore work/ to ${at}`);
+  say(story, `restore work/ to ${at}`);
   await restore(bob, { folder: "work/", at, trashNewer: true, confirm: true });
   const expected = files.filter(({ name }) => topOf(name) === "work/");
   assert.deepEqual(linesOf(await list(bob, "prefix=work/")), linesOf(expected));
@@ -190,8 +180,11 @@ function linesOf(files: readonly { name: string; size: number }[]): string[] {
   return files.map(({ name, size }) => `${name} ${size}`).sort();
 }
 
-function grant({ order }: Office, user: string, permission: object): Promise<unknown> {
-  return order(`PATCH /api/users/${user}`, { grants: [permission] });
+async function grant({ admin }: Venue, user: string, permission: object): Promise<void> {
+  const { status, text } = await admin(`PATCH /api/users/${user}`, {
+    body: { grants: [permission] },
+  });
+  assert.ok(status < 300, text);
 }
 
 function choose<Item>(dice: Dice, question: string, items: readonly Item[]): Item {

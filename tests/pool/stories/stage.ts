@@ -2,19 +2,23 @@
 // that they have sent. Each story begins with a copy of the same data folders. That costs a
 // fraction of a new pool with new users, and lets every story use the same plain names.
 
-import { cpSync, rmSync } from "node:fs";
+import { cpSync, existsSync, rmSync, statfsSync } from "node:fs";
 import { join } from "node:path";
 import { until } from "../../e2e/until.ts";
 import { testToken } from "../../http/token_fetch.ts";
 import { LocalPool } from "../local_pool.ts";
-import { delayPort } from "../socket_delay.ts";
+import { delaySockets } from "../socket_delay.ts";
 import { MovedClock } from "./moved_clock.ts";
 
 /** So small that 1 MiB of replaced files is a mass change. */
 export const capacityBytes = 100 * 2 ** 20;
 const capacity = `${capacityBytes / 2 ** 20}MiB`;
+/** How far each node's clock is ahead of the clients'. The pool allows 30 seconds. */
+const skewsMs = [0, 25_000, 5_000];
 
 export class Stage {
+  /** The latency of all that the first node receives from the others, from the next reset on. */
+  delayMs = 0;
   readonly pool: LocalPool;
   readonly clock = new MovedClock();
   /** Where the command line finds its files. */
@@ -25,9 +29,15 @@ export class Stage {
   #values = new Map([["TOKEN", testToken]]);
   /** The time after each step. A story overwrites those of the story before it. */
   readonly #times = new Map<number, number>();
+  /** The largest difference between two clocks. Nodes get their own clocks at the first reset. */
+  #skewMs = 0;
   #delay: Disposable | undefined;
   readonly #home = Deno.env.get("SKYRING_HOME");
-  #saved: { readonly script: string[]; readonly values: Map<string, string> } | undefined;
+  #saved: {
+    readonly script: string[];
+    readonly values: Map<string, string>;
+    readonly aheadMs: number;
+  } | undefined;
 
   private constructor(pool: LocalPool) {
     this.pool = pool;
@@ -39,19 +49,29 @@ export class Stage {
     this.script.push(`# skyring cluster ${flags} --token "$TOKEN"`);
     // Stories have few files, and a job must still need several pages.
     for (const node of pool.nodes) node.overrides = { bulkPageSize: 2 };
-    for (const [index, { url }] of pool.nodes.entries()) {
-      this.#values.set(`NODE${index + 1}`, url);
+    for (const [index, node] of pool.nodes.entries()) {
+      const skewMs = skewsMs[index] ?? 0;
+      node.aroundStart = (start) => this.clock.withSkew(skewMs, start);
+      if (skewMs > 0) this.script.push(`# The clock of node ${index + 1} is ${skewMs} ms ahead.`);
+      this.#values.set(`NODE${index + 1}`, node.url);
       this.script.push(`NODE${index + 1}=http://127.0.0.1:${7_000 + 2 * index}`);
     }
   }
 
   static async open(nodes: number): Promise<Stage> {
-    return new Stage(await LocalPool.start({ nodes, flags: [`--capacity=${capacity}`] }));
+    return new Stage(
+      await LocalPool.start({ nodes, dir: findRamDisk(), flags: [`--capacity=${capacity}`] }),
+    );
   }
 
-  /** Adds latency to the connections that other nodes open to the first one. */
-  delayFirstNode(ms: number): void {
-    this.#delay = delayPort(this.pool.node(0).p2pPort, { ms });
+  #delayFirstNode(): void {
+    const ports = this.pool.nodes.map(({ p2pPort }) => p2pPort);
+    this.#delay?.[Symbol.dispose]();
+    this.#delay = this.delayMs === 0
+      ? undefined
+      : delaySockets(this.delayMs, (socket) =>
+        this.clock.skewOf(socket) === skewsMs[0] &&
+        ports.some((port) => port === socket.localPort || port === socket.remotePort));
   }
 
   value(variable: string): string {
@@ -64,12 +84,22 @@ export class Stage {
     this.script.push(`${variable}=$(${source})`);
   }
 
-  /** Notes a time after all changes of a step, and before all later ones. */
-  async markTime(step: number): Promise<void> {
+  /** Waits out the clock skew. @returns a time after all earlier changes, and before later ones */
+  async pause(): Promise<number> {
+    if (this.#skewMs > 0) {
+      this.script.push(`sleep ${this.#skewMs / 1_000 + 1}`);
+      this.clock.aheadMs += this.#skewMs + 1_000;
+      await this.settled();
+    }
     const at = Date.now();
-    this.#times.set(step, at);
-    this.script.push(`T${step}=$(date +%s%3N)`);
     await until("the clock to move", () => Date.now() > at, { everyMs: 1 });
+    return at;
+  }
+
+  /** Notes a time before all later changes. If `isExact`, it is also after all earlier ones. */
+  async markTime(step: number, { isExact }: { readonly isExact: boolean }): Promise<void> {
+    this.#times.set(step, isExact ? await this.pause() : Date.now() - 1);
+    this.script.push(`T${step}=$(date +%s%3N)`);
   }
 
   /** The time after a step, in milliseconds since the epoch. */
@@ -110,7 +140,7 @@ export class Stage {
     for (const { folder } of this.pool.nodes) {
       cpSync(folder, `${folder}.saved`, { recursive: true });
     }
-    this.#saved = { script: this.script, values: this.#values };
+    this.#saved = { script: this.script, values: this.#values, aheadMs: this.clock.aheadMs };
   }
 
   async reset(): Promise<void> {
@@ -123,7 +153,9 @@ export class Stage {
     Deno.mkdirSync(this.folder);
     this.script = [...this.#saved?.script ?? []];
     this.#values = new Map(this.#saved?.values);
-    this.clock.aheadMs = 0;
+    this.clock.aheadMs = this.#saved?.aheadMs ?? 0;
+    this.#skewMs = Math.max(...skewsMs.slice(0, this.pool.nodes.length));
+    this.#delayFirstNode();
     await Promise.all(this.pool.nodes.map((node) => node.start()));
     await this.settled();
   }
@@ -155,4 +187,10 @@ export class Stage {
     if (this.#home === undefined) Deno.env.delete("SKYRING_HOME");
     else Deno.env.set("SKYRING_HOME", this.#home);
   }
+}
+
+/** Stories cut no power, so waiting for a real disk's flushes would test nothing. */
+function findRamDisk(): string | undefined {
+  const { bavail = 0, bsize = 0 } = existsSync("/dev/shm") ? statfsSync("/dev/shm") : {};
+  return bavail * bsize > 4e9 ? "/dev/shm" : undefined;
 }

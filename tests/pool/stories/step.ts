@@ -197,34 +197,38 @@ export function allOf(...needs: readonly (Outcome | boolean)[]): Outcome {
 }
 
 /**
- * What quotas say to a change: it must fit, unless it adds no bytes. Parts free nothing before
- * their end. Neither does one of the two names of a rename that was never finished, nor an earlier
- * version without an id, which a write replaces while versioning is suspended.
+ * Whether a change fits the quotas. One that adds no bytes always does, unless it `mustFit`. Parts
+ * free nothing before their end, and neither does one of the two names of an unfinished rename.
+ * Source: docs/versions.md
  */
 export function byQuota(
   model: Model,
   apply: (model: Model) => void,
-  { isInParts = false } = {},
+  { isInParts = false, mustFit = false } = {},
 ): Outcome {
   if (model.buckets.values().every(({ quota }) => quota === undefined)) return "done";
   const next = copyOf(model);
   apply(next);
+  // A kept version counts until the write that replaces it has succeeded.
+  for (const [name, { kept }] of model.files) {
+    const remaining = next.files.get(name)?.kept ?? [];
+    remaining.push(...kept.filter(({ step }) => !remaining.some((one) => one.step === step)));
+  }
   return allOf(...[...next.buckets].map(([top, { quota = Infinity }]) => {
     const [before, after] = [usage(model, top), usage(next, top)];
     const ids = [...filesBelow(model, top).values()].map(({ id }) => id);
-    const keptBytesReplaced = [...model.files].filter(([name]) => name.startsWith(top))
-      .flatMap(([name, { kept }]) =>
-        kept.filter(({ step }) => !next.files.get(name)?.kept.some((one) => one.step === step))
-      ).reduce((sum, { content }) => sum + content.size, 0);
-    const mayFreeLess = new Set(ids).size < ids.length || keptBytesReplaced > 0 ||
-      isInParts && before.most > quota;
+    const mayFreeLess = new Set(ids).size < ids.length ||
+      (isInParts || mustFit) && before.most > quota;
     const addsNothing = after.most <= before.most && after.least <= before.least;
     const isTouched = [...filesBelow(next, top).keys()].some((name) =>
       next.files.get(name)?.present?.step === model.step
     ) || after.most > before.most;
     // Held versions count as well.
     const mayBeFull = quota < Infinity && isTouched && mayBeHeld(model, top);
-    if (after.most + keptBytesReplaced <= quota || addsNothing && !mayFreeLess) {
+    if (mustFit && isTouched && after.least > quota) {
+      return "refused";
+    }
+    if (after.most <= quota || addsNothing && !mayFreeLess) {
       return !mayBeFull || "either";
     }
     return after.least > Math.max(quota, before.most) ? "refused" : "either";

@@ -13,11 +13,12 @@ import type { Reads, Scene } from "./checks.ts";
 import { Dice } from "./dice.ts";
 import { checkExpectations, noteNames, type SeenNames } from "./expectations.ts";
 import { copyOf, emptyModel, isLive, type Model, token, topOf } from "./model.ts";
+import { hasExactTime } from "./model_past.ts";
 import { prologue } from "./office.ts";
 import { advance, type Command, commandsOf, situationsOf, stepsOnFiles } from "./plot.ts";
 import { Stage } from "./stage.ts";
 import { type Act, invariants, Violation } from "./step.ts";
-import { type Survey, surveyFiles } from "./survey.ts";
+import { type Survey, surveyContents, surveyFiles } from "./survey.ts";
 import { Visitor, wordsOf } from "./visitor.ts";
 import { checkFeeds, type Mirrors } from "./feeds.ts";
 
@@ -55,9 +56,8 @@ export class Storyteller {
     this.#model = emptyModel(stage.pool.nodes.length);
   }
 
-  static async open(nodes: number, { delayMs = 0 } = {}): Promise<Storyteller> {
+  static async open(nodes: number): Promise<Storyteller> {
     const teller = new Storyteller(await Stage.open(nodes));
-    if (delayMs > 0) teller.#stage.delayFirstNode(delayMs);
     const [stage, model] = [teller.#stage, teller.#model];
     try {
       await stage.settled();
@@ -78,7 +78,11 @@ export class Storyteller {
    * Tells the story of a seed. Shrinking ends after `shrinkMs`.
    * @returns undefined if all holds, or else the shortest story that fails, with its commands
    */
-  async tell(seed: number, { shrinkMs }: { shrinkMs: number }): Promise<string | undefined> {
+  async tell(
+    seed: number,
+    { shrinkMs, delayMs = 0 }: { shrinkMs: number; delayMs?: number },
+  ): Promise<string | undefined> {
+    this.#stage.delayMs = delayMs;
     let failure = await this.#run(seed, (model) => commandsOf(model, seed));
     if (failure === undefined) return undefined;
     const endsAt = performance.now() + shrinkMs;
@@ -91,7 +95,7 @@ export class Storyteller {
         else start += size;
       }
     }
-    return report(failure, { seed, nodes: this.#model.nodes });
+    return report(failure, { seed, nodes: this.#model.nodes, delayMs });
   }
 
   async #run(
@@ -135,6 +139,7 @@ export class Storyteller {
     told.push(`${act.who.title} ${act.says} (${act.way}${variant})`);
     this.#stage.script.push("", `# ${told.length}. ${told.at(-1)}`);
     this.steps++;
+    const stored = act.restores && await surveyContents(adminOf(turn), model);
     const { ok, isMissed, answer, heard } = await perform(act, turn);
     if (!ok) told.push(`${told.pop()}: refused`);
     const isOnFiles = stepsOnFiles.includes(step);
@@ -155,7 +160,7 @@ export class Storyteller {
     if (ok && step.name === "write") await checkChurn(scene, topOf(act.names[0] ?? ""));
     const done = ok ? act : undefined;
     noteNames(telling.seen, { ...scene, renames: done?.renames });
-    await checkExpectations({ ...scene, dice, before, done, heard, seen: telling.seen });
+    await checkExpectations({ ...scene, dice, before, stored, done, heard, seen: telling.seen });
     if (ok) this.reached.add(step.name);
     if (!isMissed) situationsOf(act, { ok }).forEach((name) => this.reached.add(name));
   }
@@ -179,7 +184,7 @@ async function perform(act: Act, turn: Turn) {
       return !(await look(turn)).files.some(({ name }) => expired.includes(name));
     }, { withinMs: 60_000 });
   }
-  await stage.markTime(model.step - 1);
+  await stage.markTime(model.step - 1, { isExact: hasExactTime(model, model.step - 1) });
   const answer = visitor.last ? wordsOf(visitor.last) : "no answer";
   return { ok, isMissed, answer, heard: visitor.heard.join("\n") };
 }
@@ -224,11 +229,11 @@ function kindOf(error: unknown): string {
 
 function report(
   { error, told, script }: Failure,
-  { seed, nodes }: { readonly seed: number; readonly nodes: number },
+  { seed, nodes, delayMs }: Readonly<Record<"seed" | "nodes" | "delayMs", number>>,
 ): string {
   const isViolation = error instanceof Violation;
   const broken = isViolation ? invariants[error.invariant] : "a step";
-  const flags = `--seed=${seed} --nodes=${nodes} --stories=1`;
+  const flags = `--seed=${seed} --nodes=${nodes} --delay=${delayMs} --stories=1`;
   return [
     `Story ${seed} with ${nodes} node(s) breaks: ${broken}`,
     ...told.map((line, index) => `  ${index + 1}. ${line}`),

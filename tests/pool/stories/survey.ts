@@ -1,5 +1,7 @@
 // What the admin sees of the real pool: its files, their versions, and all rights and settings.
 
+import type { Model } from "./model.ts";
+import { contentsOf } from "./model_files.ts";
 import { filePath } from "./step.ts";
 import type { Visitor } from "./visitor.ts";
 
@@ -69,6 +71,18 @@ export async function earlierOf(
   name: string,
 ): Promise<(Row & { readonly size: number })[]> {
   return (await admin.get(filePath(name, { view: "versions" })))?.items ?? [];
+}
+
+/** The contents under each name, including versions that the model no longer requires. */
+export async function surveyContents(admin: Visitor, model: Model): Promise<Map<string, string[]>> {
+  const stored = new Map<string, string[]>();
+  for (const [name, entry] of model.files) {
+    const ids = contentsOf(model, entry).map(({ id }) => id);
+    const mayHaveMore = entry.placed.keys().some((id) => !ids.includes(id));
+    if (mayHaveMore) ids.push(...await contentsIn(admin, await earlierOf(admin, name)));
+    stored.set(name, ids);
+  }
+  return stored;
 }
 
 /** All rights and settings, one a line, as `settingsOf()` has them for the model. */

@@ -1,7 +1,6 @@
 // Steps that restore a folder: to any earlier point of the story, or after a program damaged it.
 // Source: docs/undo.md
 
-import { until } from "../../e2e/until.ts";
 import { renameFolder } from "./folder_steps.ts";
 import {
   type Content,
@@ -55,7 +54,7 @@ const undo: Step = {
       names: [folder],
       outcome: allOf(isAllowed(actor.who)),
       async perform(visitor) {
-        const at = await momentBetween();
+        const at = await visitor.stage.pause();
         const { stage, url, lines } = visitor;
         const other = new Visitor(stage, { who: program.who, url, lines });
         if (isAllowed(actor.who)) await harm(other, { ...damage, way: program.way });
@@ -107,7 +106,7 @@ const undoOneAuthor: Step = {
       },
       async perform(visitor) {
         const { stage, url, lines } = visitor;
-        const at = await momentBetween();
+        const at = await stage.pause();
         const writes = [[attacker, damaged, junk], [attacker, edited, junk], [
           colleague,
           edited,
@@ -301,13 +300,6 @@ function hasRewrite(model: Model, { folder, point }: { folder: string; point: Po
     return name.startsWith(folder) && now?.content.id === content.id && now.step !== step &&
       (isVersioned || now.content.isLabelled !== content.isLabelled);
   });
-}
-
-/** A time after all earlier changes, and before all later ones. */
-async function momentBetween(): Promise<number> {
-  const at = Date.now() + 1;
-  await until("the clock to move", () => Date.now() > at, { everyMs: 1 });
-  return at;
 }
 
 async function harm(
