@@ -49,3 +49,15 @@ Deno.test("a move that would put a subfolder onto the source changes nothing", (
     assert.match((await rename(bob, { ...pair, replace: true })).text, /bob\/p\/p\/p\/ first/);
     assert.deepEqual(await names(bob, "files?prefix=bob/"), ["bob/p/p/a", "bob/p/p/p/a"]);
   }));
+
+Deno.test("over WebDAV, a folder replaces a parent that has no other files", () =>
+  withOffice(async ({ bob }) => {
+    const moveUp = async (overwrite: string) =>
+      (await bob("MOVE /dav/bob/p/p/", { headers: { destination: "/dav/bob/p/", overwrite } }))
+        .status;
+    await put(bob, { "bob/p/p/a": "a", "bob/p/other": "o" });
+    assert.equal(await moveUp("T"), 403);
+    await bob("DELETE /dav/bob/p/other");
+    assert.deepEqual([await moveUp("F"), await moveUp("T")], [412, 204]);
+    assert.deepEqual(await names(bob, "files?prefix=bob/"), ["bob/p/a"]);
+  }));

@@ -8,6 +8,7 @@ import { dateOf } from "../../../shared/files/file_attributes.ts";
 import { keepFolder } from "../../engine/files/folder_marks.ts";
 import { transferFile } from "../../engine/bulk/file_transfer.ts";
 import { isMoveUnfinished } from "../../engine/bulk/move_marks.ts";
+import { hasOtherNames } from "../../engine/folders/upward_moves.ts";
 import { writeCondition } from "../http/conditions.ts";
 import { targetReader } from "../http/target.ts";
 import { DavError, type Outcome } from "./dav_answers.ts";
@@ -48,16 +49,19 @@ async function transfer(
     findResource(path, checks),
   ]);
   const name = before?.name ?? allowed(checkName(path.name));
-  if (isWithin(source.name, name) || isWithin(name, source.name)) {
-    const text = `Cannot ${kind} ${source.name} to ${name}: one path contains the other`;
-    throw new SkyringError("forbidden", text);
-  }
   const isFolder = source.kind === "folder";
   const pair = isFolder
     ? { from: `${source.name}/`, to: `${name}/` }
     : { from: source.name, to: name };
   const hasBegun = kind === "move" && isFolder && before !== undefined &&
     await isMoveUnfinished(ports.pool, pair);
+  // A MOVE deletes its destination first, so a folder can replace only an otherwise empty parent.
+  const isUpward = kind === "move" && isFolder && source.name.startsWith(`${name}/`) &&
+    (hasBegun || !await hasOtherNames(ports.pool, pair));
+  if (!isUpward && (isWithin(source.name, name) || isWithin(name, source.name))) {
+    const text = `Cannot ${kind} ${source.name} to ${name}: one path contains the other`;
+    throw new SkyringError("forbidden", text);
+  }
   const replaces = headers.get("overwrite")?.toUpperCase() !== "F";
   if (before !== undefined && !hasBegun && !replaces) {
     throw new SkyringError("exists", `Cannot ${kind} to ${name}: the name is taken`);
@@ -69,7 +73,9 @@ async function transfer(
   ], checks);
   const status = before === undefined ? 201 : 204;
   // A file that replaces a file becomes its next version.
-  const doomed = !hasBegun && (isFolder || before?.kind === "folder") ? before : undefined;
+  const doomed = !hasBegun && !isUpward && (isFolder || before?.kind === "folder")
+    ? before
+    : undefined;
   const locked = [
     ...kind === "move" && isFolder ? await lockedBelow(source.name, keyring, ports) : [],
     ...doomed?.kind === "folder" ? await lockedBelow(doomed.name, keyring, ports) : [],
@@ -88,7 +94,8 @@ async function transfer(
     if (failures.length === 0) await copyFolderAlone(source, name, ports);
     return { status, failures };
   }
-  const keep = async () => void (kind === "move" && await keepParent(source.name, ports));
+  const keep = async () =>
+    void (kind === "move" && !isUpward && await keepParent(source.name, ports));
   if (!isFolder && !doomed) {
     await keep();
     const change = { ...lastingCaller(request), unlocks, condition };
