@@ -4,6 +4,7 @@
 // Invariants: memory is limited, and files never push news of nodes out. A silence that ends within
 // five seconds is no incident. Pure: the caller gives the time.
 
+import type { Arrival } from "../files/file_moves.ts";
 import { isOwnName } from "../names/own_names.ts";
 import { replicasDefault } from "../base/limits.ts";
 import type { Liveness } from "./status.ts";
@@ -28,6 +29,8 @@ export type Incident =
     /** The name of the last one. */
     readonly name: string;
     readonly deleted: boolean;
+    /** Set if the files only got new names. */
+    readonly arrival?: Arrival;
     /** The user who did it. */
     readonly by?: string;
     readonly count: number;
@@ -112,10 +115,11 @@ export class PoolHistory {
     return this.#nodes.get(id)?.silentSince ?? null;
   }
 
-  /** Notes a stored or deleted file. */
+  /** Notes a stored, renamed or deleted file. */
   file(
     name: string,
-    { deleted, now, by }: {
+    { deleted, now, by, arrival }: {
+      readonly arrival?: Arrival | undefined;
       readonly deleted: boolean;
       readonly now: number;
       readonly by?: string | undefined;
@@ -126,6 +130,7 @@ export class PoolHistory {
     const folder = name.slice(0, name.indexOf("/") + 1);
     const same = this.#files.find((one) =>
       one.folder === folder && one.deleted === deleted && one.by === by &&
+      one.arrival === arrival &&
       now - one.until < sameFilesMs
     );
     if (same === undefined) {
@@ -138,6 +143,7 @@ export class PoolHistory {
         from: now,
         until: now,
         ...(by && { by }),
+        ...(arrival && { arrival }),
       });
     } else {
       same.count++;

@@ -1,6 +1,8 @@
 // What people have stored or deleted lately. All that one person did in one folder within an hour
 // is one change, so that a thousand photos do not hide everything else.
 
+import type { Arrival } from "../files/file_moves.ts";
+
 /** One file that was stored or deleted. `at` in ms since the epoch. */
 export interface FileChange {
   readonly name: string;
@@ -12,6 +14,8 @@ export interface FileChange {
 export interface RecentChange {
   readonly folder: string;
   readonly by: string | undefined;
+  /** Set if the files only got new names. */
+  readonly arrival?: Arrival;
   readonly files: number;
   /** The last few of them, the newest first. */
   readonly latest: readonly FileChange[];

@@ -17,6 +17,7 @@ import { disownDatabase } from "../../platform/disk/identity.ts";
 import { isConversion } from "../../../shared/policies/conversion.ts";
 import { isSecretName } from "../../../shared/names/own_names.ts";
 import { decodeEntry, lastAuthor } from "../../../shared/files/file_entry.ts";
+import { arrivalOf, wasMovedAway } from "../../../shared/files/file_moves.ts";
 import { isImpliedRecord } from "../../engine/files/folder_marks.ts";
 import { startProviding } from "../../engine/replication/provide.ts";
 import { type RestoredDisk, watchRestoredDisk } from "../../engine/consensus/restored_disk.ts";
@@ -418,7 +419,12 @@ function connect(parts: NodeParts): void {
       events.publish("file", change);
       // A node that joins copies old names, too.
       const [now] = value.stamp;
-      if (Date.now() - now < newsMs) parts.history.file(key.name, { ...change, now });
+      if (Date.now() - now >= newsMs) continue;
+      const entry = decodeEntry(value);
+      // A rename is reported once, under the new name. The trash that follows it is no deletion.
+      if (value.deleted && (wasMovedAway(entry) || before?.value.deleted !== false)) continue;
+      if (entry.current?.isRenamed && now === before?.value.stamp[0]) continue;
+      parts.history.file(key.name, { ...change, now, arrival: arrivalOf(key.name, entry) });
     }
   });
 }

@@ -19,6 +19,7 @@ import {
   type Tree,
   trees,
 } from "./index_tables.ts";
+import { parseAuthor } from "./record_facts.ts";
 
 /** Which changes "Recent" shows. `link uploads` selects those among the `uploads`. */
 export type RecentKind = "uploads" | "link uploads" | "deletions";
@@ -142,7 +143,7 @@ function readRecent(
     .filter(({ author }) => kind !== "link uploads" || author === visitorName)
     .map(({ parent, author, folder, files, at }) => ({
       folder,
-      by: author || undefined,
+      ...parseAuthor(author),
       files,
       at,
       latest: tables.all(latest, parent, author, at, Math.min(files, namedMax)),
@@ -186,5 +187,6 @@ function newestGroups(tables: IndexTables, roots: readonly Branch[]): RecentGrou
 }
 
 function folderRowOf({ name, files, size, changed, author }: ListedFolder): FolderRow {
-  return { prefix: name, files, bytes: size, changedAt: changed, ...author && { by: author } };
+  const { by } = parseAuthor(author);
+  return { prefix: name, files, bytes: size, changedAt: changed, ...by && { by } };
 }

@@ -4,6 +4,7 @@
 import { linksMaxOf } from "../../../shared/blocks/file_layout.ts";
 import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts";
 import { fileIdOf } from "../../../shared/files/file_ids.ts";
+import { type Arrival, arrivalOf, wasMovedAway } from "../../../shared/files/file_moves.ts";
 import { contentAuthorOf } from "../../../shared/files/file_record.ts";
 import { deletedVersionOf } from "../../../shared/files/file_versions.ts";
 import { retainedFrom } from "../../../shared/files/linked_versions.ts";
@@ -27,8 +28,9 @@ export interface TreeItem {
   readonly kind: number;
   readonly size: number;
   readonly changed: number;
-  /** Null for folder markers, which "Recent" omits. */
+  /** Null for folder markers and the traces of moves, which "Recent" omits. */
   readonly stored: number | null;
+  /** "Recent" groups files by this value, so it also distinguishes renames. See parseAuthor(). */
   readonly author: string;
   /** The number of earlier versions that have not expired. */
   readonly versions: number;
@@ -81,6 +83,12 @@ export function factsOf(record: IndexedRecord, cutoff: number): RecordFacts {
   };
 }
 
+/** Splits the author of a live file into the user, and how the file got its name. */
+export function parseAuthor(author: string): { by: string | undefined; arrival?: Arrival } {
+  const [user, arrival] = author.split("\n");
+  return { by: user || undefined, ...arrival && { arrival: arrival as Arrival } };
+}
+
 function treeItemOf(
   { name, stamp, deleted }: IndexedRecord,
   { entry, cutoff }: { readonly entry: FileEntry; readonly cutoff: number },
@@ -89,7 +97,9 @@ function treeItemOf(
   const kept = entry.expiring.filter((version) => retainedFrom(version) > cutoff);
   if (entry.current !== undefined) {
     const { size, mtime: changed = stamp, writtenAt = stamp, storedAt, by } = entry.current;
-    const author = (storedAt === undefined ? by : contentAuthorOf(entry.current)) ?? "";
+    const arrival = storedAt === undefined && arrivalOf(name, entry);
+    const user = (storedAt === undefined ? by : contentAuthorOf(entry.current)) ?? "";
+    const author = arrival ? `${user}\n${arrival}` : user;
     const kind = isMarker ? kinds.marker : isFinderFile({ name }) ? kinds.finder : kinds.file;
     const stored = isMarker ? null : storedAt ?? writtenAt;
     return { tree: trees.live, kind, size, changed, stored, author, versions: kept.length };
@@ -100,7 +110,7 @@ function treeItemOf(
     kind: isMarker ? kinds.marker : kinds.file,
     size: found.file.size,
     changed: found.deletedAt,
-    stored: isMarker ? null : found.deletedAt,
+    stored: isMarker || wasMovedAway(entry) ? null : found.deletedAt,
     author: found.file.deletedBy ?? "",
     versions: kept.length - 1,
   };

@@ -66,8 +66,11 @@ export function RecentPart({ view }: { readonly view: RecentView }) {
 }
 
 function Line({ change, view }: { readonly change: Change; readonly view: RecentView }) {
-  const { folder, files, latest, isDeletion } = change;
-  const [who, deed] = wordsOf(change, view);
+  const { folder, files, latest, isDeletion, arrival } = change;
+  const [who, verb] = wordsOf(change, view);
+  const deed = arrival === "renamed"
+    ? `renamed ${files === 1 ? "a file" : "files"} to`
+    : arrival ?? verb;
   const list = filesHref({ prefix: folder, order: "changed" });
   const trash = `/ui/trash?${new URLSearchParams({ prefix: folder })}`;
   const place = placeName(folder, view);
@@ -89,7 +92,7 @@ function Line({ change, view }: { readonly change: Change; readonly view: Recent
       )}
       {folder !== "" && (
         <span class="soft">
-          {" in "}
+          {arrival === "moved" ? " to " : " in "}
           <a href={list}>{place}</a>
         </span>
       )}

@@ -95,7 +95,8 @@ function awaySaid(
 
 function filesSaid(incident: Extract<Incident, { kind: "files" }>): Said {
   const { folder, name, deleted, count, until: at } = incident;
-  const deed = (deleted ? "deleted" : "stored") + (incident.by ? ` by ${incident.by}` : "");
+  const deed = (deleted ? "deleted" : incident.arrival ?? "stored") +
+    (incident.by ? ` by ${incident.by}` : "");
   const sign = deleted ? "leaving" : "seeding";
   if (count === 1) {
     return {
