@@ -23,6 +23,12 @@ const linkShape = v.object({
   follow: v.optional(
     v.pipe(v.boolean(), v.description("Whether the link serves the current version of one file")),
   ),
+  isFileDeleted: v.optional(
+    v.pipe(
+      v.boolean(),
+      v.description("Set if the link is inactive because the file that it follows is deleted"),
+    ),
+  ),
   hasPassword: v.boolean(),
   crowd: v.optional(
     v.pipe(v.boolean(), v.description("Whether visitors pass the link's files to each other")),

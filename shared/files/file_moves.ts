@@ -1,12 +1,10 @@
 // Recognizes the two writes of a rename, so that activity lists show one rename instead of a save
 // and a deletion.
 
+import type { Arrival } from "../names/recent_changes.ts";
 import type { FileEntry } from "./file_entry.ts";
 import { staysInFolder } from "./renames.ts";
 import { isDeletion, noFile } from "./timeline.ts";
-
-/** "renamed" within its folder, or "moved" from another one. */
-export type Arrival = "renamed" | "moved";
 
 /** How the current file got its name; undefined if it was saved or copied there. */
 export function arrivalOf(

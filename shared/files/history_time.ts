@@ -9,7 +9,7 @@
 // Source: Lamport, "Time, Clocks, and the Ordering of Events in a Distributed System", 1978
 
 /** More than the clocks of nodes that accept writes can differ. */
-const clockSkewMsMax = 60_000;
+export const clockSkewMsMax = 60_000;
 
 /** Whether a time is too far ahead for clock skew, so a clock was wrong and has been corrected. */
 export function isFromWrongClock(time: number, now: number): boolean {

@@ -5,6 +5,8 @@
 //   Tuesday    draft/ becomes final/
 //   Wednesday  a new draft/a is deleted    it belongs to the new draft/
 
+import { assert } from "../base/assert.ts";
+
 /** The rename of a folder. Both names end with a slash. */
 export interface FolderMove {
   readonly from: string;
@@ -13,6 +15,8 @@ export interface FolderMove {
   readonly movedAt: number;
   /** Who renamed it. Unknown for the admin token, and for releases before 0.7.0. */
   readonly by?: string | undefined;
+  /** Short hashes of the users who had access under the old name; undefined if not recorded. */
+  readonly readers?: string | undefined;
 }
 
 /** A prefix under an earlier name, and what it is called now. */
@@ -166,11 +170,12 @@ export class Lineage {
 
 /** The name that a rename gives to a name in its folder. */
 export function movedName(name: string, { from, to }: FolderMove): string {
+  assert(name.startsWith(from), "a rename applies only to the names in its folder");
   return to + name.slice(from.length);
 }
 
 /** The folders that contain a name, the outermost first. A folder contains itself. */
-function foldersOf(name: string): string[] {
+export function foldersOf(name: string): string[] {
   const folders: string[] = [];
   for (let end = name.indexOf("/"); end !== -1; end = name.indexOf("/", end + 1)) {
     folders.push(name.slice(0, end + 1));

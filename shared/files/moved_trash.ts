@@ -4,6 +4,7 @@
 //   traces          stay. They are what a move leaves in the trash during a hold, or for readers
 //                   who lose access. A later folder of that name must not show them.
 
+import { assert } from "../base/assert.ts";
 import { type FileEntry, pinDates } from "./file_entry.ts";
 import type { ExpiringVersion } from "./file_record.ts";
 import { mergeVersions } from "./file_versions.ts";
@@ -81,6 +82,10 @@ export function withMovedVersions(
     readonly now: number;
   },
 ): FileEntry {
+  assert(
+    versions.every(({ cid }) => source.expiring.some((one) => one.cid === cid)),
+    "a version reaches its new name before it leaves the old one",
+  );
   const moved = arrivingVersions(target, versions, { fate: "deleted", at: move.movedAt + 1 });
   const expiring = mergeVersions([...moved, ...target.expiring], now)
     .filter(({ cid }) => cid !== target.current?.cid);

@@ -4,7 +4,7 @@
 // Invariants: memory is limited, and files never push news of nodes out. A silence that ends within
 // five seconds is no incident. Pure: the caller gives the time.
 
-import type { Arrival } from "../files/file_moves.ts";
+import type { Arrival } from "../names/recent_changes.ts";
 import { isOwnName } from "../names/own_names.ts";
 import { replicasDefault } from "../base/limits.ts";
 import type { Liveness } from "./status.ts";

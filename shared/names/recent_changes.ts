@@ -1,7 +1,8 @@
 // What people have stored or deleted lately. All that one person did in one folder within an hour
 // is one change, so that a thousand photos do not hide everything else.
 
-import type { Arrival } from "../files/file_moves.ts";
+/** How a file got a new name: "renamed" within its folder, or "moved" from another one. */
+export type Arrival = "renamed" | "moved";
 
 /** One file that was stored or deleted. `at` in ms since the epoch. */
 export interface FileChange {

@@ -19,7 +19,7 @@ import {
 import { RowCounter } from "./row_counter.ts";
 
 /** Large enough to fill a page of any listing, which would otherwise seem to grow. */
-const small: Age = { files: 1_200, deleted: 600, links: 120, renames: 20, users: 10 };
+const small: Age = { files: 1_200, deleted: 600, links: 120, renames: 120, users: 10 };
 const isGrowth = (rows: number, before: number) => rows > 1.5 * before + 60;
 
 type Allowance = readonly [request: RegExp, query: RegExp, reason: string, rowsMax?: number];
@@ -46,12 +46,6 @@ const allowed: readonly Allowance[] = [
     /files for a long folder/,
     /FROM names .*OFFSET/,
     "the sample that detects an album has a bounded offset",
-  ],
-  [/^GET \/ui\/(part\/)?recent /, /getAny/, "it checks that each listed rename still exists", 150],
-  [
-    /^GET \/ui\/((part\/)?recent|sharing for a large) /,
-    /RecordIndex.* of . from,to /,
-    "it visits the folder's renames in memory, which are not indexed by time",
   ],
   [/ for a search /, /json_group_array/, "the small pool does not fill the search's first batch"],
   [/^GET \/api\/folders for a large/, /RecordIndex.below/, "it returns every link in the folder"],

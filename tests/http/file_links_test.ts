@@ -202,3 +202,30 @@ Deno.test("a link to an unmoved file works without the index, and is found by it
     ports.catalog.index.readComplete = () => Promise.reject(new Error("the index is rebuilding"));
     assert.equal(await visit(office, link), "first");
   }));
+
+Deno.test("a following link shows the current name and folder of its file, and its deletion", () =>
+  withOffice(async (office) => {
+    const { bob, stranger } = office;
+    await put(bob, { "bob/a/draft.txt": "d", "bob/a/other": "o" });
+    const { id, url } = await office.link(bob, { names: ["bob/a/draft.txt"], follow: true });
+    const isOnSharePage = async (folder: string) =>
+      (await bob(`GET /ui/sharing?name=${folder}`)).text.includes(id);
+    await move(bob, "bob/a/draft.txt", "bob/b/final.txt");
+    await move(bob, "bob/b/", "bob/c/");
+    assert.deepEqual(await Promise.all(["bob/a/", "bob/b/", "bob/c/"].map(isOnSharePage)), [
+      false,
+      false,
+      true,
+    ]);
+    const { headers } = await stranger(`GET ${url}?download=1`);
+    assert.match(headers.get("content-disposition") ?? "", /final\.txt/);
+    await bob("DELETE /api/files/bob/c/final.txt");
+    const { json } = await bob("POST /api/links/find", { body: { names: ["bob/c/"] } });
+    assert.deepEqual(json.items.map((one) => [one.names, one.isFileDeleted]), [[
+      ["bob/c/final.txt"],
+      true,
+    ]]);
+    assert.match((await bob("GET /ui/links")).text, /inactive: the file was deleted/);
+    await bob("POST /api/trash?prefix=bob/");
+    assert.doesNotMatch((await bob("GET /ui/links")).text, /inactive/);
+  }));

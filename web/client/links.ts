@@ -26,6 +26,8 @@ export interface LinkInfo {
   readonly hasPassword: boolean;
   /** Whether it serves the current version of one file. Older nodes do not report it. */
   readonly follow?: boolean | undefined;
+  /** Set if the link is inactive because the file that it follows is deleted. */
+  readonly isFileDeleted?: boolean | undefined;
   /** Whether visitors pass its files to each other. Older nodes do not report it. */
   readonly crowd?: boolean | undefined;
   /** A user's name; null for the admin token. */

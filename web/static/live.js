@@ -78,7 +78,9 @@
     if (response.status < 500) answered();
     else failed();
     const tag = response.headers.get("etag");
-    if (response.ok && (tag === null || seenTags.get(target) !== tag)) {
+    // Loading the page of a renamed folder would abort the uploads, which follow it by themselves.
+    const mustWait = response.headers.has("hx-redirect") && all("#uploads[data-open]").length > 0;
+    if (response.ok && !mustWait && (tag === null || seenTags.get(target) !== tag)) {
       if (tag !== null) seenTags.set(target, tag);
       return;
     }

@@ -6,7 +6,9 @@
 (() => {
   /** The place of the present page, if it has one. */
   const area = () => document.querySelector("[data-drop]");
-  const folderHere = () => area()?.getAttribute("data-drop")?.replace(/\/$/, "") ?? "";
+  /** @typedef {import("../tab/upload_folder.ts").UploadFolder} Folder */
+  const UploadFolder = Reflect.get(globalThis, "SkyringUploadFolder");
+  const folderHere = () => new UploadFolder(area()?.getAttribute("data-drop") ?? "");
   const list = document.getElementById("uploads");
   if (list === null) return;
   /** @type {import("../tab/send.ts").SendFile} */
@@ -27,6 +29,8 @@
   /**
    * @typedef {object} Upload
    * @property {string} name
+   * @property {Folder} folder
+   * @property {string} path within the folder
    * @property {File} file
    * @property {number} sent
    * @property {"waiting" | "sending" | "stored" | "taken" | "failed" | "cancelled"} state
@@ -90,7 +94,7 @@
     input.click();
   });
 
-  /** Uploads begin while a folder is read. @param {DataTransfer} dropped @param {string} folder */
+  /** Uploads begin while a folder is read. @param {DataTransfer} dropped @param {Folder} folder */
   async function gather(dropped, folder) {
     // The browser empties the list after the event, so it is read before the first wait.
     const entries = [...dropped.items].flatMap((item) => item.webkitGetAsEntry?.() ?? []);
@@ -105,7 +109,7 @@
     start();
   }
 
-  /** @param {FileSystemEntry[]} entries @param {{ folder: string }} drop */
+  /** @param {FileSystemEntry[]} entries @param {{ folder: Folder }} drop */
   async function walk(entries, drop) {
     const files = await Promise.all(entries.filter(({ isFile }) => isFile).map(fileOf));
     if (!reading.has(drop)) return;
@@ -148,14 +152,15 @@
     sentBefore = uploads.reduce((sum, { sent }) => sum + sent, 0);
   }
 
-  /** @param {{ file: File, path: string }[]} chosen @param {string} folder */
+  /** @param {{ file: File, path: string }[]} chosen @param {Folder} folder */
   function add(chosen, folder) {
     resetRate();
     const isListed = uploads.length + chosen.length <= listedMax;
-    for (const { file, path } of chosen) {
-      const name = [folder, path || file.name].filter((part) => part !== "").join("/");
+    for (const { file, path: given } of chosen) {
+      const path = given || file.name;
+      const name = folder.name + path;
       /** @type {Upload} */
-      const upload = { name, file, sent: 0, state: "waiting", replace: false };
+      const upload = { name, folder, path, file, sent: 0, state: "waiting", replace: false };
       uploads.push(upload);
       if (!isListed) continue;
       say(upload, `${size(file.size)}, waiting`);
@@ -243,21 +248,21 @@
     // Several have one button for all.
     if (uploads.length === 1) lineOf(upload).acts.append(button("Cancel", () => cancel([upload])));
     const { file } = upload;
-    const name = upload.name.normalize("NFC");
     say(upload, `0 of ${size(file.size)}`);
-    sendFile({
-      file,
-      name,
-      isBatched,
-      wholePath: `/api/files/${name.split("/").map(encodeURIComponent).join("/")}`,
-      partsPath: "/api/parts",
-      query: { mtime: String(file.lastModified) },
-      headers: upload.replace ? {} : { "if-none-match": "*" },
-      key: `at ${file.lastModified}`,
-      signal: request.signal,
-      onSent: (bytes) => showSent(upload, bytes),
-      onWait: () => say(upload, `${sentWords(upload)}; no response, retrying`),
-    }).then((answer) => finish(upload, answer));
+    upload.folder.upload(upload.path, (name) =>
+      sendFile({
+        file,
+        name,
+        isBatched,
+        wholePath: `/api/files/${name.split("/").map(encodeURIComponent).join("/")}`,
+        partsPath: "/api/parts",
+        query: { mtime: String(file.lastModified) },
+        headers: upload.replace ? {} : { "if-none-match": "*" },
+        key: `at ${file.lastModified}`,
+        signal: request.signal,
+        onSent: (bytes) => showSent(upload, bytes),
+        onWait: () => say(upload, `${sentWords(upload)}; no response, retrying`),
+      })).then((answer) => finish(Object.assign(upload, { name: answer.name }), answer));
   }
 
   /** @param {Upload} upload */
@@ -303,7 +308,7 @@
       lineOf(upload).bar.hidden = true;
       say(upload, "a file with this name exists");
       choice(upload, "Replace it", () => upload.replace = true);
-      choice(upload, "Keep both", () => upload.name = numbered(upload.name));
+      choice(upload, "Keep both", () => upload.path = numbered(upload.path));
     } else {
       upload.state = "failed";
       lineOf(upload).bar.hidden = true;

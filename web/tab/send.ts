@@ -7,6 +7,7 @@ import { connect } from "../client/connection.ts";
 import { PartUploads } from "../client/part_uploads.ts";
 import { bodyOf } from "../client/sent_body.ts";
 import { UploadBatches } from "../client/upload_batches.ts";
+import { UploadFolder } from "./upload_folder.ts";
 
 /** One file, and where it goes. */
 interface Sending {
@@ -100,3 +101,4 @@ function answerOf(error: unknown): Answer {
 }
 
 Reflect.set(globalThis, "skyringSendFile", sendFile);
+Reflect.set(globalThis, "SkyringUploadFolder", UploadFolder);

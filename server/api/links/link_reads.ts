@@ -54,7 +54,7 @@ export async function answerRead(visit: LinkVisit): Promise<Response> {
 async function answerFile(visit: LinkVisit, file: OpenFile): Promise<Response> {
   const { request, link } = visit;
   const { pathname, searchParams } = new URL(request.url);
-  const name = lastPart(visit.name);
+  const name = lastPart(link.record?.fileId === undefined ? visit.name : file.info.name);
   if (searchParams.get("view") === "thumbnail") {
     return await thumbnailResponse(file, { request, thumbnails: visit.services.thumbnails });
   }

@@ -151,6 +151,7 @@ function answerOf(link: ListedLink, { config }: Services): Shaped<typeof linkAns
     bytesMax,
     hasPassword,
     follow: link.fileId !== undefined,
+    ...link.isFileDeleted && { isFileDeleted: true },
     crowd: link.crowd ?? false,
     createdBy: link.maker?.name ?? null,
     createdAt,

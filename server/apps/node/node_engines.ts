@@ -1,6 +1,7 @@
 // Makes the engines of a node over its disk and network, and the pool that the API uses.
 
-import { createLinkedFiles, linkedUntilIn } from "../../engine/links/linked_files.ts";
+import { createLinkedFiles, linkHooksOf } from "../../engine/links/linked_files.ts";
+import { watchMissedRenames } from "../../engine/folders/missed_renames.ts";
 import { dialAddressesOf } from "../../platform/net/http_address.ts";
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import type { BlockStore } from "../../../shared/blocks/block_store.ts";
@@ -125,7 +126,8 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     policies,
     holds: makeHolds(options, { ...named, ports, engines: () => ({ own, accounts }) }),
     buckets: createBucketRules({ catalog: named.catalog, own: () => own, useFeature, lockMsMax }),
-    linkedUntil: linkedUntilIn(() => own),
+    ...linkHooksOf(() => own),
+    fetchMissedRenames: watchMissedRenames({ ...named, ...network, streams: network.host.streams }),
     renames: new KnownRenames({ ...named, own: () => own, now: Date.now, keepVersionsMs }),
     nodeName: options.seat.name,
     sleptMs: network.sleptMs,

@@ -4,11 +4,12 @@
 import { linksMaxOf } from "../../../shared/blocks/file_layout.ts";
 import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts";
 import { fileIdOf } from "../../../shared/files/file_ids.ts";
-import { type Arrival, arrivalOf, wasMovedAway } from "../../../shared/files/file_moves.ts";
+import { arrivalOf, wasMovedAway } from "../../../shared/files/file_moves.ts";
 import { contentAuthorOf } from "../../../shared/files/file_record.ts";
 import { deletedVersionOf } from "../../../shared/files/file_versions.ts";
 import { retainedFrom } from "../../../shared/files/linked_versions.ts";
 import { isOwnName, isOwnRecord } from "../../../shared/names/own_names.ts";
+import type { Arrival } from "../../../shared/names/recent_changes.ts";
 import { isFinderFile } from "../../../shared/files/file_kind.ts";
 import { folderPart, kinds, type Tree, trees } from "./index_tables.ts";
 

@@ -35,6 +35,7 @@ import {
   type Version,
   type VersionPage,
 } from "../../../shared/files/kept_list.ts";
+import { assertHistory } from "../../../shared/files/history_invariants.ts";
 import { withLegacyFates } from "../../../shared/files/legacy_fates.ts";
 import { Lineage } from "../../../shared/files/lineage.ts";
 import { type LinkedUntil, withLinkedVersions } from "../../../shared/files/linked_versions.ts";
@@ -66,6 +67,10 @@ export interface HistoryPorts extends PullPorts, FileRecordsPorts {
   readonly holds: HoldRules;
   /** Absent in a pool that has no links. */
   readonly linkedUntil?: LinkedUntil;
+  /** Updates the links that follow a file, if it has a new name. */
+  readonly relocateLinks?: (fileId: string, name: string) => Promise<void>;
+  /** Absent in a pool without a network. */
+  readonly fetchMissedRenames?: (name: string) => Promise<void>;
   readonly renames: { lineage(): Promise<Lineage> };
   /** In ms since the epoch. */
   readonly now: () => number;
@@ -139,10 +144,19 @@ export class Histories {
   /** Changes the record of a name. Every change maintains its ID and history, and obeys a hold. */
   async change(
     name: string,
-    { edit, lock, cause, provenance, follows = [], overridesHold, ...options }: HistoryChange,
+    {
+      edit,
+      lock,
+      cause,
+      provenance = { kind: "restored" },
+      follows = [],
+      overridesHold,
+      ...options
+    }: HistoryChange,
   ): Promise<RecordWrite> {
     const opened: Opened = new Map();
     const open = openerOf(opened);
+    if (!isOwnName(name)) await this.#ports.fetchMissedRenames?.(name);
     // Ignore renames if one of their records is corrupt, rather than block every write.
     const lineage = isOwnName(name)
       ? undefined
@@ -155,7 +169,7 @@ export class Histories {
       const kept = takesVersions || overridesHold ? after : keepHeld(before, after, time);
       const identified = withFileId(before, kept, {
         name,
-        provenance: provenance ?? { kind: "restored" },
+        provenance,
         movedTo: why.other,
         newId,
         now: time.now,
@@ -172,10 +186,10 @@ export class Histories {
         stampMs,
         keepsTime: options.keepsTime === true,
       });
-      assert(dated.expiring.every(({ fate }) => fate), "every stored version has a fate");
-      assert(!dated.current || dated.current.fileId !== undefined, "every stored file has an ID");
       const own = visibleVersions(dated, { name, lineage, mayRead: () => false });
-      return withLinkedVersions(dated, { name, own, lookUp: this.#ports.linkedUntil });
+      const result = withLinkedVersions(dated, { name, own, lookUp: this.#ports.linkedUntil });
+      assertHistory(before, result, provenance);
+      return result;
     };
     for (let seen = noEntry;;) {
       try {

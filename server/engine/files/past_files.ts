@@ -30,6 +30,8 @@ export interface RenameRules {
   lineage(): Promise<Lineage>;
   /** Those whose trash is still under the old name, the oldest first. */
   pending(): Promise<readonly FolderMove[]>;
+  /** A folder, its former names, and those of the folders that were moved into it. */
+  originsOf(folder: string): Promise<string[]>;
   noteTrashMoved(move: FolderMove): Promise<void>;
 }
 

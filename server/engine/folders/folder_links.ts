@@ -8,7 +8,6 @@ import {
   linkKeys,
   type LinkRecord,
   makerOfLink,
-  versionKey,
 } from "../links/link_records.ts";
 import type { OwnRecord, RecordIndex } from "../own/record_index.ts";
 import { callerOfMaker, type Directory } from "../people/directory.ts";
@@ -48,30 +47,43 @@ export class FolderLinks {
   /** The links that were created for exactly this file or folder. */
   *to(name: string): Generator<Attachment> {
     yield* this.#working(this.#index.at(linkKeys.folder + name));
-    yield* this.#working(this.#index.at(linkKeys.pick + name));
+    yield* this.#located(this.#index.at(linkKeys.pick + name));
   }
 
-  /** The links that follow a file, under its current name. Their records keep the original one. */
-  following(
-    { name, id = "" }: { readonly name: string; readonly id?: string },
-  ): Iterable<Attachment> {
-    const place = { folder: name.slice(0, name.lastIndexOf("/") + 1), picks: [name] };
-    return this.#working(this.#index.at(linkKeys.version + versionKey(id))).map((link) => ({
-      ...link,
-      ...place,
-    }));
+  /** Like within(), but a link that follows a file counts where that file is now. */
+  *shownWithin(folder: string): Generator<Attachment> {
+    yield* this.toFoldersWithin(folder);
+    yield* this.#working(
+      this.#index.below(linkKeys.files + folder).filter(({ value }) => !value.location),
+    );
+    yield* this.#located(
+      this.#index.below(linkKeys.pick + folder).filter(({ value }) => value.location),
+    );
   }
 
   /** The links to anything in a folder. A link can appear more than once. */
   *into(folder: string): Generator<Attachment> {
-    yield* this.within(folder);
-    yield* this.#working(this.#index.below(linkKeys.pick + folder));
+    yield* this.shownWithin(folder);
+    yield* this.#located(this.#index.below(linkKeys.pick + folder));
   }
 
   /** The links at or above a folder whose records name only the first few of their files. */
   *truncated(folder: string): Generator<Attachment> {
     yield* this.#working(this.#index.above(linkKeys.truncated + folder));
     yield* this.#working(this.#index.at(linkKeys.truncated + folder));
+  }
+
+  *#located(records: Iterable<OwnRecord<LinkRecord>>): Generator<Attachment> {
+    for (const { value, ...record } of records) {
+      const { location = "" } = value;
+      const end = location.lastIndexOf("/") + 1;
+      const place = {
+        folder: location.slice(0, end),
+        name: location.slice(end),
+        names: [location],
+      };
+      yield* this.#working([{ ...record, value: location ? { ...value, ...place } : value }]);
+    }
   }
 
   *#working(records: Iterable<OwnRecord<LinkRecord>>): Generator<Attachment> {

@@ -19,7 +19,7 @@ import { linkLists, linkNamesMax } from "../links/link_records.ts";
 import { readLinkList } from "../links/open_link.ts";
 import { assertMay } from "../people/guarded_pool.ts";
 import { attachmentsOf, type FolderPorts } from "./attachments.ts";
-import { otherNamesOf, presentName } from "./rename_records.ts";
+import { allRenames, knowsOldName, otherNamesOf, presentName } from "./rename_records.ts";
 import type { FolderLinks } from "./folder_links.ts";
 
 /** A list of files must appear even if the nodes that store the lists of links are offline. */
@@ -38,7 +38,7 @@ export async function knownAttachments(
   const { caller } = ports;
   function* selectLinks(links: FolderLinks): Generator<Attachment> {
     let known = 0;
-    for (const link of links.within(folder)) {
+    for (const link of links.shownWithin(folder)) {
       if (isKnownTo(caller, link) && ++known > linksMax) return;
       yield link;
     }
@@ -64,7 +64,6 @@ export async function attachmentsOfRows(
     readonly files: readonly string[];
   },
 ): Promise<Attachment[]> {
-  const { items: listed } = await ports.pool.find(files, { fresh: false });
   const isShown = (link: Attachment): boolean =>
     link.folder.startsWith(folder) && isKnownTo(ports.caller, link);
   function* selectLinks(links: FolderLinks): Generator<Attachment> {
@@ -73,7 +72,6 @@ export async function attachmentsOfRows(
     for (const name of folders) yield* links.into(name).filter(isShown).take(1);
     const parents = files.map((name) => name.slice(0, name.lastIndexOf("/") + 1));
     for (const parent of new Set([folder, ...parents])) yield* links.truncated(parent);
-    for (const file of listed) yield* links.following(file);
   }
   const all = await attachmentsOf(ports, { folder, isSure: false, subtrees: folders, selectLinks });
   // That has the settings of one bucket only, and at the top each folder is a bucket.
@@ -167,15 +165,18 @@ async function findUnfinishedRename(
 }
 
 /**
- * Whether the folder that had a name at a time was moved since. The caller must be able to read one
- * of the two names. @throws {SkyringError} forbidden
+ * Whether the folder that had a name at a time was moved since. The caller must have, or have had,
+ * access under the old name. @throws {SkyringError} forbidden
  */
 export async function findMove(
   { own, caller }: FolderPorts,
   { folder, at }: { readonly folder: string; readonly at: number },
 ): Promise<{ readonly isMoved: boolean; readonly to: string | null }> {
   const to = await presentName(own, { folder, at });
-  if (to !== folder && may(caller, "read", to)) return { isMoved: true, to };
+  const [move] = (await allRenames(own)).pathOf(folder, at);
+  if (to !== folder && may(caller, "read", to) && knowsOldName(caller, folder, move)) {
+    return { isMoved: true, to };
+  }
   assertMay(caller, "read", folder);
   return { isMoved: to !== folder, to: null };
 }

@@ -1,14 +1,17 @@
-// Tells people where a renamed file or folder is now. They must be able to read the new name.
+// Tells people where a renamed file or folder is now. They must be able to read the new name, and
+// must have had access to the old one, so that nobody can confirm a guess at a private name.
 
+import { tombstoneAgeMs } from "../../../shared/base/limits.ts";
 import { hasFile, type NameState } from "../../../shared/files/timeline.ts";
 import { timelineOf } from "../../../shared/files/timeline_changes.ts";
-import { inTimeOrder, type Lineage } from "../../../shared/files/lineage.ts";
+import { foldersOf, inTimeOrder, type Lineage } from "../../../shared/files/lineage.ts";
 import { parentOf } from "../../../shared/folders/attachment.ts";
+import type { TrackedFolder } from "../../../shared/folders/tracked_folder.ts";
 import { changesMax, type RecentRename } from "../../../shared/names/recent_changes.ts";
 import { allowedBelow, type Caller, may } from "../../../shared/people/rights.ts";
 import { entryOf, isFolder, type NamePorts } from "../bulk/work.ts";
 import type { OwnRecords } from "../own/own_records.ts";
-import { allRenames } from "./rename_records.ts";
+import { allRenames, knowsOldName, newestRenames } from "./rename_records.ts";
 
 interface Ports extends NamePorts {
   readonly own: OwnRecords;
@@ -24,39 +27,61 @@ export async function findNewName(
   name: string,
 ): Promise<string | undefined> {
   const lineage = await allRenames(ports.own);
+  const times = lineage.departureTimes(name).slice(0, candidatesMax)
+    .filter((at) => knowsOldName(caller, name, lineage.pathOf(name, at)[0]));
+  if (times.length === 0 && !may(caller, "read", name)) return undefined;
   const found = isFolder(name)
-    ? await followFolder(ports, lineage, name)
+    ? await followFolder(ports, { lineage, folder: name, times })
     : followFile(ports, lineage, name);
   return found !== undefined && found !== name && may(caller, "read", found) ? found : undefined;
+}
+
+/**
+ * The current name of a folder that a page is uploading to. With the `since` of the previous
+ * result, it follows a rename even if an upload that was in flight has recreated the old name.
+ */
+export async function trackFolder(
+  ports: Ports,
+  caller: Caller,
+  { folder: old, since }: TrackedFolder,
+): Promise<TrackedFolder> {
+  const lineage = await allRenames(ports.own);
+  const [move] = lineage.pathOf(old, since ?? Infinity);
+  const folder = since === undefined
+    ? await findNewName(ports, caller, old) ?? old
+    : knowsOldName(caller, old, move)
+    ? lineage.currentName(old, since)
+    : old;
+  if (!may(caller, "read", folder)) return { folder: old, since };
+  return { folder, since: (lineage.departureTimes(folder)[0] ?? 0) + 1 };
 }
 
 /** The latest renames of folders that still exist and that the caller can read, newest first. */
 export async function recentRenames(ports: Ports, caller: Caller): Promise<RecentRename[]> {
   const lineage = await ports.renames.lineage();
   const mayRead = (name: string) => may(caller, "read", name);
-  const moves = allowedBelow(caller, { action: "read", prefix: "" }).flatMap((prefix) =>
-    lineage.touching(prefix)
-  ).filter(({ to }) => mayRead(to));
+  const folders = allowedBelow(caller, { action: "read", prefix: "" }).map((prefix) =>
+    foldersOf(prefix).at(-1) ?? ""
+  );
+  const moves = (await newestRenames(ports.own, { folders, limit: changesMax }))
+    .filter(({ to, movedAt }) => mayRead(to) && movedAt > ports.now() - tombstoneAgeMs);
   const renames: RecentRename[] = [];
   for (
-    const { from, to, movedAt: at, by } of inTimeOrder(new Set(moves)).slice(-changesMax).reverse()
+    const { from, to, movedAt: at, by } of inTimeOrder(moves).slice(-changesMax).reverse()
   ) {
     const current = lineage.currentName(to, at + 1);
     if (!mayRead(current) || !await ports.own.facts.existsLocally(current, { isSure: false })) {
       continue;
     }
-    const knowsOldName = mayRead(parentOf(from));
-    renames.push({ from: knowsOldName ? from : undefined, to, current, by, at });
+    renames.push({ from: mayRead(parentOf(from)) ? from : undefined, to, current, by, at });
   }
   return renames;
 }
 
 async function followFolder(
   { own: { facts } }: Ports,
-  lineage: Lineage,
-  folder: string,
+  { lineage, folder, times }: { lineage: Lineage; folder: string; times: readonly number[] },
 ): Promise<string | undefined> {
-  const times = lineage.departureTimes(folder).slice(0, candidatesMax);
   if (times.length === 0 || (await facts.usageOf(folder)).exists) return undefined;
   // Ignore renames before the last deletion here: visitors need the newer folder's trash.
   const deletedAt = await facts.lastDeletedAt(folder) ?? 0;

@@ -6,7 +6,13 @@ import { utf8Of } from "../../../shared/base/bytes.ts";
 import { sha256Text, toHex } from "../../../shared/base/hash.ts";
 import { tombstoneAgeMs } from "../../../shared/base/limits.ts";
 import { dayMs } from "../../../shared/buckets/lifecycle.ts";
-import { type FolderMove, inTimeOrder, Lineage, movedName } from "../../../shared/files/lineage.ts";
+import {
+  type FolderMove,
+  foldersOf,
+  inTimeOrder,
+  Lineage,
+  movedName,
+} from "../../../shared/files/lineage.ts";
 import { renamed } from "../../../shared/folders/attachment.ts";
 import { targetContents } from "../../../shared/folders/rename_plan.ts";
 import { renameFolder } from "../../../shared/names/own_names.ts";
@@ -30,6 +36,8 @@ const shape = v.object({
   begunAt: v.number(),
   /** Who renamed it. `begunAt` detects an outdated author that a 0.6.0 node has carried over. */
   author: v.optional(v.object({ name: v.string(), begunAt: v.number() })),
+  /** As in FolderMove. `begunAt` has the same purpose as in `author`. */
+  access: v.optional(v.object({ readers: v.string(), begunAt: v.number() })),
   /** The id of the job that runs it, or that ran it last. */
   job: v.optional(v.string()),
   /** Since when the new name counts, in ms since the epoch. Absent while files still get it. */
@@ -38,7 +46,14 @@ const shape = v.object({
   copied: v.optional(v.array(v.string())),
   /** Where earlier folders of this name went, the oldest first. */
   earlier: v.optional(
-    v.array(v.object({ to: v.string(), movedAt: v.number(), by: v.optional(v.string()) })),
+    v.array(
+      v.object({
+        to: v.string(),
+        movedAt: v.number(),
+        by: v.optional(v.string()),
+        readers: v.optional(v.string()),
+      }),
+    ),
   ),
   /** The time of the last rename that no longer fits into `earlier`. */
   forgottenUntil: v.optional(v.number()),
@@ -50,7 +65,7 @@ const shape = v.object({
 export type RenameRecord = v.InferOutput<typeof shape>;
 
 /** Search keys besides the two names of the last rename. No name starts with a slash. */
-const [targetKey, pendingKey] = ["/to/", "/pending"];
+const [targetKey, pendingKey, recentKey, arrivalKey] = ["/to/", "/pending", "/recent/", "/into/"];
 
 /** Where the records are, and their shape. */
 export const renameRecords = {
@@ -65,6 +80,7 @@ const keepMs = 366 * dayMs;
 const checkedForAge = 8;
 /** These limits keep a rename record within the maximum record size. */
 const [earlierBytesMax, authorsMax, copiedMax] = [20_000, 20, 3_000];
+const [readersMax, readerListsMax] = [200, 3];
 /** Where a forgotten rename leads. Otherwise the next folder of that name would get its past. */
 const nowhere = `${renameRecords.folder}forgotten/`;
 
@@ -106,6 +122,15 @@ export class KnownRenames implements RenameRules {
     return (await this.#read()).pending;
   }
 
+  originsOf(folder: string): Promise<string[]> {
+    return originsOf(this.#ports.own(), { folder, since: this.#horizon() });
+  }
+
+  /** No version or tombstone is old enough to be affected by a rename before this time. */
+  #horizon(): number {
+    return this.#ports.now() - Math.max(this.#ports.keepVersionsMs, tombstoneAgeMs);
+  }
+
   async noteTrashMoved({ from, movedAt }: FolderMove): Promise<void> {
     await this.#ports.own().changeIfThere(renameRecords, {
       id: idOf(from),
@@ -114,9 +139,9 @@ export class KnownRenames implements RenameRules {
   }
 
   async #read(): Promise<Known> {
-    const { catalog: { cleared }, own, now, keepVersionsMs } = this.#ports;
+    const { catalog: { cleared }, own } = this.#ports;
     if (this.#known?.cleared === cleared) return this.#known;
-    const [changes, since] = [this.#changes, now() - Math.max(keepVersionsMs, tombstoneAgeMs)];
+    const [changes, since] = [this.#changes, this.#horizon()];
     const records = await own().index(renameRecords);
     const pending = [...records.at(pendingKey)].flatMap(({ value }) =>
       movesIn(value).filter(({ movedAt }) => movedAt > Math.max(since, value.trashMovedUntil ?? 0))
@@ -131,6 +156,37 @@ export class KnownRenames implements RenameRules {
 /** All recorded renames, including those older than the retention period of earlier versions. */
 export async function allRenames(own: OwnRecords, { fresh = false } = {}): Promise<Lineage> {
   return lineageOf(await own.index(renameRecords, { fresh }), 0);
+}
+
+/** At least the `limit` newest renames to a name within each of some folders, in any order. */
+export async function newestRenames(
+  own: OwnRecords,
+  { folders, limit }: { readonly folders: readonly string[]; readonly limit: number },
+): Promise<FolderMove[]> {
+  const index = await own.index(renameRecords);
+  return sortedById(
+    folders.flatMap((folder) => [...index.below(`${recentKey}${folder}\0`).take(limit)]),
+  )
+    .flatMap(({ value }) => movesIn(value).map((move) => ({ ...move, from: value.from })));
+}
+
+/** A folder, its former names, and those of the folders that were moved into it since a time. */
+async function originsOf(
+  own: OwnRecords,
+  { folder, since }: { readonly folder: string; readonly since: number },
+): Promise<string[]> {
+  const index = await own.index(renameRecords);
+  const lineage = lineageOf(index, since);
+  const [folders, origins] = [new Set([folder]), new Set<string>()];
+  for (const name of folders.values().flatMap((one) => lineage.formerNames(one))) {
+    origins.add(name);
+    for (const { value } of index.at(arrivalKey + name)) {
+      if (movesIn(value).some(({ to, movedAt }) => movedAt > since && to.startsWith(name))) {
+        folders.add(value.from);
+      }
+    }
+  }
+  return [...origins];
 }
 
 function lineageOf(records: RecordIndex<RenameRecord>, since: number): Lineage {
@@ -169,6 +225,13 @@ function keysOf(record: RenameRecord): string[] {
     record.from,
     record.to,
     ...moves.map(({ to }) => targetKey + to),
+    ...moves.flatMap(({ to, movedAt }) =>
+      ["", ...foldersOf(to)].flatMap((folder) => [
+        // The index is ascending, so inverted times put the newest rename first.
+        `${recentKey}${folder}\0${Number.MAX_SAFE_INTEGER - movedAt}`,
+        ...record.from.startsWith(folder) ? [] : [arrivalKey + folder],
+      ])
+    ),
     ...isPending ? [pendingKey] : [],
   ];
 }
@@ -197,9 +260,11 @@ export async function noteRename(
       ...rename,
       movedAt: rename.movedAt ?? (isSame ? last.movedAt : undefined),
       copied: rename.copied?.slice(0, copiedMax),
-      earlier: all.map((move, index) =>
-        index < all.length - authorsMax ? { ...move, by: undefined } : move
-      ).slice(dropped + 1),
+      earlier: all.map((move, index) => ({
+        ...move,
+        by: index < all.length - authorsMax ? undefined : move.by,
+        readers: index < all.length - readerListsMax ? undefined : move.readers,
+      })).slice(dropped + 1),
       forgottenUntil: all[dropped]?.movedAt ?? last?.forgottenUntil,
       trashMovedUntil: Math.max(rename.trashMovedUntil ?? 0, last?.trashMovedUntil ?? 0),
     };
@@ -277,9 +342,35 @@ export function renamesBetween(
 }
 
 function movesIn(record: RenameRecord | undefined): Omit<FolderMove, "from">[] {
-  const { to = "", movedAt, begunAt, author, earlier = [] } = record ?? {};
+  const { to = "", movedAt, begunAt, author, access, earlier = [] } = record ?? {};
   const by = author?.begunAt === begunAt ? author?.name : undefined;
-  return movedAt === undefined ? earlier : [...earlier, { to, movedAt, by }];
+  const readers = access?.begunAt === begunAt ? access?.readers : undefined;
+  return movedAt === undefined ? earlier : [...earlier, { to, movedAt, by, readers }];
+}
+
+/** The name under which the renames of a folder are stored. */
+export function renameRecordName(folder: string): string {
+  return renameRecords.folder + idOf(folder);
+}
+
+/** The `access` field of a rename. It is omitted if there are too many users to store. */
+export function accessField(users: ReadonlySet<string>, begunAt: number): RenameRecord["access"] {
+  return users.size > readersMax
+    ? undefined
+    : { readers: [...users].map(readerHash).join(" "), begunAt };
+}
+
+/** Whether a caller can read an old name, or had access before `move` took its folder away. */
+export function knowsOldName(caller: Caller, name: string, move: FolderMove | undefined): boolean {
+  if (may(caller, "read", name)) return true;
+  // Without a list, or for a key without a user, following the rename takes priority.
+  return move !== undefined &&
+    (move.readers === undefined || caller.name === undefined ||
+      move.readers.includes(readerHash(caller.name)));
+}
+
+function readerHash(user: string): string {
+  return idOf(user).slice(0, 6);
 }
 
 /** A folder may be as long as a name. */

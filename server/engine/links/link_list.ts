@@ -37,6 +37,8 @@ export interface ListedLink extends Omit<LinkRecord, "password"> {
   readonly url: string;
   readonly expiresAt: number;
   readonly hasPassword: boolean;
+  /** Set if it follows a file that was deleted. It works again if the file is restored. */
+  readonly isFileDeleted?: boolean;
 }
 
 /** Who lists or revokes links. */
@@ -107,7 +109,10 @@ export async function linksToFiles(
     return [...unkeyed, ...fileId ? index.below(linkKeys.version + versionKey(fileId)) : []];
   }).filter(({ id, value }) => expiryOf(id, value) > ports.now() && mayRevoke(value, { caller }));
   const links = await Promise.all(sortedById(records).map((one) => listedLink(ports, one)));
-  return (await working(ports, links)).map((link) => shownTo(caller, link));
+  const active = await working(ports, links);
+  return await Promise.all(
+    active.map((link) => withCurrentName(ports, { caller, link: shownTo(caller, link) })),
+  );
 }
 
 /** Refuses an expiry in the past, or more than a year ahead. @throws {SkyringError} bad_setting */
@@ -244,8 +249,14 @@ function mayRevoke(link: LinkRecord, { caller }: LinkOwner): boolean {
     placesOf(link).some((folder) => mayRevokeLink(caller, { folder, isOwn: false }));
 }
 
-function placesOf({ folder, names, topFolders = [] }: Omit<LinkRecord, "password">): string[] {
-  return [...names.filter((name) => name.startsWith(folder)), ...topFolders];
+function placesOf(
+  { folder, names, topFolders = [], location }: Omit<LinkRecord, "password">,
+): string[] {
+  return [
+    ...names.filter((name) => name.startsWith(folder)),
+    ...topFolders,
+    ...location ? [location] : [],
+  ];
 }
 
 /** The owner of only some of a link's files gets neither its address nor the other names. */
@@ -282,13 +293,15 @@ async function withCurrentName(
   { files }: LinkPorts,
   { caller, link }: LinkOwner & { readonly link: ListedLink },
 ): Promise<ListedLink> {
-  const names = link.fileId === undefined ? [] : await files.namesOf(link.fileId, link.names[0]);
-  const name = names.find((one) => may(caller, "read", one));
-  if (name !== undefined) return { ...link, names: [name] };
+  const { fileId, location = link.names[0] ?? "" } = link;
+  if (fileId === undefined) return link;
+  const names = await files.namesOf(fileId, location);
+  const isFileDeleted = names.length === 0;
+  const name = (isFileDeleted ? [location] : names).find((one) => may(caller, "read", one));
+  if (name !== undefined) return { ...link, names: [name], isFileDeleted };
   // The owner of the file's former folder must not get a URL that reads it in its new place.
-  const mayOpen = link.fileId === undefined || caller.role === "admin" ||
-    link.maker?.id === caller.id;
-  return mayOpen ? link : { ...link, url: "" };
+  const mayOpen = caller.role === "admin" || link.maker?.id === caller.id;
+  return { ...link, url: mayOpen ? link.url : "", isFileDeleted };
 }
 
 async function fixedContentsOf(

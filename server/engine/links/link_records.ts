@@ -43,6 +43,8 @@ const shape = v.object({
   }))),
   /** The file whose current version it serves. Absent for a link to fixed versions. */
   fileId: v.optional(v.string()),
+  /** The last known name of that file, if it has moved. For display; the ID decides. */
+  location: v.optional(v.string()),
   /** The versionKey() of each fixed version. Links from before 0.7.0 have none. */
   versions: v.optional(v.array(v.string())),
   /** Replaces the expiry in the link's ID. */
@@ -108,7 +110,8 @@ export const linkKeys = {
 } as const;
 
 function keysOf(link: LinkRecord): string[] {
-  const { kind, names, topFolders = [], maker, endedAt } = link;
+  const { kind, location, topFolders = [], maker, endedAt } = link;
+  const names = location === undefined ? link.names : [location];
   if (endedAt !== undefined) return [];
   const folder = folderOfLink(link);
   const tops = [folder, ...names, ...topFolders].map((name) => `${topOf(name)}/`);

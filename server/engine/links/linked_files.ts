@@ -1,18 +1,41 @@
 // Connects links with the records of their files: finds a followed file by its ID, and tells writes
 // which versions a link still needs (shared/files/linked_versions.ts).
 
+import { isRefusal } from "../../../shared/base/errors.ts";
 import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts";
 import { fileIdOf } from "../../../shared/files/file_ids.ts";
 import { type ExpiringVersion, fileKey } from "../../../shared/files/file_record.ts";
 import type { LinkedUntil } from "../../../shared/files/linked_versions.ts";
-import { Histories } from "../files/history_changes.ts";
+import { Histories, type HistoryPorts } from "../files/history_changes.ts";
 import { recordsByContent } from "../files/indexed_reads.ts";
 import type { PoolPorts } from "../files/pool_service.ts";
 import type { OwnRecords } from "../own/own_records.ts";
 import { expiryOf, type LinkedFiles, linkKeys, linkRecords, versionKey } from "./link_records.ts";
 
-/** Looks up a version in this node's link records. `own` is a function, as it needs the pool. */
-export function linkedUntilIn(own: () => OwnRecords): LinkedUntil {
+/** What writes must do for links. `own` is a function, as it needs the pool. */
+export function linkHooksOf(
+  own: () => OwnRecords,
+): Required<Pick<HistoryPorts, "linkedUntil" | "relocateLinks">> {
+  return {
+    linkedUntil: linkedUntilIn(own),
+    async relocateLinks(fileId, location) {
+      for (
+        const { id, value } of [
+          ...own().localIndex(linkRecords).at(linkKeys.version + versionKey(fileId)),
+        ]
+      ) {
+        if (value.fileId !== fileId || (value.location ?? value.names[0]) === location) continue;
+        await own().changeIfThere(linkRecords, { id, edit: (link) => ({ ...link, location }) })
+          .catch((error) => {
+            // The file is already written. Its next write tries again.
+            if (!isRefusal(error)) throw error;
+          });
+      }
+    },
+  };
+}
+
+function linkedUntilIn(own: () => OwnRecords): LinkedUntil {
   return ({ name, fileId, cid }) => {
     const index = own().localIndex(linkRecords);
     // Links from before 0.7.0 know their file only by its name.
@@ -36,9 +59,9 @@ export function createLinkedFiles(ports: PoolPorts): LinkedFiles {
     idOf,
     async namesOf(fileId, likelyName = "") {
       // A file that has not moved is found without the index, which may be rebuilding.
-      const isThere = () =>
-        entryOf(likelyName).current !== undefined && idOf(likelyName) === fileId;
-      if (likelyName !== "" && await catalog.whenCached(isThere)) return [likelyName];
+      if (likelyName !== "" && await catalog.whenCached(() => idOf(likelyName) === fileId)) {
+        return entryOf(likelyName).current === undefined ? [] : [likelyName];
+      }
       return (await namesWith(fileId)).filter((name) => idOf(name) === fileId);
     },
     async updateRetention(cids, expiry) {

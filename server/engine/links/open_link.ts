@@ -100,7 +100,10 @@ async function openFollowed(
     // Refresh the catalog before retrying, since another node may have just renamed the file.
     if (isRetry) await ports.own.refresh();
     for (
-      const name of await ports.files.namesOf(fileId, isRetry ? undefined : link.folder + link.name)
+      const name of await ports.files.namesOf(
+        fileId,
+        isRetry ? undefined : link.location ?? link.folder + link.name,
+      )
     ) {
       if (!rights.may("read", name) || await isInForeignHome(ports, link, name)) {
         fault = "ended";

@@ -32,7 +32,7 @@ export async function countPast(
   const [lineage, since] = [await ports.renames.lineage(), ports.now() - ports.keepVersionsMs];
   const mayRead = (name: string) => name.startsWith(folder);
   // Retained versions stay under a folder's former names, and its past shows them.
-  const prefixes = [...new Set(lineage.formerPrefixes(folder).map(({ former }) => former))];
+  const prefixes = await ports.renames.originsOf(folder);
   const indexed = await ports.catalog.index.read(prefixes, async (call, isWhole) => {
     await call("expire", cutoffsOf(ports));
     const sizes = await Promise.all(prefixes.map((prefix) => call("readPastSize", prefix)));

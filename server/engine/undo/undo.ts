@@ -11,6 +11,7 @@ import { isHeld } from "../../../shared/files/held_versions.ts";
 import { mayPurge, type PurgeState } from "../../../shared/files/purge_rights.ts";
 import { topFolderOf } from "../../../shared/files/quota.ts";
 import { isOwnName, ownNameRefused } from "../../../shared/names/own_names.ts";
+import type { TrackedFolder } from "../../../shared/folders/tracked_folder.ts";
 import type { RecentRename } from "../../../shared/names/recent_changes.ts";
 import { allowedBelow, type Caller, may, sees } from "../../../shared/people/rights.ts";
 import { type Hold, holdWords, utcText, whyNotAccept } from "../../../shared/undo/hold.ts";
@@ -19,7 +20,7 @@ import type { BulkJobs } from "../bulk/bulk_jobs.ts";
 import { survey, timeAfterRenames } from "../bulk/work.ts";
 import type { DeletedFile, FileInfo, OpenFile } from "../files/pool.ts";
 import type { FolderPorts } from "../folders/attachments.ts";
-import { findNewName, recentRenames } from "../folders/new_names.ts";
+import { findNewName, recentRenames, trackFolder } from "../folders/new_names.ts";
 import { assertNoObstacles } from "../folders/restore_access.ts";
 import { assertMay, authorOf, forAdmins } from "../people/guarded_pool.ts";
 import { withAudit } from "../people/pending_commands.ts";
@@ -79,6 +80,7 @@ export interface Undo {
   at(time: number): PastPool;
   /** Where a renamed file or folder is now, if the caller may read it there. */
   findNewName(name: string): Promise<string | undefined>;
+  trackFolder(folder: TrackedFolder): Promise<TrackedFolder>;
   recentRenames(): Promise<RecentRename[]>;
   /** When much changed in a folder, and from when on the pool keeps versions. */
   marks(
@@ -135,6 +137,7 @@ export function createUndo(options: UndoOptions): UndoFor {
     at: (at) => pastPool(options, caller, { at, onOpen }),
 
     findNewName: (name) => findNewName(options, caller, name),
+    trackFolder: (folder) => trackFolder(options, caller, folder),
     recentRenames: () => recentRenames(options, caller),
     async marks(folder, signal) {
       const from = now() - Math.min(options.keepVersionsMs, tombstoneAgeMs);

@@ -141,7 +141,7 @@ async function renameKeepsPast(step: Aftermath, lines: string[]): Promise<string
   }
 }
 
-/** How each file of a point appears in the past of each of its folders, under their current names. */
+/** How each file of a point appears in the past view of each of its (renamed) folders. */
 function rowsOfPastViews(model: Model, { files, renames }: Point) {
   return [...files].flatMap(([oldName, { content: { id } }]) => {
     const currentName = renames.reduce(follow, oldName);

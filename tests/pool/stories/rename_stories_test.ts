@@ -1,7 +1,14 @@
 // Fixed seeds of the rename stories. tests/soak/stories_test.ts tries new ones.
 
 import assert from "node:assert/strict";
+import { Catalog } from "../../../server/engine/names/catalog.ts";
+import { CatalogSync } from "../../../server/engine/names/catalog_sync.ts";
+import { Records } from "../../../server/engine/names/records.ts";
 import { Lineage } from "../../../shared/files/lineage.ts";
+import { renameFolder } from "../../../shared/names/own_names.ts";
+import { move, names, put } from "../../http/past_steps.ts";
+import { asking } from "../../http/team.ts";
+import { testToken } from "../../http/token_fetch.ts";
 import { inProcess } from "../local_pool.ts";
 import { tellRenameStory } from "./rename_story.ts";
 import { PoolVenue, withFixtureVenue } from "./rename_venues.ts";
@@ -24,11 +31,68 @@ Deno.test("the rename stories fail if access to an old name reveals its past", a
 
 Deno.test({
   ...inProcess,
-  name: "history stays exact when nodes with skewed clocks crash during renames",
-  async fn() {
-    await using venue = await PoolVenue.open();
+  name: "history stays exact on three nodes with skewed clocks, one of them distant",
+  async fn(test) {
+    await using venue = await PoolVenue.open({ delayMs: 12 });
     await venue.reset();
-    await tellRenameStory(venue, { seed: 1, renames: 8 });
-    assert.ok(venue.crashes > 0);
+    await test.step("a short story with a crash", async () => {
+      await tellRenameStory(venue, { seed: 5333, renames: 2 });
+      assert.ok(venue.crashes > 0);
+    });
+    await test.step("a deletion on a slow node that missed a rename", () => missRename(venue));
   },
 });
+
+async function missRename({ stage, admin, carl }: PoolVenue): Promise<void> {
+  const [slow, fast] = stage.pool.nodes.map(({ url }) =>
+    asking(url, { authorization: `Bearer ${testToken}` })
+  );
+  await put(fast, { "team/draft/old": "old" });
+  await stage.pool.node(0).stop();
+  await stage.settled();
+  await move(fast, "team/draft/", "team/final/");
+  {
+    using _lag = withholdRenames();
+    await stage.pool.node(0).start();
+    await stage.pool.formed();
+    await put(slow, { "team/draft/new": "new" });
+    assert.ok((await slow("DELETE /api/files/team/draft/new")).status < 300);
+  }
+  await admin("PATCH /api/users/carl", {
+    body: { grants: [{ folder: "team/draft/", access: "read" }] },
+  });
+  assert.deepEqual(await names(carl, "trash"), ["team/draft/new"]);
+}
+
+/** Lets rename records reach a catalog only through quorum operations, as in a long catch-up. */
+function withholdRenames(): Disposable {
+  const [{ merge }, { decided }, { catchUp }] = [
+    Catalog.prototype,
+    Records.prototype,
+    CatalogSync.prototype,
+  ];
+  let isDecided = false;
+  Records.prototype.decided = function (...args) {
+    isDecided = true;
+    const result = decided.apply(this, args);
+    isDecided = false;
+    return result;
+  };
+  Catalog.prototype.merge = function (entries, ...rest) {
+    return merge.call(
+      this,
+      entries.filter(({ key }) => isDecided || !key.name.startsWith(renameFolder)),
+      ...rest,
+    );
+  };
+  CatalogSync.prototype.catchUp = () => Promise.reject(new Error("still catching up"));
+  return {
+    [Symbol.dispose]() {
+      [Catalog.prototype.merge, Records.prototype.decided, CatalogSync.prototype.catchUp] = [
+        merge,
+        decided,
+        catchUp,
+      ];
+    },
+  };
+}

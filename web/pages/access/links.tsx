@@ -25,6 +25,7 @@ interface LinkRow {
   readonly names: readonly string[];
   /** Set if the link follows a file. */
   readonly fileId?: string | undefined;
+  readonly isFileDeleted?: boolean;
   readonly files: number;
   readonly bytes: number;
   readonly bytesMax?: number | undefined;
@@ -73,7 +74,14 @@ export function LinksPage({ view, frame }: PageProps<LinksView & FormOutcome>) {
       {shown !== null && (
         <section class="share is-held" aria-labelledby="shown">
           <h2 id="shown" class="said">{titleOf(shown)}</h2>
-          <ShareAddress share={shown.share} />
+          {shown.isFileDeleted
+            ? (
+              <p>
+                This link is inactive, because its file was deleted. Restoring the file reactivates
+                it.
+              </p>
+            )
+            : <ShareAddress share={shown.share} />}
           {shown.crowd && (
             <Live part={`/ui/part/crowd?id=${shown.id}`}>
               <CrowdCountsPart counts={view.crowd} />
@@ -102,8 +110,9 @@ function titleOf({ names, files, kind }: LinkRow): string {
 }
 
 function givesOf(
-  { kind, files, bytes, bytesMax = 0, hasPassword, crowd, fileId }: LinkRow,
+  { kind, files, bytes, bytesMax = 0, hasPassword, crowd, fileId, isFileDeleted }: LinkRow,
 ): string {
+  if (isFileDeleted) return "inactive: the file was deleted";
   const gives = {
     files: fileId ? "live view of the file" : `${counted(files, "file")}, ${formatSize(bytes)}`,
     folder: "live view of the folder",
@@ -132,7 +141,7 @@ function LinkTable(
             <td class="name clip">
               {link.url === ""
                 ? titleOf(link) +
-                  (link.fileId ? ", now moved or deleted" : " and other users' files")
+                  (link.fileId ? ", since moved" : " and other users' files")
                 : <a href={`/ui/links?id=${link.id}`} title={titleOf(link)}>{titleOf(link)}</a>}
             </td>
             <td>{givesOf(link)}</td>

@@ -24,6 +24,7 @@ import { sumHeadersOf } from "../../s3/object_sums.ts";
 import { seeOther, uiResponse } from "../../app/page_answer.ts";
 import { nameIn, newNameIn, readForm } from "../../app/form_fields.ts";
 import { page, type Ui } from "../base/page_routes.ts";
+import { currentFolder } from "./file_pages.ts";
 
 const byteOrderMark = "\ufeff";
 
@@ -48,7 +49,8 @@ export function routeEdit(app: App, ui: Ui): void {
   // The file exists only once its text is saved.
   openTo(app, "member").post("/ui/files/text", async ({ req }) => {
     const fields = await readForm(req.raw);
-    fields.set("name", (fields.get("folder") ?? "") + (fields.get("name")?.trim() || newTextName));
+    const folder = await currentFolder(ui, fields.get("folder"));
+    fields.set("name", folder + (fields.get("name")?.trim() || newTextName));
     const name = newNameIn(fields, "name");
     assertMay(ui.services.caller, "create", name);
     if (await openIfThere(name, pool) === undefined) return seeOther(`${editHref(name)}&new=1`);

@@ -38,6 +38,12 @@ export function routeFilePages(app: App, ui: Ui): void {
     return await redirectIfRenamed(ui, req.raw) ??
       await part(req.raw, FilesPart({ view: await files.list(req.raw) }));
   });
+  openTo(app, "member").get("/ui/files/location", async ({ req }) => {
+    const [folder = "", text] = [req.query("folder"), req.query("since")];
+    const since = text ? queryInteger(text, { name: "since", min: 0, max: 1e15 }) : undefined;
+    const tracked = await services.undoFor(services.caller).trackFolder({ folder, since });
+    return Response.json(tracked, { headers: { "cache-control": "no-store" } });
+  });
   openTo(app, "member").get("/ui/files/menu", ({ req }) => {
     const name = nameOf(req.raw);
     const mayChange = may(services.caller, "write", name);
@@ -68,6 +74,12 @@ export function routeFilePages(app: App, ui: Ui): void {
     const isMember = services.caller.role !== "admin";
     return part(req.raw, ShareState({ file, nodes: views.members().size, copiesKnown, isMember }));
   });
+}
+
+/** The current name of a form's folder, which may have been renamed while its page was open. */
+export async function currentFolder({ services }: Ui, folder: string | null): Promise<string> {
+  return folder?.endsWith("/") && await services.undoFor(services.caller).findNewName(folder) ||
+    (folder ?? "");
 }
 
 /** Sends a bookmark, or the poll of an open page, to the new name of its file or folder. */

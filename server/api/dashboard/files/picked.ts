@@ -22,6 +22,7 @@ import { seeOther, uiResponse } from "../../app/page_answer.ts";
 import { frameFor, page, type Ui } from "../base/page_routes.ts";
 import { hasFolder } from "../../../engine/bulk/work.ts";
 import { copyName } from "../../../../web/pages/files/file_sheets.tsx";
+import { currentFolder } from "./file_pages.ts";
 import { pickerView } from "./folder_picker.ts";
 import { askToConfirm, runOrShowJob } from "./jobs.ts";
 import { offeredFiles, revertingOperation, undoOfDeletion, undoOfMove } from "./undo_offers.ts";
@@ -40,7 +41,7 @@ const linesTold = 5;
 export function routePicked(app: App, ui: Ui): void {
   openTo(app, "member").post("/ui/files/folder", async ({ req }) => {
     const fields = await readForm(req.raw);
-    const folder = (fields.get("folder") ?? "") +
+    const folder = await currentFolder(ui, fields.get("folder")) +
       (fields.get("name") ?? "").replace(/^\/|\/$/g, "");
     const made = allowed(checkName(folder));
     await keepFolder(made, ui.services.pool);
@@ -88,7 +89,7 @@ export function routePicked(app: App, ui: Ui): void {
 
 /** The upload of a browser without script. It cannot ask, so it replaces no file. */
 async function upload(ui: Ui, request: Request): Promise<Response> {
-  const folder = new URL(request.url).searchParams.get("folder") ?? "";
+  const folder = await currentFolder(ui, new URL(request.url).searchParams.get("folder"));
   let files = 0;
   for await (const { filename, bytes } of formParts(request)) {
     const name = allowed(checkName(folder + (filename ?? "")));

@@ -187,7 +187,9 @@ async function links({ client, terminal, args: { operands, flags } }: Command): 
 function rowOf(link: LinkInfo): string[] {
   const { kind, files, bytes, bytesMax } = link;
   const notes = [
-    (kind === "folder" || link.follow) && "live view",
+    link.isFileDeleted
+      ? "inactive: file deleted"
+      : (kind === "folder" || link.follow) && "live view",
     kind === "upload" && `uploads, ${formatSize(bytes)} of ${formatSize(bytesMax ?? 0)}`,
     kind === "files" && files > 1 && formatCount(files, "file"),
     link.hasPassword && "password",

@@ -1,7 +1,7 @@
 // The real pool over a real catalog, with one node that decides every name alone.
 
 import { DatabaseSync } from "node:sqlite";
-import { linkedUntilIn } from "../../../../../server/engine/links/linked_files.ts";
+import { linkHooksOf } from "../../../../../server/engine/links/linked_files.ts";
 import { asNodeId } from "../../../../../shared/base/ids.ts";
 import type { Value } from "../../../../../shared/consensus/value.ts";
 import { createTimings } from "../../../../../server/apps/node/node_timings.ts";
@@ -77,7 +77,7 @@ export function createPoolPorts(
       readStart: (file) => readFileStart(ports, file),
       callerOf: () => Promise.resolve(undefined),
     }),
-    linkedUntil: linkedUntilIn(own),
+    ...linkHooksOf(own),
     renames: new KnownRenames({ catalog, own, now, keepVersionsMs: 0 }),
     policies: knownPolicies({ catalog, useFeature: () => Promise.resolve() }),
     ...createTestPool({ nodes: 1, clock: systemClock }).ports(0),

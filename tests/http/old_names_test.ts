@@ -1,0 +1,59 @@
+// What people see under the old name of a renamed file or folder, and who may follow it.
+
+import assert from "node:assert/strict";
+import { withOffice } from "./office.ts";
+import { move, put, share } from "./past_steps.ts";
+import type { Ask } from "./team.ts";
+
+Deno.test("a reader of only the new name cannot confirm a guess at the old one", () =>
+  withOffice(async ({ anna, bob, carl }) => {
+    await put(bob, { "bob/fire-carl/a": "a", "bob/complaint": "c" });
+    await share(bob, "bob/fire-carl/", "anna");
+    await move(bob, "bob/fire-carl/", "bob/review/");
+    await move(bob, "bob/complaint", "bob/review/b");
+    await share(bob, "bob/review/", "carl");
+    const follows = (ask: Ask) =>
+      Promise.all([
+        "/ui/files?prefix=bob/fire-carl/",
+        "/ui/file?name=bob/fire-carl/a",
+        "/ui/files/location?folder=bob/fire-carl/&since=1",
+        "/api/moves?folder=bob/fire-carl/&at=1",
+        "/ui/file?name=bob/complaint",
+      ].map(async (path) => {
+        const { headers, json } = await ask(`GET ${path}`);
+        return /review/.test(headers.get("location") ?? JSON.stringify(json));
+      }));
+    assert.deepEqual(await follows(bob), [true, true, true, true, true]);
+    assert.deepEqual(await follows(anna), [true, true, true, true, false]);
+    assert.deepEqual(await follows(carl), [false, false, false, false, false]);
+  }));
+
+Deno.test("the forms of an open page follow the rename of its folder", () =>
+  withOffice(async ({ anna, bob, endpoint }) => {
+    await move(bob, "team/offers/", "team/quotes/");
+    for (const form of ["text", "folder"]) {
+      const body = new URLSearchParams({ folder: "team/offers/", name: "new" });
+      const { headers } = await anna(`POST /ui/files/${form}`, { body });
+      assert.match(headers.get("location") ?? "", /team%2Fquotes%2Fnew/);
+    }
+    const [body, headers] = [new FormData(), { authorization: `Bearer ${anna.key.secret}` }];
+    body.append("file", new Blob(["late"]), "late.txt");
+    const url = `${endpoint}/ui/files/upload?folder=team/offers/`;
+    await (await fetch(url, { method: "POST", headers, body })).text();
+    assert.equal((await anna("GET /api/files/team/quotes/late.txt")).text, "late");
+  }));
+
+Deno.test("Recent shows a file's rename once, and an editor's rename as a save", () =>
+  withOffice(async ({ bob }) => {
+    await put(bob, { "bob/a": "a", "bob/doc": "old", "bob/doc.tmp": "new" });
+    await move(bob, "bob/a", "bob/b");
+    await move(bob, "team/offers/a.txt", "bob/in/a.txt");
+    await bob("POST /api/moves", { body: { from: "bob/doc.tmp", to: "bob/doc", replace: true } });
+    const { text } = await bob("GET /ui/part/recent");
+    const lines = text.match(/<b>You<.*?<\/p>/g)?.map((line) => line.replace(/<.*?>/g, ""));
+    assert.deepEqual(lines, [
+      "You saved doc in My files",
+      "You moved a.txt to My files/in",
+      "You renamed a file to b in My files",
+    ]);
+  }));

@@ -1,0 +1,70 @@
+// Keeps the dashboard's uploads in their folder if somebody renames it. Otherwise they would
+// recreate the old name, and split the folder in two.
+
+import type { TrackedFolder } from "../../shared/folders/tracked_folder.ts";
+
+/** A failed lookup must not hold up an upload, which then uses the last known name. */
+const lookupMsMax = 10_000;
+
+/** The destination of files that were dropped together. */
+export class UploadFolder {
+  #known: TrackedFolder;
+  #running: Promise<void> = Promise.resolve();
+  #next: Promise<void> | undefined;
+  #first: Promise<void> | undefined;
+
+  /** @param folder "" for the top level */
+  constructor(folder: string) {
+    this.#known = { folder: folder && folder.replace(/\/?$/, "/") };
+  }
+
+  /** Its last known name, with a slash at the end. */
+  get name(): string {
+    return this.#known.folder;
+  }
+
+  /**
+   * Sends a file to a path within the folder. If the folder is renamed during the transfer, the
+   * file is moved after it. @returns the result of `send`, with the file's final name
+   */
+  async upload<Result extends { readonly status: number }>(
+    path: string,
+    send: (name: string) => Promise<Result>,
+  ): Promise<Result & { readonly name: string }> {
+    await (this.#first ??= this.#refresh());
+    const from = (this.name + path).normalize("NFC");
+    const result = await send(from);
+    if (result.status !== 0) await this.#refresh();
+    const to = (this.name + path).normalize("NFC");
+    if (to === from) return { ...result, name: from };
+    // The uploader's permission has moved with the folder.
+    if (result.status === 403) return await this.upload(path, send);
+    const isStored = result.status === 200 || result.status === 201;
+    return { ...result, name: isStored && await moveFile({ from, to }) ? to : from };
+  }
+
+  /** Waits for a lookup that starts after the call. Concurrent uploads share it. */
+  #refresh(): Promise<void> {
+    return this.#next ??= this.#running.then(() => {
+      this.#next = undefined;
+      return this.#running = this.#lookUp();
+    });
+  }
+
+  async #lookUp(): Promise<void> {
+    const { folder, since = "" } = this.#known;
+    if (folder === "") return;
+    const query = new URLSearchParams({ folder, since: String(since) });
+    const signal = AbortSignal.timeout(lookupMsMax);
+    this.#known = await fetch(`/ui/files/location?${query}`, { signal })
+      .then((response) => response.ok ? response.json() : this.#known).catch(() => this.#known);
+  }
+}
+
+/** @returns false if the file stays, for example because the new name is taken */
+function moveFile(pair: Readonly<Record<"from" | "to", string>>): Promise<boolean> {
+  const headers = { "content-type": "application/json" };
+  return fetch("/api/moves", { method: "POST", headers, body: JSON.stringify(pair) })
+    // A 404 means that the rename itself has taken the file along.
+    .then(({ ok, status }) => ok || status === 404, () => false);
+}
