@@ -22,7 +22,16 @@ export interface UnfinishedRename {
   readonly job?: string | undefined;
 }
 
-const fileJobKinds: readonly string[] = ["move", "copy", "delete", "restore", "purge", "undo"];
+const fileJobKinds: readonly string[] = [
+  "move",
+  "copy",
+  "delete",
+  "restore",
+  "purge",
+  "undo",
+  "revert",
+  "recovery",
+];
 
 /** Whether a job changes files for a caller. Its `blocks` then count files. */
 export function isFileJob({ kind }: Pick<JobSnapshot, "kind">): boolean {
@@ -30,7 +39,10 @@ export function isFileJob({ kind }: Pick<JobSnapshot, "kind">): boolean {
 }
 
 /** Whether a caller has started a job. A limited key sees only those that it has started itself. */
-export function isStartedBy(job: PoolJob, { id, keyId, isLimited }: Caller): boolean {
+export function isStartedBy(
+  job: Pick<PoolJob, "user" | "keyId">,
+  { id, keyId, isLimited }: Caller,
+): boolean {
   return job.user === id && (!isLimited || job.keyId === keyId);
 }
 

@@ -75,6 +75,7 @@ export const deletedListAnswer = answer(
       ...version,
       deletedAt: time,
       deletedBy: v.optional(text),
+      operation: v.optional(v.pipe(text, v.description("The ID of the deletion, if it has one"))),
       isHeld: v.optional(v.pipe(
         v.boolean(),
         v.description("Whether the file is on hold, so that only an admin can purge it"),
@@ -102,7 +103,7 @@ export const trashDoneAnswer = answer(
     obstacles: v.optional(v.pipe(texts, v.description("Why those files need confirmation"))),
     held: v.optional(v.pipe(count, v.description("Files that are kept because of a hold"))),
     foreign: v.optional(
-      v.pipe(count, v.description("Files kept because someone else deleted them")),
+      v.pipe(count, v.description("Files kept because the caller does not own their folder")),
     ),
   }),
 );

@@ -250,6 +250,7 @@ export const callerAnswer = answer(
     name: v.pipe(v.optional(text), v.description("The user's name; the admin token has none")),
     id: v.optional(text),
     keyId: v.pipe(v.optional(text), v.description("The key that authenticated this request")),
+    sessionId: v.pipe(v.optional(text), v.description("The browser session of this request")),
     expiresAt: v.optional(time),
     role,
     grants: v.array(v.object({

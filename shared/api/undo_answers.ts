@@ -41,7 +41,7 @@ const group = v.object({
 
 const onlyBy = v.pipe(
   v.optional(text),
-  v.description("Undoes only the changes of this user name or key id"),
+  v.description("Undoes only the changes of this user name, key ID or restore (`job:ID`)"),
 );
 
 /** What the restore of a folder would do. */
@@ -97,6 +97,10 @@ export const undoPlanAnswer = answer(
       v.optional(texts),
       v.description("Reasons why the restore requires `confirm`"),
     ),
+    warnings: v.pipe(
+      v.optional(texts),
+      v.description("Effects that need no `confirm`, such as clashing names"),
+    ),
     refusal: v.pipe(v.optional(text), v.description("Why the restore cannot run")),
     mayLackNames: v.pipe(
       v.boolean(),
@@ -141,5 +145,5 @@ export const undoOrderShape = v.strictObject({
   at: time,
   by: onlyBy,
   trashNewer: v.optional(v.boolean()),
-  confirm: v.pipe(v.optional(v.boolean()), v.description("Proceeds despite the plan's warnings")),
+  confirm: v.pipe(v.optional(v.boolean()), v.description("Proceeds despite the plan's obstacles")),
 });

@@ -1,22 +1,33 @@
-// Which trash entries may be purged without asking when a move is undone.
+// Which trash entries may be purged without asking when a move is undone. This purge overrides
+// holds and ownership, so it covers only content that came from the place to which it has returned.
 
+import type { Cid } from "../base/ids.ts";
 import type { FileEntry } from "./file_entry.ts";
 import { shortCid } from "./renames.ts";
+import { hasFile, type NameState, statesMax } from "./timeline.ts";
 import { timelineOf } from "./timeline_changes.ts";
 
-/**
- * Whether the trash at `source` has nothing but a file that `user` put there and has moved to
- * `target`. A file that had the name before, or an edit in between, makes it false.
- */
-export function isLeftoverOf(
-  source: FileEntry,
-  { target, user }: { readonly target: FileEntry; readonly user: string | undefined },
-): boolean {
-  const cid = target.current?.cid;
-  if (cid === undefined || source.gone?.cid !== cid || source.expiring.length === 0) return false;
-  const kept = new Set([cid, ...target.expiring.map((version) => version.cid)]);
-  const inTrash = new Set(source.expiring.map((version) => shortCid(version.cid)));
-  return source.expiring.every((version) => kept.has(version.cid)) &&
-    timelineOf(source).filter(({ content }) => inTrash.has(content))
-      .every(({ content, by }) => content === shortCid(cid) && by === user);
+interface Named {
+  readonly name: string;
+  readonly entry: FileEntry;
+}
+
+/** The contents in a deleted name's trash that `user` moved there, and that `origin` has again. */
+export function leftoversOf(
+  { name, entry }: Named,
+  { origin, user }: { readonly origin: Named; readonly user: string | undefined },
+): Cid[] {
+  const states = timelineOf(entry);
+  // A full timeline may have dropped the state that shows whose file this was.
+  if (entry.current !== undefined || states.length >= statesMax) return [];
+  const isArrival = ({ other, isCopy, by }: NameState) =>
+    other === origin.name && !isCopy && by === user;
+  const files = states.filter(hasFile);
+  const hasTrashMoved = timelineOf(origin.entry).some(({ keptAt }) => keptAt === name);
+  if (!files.some(isArrival) && !hasTrashMoved) return [];
+  const foreign = new Set(files.filter((state) => !isArrival(state)).map(({ content }) => content));
+  const returned = new Set([origin.entry.current, ...origin.entry.expiring].map((one) => one?.cid));
+  return entry.expiring.map(({ cid }) => cid).filter((cid) =>
+    returned.has(cid) && !foreign.has(shortCid(cid))
+  );
 }

@@ -1,13 +1,8 @@
-// Who may permanently delete what. The owner of a folder and admins may purge everything in it.
-// Other users may purge only what they deleted themselves. An access key belongs to no user, and
-// may purge whatever it may delete.
+// Only a folder's owner and admins may permanently delete from it. An access key belongs to no
+// user, and may purge whatever it may delete.
 
 import { type Caller, controls, may } from "../people/rights.ts";
-import type { Cid } from "../base/ids.ts";
-import type { FileEntry } from "./file_entry.ts";
 import type { HistoryItem } from "./kept_list.ts";
-import { noFile } from "./timeline.ts";
-import { timelineOf } from "./timeline_changes.ts";
 
 /** What stands in the way of purging a deleted file. */
 export interface PurgeState {
@@ -19,37 +14,20 @@ export interface PurgeState {
 
 /** Why some files stay in the trash. */
 export const foreignWords =
-  "only the folder's owner or an admin can purge what someone else deleted";
+  "the folder's owner keeps a copy, which only they or an admin can delete permanently";
 
-/** The user, if a caller may purge only their own deletions at a name. */
+/** The caller's user name, if they are neither an admin nor the owner of a file's folder. */
 export function purgeLimitOf(caller: Caller, name: string): string | undefined {
   return controls(caller, name) ? undefined : caller.name;
 }
 
 /** Whether a caller may purge a deleted file, unless a hold keeps it. */
-export function mayPurge(
-  caller: Caller,
-  { name, deletedBy }: { readonly name: string; readonly deletedBy?: string | undefined },
-): boolean {
-  return may(caller, "delete", name) && [undefined, deletedBy].includes(purgeLimitOf(caller, name));
+export function mayPurge(caller: Caller, name: string): boolean {
+  return may(caller, "delete", name) && purgeLimitOf(caller, name) === undefined;
 }
 
 /**
- * The earlier versions that a limited user may not purge. They may purge a file that they deleted,
- * with its versions back to the previous deletion of that name by someone else.
- */
-export function foreignVersions(entry: FileEntry, user: string): Cid[] {
-  const othersAt = timelineOf(entry)
-    .find(({ content, by }) => content === noFile && by !== user)?.from ?? -Infinity;
-  let isOwn = false;
-  return entry.expiring.filter(({ deletedBy, replacedAt }) => {
-    isOwn = deletedBy === undefined ? isOwn && replacedAt > othersAt : deletedBy === user;
-    return !isOwn;
-  }).map(({ cid }) => cid);
-}
-
-/**
- * Whether a limited user may remove a version from a versioned bucket: one of a file that they
+ * Whether a limited user may move a kept version to the trash: one of a file that they
  * deleted, or their own version of a file that nobody deleted. Removing a marker loses nothing.
  */
 export function mayRemoveVersion(

@@ -13,8 +13,10 @@ import { modeMax, mtimeMax } from "./file_attributes.ts";
 /** Who began a state, and how. */
 export interface Cause {
   readonly by?: string | undefined;
-  /** The id of the user's key that made the change. Nodes of 0.5.0 drop it. */
+  /** The user's key or browser session (credentialOf()). Nodes of 0.5.0 drop it. */
   readonly keyId?: string | undefined;
+  /** The ID of the command or job that made the change. Nodes of 0.6.0 drop it. */
+  readonly operation?: string | undefined;
   /** The other name of a rename or copy: where the file came from, or where it went. */
   readonly other?: string | undefined;
   /** True if the file is a copy of `other`. */
@@ -85,6 +87,7 @@ function wireOfState(state: NameState): readonly unknown[] {
   const { from, content, mtime, mode, by, keptAt, other = keptAt, isRoutine, keyId } = state;
   const flags = (state.isCopy || keptAt ? copyFlag : 0) | (isRoutine ? routineFlag : 0);
   const fields = [from, content, mtime, mode, by, other, flags || undefined, keyId, state.fileId];
+  fields.push(state.operation);
   return fields.slice(0, fields.findLastIndex((one) => one !== undefined) + 1)
     .map((one) => one ?? null);
 }
@@ -94,7 +97,7 @@ export function timelineOfWire(wire: unknown, oldest?: unknown): readonly NameSt
   if (!Array.isArray(wire) || wire.length > statesMax) return undefined;
   const states: NameState[] = [];
   for (const item of Array.isArray(oldest) ? [...wire.slice(0, -1), ...oldest] : wire) {
-    const [from, content, mtime, mode, by, other, flags, keyId, fileId]: unknown[] =
+    const [from, content, mtime, mode, by, other, flags, keyId, fileId, operation]: unknown[] =
       Array.isArray(item) ? item : [];
     if (!isWhole(from, 0) || typeof content !== "string") return undefined;
     const set = isWhole(flags, 0) ? flags : 0;
@@ -111,6 +114,7 @@ export function timelineOfWire(wire: unknown, oldest?: unknown): readonly NameSt
       ...(set & routineFlag) !== 0 && { isRoutine: true },
       ...isText(keyId, 64) && { keyId },
       ...isText(fileId, 64) && { fileId },
+      ...isText(operation, 64) && { operation },
     });
   }
   return states;

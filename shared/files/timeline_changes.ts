@@ -86,7 +86,8 @@ export function withTimeline(before: FileEntry, after: FileEntry, change: TimedC
   // Most files never change, and their record says all by itself.
   const writtenAt = after.current?.writtenAt ?? changedAt;
   const isPlain = earlier.length + after.expiring.length === 0 && first?.other === undefined &&
-    (first?.keyId ?? first?.keptAt) === undefined && first?.from === writtenAt && from === wallTime;
+    (first?.keyId ?? first?.operation ?? first?.keptAt) === undefined &&
+    first?.from === writtenAt && from === wallTime;
   if (first === undefined || isPlain) return { ...after, timeline: undefined };
   const timeline = [{ ...first, mtime: undefined, mode: undefined, fileId: undefined }, ...earlier];
   // A hold that starts with this state must also cover the version that the state replaced.

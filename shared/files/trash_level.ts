@@ -8,6 +8,7 @@ interface Deleted {
   readonly size: number;
   readonly deletedAt: number;
   readonly deletedBy?: string | undefined;
+  readonly operation?: string | undefined;
 }
 
 /** A file, or a folder with all deleted files below it. */
@@ -84,14 +85,21 @@ export interface TrashSelection {
   readonly since?: number | undefined;
   /** Only files that this author deleted. "" stands for the admin token, which has no name. */
   readonly by?: string | undefined;
+  /** Only files that this operation deleted. It overrides `since` and `by`. */
+  readonly operation?: string | undefined;
 }
 
 /** Returns the test whether a deleted file is selected. */
-export function trashFilter({ picks, since = 0, by }: TrashSelection): (file: Deleted) => boolean {
+export function trashFilter(
+  { picks, since = 0, by, operation }: TrashSelection,
+): (file: Deleted) => boolean {
   const picked = picks && new Set(picks.map((pick) => pick.normalize("NFC")));
   const isPicked = (name: string) =>
     picked === undefined || picked.has(name) ||
     [...name.matchAll(/\//g)].some(({ index }) => picked.has(name.slice(0, index + 1)));
-  return ({ name, deletedAt, deletedBy = "" }) =>
-    deletedAt >= since && (by === undefined || deletedBy === by) && isPicked(name.normalize("NFC"));
+  const isOfDeletion = ({ deletedAt, deletedBy = "", ...file }: Deleted) =>
+    operation === undefined
+      ? deletedAt >= since && (by === undefined || deletedBy === by)
+      : file.operation === operation;
+  return (file) => isOfDeletion(file) && isPicked(file.name.normalize("NFC"));
 }

@@ -39,6 +39,8 @@ export interface Caller {
   /** The key that came with the request, and when it expires in ms. */
   readonly keyId?: string | undefined;
   readonly expiresAt?: number | undefined;
+  /** The browser session that came with the request. */
+  readonly sessionId?: string | undefined;
   readonly role: Role;
   /** Those of the user and of their groups, or of the key. */
   readonly grants: readonly Grant[];

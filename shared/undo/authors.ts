@@ -1,7 +1,8 @@
 // Who made a change. Records name a user, or an access key as `key ID`. A change that a user made
-// with one of their keys also has that key's id.
+// also has the ID of their key or browser session, and a bulk change has the ID of its operation.
 
 import type { Cause } from "../files/timeline.ts";
+import type { Caller } from "../people/rights.ts";
 
 /** Stands for changes whose records name nobody. No user's name has a space. */
 export const tokenAuthor = "admin token";
@@ -14,8 +15,31 @@ export function keyAuthor(keyId: string): string {
   return `key ${keyId}`.slice(0, authorLengthMax);
 }
 
-/** Whether `author` made a change. That is a user, the id of any key, or a name from a record. */
-export function isMadeBy({ by, keyId, isRoutine }: Cause, author: string): boolean {
-  if (by === undefined) return author === tokenAuthor && !isRoutine;
-  return by === author || keyId === author || by === keyAuthor(author);
+/** Identifies a user's key or browser session. Session IDs alone are not unique among users. */
+export function credentialOf(
+  { id, keyId, sessionId }: Pick<Caller, "id" | "keyId" | "sessionId">,
+): string | undefined {
+  return keyId ?? (sessionId && `session:${sessionId}:${id?.slice(0, 8)}`);
+}
+
+/** The session ID in a result of credentialOf(); undefined for a key. */
+export function sessionIdOf(credential: string): string | undefined {
+  return /^session:(.+):/.exec(credential)?.[1];
+}
+
+/** The author that selects exactly the changes of one operation. */
+export function operationAuthor(operation: string): string {
+  return `job:${operation}`;
+}
+
+/**
+ * Whether `author` made a change. An author is a user, a key ID, a session, an operation or a name
+ * from a record, or several of these separated by commas.
+ */
+export function isMadeBy({ by, keyId, operation, isRoutine }: Cause, author: string): boolean {
+  return [author, ...author.split(",")].some((one) => {
+    if (operation !== undefined && one === operationAuthor(operation)) return true;
+    if (by === undefined) return one === tokenAuthor && !isRoutine;
+    return by === one || keyId === one || by === keyAuthor(one);
+  });
 }

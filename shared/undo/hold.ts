@@ -8,7 +8,7 @@ import { agreeing } from "../base/plurals.ts";
 import { counted, listed } from "../base/words.ts";
 import { ownFolders } from "../names/own_names.ts";
 import { type Caller, owns } from "../people/rights.ts";
-import { tokenAuthor } from "./authors.ts";
+import { sessionIdOf, tokenAuthor } from "./authors.ts";
 import { type MassChange, massWindowMs } from "./mass_change.ts";
 import { shellCommand } from "../base/shell.ts";
 
@@ -103,9 +103,14 @@ export function isAlarm({ grade }: { readonly grade?: string | undefined }): boo
   return grade !== "ordinary";
 }
 
-/** The keys of a user that made a change, the main one first. */
-export function keyIdsOf(change: Pick<MassChange, "keyId" | "otherKeyIds">): string[] {
+/** The keys and sessions of a user that made a change, the main one first. */
+export function credentialsOf(change: Pick<MassChange, "keyId" | "otherKeyIds">): string[] {
   return [change.keyId ?? [], change.otherKeyIds ?? []].flat();
+}
+
+/** The same without the sessions. */
+export function keyIdsOf(change: Pick<MassChange, "keyId" | "otherKeyIds">): string[] {
+  return credentialsOf(change).filter((id) => sessionIdOf(id) === undefined);
 }
 
 /** From when on replaced versions are kept; undefined without a hold. */
@@ -198,7 +203,7 @@ export function withUndo(
 ): HoldRecord {
   const changes = record.changes.map((change) => {
     if (by !== undefined && by !== (change.by ?? tokenAuthor)) return change;
-    if (keyId !== undefined && keyIdsOf(change).join() !== keyId) return change;
+    if (keyId !== undefined && credentialsOf(change).join() !== keyId) return change;
     if (at < change.since && change.lastAt <= begunAt) return { ...change, undoneAt: begunAt };
     // A restore to a time between the change and its undo takes that undo back.
     return at <= (change.undoneAt ?? 0) ? { ...change, undoneAt: null } : change;

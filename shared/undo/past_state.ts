@@ -6,6 +6,7 @@ import { type FileEntry, historyOf } from "../files/file_entry.ts";
 import { labelsOfContent } from "../files/file_labels.ts";
 import { contentAuthorOf, type ExpiringVersion, type FileRecord } from "../files/file_record.ts";
 import type { OpenPage } from "../files/kept_list.ts";
+import { retainedFrom } from "../files/linked_versions.ts";
 import { shortCid } from "../files/renames.ts";
 import { emptyCid, hasFile, isDeletion, type NameState, noFile } from "../files/timeline.ts";
 import { timelineOf } from "../files/timeline_changes.ts";
@@ -203,7 +204,8 @@ function timelineFor(entry: FileEntry, look: Pick<Look, "at" | "author">): reado
       : -1;
     const source = timeline[origin];
     if (source !== undefined && isUndone(source, look)) {
-      states.push({ ...state, by: source.by, keyId: source.keyId, isRoutine: false });
+      const { by, keyId, operation } = source;
+      states.push({ ...state, by, keyId, operation, isRoutine: false });
       reverted = origin;
     } else states.push(state);
   }
@@ -235,7 +237,7 @@ function keptIn(
   { content, expiredUntil, open }: Look & { readonly content: string },
 ): FileRecord | ExpiringVersion | undefined {
   const isIt = ({ cid }: Pick<FileRecord, "cid">) => shortCid(cid) === content;
-  const version = entry.expiring.find((one) => isIt(one) && one.replacedAt > expiredUntil);
+  const version = entry.expiring.find((one) => isIt(one) && retainedFrom(one) > expiredUntil);
   if (version !== undefined) return version;
   for (const item of historyOf(entry)) {
     for (const one of item.kind === "page" ? open(item) : [item]) {

@@ -105,9 +105,9 @@ Deno.test("cli pushes, lists, shows, moves, pulls and removes a file", async () 
     assert.equal((await cli("mv", "trip/día.jpg", "b.jpg")).code, 0);
     assert.equal((await cli("pull", "b.jpg", "back.jpg")).code, 0);
     assertSameBytes(await Deno.readFile(join(folder, "back.jpg")), bytes);
-    assert.equal(
+    assert.match(
       (await cli("rm", "b.jpg")).out,
-      "moved b.jpg to the trash; restore b.jpg undoes it\n",
+      /^moved b.jpg to the trash; restore b.jpg --undo \S+ undoes it\n$/,
     );
     assert.deepEqual(JSON.parse((await cli("ls", "--json")).out), { items: [], next: null });
     const names = [...Deno.readDirSync(folder)].map(({ name }) => name).sort();

@@ -270,7 +270,9 @@ Deno.test("Undo of a move into a shared folder purges the files there, or says t
     const undo = await move("team/offers/");
     await bob("PUT /api/files/team/offers/d/added", { body: "added since" });
     const told = await send(anna, "files/revert", undo);
-    assert.match(told, /2 files are still in the trash of team\/offers/);
+    assert.match(told, /1 file is still in the trash of team\/offers/);
+    const { items } = (await bob("GET /api/files/team/offers/report?view=versions")).json;
+    assert.deepEqual(items.map(({ by }: { by: string }) => by), ["bob"]);
     const left = (await trash(bob, "team/")).sort();
     assert.deepEqual(left, ["team/offers/d/added", "team/offers/report"]);
   }));

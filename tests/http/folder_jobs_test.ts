@@ -91,7 +91,12 @@ Deno.test("a member follows and cancels their own job, which nobody else can see
     );
     assert.equal((await bob(`DELETE /api/jobs/${id}`)).json.state, "cancelled");
     release();
-    assert.match((await bob(`GET /ui/job?id=${id}`)).text, /Cancelled: delete team/);
+    assert.match((await bob(`GET /ui/job?id=${id}`)).text, /Cancelled: delete team.*>Undo</s);
+    for (const other of [anna, limited]) {
+      for (const path of [`/api/jobs/${id}`, `/ui/part/job?id=${id}`]) {
+        assert.doesNotMatch((await other(`GET ${path}`)).text, /offers|Undo/);
+      }
+    }
     assert.deepEqual(await names(), ["team/offers/a.txt", "team/offers/sub/b.txt"]);
   }));
 
@@ -135,8 +140,10 @@ Deno.test("`rm -r` names a kept file once, and does not suggest deleting it with
       await run("trash", "--restore", "team/offers");
       await assert.rejects(run("trash", "--restore", "team/offers"), /trash has nothing under/);
       await office.anna("DELETE /api/files/team/offers/a.txt");
-      await withCommandLine({ ...office, person: office.bob }, ({ run }) =>
-        assert.rejects(run("trash", "--empty", "team"), /1 file \(team\/offers\/a.txt\): only/));
+      await withCommandLine({ ...office, person: office.bob }, async ({ run }) => {
+        const { complaints } = await run("trash", "--empty", "team");
+        assert.match(complaints, /1 file \(team\/offers\/a.txt\): the folder's owner keeps a copy/);
+      });
     })
   ));
 
@@ -156,4 +163,18 @@ Deno.test("an unfinished rename is reported, and another rename of the folder as
     assert.match(refused.json.detail, /its rename to team\/2026\/ is unfinished/);
     assert.equal((await rename(bob, offers)).status, 200);
     assert.deepEqual(unfinished(), []);
+  }));
+
+Deno.test("one user's running copies do not block another user's", () =>
+  withOffice(async ({ anna, bob, ports: { pool } }) => {
+    const [{ copy }, gate] = [pool, Promise.withResolvers<void>()];
+    pool.copy = (...args) => gate.promise.then(() => copy(...args));
+    const start = async (ask: Ask, to: string) =>
+      (await ask("POST /api/copy", { body: { from: "team/offers/sub/", to } })).status;
+    for (let at = 0; at < 16; at++) assert.equal(await start(bob, `bob/${at}/`), 202);
+    assert.deepEqual([await start(bob, "bob/more/"), await start(anna, "anna/d/")], [429, 202]);
+    gate.resolve();
+    for (const ask of [anna, bob]) {
+      await until("the copies", async () => (await ask("GET /api/jobs")).json.items.length === 0);
+    }
   }));

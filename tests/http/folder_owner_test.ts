@@ -23,28 +23,40 @@ async function trashOf(ask: Ask): Promise<string[]> {
   return items.map((file: { name: string; deletedBy: string }) => `${file.name} ${file.deletedBy}`);
 }
 
-Deno.test("a colleague purges only their own deletions, and each purge is logged", () =>
+Deno.test("only the owner purges a shared folder, and each purge is logged", () =>
   withShare(async ({ anna, bob, carl, order }) => {
     await anna("DELETE /api/files/anna/study/a");
     await bob("DELETE /api/files/anna/study/b");
     const { files, foreign } = (await bob("DELETE /api/trash")).json;
-    assert.deepEqual([files, foreign], [1, 1]);
-    const [{ by, action, detail }] = (await order("GET /api/audit")).items;
-    assert.match(`${by} ${action} ${detail}`, /^bob trash.purge 1 file, .*: anna\/study\/b$/);
-
-    // Deleting another file of the same name does not make the earlier deletion his.
-    await bob("PUT /api/files/anna/study/a", { body: "his" });
-    await bob("DELETE /api/files/anna/study/a");
+    assert.deepEqual([files, foreign], [0, 2]);
     const body = new URLSearchParams({ prefix: "" });
-    assert.match((await bob("POST /ui/trash/empty", { body })).text, /Deleted 1 file/);
-    assert.deepEqual(await trashOf(anna), ["anna/study/a anna"]);
-    assert.match((await bob("GET /ui/trash")).text, /Delete 0 files.*1 other file will be kept/s);
+    assert.match((await bob("POST /ui/trash/empty", { body })).text, /Kept 2 .*owner keeps a copy/);
+    assert.match((await bob("GET /ui/trash")).text, /Delete 0 files.*2 other files will be kept/s);
 
     await share(anna, "carl", "read");
-    assert.equal((await carl("DELETE /api/trash")).json.foreign, 1);
+    assert.equal((await carl("DELETE /api/trash")).json.foreign, 2);
     assert.equal((await carl("DELETE /api/trash?prefix=anna/study/")).status, 403);
-    await bob("DELETE /api/files/anna/study/c");
     assert.equal((await anna("DELETE /api/trash")).json.files, 2);
+    const [{ by, action, detail }] = (await order("GET /api/audit")).items;
+    assert.match(`${by} ${action} ${detail}`, /^anna trash.purge 2 files, .*: anna\/study\//);
+  }));
+
+Deno.test("the owner keeps a copy of files that a colleague moves out and purges", () =>
+  withShare(async ({ anna, bob, carl }) => {
+    await carl("PUT /api/files/carl/open/x", { body: "x" });
+    for (const user of ["anna", "bob"]) await share(carl, user, "write", "carl/open");
+    for (const [name, to, owner] of [["a", "bob/a", bob], ["b", "carl/open/b", carl]] as const) {
+      await bob("POST /api/moves", { body: { from: `anna/study/${name}`, to } });
+      await bob(`DELETE /api/files/${to}`);
+      assert.equal((await owner("DELETE /api/trash")).json.files, 1);
+    }
+    await bob("POST /api/moves", { body: { from: "anna/study/c", to: "bob/c" } });
+    const body = new URLSearchParams("pick=anna/study/c&to=bob/c&operation=other");
+    await bob("POST /ui/files/revert", { body });
+    assert.deepEqual(
+      (await trashOf(anna)).sort(),
+      [..."abc"].map((one) => `anna/study/${one} bob`),
+    );
   }));
 
 Deno.test("a colleague deletes only versions that they stored or deleted", () =>

@@ -127,7 +127,7 @@ Deno.test("a file that returns into a renamed folder does not get that folder's 
     }
   }));
 
-Deno.test("a restore checks the quota first, and creates no clashing names unasked", () =>
+Deno.test("a restore checks the quota first, and warns of clashing names", () =>
   withOffice(async ({ bob, order }) => {
     const files = { "bob/d/Report": "1", "bob/d/plan": "2", "bob/d/É/a": "3", "bob/d/case": "4" };
     await put(bob, files);
@@ -137,8 +137,9 @@ Deno.test("a restore checks the quota first, and creates no clashing names unask
     await move(bob, "bob/d/case", "bob/d/CASE");
     const plan = async (more = "") =>
       (await bob(`GET /api/undo?folder=bob/d/&at=${at}${more}`)).json;
-    assert.equal((await plan()).obstacles.length, 3);
-    assert.deepEqual((await plan("&trash-newer=1")).obstacles, []);
+    assert.equal((await plan()).warnings.length, 3);
+    assert.deepEqual((await plan()).obstacles, [], "scripts for 0.5.0 confirm nothing");
+    assert.deepEqual((await plan("&trash-newer=1")).warnings, []);
     const fromTrash = (await bob("POST /api/trash?prefix=bob/d/")).json;
     assert.deepEqual([fromTrash.files, fromTrash.taken.length], [0, 3]);
     const { cid } = (await bob("GET /api/files/bob/d/Report?view=versions")).json.items[0];
@@ -181,19 +182,18 @@ Deno.test("a restore warns of public access that began after its time", () =>
     assert.deepEqual(await warnings(after), []);
   }));
 
-Deno.test("a restore that would only empty a folder needs a confirmation", () =>
+Deno.test("a restore that would only empty a folder warns, and the dashboard asks", () =>
   withOffice(async ({ bob }) => {
     await put(bob, { "bob/draft/a": "a", "bob/kept/a": "a" });
     const at = await moment();
     await move(bob, "bob/draft/a", "bob/final/a");
     await put(bob, { "bob/kept/new": "new" });
     const body = { folder: "bob/final", at, trashNewer: true };
-    const refused = await bob("POST /api/undo", { body });
-    assert.equal(refused.status, 409);
-    assert.match(refused.json.obstacles[0], /all files of bob\/final\/ to the trash/);
+    const { json } = await bob(`GET /api/undo?folder=bob/final&at=${at}&trash-newer=1`);
+    assert.match(json.warnings[0], /all files of bob\/final\/ to the trash/);
     assert.match((await bob(`GET /ui/undo?folder=bob/final/&at=${at}`)).text, /name="confirm"/);
     await restore(bob, { ...body, folder: "bob/kept" });
-    await restore(bob, { ...body, confirm: true });
+    await restore(bob, body);
     assert.deepEqual(await names(bob, "files?prefix=bob/"), ["bob/kept/a"]);
   }));
 
@@ -205,7 +205,7 @@ Deno.test("a restore merges no folder into a newer one, and names the shares tha
     await move(bob, "bob/draft/", "bob/final/");
     await put(bob, { "bob/final/k": "of final", "bob/draft/k": "of the new draft" });
     const { json } = await bob(`GET /api/undo?folder=bob/&at=${at}`);
-    assert.deepEqual([json.folders, json.obstacles], [[], [
+    assert.deepEqual([json.folders, json.warnings], [[], [
       "this would not move back with the files to bob/draft/: user carl may write (bob/final/)",
     ]]);
     const kept = { from: "bob/final/", to: "bob/draft/", reason: "its old name is in use" };
@@ -223,7 +223,8 @@ Deno.test("a restore warns that the shares of swapped folders do not follow thei
     await share(bob, "bob/a/", "carl");
     const at = await moment();
     for (const [from, to] of ["at", "ba", "tb"]) await move(bob, `bob/${from}/`, `bob/${to}/`);
-    assert.deepEqual((await bob(`GET /api/undo?folder=bob/&at=${at}`)).json.obstacles, [
+    const { warnings, obstacles } = (await bob(`GET /api/undo?folder=bob/&at=${at}`)).json;
+    assert.deepEqual([...warnings, ...obstacles], [
       "this would not move back with the files to bob/a/: user carl may write (bob/b/)",
       "the restored files would be exposed: user carl may write (bob/b/)",
     ]);

@@ -56,6 +56,7 @@ Deno.test("a harmless change gets a calm notice, and only an admin purges or acc
     const { admin, anna, bob } = office;
     const before = await wipe(office);
     assert.match((await form(bob, "/ui/trash/empty", { prefix: "team/" })).text, /Kept 100 files/);
+    await look(admin, "team");
     const told = /100 files in team\/ were deleted since .* by bob/;
     const files = (await bob("GET /ui/files?prefix=team/")).text;
     assert.match(files, told);
@@ -75,7 +76,7 @@ Deno.test("a harmless change gets a calm notice, and only an admin purges or acc
     await form(admin, "/ui/undo/accept", { folder: "team/", always: "1" });
     assert.deepEqual((await admin("GET /api/holds")).json.items, []);
     assert.equal((await admin("GET /api/buckets/team")).json.hold, false);
-    assert.equal((await bob("DELETE /api/trash?prefix=team/&limit=200")).json.files, 90);
+    assert.equal((await admin("DELETE /api/trash?prefix=team/&limit=200")).json.files, 90);
   }));
 
 Deno.test("one page revokes the attacker's key, restores their changes and releases the hold", () =>
@@ -186,5 +187,6 @@ Deno.test("Undo of a move does not purge a held file, even for an admin", () =>
     await look(admin, "team");
     await order("PUT /api/files/team/report", "moved here by mistake");
     const { text } = await form(admin, "/ui/files/revert", { pick: "team/report", to: "carl/a" });
-    assert.match(text, /1 file was moved back\. 1 file is still in the trash of team,/);
+    assert.match(text, /1 file was moved back\./);
+    assert.equal((await order("GET /api/trash?prefix=team/report")).items.length, 1);
   }));

@@ -331,13 +331,19 @@ export class Files {
    */
   async delete(
     name: string,
-    options: CallOptions & { readonly cid?: string; readonly moved?: boolean | string } = {},
+    options: CallOptions & {
+      readonly cid?: string;
+      readonly moved?: boolean | string;
+      /** An ID by which `trash.restore()` can undo exactly this deletion. */
+      readonly operation?: string;
+    } = {},
   ): Promise<void> {
-    const { cid, moved, ...call } = options;
+    const { cid, moved, operation, ...call } = options;
     const headers: Record<string, string> = cid === undefined ? {} : { "if-match": `"${cid}"` };
     const to = typeof moved === "string" ? { to: await this.#hidden(moved, checkOldName) } : {};
-    const query = moved ? `?${new URLSearchParams({ moved: "1", ...to })}` : "";
-    const path = await this.#path(name) + query;
+    const fields = { ...moved && { moved: "1", ...to }, ...operation && { operation } };
+    const query = String(new URLSearchParams(fields));
+    const path = await this.#path(name) + (query && `?${query}`);
     await this.#connection.ask("DELETE", path, { ...call, headers });
   }
 

@@ -54,6 +54,8 @@ export interface DeleteFolderOptions extends CallOptions {
   readonly detach?: boolean | undefined;
   /** Keeps the files whose `modifiedAt` is later, such as those that a user has not seen. */
   readonly until?: number | undefined;
+  /** An ID by which `trash.restore()` can undo exactly this deletion. */
+  readonly operation?: string | undefined;
   /** Called while a large folder is deleted. */
   readonly onProgress?: ((job: JobProgress) => void) | undefined;
 }
@@ -103,7 +105,7 @@ export class Folders {
    */
   async delete(
     name: string,
-    { detach, until, onProgress, ...call }: DeleteFolderOptions = {},
+    { detach, until, operation, onProgress, ...call }: DeleteFolderOptions = {},
   ): Promise<DeletedFolder | undefined> {
     if (this.#hidesNames) return undefined;
     const last = await runAtNode(this.#connection, {
@@ -113,6 +115,7 @@ export class Folders {
       query: {
         name,
         ...detach && { detach: "1" },
+        ...operation && { operation },
         ...until !== undefined && { until: `${until}` },
       },
       read: (value) => readShape(allFieldsOf(deletedFolderAnswer), value),

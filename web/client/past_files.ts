@@ -21,12 +21,13 @@ const fields = [
 const { items, writtenAt } = versionsShape.entries;
 const version = v.object({ ...v.pick(items.item, fields).entries, cid: checkedCid });
 const pastShape = v.object({ cid: v.nullable(checkedCid), writtenAt, items: v.array(version) });
-const { name, deletedAt, deletedBy, isHeld, isForeign } =
+const { name, deletedAt, deletedBy, operation, isHeld, isForeign } =
   deletedListAnswer.entries.items.item.entries;
 const deletedShape = v.object({
   name,
   deletedAt,
   deletedBy,
+  operation,
   isHeld,
   isForeign,
   ...version.entries,
@@ -71,6 +72,8 @@ export interface DeletedFile extends PastVersion {
   readonly name: string;
   readonly deletedAt: number;
   readonly deletedBy?: string | undefined;
+  /** The ID of the deletion, if it has one. */
+  readonly operation?: string | undefined;
   /** True if a hold keeps it after a mass change. Only an admin can purge it then. */
   readonly isHeld?: boolean | undefined;
   /** True if the caller may not purge it. */

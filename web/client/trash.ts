@@ -19,6 +19,8 @@ export interface TrashOptions extends CallOptions {
   readonly onProgress?: (files: number) => void;
   /** Also restores the files that a newer link or public access would show. */
   readonly confirm?: boolean | undefined;
+  /** Restores only the files that were deleted with this ID. */
+  readonly operation?: string | undefined;
 }
 
 /** A folder's prefix as nodes know it. They cannot search in hidden names. */
@@ -56,8 +58,14 @@ export class Trash {
   }
 
   /** Restores all deleted files below a folder (`DIR/`), or all of them. */
-  restore(folder = "", call: TrashOptions = {}): Promise<TrashChange> {
-    return this.#changeAll("POST", folder, call);
+  async restore(folder = "", options: TrashOptions = {}): Promise<TrashChange> {
+    const { operation, signal } = options;
+    if (operation === undefined) return await this.#changeAll("POST", folder, options);
+    // A node of 0.6.0 would ignore the ID and restore everything. It lists no IDs either.
+    for await (const file of this.list(folder, { signal })) {
+      if (file.operation === operation) return await this.#changeAll("POST", folder, options);
+    }
+    return { files: 0, bytes: 0, taken: [] };
   }
 
   /** The links and public access that would newly show a content deleted or replaced at a time. */
@@ -77,7 +85,7 @@ export class Trash {
   async #changeAll(
     method: "POST" | "DELETE",
     folder: string,
-    { onProgress, confirm, ...call }: TrashOptions,
+    { onProgress, confirm, operation, ...call }: TrashOptions,
   ): Promise<TrashChange> {
     const names = await this.#names();
     const prefix = hiddenPrefix(names, folder);
@@ -87,6 +95,7 @@ export class Trash {
     do {
       const search = new URLSearchParams({ prefix, limit: String(filesAtOnce) });
       if (cursor !== null) search.set("cursor", cursor);
+      if (operation !== undefined) search.set("operation", operation);
       if (confirm) search.set("confirm", "1");
       const path = `/api/trash?${search}`;
       const { value } = await this.#connection.askJson(method, path, call);

@@ -97,8 +97,10 @@ export interface RestorePlan {
   readonly keptFolders?:
     | readonly { readonly from: string; readonly to: string; readonly reason: string }[]
     | undefined;
-  /** What needs `confirm`: access that would change, and names that would clash. */
+  /** What needs `confirm`: files that would be exposed or would expire. */
   readonly obstacles?: readonly string[] | undefined;
+  /** What needs no confirmation, such as names that would clash. */
+  readonly warnings?: readonly string[] | undefined;
   /** Why the restore cannot run, such as a quota. */
   readonly refusal?: string | undefined;
 }

@@ -7,6 +7,7 @@ import type { Cid } from "../../../shared/base/ids.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { PoolHistory } from "../../../shared/membership/pool_history.ts";
 import { type Caller, may, sees } from "../../../shared/people/rights.ts";
+import { redactJob } from "../../engine/bulk/job_ids.ts";
 import { formOfFile } from "../../engine/files/file_info.ts";
 import type { FileInfo, Pool } from "../../engine/files/pool.ts";
 import { formOf, formWords } from "../../../shared/policies/form.ts";
@@ -84,11 +85,10 @@ function ownJobsOnly(actions: NodeActions, caller: Caller): NodeActions {
     ...closed(actions, "manage nodes"),
     jobs,
     jobsOf: jobs,
-    // An ended job has no owner on record, but only that user and admins know its id.
     async job(id) {
       const job = await actions.job(id);
       if (!isFileJob(job)) throw missing();
-      return job;
+      return redactJob(job, caller);
     },
     cancel: (id) =>
       jobs().some((job) => job.id === id) ? actions.cancel(id) : Promise.reject(missing()),

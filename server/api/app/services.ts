@@ -126,7 +126,7 @@ export interface Services {
   readonly buckets: Buckets;
   readonly undoFor: UndoFor;
   /** Moves, copies and deletes many files. Each operation has the permissions of its caller. */
-  readonly operations: Pick<Operations, "run" | "start" | "follow">;
+  readonly operations: Pick<Operations, "undoOf" | "run" | "start" | "follow">;
   readonly own: OwnRecords;
   /** The access key of this node's settings. */
   readonly rootKey?: AccessKey | undefined;

@@ -4,6 +4,7 @@
 
 import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import type { StatusSnapshot } from "../../../shared/membership/status.ts";
+import { newOperationId } from "../../engine/bulk/job_ids.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import { type Cid } from "../../../shared/base/ids.ts";
 import { parseForm } from "../../../shared/policies/form.ts";
@@ -92,9 +93,10 @@ function routeFileForms(app: App, ui: Ui): void {
     return fileHref(name);
   });
   deed("/ui/file/delete", async ({ name, cid, signal }) => {
-    const since = String(ui.services.now());
-    await pool.remove(name, { condition: { kind: "matches", cids: [cid] }, signal });
-    return `/ui/files?${new URLSearchParams({ prefix: folderOf(name), deleted: name, since })}`;
+    const [since, operation] = [String(ui.services.now()), newOperationId()];
+    await pool.remove(name, { condition: { kind: "matches", cids: [cid] }, operation, signal });
+    const query = { prefix: folderOf(name), deleted: name, since, operation };
+    return `/ui/files?${new URLSearchParams(query)}`;
   });
 }
 

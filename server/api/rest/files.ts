@@ -19,6 +19,7 @@ import { callerOf, nameFromPath, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import type { Services } from "../app/services.ts";
 import { thumbnailResponse } from "./thumbnail.ts";
+import { operationIn } from "./trash.ts";
 import { poolAsked, timeAsked } from "./undo.ts";
 
 /** The body of PATCH. */
@@ -113,7 +114,7 @@ export function routeFiles(app: App, services: Services): void {
   route(app, "DELETE /api/files/*", {
     summary: "Moves a file to the trash; `moved` skips the trash if `to` names an identical file",
     access: "member",
-    query: { moved: isOn, to: text },
+    query: { moved: isOn, to: text, operation: text },
     statuses: [204],
     handle: async (context) => {
       const name = nameFromPath(context.req.url, filePathSkip);
@@ -122,7 +123,8 @@ export function routeFiles(app: App, services: Services): void {
       const to = context.req.query("to");
       const movedTo = to && allowed(checkOldName(to));
       const reason = moved && { renamed: { to: movedTo }, isMarker: true };
-      await pool.remove(name, { ...callerOf(context.req.raw), condition, ...reason });
+      const operation = operationIn(context.req.raw);
+      await pool.remove(name, { ...callerOf(context.req.raw), operation, condition, ...reason });
       return new Response(null, { status: 204 });
     },
   });

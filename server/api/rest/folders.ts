@@ -15,6 +15,7 @@ import { queryInteger } from "../http/requests.ts";
 import { progressFields, runOrFollow, waitQuery } from "./operation_answers.ts";
 import { type App, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
+import { operationIn } from "./trash.ts";
 
 /** Adds the routes. */
 export function routeFolders(app: App, services: Services): void {
@@ -29,7 +30,7 @@ export function routeFolders(app: App, services: Services): void {
   route(app, "DELETE /api/folders", {
     summary: "Moves a folder to the trash, except files written after the request or after `until`",
     access: "member",
-    query: { name: text, detach: isOn, until: count, ...waitQuery },
+    query: { name: text, detach: isOn, until: count, operation: text, ...waitQuery },
     gives: deletedFolderAnswer,
     handle: async ({ req }) => {
       // S3 clients may have stored the name in another Unicode form.
@@ -42,6 +43,7 @@ export function routeFolders(app: App, services: Services): void {
         detaches: req.query("detach") === "1" ? "all" : undefined,
         seenUntil: until === undefined ? undefined : queryInteger(until, limits),
         mustExist: true,
+        recordedAs: operationIn(req.raw),
       } as const;
       const outcome = await runOrFollow(services, { url: req.url, operation });
       const ended = outcome.detached?.map(attachmentRow) ?? [];

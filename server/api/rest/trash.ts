@@ -8,11 +8,13 @@ import {
   type versionsShape,
 } from "../../../shared/api/file_answers.ts";
 import { isOn, type Shaped, text, time } from "../../../shared/api/fields.ts";
+import { SkyringError } from "../../../shared/base/errors.ts";
 import { mtimeMax } from "../../../shared/files/file_attributes.ts";
 import type { DeletedFile, Pool, TrashCursor } from "../../engine/files/pool.ts";
 import { changeOnePage, parseTrashCursor, trashCursorText } from "../../engine/bulk/trash_pages.ts";
 import { RestoreAccess } from "../../engine/folders/restore_access.ts";
 import { assertMay } from "../../engine/people/guarded_pool.ts";
+import { urlOf } from "../http/plain_request.ts";
 import { encodeCursor, pageOf, queryInteger } from "../http/requests.ts";
 import { type JsonResponse, jsonResponse } from "../http/responses.ts";
 import { staleHeader } from "./file_pull.ts";
@@ -39,7 +41,7 @@ export function routeTrash(app: App, services: Services): void {
   route(app, "POST /api/trash", {
     summary: "Restores files from the trash, one page of results per request",
     access: "member",
-    query: { prefix: text, confirm: isOn, ...pageQuery },
+    query: { prefix: text, confirm: isOn, operation: text, ...pageQuery },
     gives: trashDoneAnswer,
     handle: ({ req }) => restorePage(services, req.raw),
   });
@@ -77,6 +79,13 @@ export async function versionsResponse(
   return jsonResponse({ ...versions, next: null }, { headers: staleHeader({ stale }) });
 }
 
+/** The ID with which a client labels deletions to undo them. @throws {SkyringError} bad_setting */
+export function operationIn(request: Request): string | undefined {
+  const id = urlOf(request).searchParams.get("operation") ?? undefined;
+  if (id === undefined || /^\w{1,32}$/.test(id)) return id;
+  throw new SkyringError("bad_setting", "Cannot use operation: expected 1 to 32 letters or digits");
+}
+
 /** `prefix`, `limit` and `cursor`. @throws {SkyringError} bad_setting, bad_request */
 function trashPage({ url }: Request) {
   const { limit, after } = pageOf(url);
@@ -97,6 +106,7 @@ async function restorePage(services: Services, request: Request) {
   const done = await changeOnePage(services.pool, {
     ...trashPage(request),
     kind: "restore",
+    operation: operationIn(request),
     signal: request.signal,
     isWithheld: new URL(request.url).searchParams.get("confirm") === "1" ? undefined : isWithheld,
   });

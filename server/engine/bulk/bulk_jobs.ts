@@ -13,9 +13,10 @@ import {
 } from "../../../shared/base/errors.ts";
 import type { Caller } from "../../../shared/people/rights.ts";
 import { within } from "../../platform/work/until_aborted.ts";
-import { type JobRun, type Jobs, newJobId } from "../admin/jobs.ts";
+import type { JobRun, Jobs } from "../admin/jobs.ts";
 import type { OwnRecords } from "../own/own_records.ts";
 import { BulkRun, cancelledError, JobLeft, type RunPorts } from "./bulk_run.ts";
+import { jobIdFor } from "./job_ids.ts";
 import { type BulkParams, type JobRecord, JobRecords } from "./job_records.ts";
 
 /** What bulk jobs need of their node. */
@@ -28,7 +29,7 @@ export interface BulkPorts extends Omit<RunPorts, "records"> {
 }
 
 /** A job to start. */
-export interface BulkRequest extends Pick<JobRecord, "what" | "key"> {
+export interface BulkRequest extends Pick<JobRecord, "what" | "key" | "undo"> {
   readonly params: BulkParams;
   readonly caller: Caller;
 }
@@ -57,7 +58,9 @@ interface End {
 /** Long enough for a restart, after which a node resumes its own jobs. */
 export const takeOverAfterMs = 30_000;
 /** Listed jobs of one kind on one node. Further ones run, and are listed when there is room. */
-const runningMax = 4;
+const runningMax = 64;
+/** Keeps one user's script from using up that limit. */
+const runningPerUserMax = 16;
 /** Shorter work never appears in the list of jobs. */
 const listedAfterMs = 1_000;
 /** A request waits this long for a pool that is not ready. Its job waits without a limit. */
@@ -92,6 +95,7 @@ export class BulkJobs {
   async start(kind: string, request: BulkRequest): Promise<JobSnapshot> {
     const { run } = await this.#record(kind, request);
     try {
+      await this.#assertWithinLimit(kind, request.caller);
       return await this.#list(run, { kind, what: request.what });
     } catch (error) {
       await this.#forget(run.id);
@@ -148,6 +152,7 @@ export class BulkJobs {
     const { records, jobs, now } = this.#ports;
     const record = (await records.all()).find((one) => one.id === id)?.value;
     if (record === undefined || record.ended !== undefined) return undefined;
+    await records.keepUndo(id, record);
     if (this.#isOrphan(id, record)) await records.remove(id, record);
     else {
       const { code, message: detail } = cancelledError(record.note);
@@ -162,9 +167,17 @@ export class BulkJobs {
       // If the node does not answer or has not listed the job, it stops at its next page.
       const job = await cancelAtNode().catch(() => undefined);
       if (job !== undefined && jobEnded(job)) return job;
+      // An undo may follow at once, so no further change of this job may arrive after it.
+      local?.run.leave();
+      if (local !== undefined) await within(local.ended, stallMsMax);
     }
     const { kind, what, note, progress: blocks } = record;
     return await jobs.addCancelled(kind, { id, what, note, blocks });
+  }
+
+  /** How to undo one of the caller's jobs, even after it has ended (JobRecord.undo). */
+  undoOf(id: string, caller: Caller): Promise<string | undefined> {
+    return this.#ports.records.undoOf(id, caller);
   }
 
   /**
@@ -200,6 +213,16 @@ export class BulkJobs {
     await Promise.all(running.map(({ ended }) => ended));
   }
 
+  async #assertWithinLimit(kind: string, caller: Caller): Promise<void> {
+    const running = (await this.#ports.records.all()).filter(({ value }) =>
+      value.kind === kind && value.user === caller.id && value.ended === undefined
+    );
+    if (running.length <= runningPerUserMax) return;
+    const text = `Cannot start ${kind}: you can run ${runningPerUserMax} such jobs at a time. ` +
+      "Try again when one has finished";
+    throw new SkyringError("busy", text, { data: { limit: runningPerUserMax }, retriable: true });
+  }
+
   #isOrphan(id: string, record: JobRecord): boolean {
     const { node, isUp } = this.#ports;
     if (record.ended !== undefined) return false;
@@ -209,13 +232,23 @@ export class BulkJobs {
 
   async #record(
     kind: string,
-    { what, key, caller, ...request }: BulkRequest,
+    { what, key, undo, caller, ...request }: BulkRequest,
   ): Promise<{ readonly run: BulkRun; readonly record: JobRecord }> {
     const { records, node, now } = this.#ports;
-    const run = new BulkRun(newJobId(), this.#ports);
+    const run = new BulkRun(jobIdFor(caller), this.#ports);
     run.params = { ...request.params, caller: JSON.stringify(caller) };
     const { id: user, keyId } = caller;
-    const record = { kind, what, key, node, startedAt: now(), user, keyId, params: run.params };
+    const record = {
+      kind,
+      what,
+      key,
+      undo,
+      node,
+      startedAt: now(),
+      user,
+      keyId,
+      params: run.params,
+    };
     this.#recording.add(run.id);
     try {
       await records.create(run.id, record);
@@ -257,8 +290,9 @@ export class BulkJobs {
         if (!isDue && await within(ended, listedAfterMs) !== undefined) return;
         run.isDetached = true;
         // The job keeps running even if the list or the disk is full.
-        if (await this.#list(run, record).catch(() => undefined) !== undefined) return;
+        if (await this.#list(run, record).catch(() => undefined) !== undefined) break;
       }
+      await this.#ports.records.keepUndo(run.id, record);
     };
     this.#track({ run, ended }, Promise.resolve().then(list));
   }

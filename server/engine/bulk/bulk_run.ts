@@ -99,6 +99,11 @@ export class BulkRun {
     );
   }
 
+  /** Aborts a run whose record has been ended from outside. */
+  leave(): void {
+    this.#abort.abort(new JobLeft());
+  }
+
   report(report: JobReport): void {
     this.#report = { ...this.#report, ...report };
     this.#job?.report(report);

@@ -2,10 +2,11 @@
 // node that runs it, so that any other node can show, finish or cancel the job.
 
 import * as v from "valibot";
-import type { PoolJob } from "../../../shared/admin/pool_job.ts";
+import { isStartedBy, type PoolJob } from "../../../shared/admin/pool_job.ts";
 import { joined, utf8Of } from "../../../shared/base/bytes.ts";
 import { undefinedIf } from "../../../shared/base/errors.ts";
-import { jobFolder } from "../../../shared/names/own_names.ts";
+import { jobFolder, ownFolders } from "../../../shared/names/own_names.ts";
+import type { Caller } from "../../../shared/people/rights.ts";
 import { openIfThere } from "../files/pool_reads.ts";
 import {
   type FollowedCatalog,
@@ -27,6 +28,8 @@ const recordShape = v.object({
   keyId: v.optional(v.string()),
   /** Identical requests have the same key, by which a repeated one finds its job. */
   key: v.optional(v.string()),
+  /** What reverses the job, as JSON. */
+  undo: v.optional(v.string()),
   mark: v.optional(v.string()),
   progress: v.optional(v.object({ done: v.number(), total: v.number() })),
   /** What the job has left behind, for a cancellation that its node does not see. */
@@ -45,6 +48,11 @@ export type JobRecord = v.InferOutput<typeof recordShape>;
 export type BulkParams = Readonly<Record<string, string>>;
 
 const records: OwnKind<JobRecord> = { folder: `${jobFolder}running/`, shape: recordShape };
+const undoRecords = {
+  folder: `${ownFolders.secret}job-undo/`,
+  shape: v.pick(recordShape, ["user", "keyId", "startedAt", "undo"]),
+} as const;
+const [undoKeptMs, undoSampleSize] = [7 * 86_400_000, 8];
 const paramsFolder = `${jobFolder}params/`;
 /** A record has 64 KiB. The rest is for the checkpoint. */
 const inlineBytesMax = 16 * 1024;
@@ -78,6 +86,29 @@ export class JobRecords {
     if (!isLarge) return;
     const file = { name: paramsFolder + id, contentLength: bytes.length };
     await this.#own.files.push(ReadableStream.from([bytes]), file);
+  }
+
+  /** Preserves a job's `undo` beyond its end, and deletes some expired ones. It never throws. */
+  async keepUndo(id: string, { user, keyId, startedAt, undo }: JobRecord): Promise<void> {
+    if (undo === undefined) return;
+    try {
+      await this.#own.change(undoRecords, { id, edit: () => ({ user, keyId, startedAt, undo }) });
+      // IDs are random, so the following records are a fair sample.
+      const sample = { after: undoRecords.folder + id, limit: undoSampleSize };
+      for (const old of (await this.#own.list(undoRecords, sample)).items) {
+        if (startedAt - old.value.startedAt > undoKeptMs) {
+          await this.#own.remove(undoRecords, old.id);
+        }
+      }
+    } catch {
+      // Jobs must run and be cancellable in a full pool, even if no undo can be offered.
+    }
+  }
+
+  /** The `undo` of a job, if this caller started it. */
+  async undoOf(id: string, caller: Caller): Promise<string | undefined> {
+    const found = await this.#own.peek(undoRecords, id) ?? await this.#own.peek(records, id);
+    return found && isStartedBy(found.value, caller) ? found.value.undo : undefined;
   }
 
   /** Reads a record through a quorum. */

@@ -1,6 +1,7 @@
 // Permanently deletes files because someone asked for it, and records that in the audit log. A hold
 // never protected against an admin, so an admin's request also purges held versions.
 
+import type { Cid } from "../../../shared/base/ids.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { counted } from "../../../shared/base/words.ts";
 import { type AuditPorts, newAuditEntry, storeAuditEntry } from "../people/audit.ts";
@@ -13,10 +14,11 @@ export interface Purger extends AuditPorts {
 }
 
 /** A name whose versions are purged, if they were replaced or deleted up to `until`. */
-interface Purged {
+export interface Purged {
   readonly name: string;
   readonly size: number;
   readonly until: number;
+  readonly keeps?: readonly Cid[];
 }
 
 const namesLoggedMax = 3;
@@ -24,7 +26,7 @@ const namesLoggedMax = 3;
 /** Purges one page of files. The entry is written first, so that a crash cannot hide the purge. */
 export async function purgeFiles(
   work: Pick<Work, "pool" | "tally" | "signal" | "retry">,
-  { purger, prefix, files, obeysHolds = false }: {
+  { purger, prefix, files, obeysHolds = purger.caller.role !== "admin" }: {
     readonly purger: Purger;
     readonly prefix: string;
     readonly files: readonly Purged[];
@@ -47,8 +49,9 @@ export async function purgeFiles(
   let overridden = 0;
   try {
     await changeEach(work, files, async (file) => {
-      const overridesHold = purger.caller.role === "admin" && !obeysHolds;
-      const result = await pool.giveUp(file.name, file.until, undefined, { overridesHold });
+      const result = await pool.giveUp(file.name, file.until, file.keeps, {
+        overridesHold: !obeysHolds,
+      });
       if (result === "held") return void tally.held++;
       if (result === "foreign") return void (tally.foreign = (tally.foreign ?? 0) + 1);
       if (result === "overridden") overridden++;

@@ -40,7 +40,7 @@ interface TrashPageResult {
   readonly taken: readonly string[];
   /** Files that were not purged, because a hold keeps them. */
   readonly held?: number;
-  /** Files that were not purged, because someone else deleted them. */
+  /** Files that were not purged, because the caller does not own their folder. */
   readonly foreign?: number;
   readonly next: TrashCursor | null;
 }
@@ -76,7 +76,7 @@ export async function changeTrashPage(
     // A caller who can delete nothing here gets a refusal instead of a count.
     const canDelete = allowedBelow(caller, { action: "delete", prefix }).length > 0;
     if (!canDelete && due[0] !== undefined) assertMay(caller, "delete", due[0].name);
-    const files = due.filter((file) => mayPurge(caller, file))
+    const files = due.filter((file) => mayPurge(caller, file.name))
       .map(({ name, size, deletedAt }) => ({ name, size, until: deletedAt }));
     await purgeFiles(work, { purger, prefix, files, obeysHolds });
     // Report an incomplete listing only after the purge, so that the listed files are freed.
@@ -88,7 +88,7 @@ export async function changeTrashPage(
   await changeEach(work, due, async (file) => {
     if (await isWithheld?.(file) || !await restore(file)) return;
     // "Undo" compares its count with that of the deletion, which leaves out folder markers.
-    if (change.by === undefined || isCounted(file)) tally.files++;
+    if ((change.by ?? change.operation) === undefined || isCounted(file)) tally.files++;
     tally.bytes += file.size;
   });
   return next;

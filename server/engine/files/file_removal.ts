@@ -112,8 +112,9 @@ export function createFileRemoval(
       };
       const cause = () => {
         const other = renamed === undefined ? options.otherName : movedTo;
-        const { keyId, isRoutine, movesWithFolder } = options;
-        return { by, keyId, other, isRoutine, movesWithFolder, takesVersions: renamed?.skipsTrash };
+        const takesVersions = renamed?.skipsTrash;
+        const { keyId, operation, isRoutine, movesWithFolder } = options;
+        return { by, keyId, operation, other, isRoutine, movesWithFolder, takesVersions };
       };
       const newName = movedTo ?? options.otherName;
       const target = newName === undefined ? undefined : ports.catalog.getAny(fileKey(newName));
@@ -183,10 +184,12 @@ async function renameCheck(
     };
   }
   const mover = { name: by, inherited };
-  const isTakenHome = isMember === true && owns(mover, to) && !owns(mover, name);
+  // Without a copy in the old trash, the new folder's owner could purge someone else's file.
+  const changesOwner = isMember === true && !owns(mover, name) &&
+    (owns(mover, to) || await ports.gainsOwner?.(name, to) === true);
   // At its new name, a held version could leave its folder, or be pushed out by further renames.
   const leavesHold = ports.holds.since(name) !== undefined;
-  const leavesTrace = isTakenHome || leavesHold || await ports.losesReaders?.(name, to) === true;
+  const leavesTrace = changesOwner || leavesHold || await ports.losesReaders?.(name, to) === true;
   const lineage = await ports.renames.lineage();
   const judge = (target: FileEntry, entry: FileEntry, time: ChangeTime): Renamed | undefined => {
     if (!hasFileOf(target, entry, time.now)) return undefined;

@@ -500,7 +500,8 @@ async function decideName(
     const all = arrivingVersions(entry, [...brought, ...predecessors]);
     return putVersion(entry, { ...put, brought: all, open });
   };
-  const cause = () => ({ ...origin, by, keyId: options.keyId, isRoutine: options.isRoutine });
+  const { keyId, operation, isRoutine } = options;
+  const cause = () => ({ ...origin, by, keyId, operation, isRoutine });
   const change = { edit, cause, provenance, follows, wasChecked: true, ...changeOf(options, what) };
   const written = await ports.histories.change(name, change);
   if (!written.ok) throw conditionFailed(name, written.value);

@@ -4,7 +4,6 @@
 import { tombstoneAgeMs } from "../../../shared/base/limits.ts";
 import { isHeld } from "../../../shared/files/held_versions.ts";
 import { retainedFrom } from "../../../shared/files/linked_versions.ts";
-import { foreignVersions } from "../../../shared/files/purge_rights.ts";
 import { endTimeOf } from "../../../shared/files/version_fates.ts";
 import { Histories, type HoldRules } from "./history_changes.ts";
 import { expireVersions, notFound } from "../../../shared/files/entry_changes.ts";
@@ -85,18 +84,15 @@ export function createPastFiles(
 
     followRenames: (folder) => trashMoves.follow(folder),
 
-    async giveUp(name, replacedUntil, keeps = [], { onlyOf, overridesHold } = {}) {
+    async giveUp(name, replacedUntil, keeps = [], { overridesHold } = {}) {
       const heldSince = await ports.holds.check(name);
-      let result: "held" | "overridden" | "foreign" | undefined;
+      let result: "held" | "overridden" | undefined;
       const edit = (entry: FileEntry) => {
-        const kept = [...keeps, ...onlyOf === undefined ? [] : foreignVersions(entry, onlyOf)];
-        const old = entry.expiring.filter(({ replacedAt }) => replacedAt <= replacedUntil);
-        const due = onlyOf === undefined ? old : old.filter(({ cid }) => !kept.includes(cid));
+        const due = entry.expiring.filter(({ replacedAt }) => replacedAt <= replacedUntil);
         const held = due.filter((version) => isHeld(version, heldSince)).length;
-        if (held > 0) result = overridesHold ? "overridden" : "held";
-        else result = due.length === 0 && old.length > 0 ? "foreign" : undefined;
+        result = held === 0 ? undefined : overridesHold ? "overridden" : "held";
         const isKept = held === due.length && !overridesHold;
-        return isKept ? undefined : expireVersions(entry, replacedUntil, kept);
+        return isKept ? undefined : expireVersions(entry, replacedUntil, keeps);
       };
       await ports.histories.change(name, { edit, overridesHold });
       return result;
@@ -174,7 +170,14 @@ export async function deletedFileOf(
   const found = deletedVersionOf(entry, kept);
   if (found === undefined) return undefined;
   const { file, deletedAt } = found;
-  return { ...shown(file), name, deletedAt, keptUntil: keptUntil(ports, file, true) };
+  const operation = file.cid === entry.gone?.cid ? entry.timeline?.[0]?.operation : undefined;
+  return {
+    ...shown(file),
+    ...operation && { operation },
+    name,
+    deletedAt,
+    keptUntil: keptUntil(ports, file, true),
+  };
 }
 
 /** A version without the headers that only the pool reads. */

@@ -70,8 +70,10 @@ export interface ChangePorts {
 export interface ChangeCaller {
   /** The user who asks. Their pool sets it (people/guarded_pool.ts). */
   readonly by?: string | undefined;
-  /** The id of that user's key, if the request came with one. */
+  /** That user's key or browser session. */
   readonly keyId?: string | undefined;
+  /** The ID by which an undo finds all changes of one command or job. */
+  readonly operation?: string | undefined;
   /** True for an upload through a link. It has the rights of the link's maker, but not the name. */
   readonly isVisitor?: boolean | undefined;
   /** The folders that this user has inherited. */
@@ -232,6 +234,8 @@ export interface DeletedFile extends EarlierVersion {
   readonly name: string;
   /** Milliseconds since the epoch. */
   readonly deletedAt: number;
+  /** The ID of the command or job that deleted it. */
+  readonly operation?: string | undefined;
 }
 
 /** The place after a page of the trash: when its last file was deleted, and its name. */
@@ -375,7 +379,9 @@ export interface KeptVersions {
    */
   remove(
     name: string,
-    order: VersionOrder & Pick<PurgeRights, "onlyOf"> & {
+    order: VersionOrder & {
+      /** Allows only versions that this user stored or deleted. */
+      readonly onlyOf?: string | undefined;
       readonly versionId: string;
       readonly allows?: (version: VersionInfo & { readonly isAlone: boolean }) => boolean;
     },
@@ -386,8 +392,6 @@ export interface KeptVersions {
 
 /** What a caller may purge (shared/files/purge_rights.ts). By default, all that is not held. */
 export interface PurgeRights {
-  /** Only what this user has deleted. */
-  readonly onlyOf?: string | undefined;
   readonly overridesHold?: boolean | undefined;
 }
 
@@ -515,8 +519,8 @@ export interface Pool extends IndexedReads, TrashViews {
   followRenames(folder: string): Promise<void>;
   /**
    * Gives up versions of a name that were replaced or deleted up to a time in ms, but `keeps`.
-   * @returns "held" if a hold keeps some, "overridden" if it would have, and "foreign" if `onlyOf`
-   * allows none of them
+   * @returns "held" if a hold keeps some, "overridden" if it would have, and "foreign" if the
+   * caller does not own the folder
    */
   giveUp(
     name: string,

@@ -60,7 +60,6 @@ import {
   needsConfirmation,
   type RenameCheck,
 } from "./folder_renames.ts";
-import { countLeftovers, purgeLeftovers } from "./move_leftovers.ts";
 import type { CheckPorts, FolderWork, OperationKind } from "./operation_kind.ts";
 import { lastRename, otherNamesOf } from "./rename_records.ts";
 import {
@@ -80,8 +79,6 @@ export interface MoveRequest extends TransferRequest {
   readonly isConfirmed?: boolean | undefined;
   /** When the job began that this move is a part of, in ms. Newer files are not replaced. */
   readonly begunAt?: number | undefined;
-  /** Whether it reverses a move. The old names are then purged from the trash, where allowed. */
-  readonly isUndo?: boolean | undefined;
 }
 
 interface FolderMove extends Pair, Pick<MoveMarks, "ids"> {
@@ -95,7 +92,8 @@ interface FolderMove extends Pair, Pick<MoveMarks, "ids"> {
   readonly rename: RenameCheck | undefined;
 }
 
-interface MovePlan extends TransferPlan<FolderMove>, Pick<MoveRequest, "isUndo"> {
+/** A validated move. */
+export interface MovePlan extends TransferPlan<FolderMove> {
   /** By the clock of the node that took the request. */
   readonly startedAt: number;
 }
@@ -137,8 +135,8 @@ export const moveKind: OperationKind<MoveRequest, MovePlan> = {
     const obstacles = folders.flatMap(({ rename }) => rename?.obstacles ?? []);
     for (const folder of folders) obstacles.push(...await unfinishedRenames(check.ports, folder));
     if (obstacles.length > 0 && !request.isConfirmed) throw needsConfirmation(folders, obstacles);
-    const { begunAt = plan.begunAt, isUndo } = request;
-    return { ...plan, folders, startedAt, begunAt, isUndo };
+    const { begunAt = plan.begunAt } = request;
+    return { ...plan, folders, startedAt, begunAt };
   },
 
   passes(work, plan) {
@@ -151,13 +149,12 @@ export const moveKind: OperationKind<MoveRequest, MovePlan> = {
         const rename = folder.rename && new FolderRename(work, { ...folder.rename, begunAt });
         return folderPasses({ work, plan, folder, rename });
       }),
-      ...plan.isUndo ? [purgeLeftovers(work, [...plan.files, ...plan.folders])] : [],
     ];
   },
 
   async remarks(
     { own, pool },
-    { plan: { files, folders, startedAt, isUndo }, failed, isRepeated },
+    { plan: { files, folders, startedAt }, failed, isRepeated },
   ) {
     const [carried, ended] = [new Array<string>(), new Array<string>()];
     for (const { rename } of folders) {
@@ -173,9 +170,7 @@ export const moveKind: OperationKind<MoveRequest, MovePlan> = {
     // The caller may have lost access to the old name.
     const isUsed = () => isFolder(from) ? hasFolder(pool, from) : pool.peek(from).then(Boolean);
     const isRenewed = isRepeated && failed === 0 && await isUsed().catch(() => false);
-    if (!isUndo) return { carried, ended, isRenewed };
-    const inTrash = await undefinedIf("forbidden", countLeftovers(pool, [...files, ...folders]));
-    return { carried, ended, isRenewed, inTrash: inTrash ?? 0 };
+    return { carried, ended, isRenewed };
   },
 };
 

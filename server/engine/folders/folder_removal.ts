@@ -51,7 +51,8 @@ interface Detachment {
   readonly audit: PreparedEntry;
 }
 
-interface DeletePlan extends Plan, Deletion {
+/** A validated deletion. */
+export interface DeletePlan extends Plan, Deletion {
   readonly folders: readonly Detachment[];
 }
 

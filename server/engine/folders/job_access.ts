@@ -25,15 +25,19 @@ export function jobAccess(
 ): JobAccess {
   const shared = new SharedRefresh(wholePool, jobRecordName(run.id));
   let confirmedWith: Promise<boolean> | undefined;
+  const portsFor = (caller: Caller): FolderPorts => {
+    const ports = withRefresh(portsOf(caller), shared);
+    return { ...ports, pool: recordingOperation(ports.pool, run.params["operation"]) };
+  };
   const access: JobAccess = {
-    ports: withRefresh(portsOf(run.initialCaller), shared),
+    ports: portsFor(run.initialCaller),
     wholePool: shared.wrap(wholePool),
     async renew({ mustFinish = false }) {
       run.signal.throwIfAborted();
       const refresh = run.isDetached ? shared.refresh() : undefined;
       if (refresh === confirmedWith && mustFinish === run.mustFinish) return;
       [confirmedWith, run.mustFinish] = [refresh, mustFinish];
-      access.ports = withRefresh(portsOf(await run.activeCaller()), shared);
+      access.ports = portsFor(await run.activeCaller());
     },
   };
   return access;
@@ -42,4 +46,12 @@ export function jobAccess(
 /** The same ports, with all their listings and internal records sharing catalog refreshes. */
 export function withRefresh(ports: FolderPorts, shared: SharedRefresh): FolderPorts {
   return { ...ports, pool: shared.wrap(ports.pool), own: ports.own.through(shared) };
+}
+
+function recordingOperation(pool: Pool, operation: string | undefined): Pool {
+  return {
+    ...pool,
+    rename: (file, options) => pool.rename(file, { ...options, operation }),
+    remove: (name, options) => pool.remove(name, { ...options, operation }),
+  };
 }

@@ -1,58 +1,71 @@
 // Moving files out of a shared folder leaves them in its trash. If that move only undoes a mistaken
 // one, they should not stay readable there.
 
-import { undefinedIf } from "../../../shared/base/errors.ts";
-import { isLeftoverOf } from "../../../shared/files/move_leftovers.ts";
-import { mayPurge } from "../../../shared/files/purge_rights.ts";
+import { idOf } from "../../../shared/files/file_history.ts";
+import { leftoversOf } from "../../../shared/files/move_leftovers.ts";
 import { newTally } from "../../../shared/files/tally.ts";
-import { trashFilter } from "../../../shared/files/trash_level.ts";
-import { purgeFiles } from "../bulk/purges.ts";
+import { type Purged, purgeFiles } from "../bulk/purges.ts";
 import type { Pass } from "../bulk/runner.ts";
 import { parseTrashCursor, trashCursorText, trashPages } from "../bulk/trash_pages.ts";
-import { entryOf, isFolder, type Pair } from "../bulk/work.ts";
+import { changeEach, entryOf, isFolder, type Pair } from "../bulk/work.ts";
 import type { Pool } from "../files/pool.ts";
 import { authorOf } from "../people/guarded_pool.ts";
 import type { FolderWork } from "./operation_kind.ts";
 
-/** Purges the old names of moved files, as far as holds and the caller's permissions allow. */
+/** Purges the traces of files that have moved back. `pairs` describe the move back. */
 export function purgeLeftovers(work: FolderWork, pairs: readonly Pair[]): Pass {
-  const prefix = commonPrefix(pairs);
-  const targets = new Map(pairs.map(({ from, to }) => [from, to]));
-  const newEntryOf = (name: string) => {
-    let from = name;
-    while (from !== "" && !targets.has(from)) from = folderAbove(from);
-    return from === ""
-      ? undefined
-      : entryOf(work.names, targets.get(from) + name.slice(from.length));
-  };
+  const [prefix, originOf] = [commonPrefix(pairs), newNames(pairs)];
+  const named = (name: string) => ({ name, entry: entryOf(work.names, name) });
   return {
+    mustFinish: true,
     async page(cursor) {
-      const { pool, ports: purger, pageSize: limit } = work;
+      const { wholePool: pool, ports: purger, pageSize: limit } = work;
       const query = { prefix, limit, after: parseTrashCursor(cursor), fresh: true };
-      // The caller's permission may have moved with the folder.
-      const page = await undefinedIf("forbidden", pool.deleted(query));
+      const { items, next } = await pool.deleted(query);
       const user = authorOf(purger.caller);
-      const files = (page?.items ?? []).filter((file) => {
-        const target = newEntryOf(file.name);
-        return target !== undefined && mayPurge(purger.caller, file) &&
-          isLeftoverOf(entryOf(work.names, file.name), { target, user });
-      }).map(({ name, size, deletedAt }) => ({ name, size, until: deletedAt }));
+      const files: Purged[] = [];
       // The job's own tally counts moved files.
-      const tally = newTally(work.tally.begunAt);
-      await purgeFiles({ ...work, tally }, { purger, prefix, files, obeysHolds: true });
-      return trashCursorText(page?.next ?? null);
+      const cleanup = { ...work, pool, tally: newTally(work.tally.begunAt) };
+      await changeEach(cleanup, items, async ({ name, size }) => {
+        const [trace, origin] = [named(name), originOf(name)];
+        const cids = origin === undefined
+          ? []
+          : leftoversOf(trace, { origin: named(origin), user });
+        if (cids.length === 0) return;
+        for (const version of trace.entry.objectVersions) {
+          if (version.kind !== "file" || !cids.includes(version.cid)) continue;
+          await pool.kept.remove(name, { versionId: idOf(version) });
+        }
+        const { expiring } = named(name).entry;
+        const keeps = expiring.map(({ cid }) => cid).filter((cid) => !cids.includes(cid));
+        files.push({ name, size, keeps, until: expiring[0]?.replacedAt ?? 0 });
+      });
+      await purgeFiles(cleanup, { purger, prefix, files, obeysHolds: false });
+      return trashCursorText(next);
     },
   };
 }
 
-/** How many files the caller sees in the trash under the old names. */
+/** How many of the moved files the caller still sees in the trash under the old names. */
 export async function countLeftovers(pool: Pool, pairs: readonly Pair[]): Promise<number> {
-  const isOldName = trashFilter({ picks: pairs.map(({ from }) => from) });
+  const newNameOf = newNames(pairs);
   let count = 0;
   for await (const { items } of trashPages(pool, commonPrefix(pairs))) {
-    count += items.filter((file) => !isFolder(file.name) && isOldName(file)).length;
+    for (const { name, cid } of items) {
+      const moved = isFolder(name) ? undefined : newNameOf(name);
+      if (moved !== undefined && (await pool.peek(moved))?.cid === cid) count++;
+    }
   }
   return count;
+}
+
+function newNames(pairs: readonly Pair[]): (name: string) => string | undefined {
+  const targets = new Map(pairs.map(({ from, to }) => [from, to]));
+  return (name) => {
+    let from = name;
+    while (from !== "" && !targets.has(from)) from = folderAbove(from);
+    return from === "" ? undefined : targets.get(from) + name.slice(from.length);
+  };
 }
 
 function commonPrefix(pairs: readonly Pair[]): string {
@@ -62,6 +75,6 @@ function commonPrefix(pairs: readonly Pair[]): string {
 }
 
 /** The folder that contains a file or a folder; "" at the top. */
-function folderAbove(name: string): string {
+export function folderAbove(name: string): string {
   return name.replace(/[^/]*\/?$/, "");
 }

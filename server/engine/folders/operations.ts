@@ -2,6 +2,7 @@
 // checks it, records it in the pool, and runs its passes (engine/bulk/).
 
 import type { JobSnapshot } from "../../../shared/admin/job.ts";
+import { utf8Of } from "../../../shared/base/bytes.ts";
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { sha256Text, toHex } from "../../../shared/base/hash.ts";
 import { counted, whole } from "../../../shared/base/words.ts";
@@ -10,6 +11,7 @@ import { waitFor } from "../../../shared/peer/wait.ts";
 import type { Caller } from "../../../shared/people/rights.ts";
 import type { BulkJobs, BulkRequest, BulkState } from "../bulk/bulk_jobs.ts";
 import { type BulkRun, isTemporary } from "../bulk/bulk_run.ts";
+import { newOperationId } from "../bulk/job_ids.ts";
 import { type Checkpoint, type Pass, runPasses } from "../bulk/runner.ts";
 import { SharedRefresh } from "../bulk/shared_refresh.ts";
 import type { NamePorts, Unlocks } from "../bulk/work.ts";
@@ -19,14 +21,20 @@ import { copyKind, type CopyRequest } from "./folder_copies.ts";
 import { moveKind, type MoveRequest } from "./folder_moves.ts";
 import { deleteKind, type DeleteRequest } from "./folder_removal.ts";
 import { jobAccess, withRefresh } from "./job_access.ts";
+import { type MoveReversal, reversalKind } from "./move_reversal.ts";
 import type { FolderWork, OperationKind, Plan, Remarks } from "./operation_kind.ts";
 import { purgeKind, restoreKind, type TrashRequest } from "./trash_changes.ts";
+import { offerUndo, type UndoOffer } from "./undo_offer.ts";
 
 /** An operation as an API requests it. */
-export type Operation = (MoveRequest | CopyRequest | DeleteRequest | TrashRequest) & {
-  /** The WebDAV lock tokens of the client. With them, files that others have locked are kept. */
-  readonly lockTokens?: readonly string[];
-};
+export type Operation =
+  & (MoveRequest | CopyRequest | DeleteRequest | TrashRequest | MoveReversal)
+  & {
+    /** The operation ID to record with each change, if a client or a parent job has chosen one. */
+    readonly recordedAs?: string | undefined;
+    /** The WebDAV lock tokens of the client. With them, files that others have locked are kept. */
+    readonly lockTokens?: readonly string[];
+  };
 
 /** What an operation has done. It may still be running. */
 export interface Outcome
@@ -34,13 +42,14 @@ export interface Outcome
   /** The first of the names that were left as they were. */
   readonly stayed: readonly Failure[];
   readonly isDone: boolean;
+  readonly undo?: UndoOffer | undefined;
   /** Its job, with the progress in files. */
   readonly job: { readonly id: string; readonly done: number; readonly total: number };
 }
 
 /** What operations need of their node. */
 export interface OperationPorts {
-  readonly jobs: Pick<BulkJobs, "register" | "start" | "run" | "find" | "wait">;
+  readonly jobs: Pick<BulkJobs, "register" | "start" | "run" | "find" | "wait" | "undoOf">;
   readonly portsOf: (caller: Caller) => FolderPorts;
   readonly names: NamePorts;
   /** It reaches every name, for the versions that a finished move leaves behind. */
@@ -66,6 +75,7 @@ const kinds = {
   delete: deleteKind,
   restore: restoreKind,
   purge: purgeKind,
+  revert: reversalKind,
 } as Record<Operation["kind"], AnyKind>;
 
 /** A page takes about a second, which is how long a job may outlive its user's permission. */
@@ -75,6 +85,8 @@ const [titleLengthMax, failuresShownMax] = [240, 3];
 /** How long a request retries a temporary error, counted from the first failure. */
 const [retryMsMax, retryPauseMs] = [3_000, 500];
 const reportEveryMs = 200;
+/** The offer shares a job's 64 KiB record with the parameters and the checkpoint. */
+const undoBytesMax = 8_192;
 const saveEveryMs = 5_000;
 const notStarted = "The operation has not started; try again in a moment";
 
@@ -138,6 +150,11 @@ export class Operations {
     return await this.#outcomeOf(caller, await this.#ports.jobs.wait(id, { caller, waitMs }));
   }
 
+  /** How to undo a long or cancelled job of this caller. */
+  async undoOf(caller: Caller, id: string): Promise<UndoOffer | undefined> {
+    return parseOffer(await this.#ports.jobs.undoOf(id, caller));
+  }
+
   async #findEarlier(caller: Caller, key: string): Promise<BulkState | undefined> {
     const { jobs } = this.#ports;
     const id = await retryBriefly(() => jobs.find(key, caller), notStarted);
@@ -157,13 +174,21 @@ export class Operations {
     refresh = new SharedRefresh(this.#ports.wholePool),
   ): Promise<BulkRequest> {
     const { portsOf, names } = this.#ports;
-    const { kind, lockTokens } = operation;
-    const plan = await retryBriefly(
-      () => kinds[kind].plan({ ports: withRefresh(portsOf(caller), refresh), names }, operation),
-      notStarted,
-    );
-    const params = { kind, plan: JSON.stringify({ ...plan, lockTokens }) };
-    return { what: plan.what.slice(0, titleLengthMax), caller, params };
+    const { kind, lockTokens, recordedAs: id = newOperationId() } = operation;
+    const [plan, offer] = await retryBriefly(async () => {
+      const ports = withRefresh(portsOf(caller), refresh);
+      const planned = await kinds[kind].plan({ ports, names }, operation);
+      return [planned, await offerUndo(ports, { kind, plan: planned, operation: id })] as const;
+    }, notStarted);
+    const json = offer && JSON.stringify(offer);
+    const params = {
+      kind,
+      operation: id,
+      plan: JSON.stringify({ ...plan, lockTokens }),
+      ...json && { undo: json },
+    };
+    const undo = utf8Of(json ?? "").length > undoBytesMax ? undefined : json;
+    return { what: plan.what.slice(0, titleLengthMax), caller, params, undo };
   }
 
   async #outcomeOf(
@@ -189,8 +214,12 @@ export class Operations {
       async () => await kind?.remarks?.(ports, { plan, failed, isRepeated }),
       "The job has finished, but its summary is not available yet",
     );
-    return { ...outcome, ...remarks };
+    return { ...outcome, ...remarks, undo: parseOffer(params["undo"]) };
   }
+}
+
+function parseOffer(json: string | undefined): UndoOffer | undefined {
+  return json === undefined ? undefined : JSON.parse(json) as UndoOffer;
 }
 
 /** Retries a read outside a job, where a client is waiting. The last error also gets `advice`. */
@@ -290,6 +319,17 @@ function reporterOf(
   run.cancellationNote = () =>
     kind.cancellationNote?.(tally, plan) ?? `${kind.verb} at least ${count()}`;
   return ({ isComplete } = { isComplete: false }) => {
+    // A finished job can be short of its total, because it does not count the files that others
+    // removed, or that it changed between its last checkpoint and a crash.
+    if (
+      isComplete && tally.failed + tally.held + (tally.foreign ?? 0) === 0 &&
+      tally.files < plan.total
+    ) {
+      const blocks = { done: plan.total, total: plan.total };
+      const files = `${run.isResumed ? "at least " : ""}${counted(tally.files, "file")}`;
+      run.report({ note: `${kind.verb} ${files}; none remain`, blocks });
+      return blocks;
+    }
     const done = kind.doneOf?.(tally) ?? tally.files;
     const blocks = { done, total: Math.max(done, plan.total) };
     const note = isComplete ? undefined : kind.progressNote?.(tally, blocks.total);

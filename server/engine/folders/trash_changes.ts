@@ -41,7 +41,7 @@ function trashKind(verb: string): TrashKind {
   return {
     verb,
     async plan({ ports, ports: { pool }, names }, request) {
-      const { kind, prefix, picks, since, by, includesVersions } = request;
+      const { kind, prefix, picks, since, by, operation, includesVersions } = request;
       const { items: [last], stale = false } = await pool.deleted({
         prefix,
         limit: 1,
@@ -54,7 +54,7 @@ function trashKind(verb: string): TrashKind {
       const total = picks === undefined && since === undefined
         ? (await pool.trashSize(prefix)).files
         : (await readTrash(pool, { prefix, limit: countedMax })).files
-          .filter(trashFilter({ picks, since, by })).length;
+          .filter(trashFilter(request)).length;
       const changedAt = includesVersions ? await lastChangeIn(names, prefix) : 0;
       return {
         what: picks
@@ -67,6 +67,7 @@ function trashKind(verb: string): TrashKind {
         picks,
         since,
         by,
+        operation,
         includesVersions,
       };
     },

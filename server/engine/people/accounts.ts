@@ -192,7 +192,7 @@ export class Accounts implements Visitors {
     }
     for (const { user, id } of await this.#signed(credential.sessions)) {
       if (!await this.#hasEnded(user.stored.id, { id, isActivity: credential.isActivity })) {
-        return user.caller;
+        return { ...user.caller, sessionId: id };
       }
     }
     return undefined;

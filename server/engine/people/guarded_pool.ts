@@ -18,8 +18,8 @@ import {
   sees,
 } from "../../../shared/people/rights.ts";
 import { visitorName } from "../../../shared/people/account_forms.ts";
-import { keyAuthor } from "../../../shared/undo/authors.ts";
-import { purgeLimitOf } from "../../../shared/files/purge_rights.ts";
+import { credentialOf, keyAuthor } from "../../../shared/undo/authors.ts";
+import { mayPurge, purgeLimitOf } from "../../../shared/files/purge_rights.ts";
 import { notFound } from "../../../shared/files/entry_changes.ts";
 import type {
   ChangeCaller,
@@ -106,7 +106,7 @@ function signed(pool: Pool, caller: Caller): Pool {
   const sign = <Options extends ChangeCaller>(options: Options): Options => ({
     ...options,
     by: options.isVisitor ? visitorName : author,
-    keyId: options.isVisitor || caller.name === undefined ? undefined : caller.keyId,
+    keyId: options.isVisitor || caller.name === undefined ? undefined : credentialOf(caller),
     isMember: isMember(caller),
     mayRead,
     inherited: caller.inherited,
@@ -252,8 +252,8 @@ function guardedChanges(
       return await pool.setHeaders(isUpload ? name : allowed("replace", name), edit, options);
     },
     async giveUp(name, until, keeps) {
-      const onlyOf = purgeLimitOf(caller, name);
-      return await pool.giveUp(allowed("delete", name), until, keeps, { onlyOf });
+      if (!mayPurge(caller, allowed("delete", name))) return "foreign";
+      return await pool.giveUp(name, until, keeps);
     },
   };
 }

@@ -45,7 +45,9 @@ export async function renameFolders(
     const move = { kind: "move", pairs: [pair], onTaken: "replace", isConfirmed, begunAt } as const;
     const what = `${shownNames([pair.from])} back to ${shownNames([pair.to])}`;
     const [caller, waitMs] = [await run.activeCaller(), renameTurnMs];
-    let outcome = await run.retry(() => operations.run(caller, move, { waitMs }));
+    let outcome = await run.retry(() =>
+      operations.run(caller, { ...move, recordedAs: run.id }, { waitMs })
+    );
     const { id } = outcome.job;
     if (!outcome.isDone) {
       run.report({

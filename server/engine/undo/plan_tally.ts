@@ -3,7 +3,7 @@
 
 import type { UndoPlan } from "../../../shared/api/undo_answers.ts";
 import { hasFile, type NameState } from "../../../shared/files/timeline.ts";
-import { isMadeBy, tokenAuthor } from "../../../shared/undo/authors.ts";
+import { isMadeBy, sessionIdOf, tokenAuthor } from "../../../shared/undo/authors.ts";
 import { undoKinds, type UndoStep } from "../../../shared/undo/past_state.ts";
 
 /** One name that has changed since the time of a restore. */
@@ -112,7 +112,7 @@ export class PlanTally {
       { keyIds: new Set(), undone: newGroup(), kept: newGroup(), changedLater: newGroup() };
     this.#authors.set(name, author);
     for (const { keyId } of states) {
-      if (keyId !== undefined && author.keyIds.size < keysMax) author.keyIds.add(keyId);
+      if (keyId && !sessionIdOf(keyId) && author.keyIds.size < keysMax) author.keyIds.add(keyId);
     }
     return author;
   }

@@ -1,5 +1,5 @@
-// The checks of a restore before its first write. It must not change who can read a file, or create
-// names that clash, unless its user confirms that. And it must fit into the folder's quota.
+// Validates a restore before its first write. Exposing or expiring files needs a confirmation, and
+// exceeding the quota is refused. Reversible surprises, such as clashing names, are only warnings.
 
 import { hasCode, isRefusal, type SkyringError } from "../../../shared/base/errors.ts";
 import { RecentMap } from "../../../shared/base/recent_map.ts";
@@ -31,6 +31,7 @@ export interface Findings {
   readonly keptFolders: KeptFolder[];
   /** What needs a confirmation, as one sentence each. */
   readonly obstacles: string[];
+  readonly warnings: string[];
   /** Why the restore cannot run. */
   readonly refusal: SkyringError | undefined;
 }
@@ -54,6 +55,7 @@ export class RestoreChecks {
   readonly #ports: PastPorts;
   readonly #checked: Checked;
   readonly #obstacles = new Set<string>();
+  readonly #warnings = new Set<string>();
   readonly #access: RestoreAccess;
   #last: { readonly key: string; readonly gained: readonly Attachment[] } | undefined;
   #lastClash: { readonly other: string; readonly isNew: boolean } | undefined;
@@ -105,20 +107,21 @@ export class RestoreChecks {
 
   async finish(): Promise<Findings> {
     if (await this.#emptiesFolder()) {
-      this.#obstacles.add(
+      this.#warnings.add(
         `would move all files of ${this.#checked.past.folder} to the trash and restore none. If ` +
           "they were in another folder at that time, restore that folder or a parent of both",
       );
     }
     const more = this.#clashes - clashesNamedMax;
-    const obstacles = [
-      ...this.#obstacles,
+    const warnings = [
+      ...this.#warnings,
       ...more > 0 ? [`${counted(more, "more name")} would clash`] : [],
     ];
     return {
       folders: this.#renames,
       keptFolders: this.#keptFolders,
-      obstacles,
+      obstacles: [...this.#obstacles],
+      warnings,
       refusal: this.#refusal ?? await this.#checkQuota(),
     };
   }
@@ -149,7 +152,7 @@ export class RestoreChecks {
     if (this.#lastClash?.other === other) return;
     this.#lastClash = { other, isNew: await this.#isNewAndStays(other) };
     if (!this.#lastClash.isNew || ++this.#clashes > clashesNamedMax) return;
-    this.#obstacles.add(`would restore ${name}, but ${clashWords(other)}`);
+    this.#warnings.add(`would restore ${name}, but ${clashWords(other)}`);
   }
 
   /** Whether a file or folder did not exist at that time, and will after the restore. */
@@ -213,7 +216,8 @@ export class RestoreChecks {
     for (const item of attachedWithin(await this.#access.around(from), from.normalize("NFC"))) {
       // A link to fixed files finds them by their content.
       if (item.kind !== "file-link") {
-        this.#warn(`this would not move back with the files to ${to}`, item);
+        const effect = `this would not move back with the files to ${to}`;
+        this.#warnings.add(warningAbout(item, { caller: this.#checked.folders.caller, effect }));
       }
     }
   }

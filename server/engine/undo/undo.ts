@@ -14,9 +14,11 @@ import { isOwnName, ownNameRefused } from "../../../shared/names/own_names.ts";
 import type { TrackedFolder } from "../../../shared/folders/tracked_folder.ts";
 import type { RecentRename } from "../../../shared/names/recent_changes.ts";
 import { allowedBelow, type Caller, may, sees } from "../../../shared/people/rights.ts";
+import { credentialOf } from "../../../shared/undo/authors.ts";
 import { type Hold, holdWords, utcText, whyNotAccept } from "../../../shared/undo/hold.ts";
 import { changeSettings } from "../buckets/settings.ts";
 import type { BulkJobs } from "../bulk/bulk_jobs.ts";
+import { redactJob } from "../bulk/job_ids.ts";
 import { survey, timeAfterRenames } from "../bulk/work.ts";
 import type { DeletedFile, FileInfo, OpenFile } from "../files/pool.ts";
 import type { FolderPorts } from "../folders/attachments.ts";
@@ -97,7 +99,7 @@ export interface Undo {
       readonly isConfirmed?: boolean | undefined;
     },
   ): Promise<JobSnapshot>;
-  /** The job of an undo. Its id is known only to whoever began it, and to admins. */
+  /** The status of a restore. Only its owner and admins see the names in it. */
   job(id: string): Promise<JobSnapshot>;
   /** The restores that concern a folder. `author` is an earlier user or key of the computer. */
   restores(
@@ -132,7 +134,7 @@ export function createUndo(options: UndoOptions): UndoFor {
     withPurgeState: (file) => ({
       ...file,
       ...isHeld({ replacedAt: file.deletedAt }, holds.since(file.name)) && { isHeld: true },
-      ...!mayPurge(caller, file) && { isForeign: true },
+      ...!mayPurge(caller, file.name) && { isForeign: true },
     }),
     at: (at) => pastPool(options, caller, { at, onOpen }),
 
@@ -172,7 +174,7 @@ export function createUndo(options: UndoOptions): UndoFor {
         isConfirmed,
         author: by,
         by: authorOf(caller),
-        keyId: caller.name && caller.keyId,
+        keyId: caller.name && credentialOf(caller),
         countsNewer: caller.role !== "admin" && holds.since(folder) === undefined,
         begunAt,
       };
@@ -191,7 +193,7 @@ export function createUndo(options: UndoOptions): UndoFor {
 
     async job(id) {
       const job = await options.findJob(id);
-      if (job.kind === jobKind) return job;
+      if (job.kind === jobKind) return redactJob(job, caller);
       throw new SkyringError("not_found", "Cannot find that job");
     },
   });

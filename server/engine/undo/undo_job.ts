@@ -19,7 +19,7 @@ import { isImplied } from "../../../shared/files/file_labels.ts";
 import type { FileRecord } from "../../../shared/files/file_record.ts";
 import { isChangedAfter } from "../../../shared/files/later_changes.ts";
 import type { UndoPlan } from "../../../shared/api/undo_answers.ts";
-import { tokenAuthor } from "../../../shared/undo/authors.ts";
+import { operationAuthor, tokenAuthor } from "../../../shared/undo/authors.ts";
 import type { Named, UndoStep } from "../../../shared/undo/past_state.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import type { BulkRun } from "../bulk/bulk_run.ts";
@@ -190,6 +190,10 @@ async function finish(work: Work, progress: Progress): Promise<void> {
 /** Marks the mass changes of `by` as undone, unless another of their keys has left damage. */
 async function noteUndo({ ports, order, signal }: Work, by: string | undefined): Promise<void> {
   const { folder, at, begunAt, author } = order;
+  if (author?.startsWith(operationAuthor(""))) {
+    // Reverting a restore brings the damage back, and undoes no mass change.
+    return await ports.holds.noteUndo(folder, { at, begunAt: at });
+  }
   let keyId: string | undefined;
   if (by !== author) {
     const { plan } = await planUndo(ports, { ...order, author: by, signal });
@@ -276,7 +280,7 @@ async function take(work: Work, { name, entry }: Named, step: UndoStep): Promise
     isImplied(file) ? undefined : file?.cid;
   const allows = (file: KnownFile | undefined) => cidOf(file) === cidOf(entry.current);
   const condition = { kind: "judged", allows } as const;
-  const options = { by, keyId, signal, isRoutine: true, condition };
+  const options = { by, keyId, operation: work.run.id, signal, isRoutine: true, condition };
   // A new name stays as long as the old one lacks the file.
   const origin = step.kind === "new name" ? past.named(step.origin.name) : undefined;
   if (origin !== undefined && (await past.stepOf(origin)).kind !== "same") return;

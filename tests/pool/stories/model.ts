@@ -62,8 +62,6 @@ export interface Entry {
   /** The user who deleted it; "" for an admin. */
   deletedBy?: string | undefined;
   isEmptied?: boolean;
-  /** It got a file again after an earlier one was deleted or moved away. */
-  wasReused?: boolean;
   /** The content of a two-request rename to this name, whose client never sent the delete. */
   unfinishedRename?: string;
   /** A file was once renamed to this name. */

@@ -40,7 +40,6 @@ export function contentsOf({ now }: Model, { present, kept, expiring }: Entry): 
 
 export function putFile(model: Model, name: string, content: Content): void {
   const entry = entryOf(model, name);
-  entry.wasReused ||= entry.present === undefined && entry.placed.size > 0;
   // Editors save by renaming, so a name gets the versions of the file that left it in its folder.
   if (entry.movedTo !== undefined && parentOf(entry.movedTo) === parentOf(name)) {
     bringPast(model, { from: entry.movedTo, to: name });
@@ -88,7 +87,6 @@ export function moveTrash(model: Model, { from, to }: Pair): void {
   target.deleted = isSure ? source.deleted : undefined;
   target.deletedBy = isSure ? source.deletedBy : undefined;
   target.isEmptied = false;
-  target.wasReused ||= source.wasReused === true;
   bringPast(model, { from, to });
   Object.assign(source, { expiring: [], deleted: undefined, deletedBy: undefined });
 }

@@ -246,12 +246,9 @@ function fateInPurge(
 ): "purged" | "held" | "kept" | "either" {
   const isMember = !isAdmin(model, who);
   const isGuest = isMember && !owns(model, who.user, name);
-  const isOfOther = isGuest && entryOf(model, name).deletedBy !== who.user;
-  if (isOfOther && isColleague(model, who, name)) return "kept";
+  if (isGuest && who.user !== undefined) return "kept";
   if (isMember && isHeld(model, name)) return "held";
-  // Whatever someone else deleted under this name earlier stays in the trash.
-  const mayLeaveOlder = isGuest && entryOf(model, name).wasReused === true;
-  return isOfOther || mayLeaveOlder || mayBeHeld(model, topOf(name)) ? "either" : "purged";
+  return isGuest || mayBeHeld(model, topOf(name)) ? "either" : "purged";
 }
 
 /** Whether a user acts in a folder that another user owns. */

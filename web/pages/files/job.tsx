@@ -26,17 +26,14 @@ const titles: Readonly<Record<JobSnapshot["state"], string>> = {
 export function fileJobHref(
   folder: string,
   id: string,
-  { path = "/ui/job", undo = "" } = {},
+  { path = "/ui/job" } = {},
 ): string {
-  return `${path}?${new URLSearchParams({ folder, id, ...undo && { undo } })}`;
+  return `${path}?${new URLSearchParams({ folder, id })}`;
 }
 
 /** The whole page. */
 export function FileJobPage({ view, frame }: PageProps<FileJobView>) {
-  const part = fileJobHref(view.folder, view.job.id, {
-    path: "/ui/part/job",
-    undo: view.undo ?? "",
-  });
+  const part = fileJobHref(view.folder, view.job.id, { path: "/ui/part/job" });
   return (
     <LivePage view={frame} title={capital(view.job.kind)} page="files" part={part} seconds={1}>
       <FileJobPart view={view} />
@@ -65,19 +62,23 @@ export function FileJobPart({ view: { folder, job, undo } }: { readonly view: Fi
         {isRunning && <button type="submit" class="btn">Cancel the job</button>}
         <a class="btn btn-main" href={filesHref({ prefix: folder })}>Open the folder</a>
       </form>
-      {state === "done" && undo !== undefined && <UndoButton undo={undo} />}
+      {undo !== undefined && (
+        <UndoButton undo={undo} label={isRunning ? "Cancel and undo" : "Undo"} />
+      )}
     </div>
   );
 }
 
 /** Reverses a deletion or a move. `undo` has the fields of the form, encoded as a query. */
-export function UndoButton({ undo }: { readonly undo: string }) {
+export function UndoButton(
+  { undo, label = "Undo" }: { readonly undo: string; readonly label?: string },
+) {
   return (
     <form method="post" action="/ui/files/revert">
       {[...new URLSearchParams(undo)].map(([name, value]) => (
         <input type="hidden" name={name} value={value} />
       ))}
-      <button type="submit" class="btn">Undo</button>
+      <button type="submit" class="btn">{label}</button>
     </form>
   );
 }

@@ -4,6 +4,7 @@ import type { Child } from "hono/jsx";
 import { jobEnded, type JobSnapshot } from "../../../shared/admin/job.ts";
 import type { UndoPlan } from "../../../shared/api/undo_answers.ts";
 import { formatSize } from "../../../shared/base/units.ts";
+import { operationAuthor } from "../../../shared/undo/authors.ts";
 import {
   authorWords,
   changedEarlierWords,
@@ -156,7 +157,7 @@ export function RestoreForm(
               Move the {counted(newer.files, "newer file")} to the trash
             </label>
           )}
-          {(plan.obstacles ?? []).length > 0 && (
+          {[...plan.obstacles ?? [], ...plan.warnings ?? []].length > 0 && (
             <label class="check">
               <input type="checkbox" name="confirm" value="1" required />Restore despite the
               warnings
@@ -174,10 +175,12 @@ export function RestoreForm(
   );
 }
 
-function Warnings({ plan: { obstacles = [], refusal } }: { readonly plan: UndoPlan }) {
+function Warnings(
+  { plan: { obstacles = [], warnings = [], refusal } }: { readonly plan: UndoPlan },
+) {
   return (
     <>
-      {[...refusal === undefined ? [] : [refusal], ...obstacles].map((text) => (
+      {[...refusal === undefined ? [] : [refusal], ...obstacles, ...warnings].map((text) => (
         <Notice sign="looking" tone="wanted">
           <p>{capital(text)}.</p>
         </Notice>
@@ -236,7 +239,12 @@ export function UndoJobPart({ view: { folder, job } }: { readonly view: UndoJobV
         ? (
           <div class="acts" data-state={state}>
             <a class="btn btn-main" href={filesHref({ prefix: folder })}>Open the folder</a>
-            <a class="btn" href={undoHref(folder, startedAt - 1)}>Undo this restore…</a>
+            <a
+              class="btn"
+              href={`${undoHref(folder, startedAt - 1)}&by=${operationAuthor(job.id)}`}
+            >
+              Undo this restore…
+            </a>
           </div>
         )
         : <JobProgress job={job} />}

@@ -12,7 +12,7 @@ import { queryInteger } from "../../http/requests.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import { linksToDeleted } from "../access/links.ts";
 import { page, part, type Ui } from "../base/page_routes.ts";
-import { undoOfDeletion } from "./undo_offers.ts";
+import { undoForm } from "./undo_offers.ts";
 
 /** A list that is reloaded later, or opened from a bookmark, no longer reports the deletion. */
 const reportMsMax = 120_000;
@@ -118,7 +118,11 @@ async function afterRename({ services }: Ui, request: Request): Promise<ActionRe
 async function afterDeletion(ui: Ui, query: URLSearchParams): Promise<ActionResult> {
   const [name, since] = [query.get("deleted"), Number(query.get("since"))];
   if (name === null || !(ui.services.now() - since < reportMsMax)) return {};
-  const undo = undoOfDeletion({ folder: folderOf(name), names: [name], since, files: 1 });
+  const operation = query.get("operation") ?? "";
+  const undo = undoForm({ operation, since, deleted: [name], isExact: true }, {
+    folder: folderOf(name),
+    files: 1,
+  });
   return { told: `${baseOf(name)} was deleted.`, undo, links: await linksToDeleted(ui, [name]) };
 }
 

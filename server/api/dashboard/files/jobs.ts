@@ -1,7 +1,7 @@
 // Operations on many files in the dashboard. A short one is answered with its result, and a long
 // one with the page that follows its job.
 
-import { hasCode } from "../../../../shared/base/errors.ts";
+import { hasCode, undefinedIf } from "../../../../shared/base/errors.ts";
 import {
   fileJobHref,
   FileJobPage,
@@ -9,46 +9,61 @@ import {
   type FileJobView,
 } from "../../../../web/pages/files/job.tsx";
 import { ConfirmRestorePage } from "../../../../web/pages/files/trash.tsx";
+import { folderAbove } from "../../../engine/folders/move_leftovers.ts";
 import type { Operation, Outcome } from "../../../engine/folders/operations.ts";
 import { readForm } from "../../app/form_fields.ts";
 import { seeOther, uiResponse } from "../../app/page_answer.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import { routeLive, type Ui } from "../base/page_routes.ts";
+import { undoForm } from "./undo_offers.ts";
 
 /** By this time a job is listed, so its page can show it. */
 const firstWaitMs = 1_500;
 /** So few files take longer only on a busy node. Their result says more than the job's page. */
 const [fewFilesMax, fewFilesWaitMs] = [200, 15_000];
 
-/** Proxies limit the length of an address. */
-const undoLengthMax = 1_500;
-
 /** Adds the routes. */
 export function routeFileJobs(app: App, ui: Ui): void {
-  const { nodeActions: actions } = ui.services;
+  const { nodeActions: actions, operations, caller } = ui.services;
   const read = async ({ url }: Request): Promise<FileJobView> => {
     const query = new URL(url).searchParams;
     const job = await actions.job(query.get("id") ?? "");
-    return { folder: query.get("folder") ?? "", job, undo: query.get("undo") ?? undefined };
+    const folder = query.get("folder") ?? "";
+    const offer = await operations.undoOf(caller, job.id);
+    const isDone = job.state === "done";
+    if (offer === undefined || isDone && !offer.isExact) return { folder, job };
+    const [first] = offer.moved ?? [];
+    const form = {
+      folder: first ? folderAbove(first.from) : folder,
+      files: isDone ? job.blocks.done : 0,
+    };
+    return { folder, job, undo: `${undoForm(offer, form)}&job=${job.id}` };
   };
   routeLive(app, ui, { path: "job", access: "member", read, Page: FileJobPage, Part: FileJobPart });
   openTo(app, "member").post("/ui/job/cancel", async ({ req }) => {
     const fields = await readForm(req.raw);
     const id = fields.get("id") ?? "";
-    // The job may have ended since the page was shown.
-    if ((await actions.job(id)).cancellable) await actions.cancel(id);
+    await cancelJob(ui, id);
     return seeOther(fileJobHref(fields.get("folder") ?? "", id));
   });
+}
+
+/** Cancels a job, unless it has ended since its page was shown. */
+export async function cancelJob({ services: { nodeActions } }: Ui, id: string): Promise<void> {
+  const isRunning = async () => (await undefinedIf("not_found", nodeActions.job(id)))?.cancellable;
+  try {
+    if (await isRunning()) await nodeActions.cancel(id);
+  } catch (error) {
+    if (await isRunning()) throw error;
+  }
 }
 
 /** Runs an operation. The job's page leads to `folder`, and `answer` gets a finished result. */
 export async function runOrShowJob(
   { services: { operations, caller } }: Ui,
   operation: Operation,
-  { folder, answer, undoOf }: {
+  { folder, answer }: {
     readonly folder: string;
-    /** Returns the form that reverses the operation on that many files (undo_offers.ts). */
-    readonly undoOf?: (files: number) => string | undefined;
     readonly answer: (outcome: Outcome) => Promise<Response>;
   },
 ): Promise<Response> {
@@ -58,8 +73,7 @@ export async function runOrShowJob(
     outcome = await operations.follow(caller, { id, waitMs: fewFilesWaitMs });
   }
   if (outcome.isDone) return await answer(outcome);
-  const undo = undoOf?.(total) ?? "";
-  return seeOther(fileJobHref(folder, id, { undo: undo.length > undoLengthMax ? "" : undo }));
+  return seeOther(fileJobHref(folder, id));
 }
 
 /** The page that repeats a restore with `confirm`. @throws the error unless it has obstacles */

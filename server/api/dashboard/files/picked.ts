@@ -24,8 +24,8 @@ import { hasFolder } from "../../../engine/bulk/work.ts";
 import { copyName } from "../../../../web/pages/files/file_sheets.tsx";
 import { currentFolder } from "./file_pages.ts";
 import { pickerView } from "./folder_picker.ts";
-import { askToConfirm, runOrShowJob } from "./jobs.ts";
-import { offeredFiles, revertingOperation, undoOfDeletion, undoOfMove } from "./undo_offers.ts";
+import { askToConfirm, cancelJob, runOrShowJob } from "./jobs.ts";
+import { offeredFiles, revertingOperation, undoForm } from "./undo_offers.ts";
 import { entryPages } from "../../../engine/files/pool_reads.ts";
 
 /** The size limit of a selection, because a job must store every selected name. */
@@ -135,9 +135,6 @@ interface Order {
 
 function remove(ui: Ui, order: Order, { offersUndo = true } = {}): Promise<Response> {
   const { folder, picks: names } = order;
-  const since = ui.services.now();
-  const undoOf = (files: number) =>
-    offersUndo ? undoOfDeletion({ folder, names, since, files }) : undefined;
   const answer = async (change: Outcome): Promise<Response> => {
     const { attached = [], hasHidden = false, files, failed } = change;
     const isOne = names.length === 1 && files === 1 && !names[0]?.endsWith("/");
@@ -148,10 +145,14 @@ function remove(ui: Ui, order: Order, { offersUndo = true } = {}): Promise<Respo
       left: { attached, hasHidden },
       links: files > 0 ? await linksToDeleted(ui, names) : [],
       told: `${what} deleted.${restWords(change, "deleted")}`,
-      ...(files > 0 || failed === 0) && { undo: undoOf(files) },
+      ...offersUndo && (files > 0 || failed === 0) && undoOf(change, folder),
     });
   };
-  return runOrShowJob(ui, { kind: "delete", names }, { folder, answer, undoOf });
+  return runOrShowJob(ui, { kind: "delete", names }, { folder, answer });
+}
+
+function undoOf({ undo, files }: Outcome, folder: string): Pick<ActionResult, "undo"> {
+  return undo?.isExact ? { undo: undoForm(undo, { folder, files }) } : {};
 }
 
 /** Moves or copies the selection. Without a target, it returns the folder picker. */
@@ -174,9 +175,6 @@ async function transfer(ui: Ui, order: Order, kind: "move" | "copy"): Promise<Re
   // After a rename, or a move by drag and drop, the page still shows the same folder.
   const shown = fields.has("stay") ? folder : target === "" ? "" : `${target}/`;
   const isConfirmed = fields.has("confirm");
-  const undo = kind === "move" && !isConfirmed
-    ? await undoOfMove(ui, { folder, pairs })
-    : undefined;
   const verb = kind === "copy" ? "copied" : fields.has("rename") ? "renamed" : "moved";
   const name = picks[0] ?? "";
   const askAgain = (why: string, status: number) => {
@@ -189,7 +187,12 @@ async function transfer(ui: Ui, order: Order, kind: "move" | "copy"): Promise<Re
     const row = (pairs[0]?.to ?? "") + (name.endsWith("/") ? "/" : "");
     const told = `${wasWords(change)} ${verb}.${restWords(change, verb)}` +
       sentence("Also moved", change.carried) + sentence("Removed", change.ended);
-    return listAfter(ui, order, { folder: shown, told, row, ...change.failed === 0 && { undo } });
+    return listAfter(ui, order, {
+      folder: shown,
+      told,
+      row,
+      ...change.failed === 0 && undoOf(change, folder),
+    });
   };
   if (pairs.every(({ from, to }) => from.replace(/\/$/, "") === to)) {
     return await listAfter(ui, order, { folder: shown });
@@ -198,7 +201,7 @@ async function transfer(ui: Ui, order: Order, kind: "move" | "copy"): Promise<Re
     // Somebody who renames a folder does not expect it to be merged with another one.
     const onTaken = fields.has("rename") && name.endsWith("/") ? "refuse" : "keep";
     const operation = { kind, pairs, onTaken, isConfirmed } as const;
-    return await runOrShowJob(ui, operation, { folder: shown, answer, undoOf: () => undo });
+    return await runOrShowJob(ui, operation, { folder: shown, answer });
   } catch (error) {
     const obstacles = hasCode(error, "conflict") ? error.data["obstacles"] : undefined;
     if (!Array.isArray(obstacles)) {
@@ -212,30 +215,33 @@ async function transfer(ui: Ui, order: Order, kind: "move" | "copy"): Promise<Re
 }
 
 /** "Undo" after a deletion or a move. */
-function revert(ui: Ui, order: Order): Promise<Response> {
+async function revert(ui: Ui, order: Order): Promise<Response> {
   const { fields, folder, picks } = order;
   const operation = revertingOperation(fields, ui.services.caller);
   const offered = offeredFiles(fields);
-  const verb = operation.kind === "move" ? "moved back" : "restored";
+  const isMove = operation.kind !== "restore";
+  const verb = isMove ? "moved back" : "restored";
+  if (fields.has("job")) await cancelJob(ui, fields.get("job") ?? "");
   const answer = async (change: Outcome): Promise<Response> => {
     const missing = offered - change.files - change.failed;
     // An empty folder does not go to the trash.
-    for (const pick of operation.kind === "move" || missing > 0 ? [] : picks) {
+    for (const pick of isMove || missing > 0 ? [] : picks) {
       if (!pick.endsWith("/") || await hasFolder(ui.services.pool, pick)) continue;
       if (change.failed === 0) await keepFolder(pick.slice(0, -1), ui.services.pool);
     }
-    const isEmptyFolder = missing <= 0 && picks.some((one) => one.endsWith("/"));
+    const isEmptyFolder = missing <= 0 && !fields.has("job") &&
+      picks.some((one) => one.endsWith("/"));
     const done = change.files + change.failed === 0 && !isEmptyFolder
       ? `Nothing was ${verb}.`
       : `${wasWords(change)} ${verb}.${restWords(change, verb)}`;
     return await listAfter(ui, order, {
       folder,
       row: fields.get("to") ?? picks[0],
-      told: done + missingWords(missing) + leftoverWords(change, picks),
+      told: done + missingWords(missing, { isMove }) + leftoverWords(change, picks),
     });
   };
-  return runOrShowJob(ui, operation, { folder, answer }).catch((error) => {
-    if (operation.kind === "move") throw error;
+  return await runOrShowJob(ui, operation, { folder, answer }).catch((error) => {
+    if (isMove) throw error;
     return askToConfirm(ui, { ...order, error, back: filesHref({ prefix: folder }) });
   });
 }
@@ -248,8 +254,9 @@ function leftoverWords({ inTrash = 0 }: Outcome, [first = ""]: readonly string[]
     `with access to ${place} can read.`;
 }
 
-function missingWords(files: number): string {
+function missingWords(files: number, { isMove }: { readonly isMove: boolean }): string {
   if (files <= 0) return "";
+  if (isMove) return ` ${counted(files, "file", "was")} moved or deleted in the meantime.`;
   return ` ${counted(files, "file", "is")} no longer in the trash, or someone else has since ` +
     `deleted ${files === 1 ? "a newer version of it" : "newer versions of them"}.`;
 }

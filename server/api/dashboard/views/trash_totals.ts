@@ -2,7 +2,7 @@
 // apply to whole prefixes, so each figure is a sum of a few folder totals.
 
 import { undefinedIf } from "../../../../shared/base/errors.ts";
-import { purgeLimitOf } from "../../../../shared/files/purge_rights.ts";
+import { mayPurge } from "../../../../shared/files/purge_rights.ts";
 import type { TrashSelection } from "../../../../shared/files/trash_level.ts";
 import { totalOf } from "../../../../shared/names/folder_level.ts";
 import { type Action, allowedBelow, homeOf, may } from "../../../../shared/people/rights.ts";
@@ -25,15 +25,12 @@ export async function trashTotals(
     allowedBelow(caller, { action, prefix: below }).filter((one) => may(caller, action, one));
   const owned = [homeOf(caller) ?? [], caller.inherited ?? []].flat();
   const purgeable = (below: string, since?: number): Promise<Total> =>
-    sum(allowed("delete", below), async (folder) => {
-      const by = purgeLimitOf(caller, folder);
-      // In their own folders, users may also purge what others deleted.
-      const ofOthers = await sum(
-        owned.filter((home) => by !== undefined && home.startsWith(folder)),
-        async (home) => subtract(await sizeOf(home, { since }), await sizeOf(home, { by, since })),
-      );
-      return totalOf([await sizeOf(folder, { by, since }), ofOthers]);
-    });
+    sum(
+      allowed("delete", below).flatMap((folder) =>
+        mayPurge(caller, folder) ? folder : owned.filter((home) => home.startsWith(folder))
+      ),
+      (folder) => sizeOf(folder, { since }),
+    );
   const held = await Promise.all([...undoFor(caller).heldSince()].map(([folder, since]) => {
     if (prefix.startsWith(folder)) return purgeable(prefix, since);
     return folder.startsWith(prefix) ? purgeable(folder, since) : totalOf([]);

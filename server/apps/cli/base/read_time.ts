@@ -19,10 +19,10 @@ export function timeOf(text: string, now: number): number | undefined {
   return ago === undefined ? endOf(text) : now - ago;
 }
 
-/** Without a Z it is the time of this machine. */
+/** Without a Z or an offset, it is local time. */
 function endOf(text: string): number | undefined {
   const [, date, minutes = "23:59", seconds = ":59", ms = ".999", zone = ""] =
-    /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(?:(:\d\d)(\.\d{3})?)?(Z)?)?$/.exec(
+    /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(?:(:\d\d)(\.\d{3})?)?(Z|[+-]\d\d:\d\d)?)?$/.exec(
       text.replace(/ UTC$/, "Z"),
     ) ?? [];
   const end = Date.parse(`${date}T${minutes}${seconds}${ms}${zone}`);

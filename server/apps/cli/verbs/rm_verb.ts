@@ -8,6 +8,7 @@ import { attachmentLine } from "../../../../shared/folders/attachment.ts";
 import type { KnownFile } from "../../../../web/client/file_info.ts";
 import type { DeletedFolder } from "../../../../web/client/folders.ts";
 import type { LinkInfo } from "../../../../web/client/links.ts";
+import { newOperationId } from "../../../engine/bulk/job_ids.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import { CliFailure, type ExitCode, exitCodes, misuse } from "../base/cli_failure.ts";
 import { changesAtOnce, type Command, operandsMax, type Verb } from "../base/command.ts";
@@ -56,13 +57,25 @@ async function rm(command: Command): Promise<ExitCode | void> {
       throw new CliFailure(exitCodes.failed, "Nothing was removed");
     }
   }
-  const removals: Removal[] = folders.length === 0 ? [await removeEach(command, names)] : [];
-  for (const [folder, files] of listed) removals.push(await removeFolder(command, folder, files));
+  const operation = newOperationId();
+  const removals: Removal[] = folders.length === 0
+    ? [await removeEach(command, { names, operation })]
+    : [];
+  for (const [folder, files] of listed) {
+    removals.push(await removeFolder(command, { folder, files, operation }));
+  }
   const removed = removals.flatMap((one) => one.removed);
   const ended = removals.flatMap((one) => one.ended);
   const [what = ""] = removed.length === 1 ? removed : [formatCount(removed.length, "file")];
-  const [operand, other] = operands;
-  const hint = other === undefined ? `; restore ${operand} undoes it` : "";
+  const markers = new Set(
+    [...listed.values()].flat().filter((file) => !isFile(file)).map(({ name }) => name),
+  );
+  const files = removed.filter((name) => !markers.has(name) && !name.endsWith("/")).length;
+  const [operand = "", other] = operands;
+  const undo = shellCommand("restore", [operand], ["--undo", `${operation}-${files}`]);
+  // A restore does not bring back the permissions and links that --detach has removed.
+  const effect = ended.length === 0 ? "undoes it" : "restores the files";
+  const hint = other === undefined && files > 0 ? `; ${undo} ${effect}` : "";
   const said = names.length === 0 ? "no file was left" : `moved ${what} to the trash${hint}`;
   terminal.report(said, { removed, ...(detaches && { ended }) });
   if (!terminal.quiet) {
@@ -99,8 +112,11 @@ async function filesToRemove(command: Command, folder: string): Promise<KnownFil
 /** Deletes the listed files of a folder. A file that was written after the list is kept. */
 async function removeFolder(
   command: Command,
-  folder: string,
-  files: readonly KnownFile[],
+  { folder, files, operation }: {
+    readonly folder: string;
+    readonly files: readonly KnownFile[];
+    readonly operation: string;
+  },
 ): Promise<Removal> {
   const { client } = command;
   const detach = command.args.flags.has("detach");
@@ -108,16 +124,16 @@ async function removeFolder(
   const until = files.reduce((last, { modifiedAt }) => Math.max(last, modifiedAt), 0);
   const deleted = await withJobProgress(
     command,
-    (onProgress) => client.folders.delete(folder, { detach, until, onProgress }),
+    (onProgress) => client.folders.delete(folder, { detach, until, operation, onProgress }),
   ).catch((error): DeletedFolder => {
     // Somebody has been faster, or an earlier operand contained this folder.
     if (hasCode(error, "not_found")) return { files: 0, stayed: [], ended: [] };
     throw error;
   });
   if (deleted === undefined) {
-    const removal = await removeEach(command, names);
+    const removal = await removeEach(command, { names, operation });
     // A bucket outlives its files, unless its marker is deleted too.
-    await undefinedIf("not_found", client.files.delete(folder));
+    await undefinedIf("not_found", client.files.delete(folder, { operation }));
     return { ...removal, ended: detach ? await client.folders.detach(folder) : [] };
   }
   const left = new Set<string>();
@@ -145,12 +161,15 @@ function isFile(file: KnownFile): boolean {
   return !file.name.endsWith("/") && kindOf(file) !== "folder";
 }
 
-function removeEach(command: Command, names: readonly string[]): Promise<Removal> {
+function removeEach(
+  command: Command,
+  { names, operation }: { readonly names: readonly string[]; readonly operation: string },
+): Promise<Removal> {
   const { client } = command;
   const removed: string[] = [];
   return withJobProgress(command, async (show) => {
     await forEachConcurrent(names, changesAtOnce, async (name) => {
-      await client.files.delete(name).catch(async (error) => {
+      await client.files.delete(name, { operation }).catch(async (error) => {
         throw await orFolder(client, { name, error });
       });
       show({ done: removed.push(name), total: names.length });

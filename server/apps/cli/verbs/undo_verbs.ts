@@ -2,6 +2,7 @@
 
 import { formatSize } from "../../../../shared/base/units.ts";
 import { counted, listed, whole } from "../../../../shared/base/words.ts";
+import { operationAuthor } from "../../../../shared/undo/authors.ts";
 import { acceptCommand, changeWords, undoCommand } from "../../../../shared/undo/hold.ts";
 import {
   authorWords,
@@ -22,7 +23,7 @@ import { startProgress } from "../base/progress.ts";
 import { agrees } from "../base/question.ts";
 import { checkedName } from "../base/remote_file.ts";
 import { timeText } from "../base/terminal.ts";
-import { shellWord } from "../../../../shared/base/shell.ts";
+import { shellCommand, shellWord } from "../../../../shared/base/shell.ts";
 
 /** A plan shows so many names of the files that come back, and so many of the others. */
 const [restoredNamesShown, otherNamesShown] = [5, 20];
@@ -131,11 +132,28 @@ export async function restoreFolder(command: Command, asked: PastFolder): Promis
       throw new CliFailure(exitCodes.interrupted, "Interrupted; the restore continues on the node");
     }).finally(progress.end);
   terminal.report(job.note, { plan, job: job.id });
-  terminal.remark(
-    `to undo this, restore ${folder}@${new Date(job.startedAt - 1).toISOString()}`,
-  );
+  await printUndo(command, { folder, ...job });
   // Without a hold, versions may have been given up since the first plan.
   requireNoHoles(await client.files.undo.plan(folder, asked.at, { by }));
+}
+
+async function printUndo(
+  { client, terminal }: Command,
+  { folder, id, startedAt }: {
+    readonly folder: string;
+    readonly id: string;
+    readonly startedAt: number;
+  },
+): Promise<void> {
+  const [at, by] = [startedAt - 1, operationAuthor(id)];
+  const place = `${folder}@${new Date(at).toISOString()}`;
+  // Nodes of 0.6.0 do not record which job made a change.
+  const { isAuthorFound } = await client.files.undo.plan(folder, at, { by });
+  terminal.remark(
+    isAuthorFound
+      ? `to undo this, ${shellCommand("restore", [place], ["--by", by, "--trash-newer"])}`
+      : `the previous state is ${shellWord(place)}`,
+  );
 }
 
 function planRows(plan: RestorePlan, trashNewer: boolean): string[][] {
@@ -179,7 +197,7 @@ function planRows(plan: RestorePlan, trashNewer: boolean): string[][] {
     ...plan.mayLackNames
       ? [["note", "files that were deleted since then may be missing from this plan"]]
       : [],
-    ...(plan.obstacles ?? []).map((obstacle) => ["warning", obstacle]),
+    ...[...plan.obstacles ?? [], ...plan.warnings ?? []].map((text) => ["warning", text]),
     ...plan.refusal === undefined ? [] : [["refused", plan.refusal]],
   ];
 }

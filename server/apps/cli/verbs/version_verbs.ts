@@ -89,7 +89,7 @@ async function versions(command: Command): Promise<void> {
 /** The verb `restore`. */
 export const restoreVerb: Verb = {
   group: "Files",
-  usage: "restore NAME[@TIME] | restore NAME --id ID | " +
+  usage: "restore NAME[@TIME] | restore NAME --id ID | restore NAME --undo CODE | " +
     "restore FOLDER/@TIME [--by USER|KEY] [--dry-run | --force] [--trash-newer] [--yes]",
   help: "restores a deleted file, an earlier version or a whole folder",
   examples: [
@@ -101,6 +101,7 @@ export const restoreVerb: Verb = {
   operands: [1, 1],
   flags: {
     "id": "value",
+    "undo": "value",
     "by": "value",
     "dry-run": "switch",
     "force": "switch",
@@ -110,9 +111,10 @@ export const restoreVerb: Verb = {
   flagHelp: {
     "@TIME": "point in time, such as @2h or @2026-12-31 (default: the last version)",
     "--id ID": "version ID in a versioned bucket, from `versions`",
+    "--undo CODE": "restores only what one `rm` deleted; `rm` prints the code",
     "--by USER|KEY": "undoes only the changes made by this user or key ID, and keeps all others",
     "--dry-run": "shows the plan for a folder and changes nothing",
-    "--force": "skips the confirmation, unless the plan has warnings",
+    "--force": "skips the confirmation, unless the restore would expose or expire files",
     "--trash-newer": "moves files created after that time to the trash",
     "--yes": "also accepts warnings, such as a change in who can read a file",
   },
@@ -122,6 +124,7 @@ export const restoreVerb: Verb = {
 /** Runs `restore NAME[@TIME]`, also for a deleted folder. @throws {CliFailure} */
 async function restore(command: Command): Promise<ExitCode | void> {
   const { client, args: { flags, operands: [operand = ""] } } = command;
+  if (flags.has("undo")) return await undoRemoval(command, operand);
   const past = flags.has("id") ? undefined : await pastFolderOf(command, operand);
   if (past !== undefined) return await restoreFolder(command, past);
   if (["by", "dry-run", "trash-newer"].some((flag) => flags.has(flag))) {
@@ -218,10 +221,29 @@ async function hasDeleted({ files }: SkyringClient, folder: string): Promise<boo
   return (await files.trash.list(folder).next()).done !== true;
 }
 
-async function restoreBelow(command: Command, folder: string): Promise<ExitCode | void> {
+/** The code from `rm` consists of the ID of the deletion and the number of deleted files. */
+async function undoRemoval(command: Command, operand: string): Promise<ExitCode | void> {
+  const { client, args: { flags } } = command;
+  const [, operation, files] = /^(\w{1,32})-(\d+)$/.exec(flags.get("undo") ?? "") ?? [];
+  if (operation === undefined) throw misuse("Cannot use --undo: expected the code that rm printed");
+  const other = ["id", "by", "dry-run", "trash-newer"].find((flag) => flags.has(flag));
+  if (other !== undefined) throw misuse(`Cannot use --undo together with --${other}`);
+  const folder = folderOf(operand);
+  const prefix = await hasDeleted(client, folder) ? folder : checkedName(operand);
+  return await restoreBelow(command, prefix, { operation, expected: Number(files) });
+}
+
+async function restoreBelow(
+  command: Command,
+  folder: string,
+  { operation, expected = 0 }: { readonly operation?: string; readonly expected?: number } = {},
+): Promise<ExitCode | void> {
   const { client, terminal } = command;
   const restoreAll = (confirm: boolean) =>
-    withCount(command, (options) => client.files.trash.restore(folder, { ...options, confirm }));
+    withCount(
+      command,
+      (options) => client.files.trash.restore(folder, { ...options, confirm, operation }),
+    );
   let done = await restoreAll(command.args.flags.has("yes"));
   const { obstacles, unconfirmed: { length } = [] } = done;
   if (
@@ -240,6 +262,13 @@ async function restoreBelow(command: Command, folder: string): Promise<ExitCode 
   }
   if (unconfirmed.size > 0) {
     terminal.remark(`kept in the trash: ${someOf([...unconfirmed])}; ${yesAdvice}`);
+  }
+  const missing = expected - done.files - done.taken.length;
+  if (missing > 0) {
+    const text = `Cannot find ${formatCount(missing, "file")} of that deletion in the trash. ` +
+      "Files that were since restored, replaced, moved or purged are skipped, as are those " +
+      "deleted through a node of 0.6.0; check with `skyring trash`";
+    throw new CliFailure(exitCodes.failed, text);
   }
   return done.taken.length === 0 ? undefined : exitCodes.failed;
 }
@@ -294,14 +323,13 @@ async function emptyBelow(command: Command, folder: string): Promise<void> {
   terminal.report(`deleted ${what} permanently`, done);
   const describe = (files: number, names: readonly string[]): string =>
     formatCount(files, "file") + (names.length === 0 ? "" : ` (${someOf(names)})`);
-  const faults = done.held ? [`Cannot delete ${describe(done.held, heldNames)}: ${heldWords}`] : [];
   if (done.foreign) {
-    const kept = `${describe(done.foreign, foreignNames)}: ${foreignWords}`;
-    // Without a folder, a member means their own trash, and that is empty now.
-    if (folder === "") terminal.remark(`kept ${kept}`);
-    else faults.push(`Cannot delete ${kept}`);
+    terminal.remark(`kept ${describe(done.foreign, foreignNames)}: ${foreignWords}`);
   }
-  if (faults.length > 0) throw new CliFailure(exitCodes.failed, faults.join(". "));
+  if (done.held) {
+    const text = `Cannot delete ${describe(done.held, heldNames)}: ${heldWords}`;
+    throw new CliFailure(exitCodes.failed, text);
+  }
 }
 
 /** The version in a versioned bucket that the arguments mean; undefined if there is none. */

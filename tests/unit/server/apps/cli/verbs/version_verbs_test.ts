@@ -56,7 +56,10 @@ Deno.test("trash restores a folder, and asks before anything goes for good", asy
     assert.match((await run("trash")).said, /^size .*\n1 B .* e\n3 B .* d\/2\n3 B .* d\/1$/);
     assert.match((await run("trash", "--restore", "e")).said, /restored e as of .* 1 B/);
     assert.match((await run("trash", "--restore", "d")).said, /restored 2 files, 6 B/);
-    assert.match((await run("rm", "-r", "d")).said, /^moved 2 files .*; restore d undoes it$/);
+    assert.match(
+      (await run("rm", "-r", "d")).said,
+      /^moved 2 files .*; restore d --undo \S+ undoes it$/,
+    );
     assert.match((await run("restore", "d")).said, /restored 2 files, 6 B/);
     await run("rm", "e");
     answers.push("n");
@@ -68,7 +71,10 @@ Deno.test("trash restores a folder, and asks before anything goes for good", asy
     assert.deepEqual([...pool.files().keys()].sort(), ["d/1", "d/2"]);
     // A private folder also has a mark, which is called d/ itself.
     await pool.push(ReadableStream.from([]), { name: "d/", mode: 0o040700 });
-    assert.match((await run("rm", "-r", "d/")).said, /^moved 3 files .*; restore d\/ undoes it$/);
+    assert.match(
+      (await run("rm", "-r", "d/")).said,
+      /^moved 3 files .*; restore d\/ --undo \S+ undoes it$/,
+    );
     assert.match((await run("restore", "d/")).said, /restored 3 files, 6 B/);
   });
 });

@@ -1,0 +1,229 @@
+// Undoes a move, whether it finished or was cancelled. The method depends on each item's state:
+//
+//   a folder that was moved            moves back as a whole, with its attachments and trash
+//   ... cancelled after its commit     is finished first, since all files have their new names
+//   ... cancelled before its commit    loses the new names and the copied attachments
+//   a file, or a merged folder         only the files that this operation brought move back
+//
+// Invariant: no further file becomes readable at the destination.
+
+import { undefinedIf } from "../../../shared/base/errors.ts";
+import { shortCid } from "../../../shared/files/renames.ts";
+import { hasFile, noFile } from "../../../shared/files/timeline.ts";
+import { timelineOf } from "../../../shared/files/timeline_changes.ts";
+import { attachedWithin, renamed } from "../../../shared/folders/attachment.ts";
+import { attachmentHash } from "../../../shared/folders/rename_plan.ts";
+import { removeOldName, transferFile } from "../bulk/file_transfer.ts";
+import { isMoveUnfinished, unmark } from "../bulk/move_marks.ts";
+import { listPass, type Pass, step } from "../bulk/runner.ts";
+import {
+  changeEach,
+  currentOf,
+  entryOf,
+  isCounted,
+  isFolder,
+  listPage,
+  type Pair,
+  survey,
+} from "../bulk/work.ts";
+import { keepFolder } from "../files/folder_marks.ts";
+import type { FileInfo } from "../files/pool.ts";
+import { assertMay } from "../people/guarded_pool.ts";
+import { releaseAccess, releaseSettings } from "./attachment_changes.ts";
+import { attachmentsOf } from "./attachments.ts";
+import { moveKind, type MovePlan } from "./folder_moves.ts";
+import { countLeftovers, purgeLeftovers } from "./move_leftovers.ts";
+import {
+  type CheckPorts,
+  type FolderWork,
+  type OperationKind,
+  type Plan,
+  shownNames,
+} from "./operation_kind.ts";
+import { lastRename, noteRename } from "./rename_records.ts";
+import type { UndoOffer } from "./undo_offer.ts";
+
+/** The move to undo. */
+export interface MoveReversal extends Required<Omit<UndoOffer, "deleted" | "isExact">> {
+  readonly kind: "revert";
+}
+
+interface Item extends Pair {
+  readonly state: "moved" | "committed" | "uncommitted" | "other";
+  readonly isMerge: boolean;
+}
+
+interface ReversalPlan extends Plan, Pick<UndoOffer, "operation" | "since"> {
+  readonly items: readonly Item[];
+  readonly finish: MovePlan;
+}
+
+/** The checks and passes that undo a move. */
+export const reversalKind: OperationKind<MoveReversal, ReversalPlan> = {
+  verb: "moved back",
+
+  async plan(check, { moved, merged, operation, since }) {
+    const items: Item[] = [];
+    for (const pair of moved) {
+      for (const name of [pair.from, pair.to]) assertMay(check.ports.caller, "write", name);
+      const state = await stateOf(check, { ...pair, since });
+      items.push({ ...pair, state, isMerge: merged.includes(pair.to) });
+    }
+    // Report a name that is taken now, rather than from within the job.
+    await planMoveBack(check, items.filter(({ state, isMerge }) => state === "moved" && !isMerge));
+    const pairs = items.filter(({ state, isMerge }) => state === "committed" && !isMerge);
+    const finish = await moveKind.plan(check, {
+      kind: "move",
+      pairs,
+      onTaken: "keep",
+      isConfirmed: true,
+    });
+    const targets = items.filter(({ isMerge }) => !isMerge).map(({ to }) => to);
+    const { total } = await survey(check.names, targets, () => true);
+    const what = `undo the move of ${shownNames(moved.map(({ from }) => from))}`;
+    return { what, total, begunAt: finish.begunAt, items, finish, operation, since };
+  },
+
+  passes(work, plan) {
+    const isWhole = ({ state, isMerge }: Item) =>
+      !isMerge && (state === "moved" || state === "committed");
+    const rest = plan.items.filter((item) => !isWhole(item));
+    const files = rest.filter(({ to }) => !isFolder(to)).map((item) => ({ name: item.to, item }));
+    const handle = (page: Readonly<typeof files>) =>
+      changeEach(work, page, async ({ name, item }) => {
+        const file = await currentOf(work.pool, name);
+        if (file !== undefined) await returnFile(work, { plan, item, file });
+      });
+    return [
+      ...moveKind.passes(work, plan.finish),
+      step(() => Promise.resolve(work.tally.files = 0), { commits: true }),
+      ...plan.items.filter(isWhole).map((item) =>
+        moveBackPass(work, { ...item, since: plan.since })
+      ),
+      ...listPass(files, { pageSize: work.pageSize, handle }),
+      ...rest.filter(({ to }) => isFolder(to)).flatMap((item) =>
+        folderPasses(work, { plan, item })
+      ),
+      purgeLeftovers(work, plan.items.map(reversed)),
+    ];
+  },
+
+  remarks: async ({ pool }, { plan }) => ({
+    inTrash: await undefinedIf("forbidden", countLeftovers(pool, plan.items.map(reversed))) ?? 0,
+  }),
+};
+
+function reversed({ from, to }: Pair): Pair {
+  return { from: to, to: from };
+}
+
+async function stateOf(
+  { ports: { own, pool }, names }: CheckPorts,
+  { since, ...pair }: Pair & { readonly since: number },
+): Promise<Item["state"]> {
+  const record = isFolder(pair.from)
+    ? await lastRename(own, pair.from.normalize("NFC"))
+    : undefined;
+  if (record?.to !== pair.to || record.begunAt < since) return "other";
+  const { movedAt } = record;
+  if (await isMoveUnfinished(pool, pair)) {
+    return movedAt === undefined ? "uncommitted" : "committed";
+  }
+  if (movedAt === undefined) return "other";
+  const isStillThere =
+    (await names.renames.lineage()).currentName(pair.to, movedAt + 1) === pair.to;
+  return isStillThere || await isMoveUnfinished(pool, reversed(pair)) ? "moved" : "other";
+}
+
+/** It never merges, because a new folder with the old name may be shared with other people. */
+function planMoveBack(check: CheckPorts, pairs: readonly Pair[]): Promise<MovePlan> {
+  return moveKind.plan(check, { kind: "move", pairs: pairs.map(reversed), onTaken: "refuse" });
+}
+
+/**
+ * Moves a folder back. That can only be planned once the original move has finished, so this pass
+ * keeps its progress in memory. After a restart, a new plan resumes from the folder markers.
+ */
+function moveBackPass(work: FolderWork, item: Pair & { readonly since: number }): Pass {
+  let passes: Pass[] | undefined;
+  let after: string | undefined;
+  return {
+    mustFinish: true,
+    async page() {
+      if (passes === undefined) {
+        if (await stateOf(work, item) !== "moved") return null;
+        const plan = await planMoveBack(work, [item]);
+        work.tally.begunAt = plan.begunAt;
+        passes = moveKind.passes(work, plan);
+      }
+      after = await passes[0]?.page(after) ?? undefined;
+      if (after === undefined) passes.shift();
+      return passes.length === 0 ? null : "";
+    },
+  };
+}
+
+function folderPasses(
+  work: FolderWork,
+  { plan, item }: { readonly plan: ReversalPlan; readonly item: Item },
+): Pass[] {
+  const page: Pass["page"] = async (after) => {
+    const { files, next } = await listPage(work, { folder: item.to, after });
+    const due = files.filter(({ name }) => name !== item.to || !item.isMerge);
+    await changeEach(work, due, (file) => returnFile(work, { plan, item, file }));
+    return next;
+  };
+  const isUnfinished = item.state === "uncommitted" || item.state === "committed";
+  return [{ page }, ...isUnfinished ? [step(() => abandon(work, item))] : []];
+}
+
+/** Removes the markers and the copied attachments of an unfinished folder move. */
+async function abandon({ ports, pool }: FolderWork, { from, to, isMerge }: Item): Promise<void> {
+  const record = await lastRename(ports.own, from.normalize("NFC"));
+  const { copied = [], movedAt } = record ?? {};
+  // After a commit, the trash would follow the folder as soon as the markers are gone.
+  if (record && movedAt) {
+    await noteRename(ports.own, { ...record, trashMovedUntil: movedAt }, { isFinal: true });
+  }
+  const items = attachedWithin(await attachmentsOf(ports, { folder: to, isSure: true }), to)
+    .filter((item) => copied.includes(attachmentHash(item, to)));
+  await releaseAccess(ports, { from: to, items });
+  await releaseSettings(ports, { folder: to, items });
+  if (isMerge) await unmark(pool, to);
+  else await undefinedIf("not_found", pool.remove(to, { isMarker: true }));
+  await unmark(pool, from);
+}
+
+/** Gives a file its old name back, if the move brought it here. */
+async function returnFile(
+  { pool, names, tally, signal }: FolderWork,
+  { plan, item, file }: {
+    readonly plan: ReversalPlan;
+    readonly item: Item;
+    readonly file: FileInfo;
+  },
+): Promise<void> {
+  const states = timelineOf(entryOf(names, file.name));
+  const end = states.findIndex(({ content }) => content === noFile);
+  const arrival = states.slice(0, end === -1 ? undefined : end).find((state) =>
+    state.operation === plan.operation ||
+    // A folder move can be resumed by another operation, or by a node that records no IDs.
+    item.state !== "other" && !state.isCopy && state.from >= plan.since &&
+      state.other === renamed(file.name, reversed(item))
+  );
+  const to = arrival?.other;
+  if (arrival === undefined || to === undefined) return;
+  const origin = timelineOf(entryOf(names, to));
+  const hasLeft = origin.some((state) =>
+    !hasFile(state) && state.other === file.name && state.from >= arrival.from
+  );
+  const isDuplicate = origin[0]?.content === shortCid(file.cid) ||
+    !hasLeft && arrival === states[0];
+  if (isFolder(to)) await keepFolder(to.slice(0, -1), pool);
+  if (isDuplicate || isFolder(to)) await removeOldName(pool, { file, movedTo: to, signal });
+  else {
+    const replaces = origin[0]?.content === arrival.content;
+    await transferFile(pool, { kind: "move", from: file.name, to, replaces, signal });
+  }
+  if (isCounted(file)) tally.files++;
+}

@@ -1,0 +1,132 @@
+// Every Undo that Skyring prints or shows reverts one operation, and nothing else.
+
+import assert from "node:assert/strict";
+import { until } from "../e2e/until.ts";
+import { submit } from "./html_forms.ts";
+import { type Office, withCommandLine, withOffice } from "./office.ts";
+import { moment, names, put, share, textOf } from "./past_steps.ts";
+
+const revert = "/ui/files/revert";
+
+Deno.test("the command that `rm` prints restores neither earlier nor later deletions", () =>
+  withOffice((office) =>
+    withCommandLine({ ...office, person: office.bob }, async ({ run }) => {
+      const { bob } = office;
+      const remove = async (...args: string[]) =>
+        /; (restore .*) undoes it/.exec((await run("rm", ...args)).said)?.[1]?.split(" ") ?? [];
+      await put(bob, { "bob/d/earlier": "1", "bob/d/a": "2", "bob/d/sub/b": "3" });
+      const undoFile = await remove("bob/d/earlier");
+      const undoFolder = await remove("-r", "bob/d");
+      await put(bob, { "bob/d/later": "4" });
+      await remove("-r", "bob/d");
+      await run(...undoFolder);
+      assert.deepEqual(await names(bob, "files?prefix=bob/d/"), ["bob/d/a", "bob/d/sub/b"]);
+      await run(...undoFile);
+      await put(bob, { "bob/d/earlier": "edited" });
+      await assert.rejects(run(...undoFile), /Cannot find 1 file of that deletion/);
+      assert.equal(await textOf(bob, "bob/d/earlier"), "edited");
+    })
+  ));
+
+Deno.test("the command that `restore` prints keeps all work since the restore", () =>
+  withOffice((office) =>
+    withCommandLine({ ...office, person: office.bob }, async ({ run }) => {
+      const { bob } = office;
+      await put(bob, { "bob/a": "old", "bob/b": "old", "bob/gone": "old", "bob/d/x": "old" });
+      const at = new Date(await moment()).toISOString();
+      await put(bob, { "bob/a": "new" });
+      await run("rm", "bob/gone");
+      await run("mv", "bob/d", "bob/e");
+      await moment();
+      const { complaints } = await run("restore", "--force", `bob/@${at}`);
+      await put(bob, { "bob/b": "since", "bob/c": "since" });
+      await run(.../to undo this, (.*)/.exec(complaints)?.[1]?.split(" ") ?? [], "--force");
+      const all = await names(bob, "files?prefix=bob/");
+      assert.deepEqual(all, ["bob/a", "bob/b", "bob/c", "bob/e/x"]);
+      const texts = await Promise.all(all.map((name) => textOf(bob, name)));
+      assert.deepEqual(texts, ["new", "since", "since", "old"]);
+    })
+  ));
+
+/** Blocks the first call of a method for the file `e` until its job is cancelled. */
+function stall({ ports: { pool } }: Office, method: "rename" | "remove"): () => boolean {
+  const { rename, remove } = pool;
+  let isStalled = false;
+  const wait = async (name: string, signal?: AbortSignal) => {
+    if (isStalled || !name.endsWith("/e")) return;
+    isStalled = true;
+    await new Promise((_, reject) =>
+      signal?.addEventListener("abort", () => reject(signal.reason))
+    );
+  };
+  if (method === "rename") {
+    pool.rename = (file, options) =>
+      wait(file.name, options.signal).then(() => rename(file, options));
+  } else {pool.remove = (name, options) =>
+      wait(name, options?.signal).then(() => remove(name, options));}
+  return () => isStalled;
+}
+
+const cancellations = [
+  ["before its commit", "rename", "team/offers/p/"],
+  ["after its commit", "remove", "team/offers/p/"],
+  ["into an existing folder, before its commit", "rename", "team/offers/sub/"],
+  ["into an existing folder, after its commit", "remove", "team/offers/sub/"],
+] as const;
+
+for (const [when, method, to] of cancellations) {
+  Deno.test(`undoing a move that was cancelled ${when} leaves nothing behind`, () =>
+    withOffice(async (office) => {
+      const { anna, bob, order } = office;
+      for (const text of ["draft", "final"]) {
+        for (const name of "abcdefgh") await put(anna, { [`anna/p/${name}`]: `${text} ${name}` });
+      }
+      await anna("DELETE /api/files/anna/p/h");
+      if (method === "rename") await order("PATCH /api/buckets/team", { versioning: "Enabled" });
+      const [before, isStalled] = [await office.names(), stall(office, method)];
+      const as = to.split("/").at(-2);
+      const body = new URLSearchParams(`pick=anna/p/&into=team/offers&as=${as}`);
+      const moving = anna("POST /ui/files/move", { body });
+      const job = async () => (await anna("GET /api/jobs")).json.items[0];
+      await until("the job", async () => isStalled() && /new names/.test((await job())?.note));
+      const { id } = await job();
+      const page = async () => (await anna(`GET /ui/job?id=${id}`)).text;
+      assert.match(await page(), /Cancel and undo/);
+      if (as === "p") await submit(anna, await page(), "/ui/job/cancel");
+      assert.match((await submit(anna, await page(), revert)).text, /files were moved back\.</);
+      await moving;
+      assert.deepEqual(await office.names(), before);
+      assert.deepEqual(await names(bob, "trash"), []);
+      assert.deepEqual(await names(anna, "trash"), ["anna/p/h"]);
+      const { items = [] } = (await bob(`GET /api/versions?name=${to}a`)).json;
+      assert.deepEqual(items.filter(({ cid }: { cid: unknown }) => cid), []);
+      assert.equal((await anna("GET /api/files/anna/p/a?view=versions")).json.items.length, 1);
+      assert.equal((await anna("GET /api/folders?name=anna/p/")).json.unfinishedRename, undefined);
+    }));
+}
+
+Deno.test("undoing an interrupted rename removes the share from the new name", () =>
+  withOffice(async (office) => {
+    const { anna, attached } = office;
+    await put(anna, { "anna/p/a": "a", "anna/p/e": "e" });
+    await share(anna, "anna/p/", "carl");
+    const [before, isStalled] = [await attached("anna/"), stall(office, "rename")];
+    const body = { from: "anna/p/", to: "anna/q/" };
+    const { id } = (await anna("POST /api/moves?wait=1500", { body })).json.job;
+    await until("the job", isStalled);
+    await submit(anna, (await anna(`GET /ui/job?id=${id}`)).text, revert);
+    assert.deepEqual(await attached("anna/"), before);
+    assert.deepEqual(await names(anna, "files?prefix=anna/"), ["anna/p/a", "anna/p/e"]);
+  }));
+
+Deno.test("Undo of many selected files skips a name that another file has taken", () =>
+  withOffice(async ({ anna, bob }) => {
+    for (let at = 0; at < 40; at++) await put(anna, { [`anna/${at}`]: `private ${at}` });
+    const body = new URLSearchParams("all=anna/&into=team/offers");
+    const { text } = await anna("POST /ui/files/move", { body });
+    await bob("DELETE /api/files/team/offers/7");
+    await put(bob, { "team/offers/7": "his" });
+    assert.match((await submit(anna, text, revert)).text, /39 files were moved back\. 1 file was/);
+    assert.equal((await names(bob, "files?prefix=team/")).length, 3);
+    assert.deepEqual(await names(bob, "trash"), []);
+  }));
