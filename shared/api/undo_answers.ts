@@ -21,6 +21,16 @@ const change = {
   renamed: count,
   deleted: count,
   by: v.nullable(v.pipe(text, v.description("The user or key that made the change"))),
+  undoBy: v.optional(v.pipe(text, v.description("The `by` of the restore that undoes the change"))),
+  isRelated: v.optional(
+    v.pipe(v.boolean(), v.description("Whether the evidence for the alarm is in another folder")),
+  ),
+  withheld: v.optional(
+    v.pipe(
+      v.object({ folder: text, files: count }),
+      v.description("Suspicious files that `sync` has not uploaded"),
+    ),
+  ),
   keyIds: v.pipe(
     v.optional(texts),
     v.description("The keys used for the change; visible only to admins and the keys' owner"),

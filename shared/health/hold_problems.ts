@@ -2,6 +2,7 @@
 
 import {
   acceptCommand,
+  culpritOf,
   type Hold,
   holdWords,
   isAlarm,
@@ -27,13 +28,18 @@ export function holdProblems(holds: readonly Hold[]): Problem[] {
 }
 
 function adviceOn(hold: Hold): string {
-  const [undo, accept] = [undoCommand(hold), acceptCommand(hold)];
+  const accept = acceptCommand(hold);
   if (hold.undoneAt !== null) {
     return `If the files are correct, release the hold with \`${accept}\`.`;
   }
-  return isAlarm(hold)
-    ? "Revoke the key that was used (`skyring holds` prints the command), and undo the change " +
-      `with \`${undo}\`. If the change was intended, accept it with \`${accept}\`.`
-    : `If the change was a mistake, undo it with \`${undo}\`. To release the hold early, run ` +
-      `\`${accept}\`.`;
+  if (isAlarm(hold)) {
+    return 'Choose "Recover…" on the Files page, or run `skyring holds` for the commands that ' +
+      `revoke the key and undo the change. If it was intended, accept it with \`${accept}\`.`;
+  }
+  const at = new Date(hold.since - 1).toISOString();
+  // Every reader of the folder gets this text, so it must not name a user's key.
+  const undo = hold.keyId === undefined
+    ? `undo it with \`${undoCommand(hold, { by: culpritOf(hold), at })}\``
+    : "`skyring holds` shows how to undo it";
+  return `If the change was a mistake, ${undo}. To release the hold early, run \`${accept}\`.`;
 }

@@ -17,9 +17,9 @@ export function keyAuthor(keyId: string): string {
 
 /** Identifies a user's key or browser session. Session IDs alone are not unique among users. */
 export function credentialOf(
-  { id, keyId, sessionId }: Pick<Caller, "id" | "keyId" | "sessionId">,
+  { name, keyId, sessionId }: Pick<Caller, "name" | "keyId" | "sessionId">,
 ): string | undefined {
-  return keyId ?? (sessionId && `session:${sessionId}:${id?.slice(0, 8)}`);
+  return keyId ?? (sessionId && `session:${sessionId}:${name}`.slice(0, authorLengthMax));
 }
 
 /** The session ID in a result of credentialOf(); undefined for a key. */

@@ -1,61 +1,97 @@
-// Compares the first bytes of a file before and after a change, to tell ransomware from ordinary
-// work. Only a loss of structure is evidence: a file that was unreadable before proves nothing, and
-// neither does one that its client has encrypted on purpose.
+// Compares a file before and after a change, to tell ransomware from ordinary work. The evidence is
+// a loss of structure, or changed content of about the same size under an appended extension. A
+// file that its client has encrypted on purpose proves nothing.
+
+import { isText, type Sample, structureOf } from "./file_formats.ts";
+import { extensionOf } from "./mass_change.ts";
 
 /** `intact`: the new content is a readable file. `opaque`: no evidence either way. */
 export type Evidence = "encrypted" | "intact" | "opaque";
 
-/** The first bytes of a file before and after a change. */
+/** Two different contents of a file, each with the name that it had. */
 export interface Samples {
-  readonly before: Uint8Array;
-  readonly after: Uint8Array;
+  readonly before: Sample & { readonly name: string };
+  readonly after: Sample & { readonly name: string };
   /** True if `after` is another file that may have replaced it, such as `a.txt.locked`. */
   readonly isGuess: boolean;
 }
 
-/** The number of bytes to read from the start of each file. */
-export const sampleBytes = 4_096;
+/** Ransomware adds a header or a wrapped key of at most this size. */
+export const overheadBytesMax = 2_048;
 
 type Content = "known format" | "text" | "base64" | "binary" | "sealed" | "empty";
 
-/** The signatures of common formats, as Latin-1 text. */
-const signatures = [
-  "\xff\xd8\xff|\x89PNG|GIF8|II[*U]\0|IIRO|MM\0\\*|BM....\0\0\0\0|8BPS|\0\0\x01\0|FUJIFILM", // images
-  "RIFF|FORM|....(?:ftyp|moov|mdat|jP  |JXL )|\x1aE\xdf\xa3|OggS|fLaC|ID3|\xff[\xf3\xfb]", // media
-  "%PDF|\xd0\xcf\x11\xe0|SQLite format|PAR1|\x89HDF|\x93NUMPY|!BDN|AC10|bplist", // documents
-  "PK[\x03\x05]|\x1f\x8b|BZh|\xfd7zXZ|\\(\xb5/\xfd|7z\xbc\xaf|Rar!|\x04\x22M\x18|PACK", // archives
-  "\x7fELF|MZ|\xcf\xfa\xed\xfe|\xca\xfe\xba\xbe|\0asm|wOF[F2]|OTTO|\0\x01\0\0", // programs, fonts
-  "\xff\xfe.\0|\xfe\xff\0", // UTF-16 text
-];
-const knownFormat = new RegExp(`^(?:${signatures.join("|")})`, "s");
 /** The header that Skyring's own clients write when they encrypt a file. */
 const sealed = /^age-encryption\.org\//;
-// deno-lint-ignore no-control-regex
-const controlCharacter = /[\x00-\x06\x0e-\x19\x1c-\x1f]/;
 const base64 = /^(?:[\w+/=-]{60,}\r?\n)*[\w+/=-]*\s*$/;
+const conversionExtensions = new Set([
+  "jpg jpeg jxl png gif webp avif heic tif tiff bmp dng svg tga exr",
+  "mp3 aac ac3 m4a ogg opus flac wav wma mp4 m4v mov mkv webm avi wmv ts m2ts mpg h264 hevc",
+  "pdf docx xlsx pptx odt ods odp rtf epub mobi azw3 djvu txt md html csv json xml parquet avro",
+  "zip gz bz2 xz zst br lz lz4 lzma 7z rar tar age bak old orig",
+].flatMap((line) => line.split(" ").map((one) => `.${one}`)));
 
-/** What a change of content says about its cause. */
-export function evidenceOf({ before, after, isGuess }: Samples): Evidence {
-  const [was, is] = [contentOf(before), contentOf(after)];
-  if (is === "known format" || is === was && is !== "binary" && is !== "empty") return "intact";
-  if (!["known format", "text", "base64"].includes(was)) return is === "text" ? "intact" : "opaque";
-  if (is === "sealed" || is === "empty") return "opaque";
-  if (is === "base64") return "encrypted";
-  // Converting files to another format also deletes them, and stores others with similar names.
-  if (isGuess) return is === "binary" && looksRandom(after) ? "encrypted" : "opaque";
-  return is === "text" && was === "base64" ? "intact" : "encrypted";
+/** Whether a name has an extension that converters, compressors or editors commonly produce. */
+export function isConversionName(name: string): boolean {
+  return conversionExtensions.has(extensionOf(name).toLowerCase());
 }
 
-function contentOf(bytes: Uint8Array): Content {
-  const text = String.fromCharCode(...bytes);
-  if (text === "") return "empty";
-  if (sealed.test(text)) return "sealed";
-  if (knownFormat.test(text)) return "known format";
-  if (controlCharacter.test(text)) return "binary";
-  return text.length >= 100 && new Set(bytes).size > 40 && base64.test(text) ? "base64" : "text";
+/** What a change of content says about its cause. */
+export function evidenceOf(samples: Samples): Evidence {
+  const { before, after, isGuess } = samples;
+  const [was, is] = [contentOf(before), contentOf(after)];
+  if (is === "sealed" || is === "empty") return "opaque";
+  if (is === "known format") return evidenceOfFormat(samples);
+  if (is === "text" && was === "text") {
+    const isDamaged = isText(before.middle) && isText(before.tail) &&
+      [after.middle, after.tail].some((window) =>
+        !isText(window) && looksRandom(window.slice(-256))
+      );
+    return isDamaged ? "encrypted" : "intact";
+  }
+  if (is === "text" && was !== "known format" || is === "base64" && was === is) return "intact";
+  const growth = after.size - before.size;
+  const isAppended = after.name.startsWith(`${before.name}.`);
+  if (extensionOf(after.name) !== extensionOf(before.name) && isConversionName(after.name)) {
+    // Some families append a common extension. A compressor adds fewer bytes than a key needs.
+    const isDisguised = is === "binary" && isAppended && growth >= 64 && hasSimilarSize(samples);
+    return isDisguised ? "encrypted" : "opaque";
+  }
+  if (is === "binary" && isAppended && hasSimilarSize(samples)) return "encrypted";
+  if (!["known format", "text", "base64"].includes(was)) return "opaque";
+  if (is === "base64" || !isGuess) return "encrypted";
+  // An unknown compressed format looks random too, but is smaller than its source.
+  const isCompressed = !isAppended && after.size < 0.9 * before.size;
+  return is === "binary" && !isCompressed && looksRandom(after.head) ? "encrypted" : "opaque";
+}
+
+function evidenceOfFormat(samples: Samples): Evidence {
+  const { before, after } = samples;
+  const [was, is] = [structureOf(before), structureOf(after)];
+  if (was === undefined || was.signature !== is?.signature) return "intact";
+  if (was.hasValidHeader && !is.hasValidHeader) return "encrypted";
+  const hasLostEnd = was.hasValidEnd && !is.hasValidEnd;
+  // Cameras and editors append data too, such as the video of a motion photo, but much more of it.
+  if (!hasSimilarSize(samples)) return hasLostEnd ? "opaque" : "intact";
+  const isTagged = after.name.startsWith(`${before.name}.`) && !isConversionName(after.name);
+  if (hasLostEnd || isTagged) return "encrypted";
+  return is.hasValidEnd || after.size === before.size ? "intact" : "opaque";
+}
+
+function hasSimilarSize({ before, after }: Samples): boolean {
+  return after.size >= before.size && after.size <= before.size + overheadBytesMax;
+}
+
+function contentOf(sample: Sample): Content {
+  const { head } = sample;
+  if (head === "") return "empty";
+  if (sealed.test(head)) return "sealed";
+  if (structureOf(sample) !== undefined) return "known format";
+  if (!isText(head)) return "binary";
+  return head.length >= 100 && new Set(head).size > 40 && base64.test(head) ? "base64" : "text";
 }
 
 /** Whether there are nearly as many distinct values as in random bytes of that length. */
-function looksRandom(bytes: Uint8Array): boolean {
+function looksRandom(bytes: string): boolean {
   return new Set(bytes).size >= 0.75 * 256 * (1 - (255 / 256) ** bytes.length);
 }

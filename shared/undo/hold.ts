@@ -8,7 +8,7 @@ import { agreeing } from "../base/plurals.ts";
 import { counted, listed } from "../base/words.ts";
 import { ownFolders } from "../names/own_names.ts";
 import { type Caller, owns } from "../people/rights.ts";
-import { sessionIdOf, tokenAuthor } from "./authors.ts";
+import { isMadeBy, sessionIdOf, tokenAuthor } from "./authors.ts";
 import { type MassChange, massWindowMs } from "./mass_change.ts";
 import { shellCommand } from "../base/shell.ts";
 
@@ -19,6 +19,10 @@ const grades = ["encrypted", "ordinary"] as const;
 export interface FoundChange extends MassChange {
   /** Absent if a node of 0.5.0 has recorded the change. */
   readonly grade?: typeof grades[number] | undefined;
+  /** True if it is an alarm only because the same key or session raised one in another folder. */
+  readonly isRelated?: boolean | undefined;
+  /** Suspicious files that `sync` has not uploaded, and the folder that it syncs. */
+  readonly withheld?: { readonly folder: string; readonly files: number } | undefined;
   /** Ordinary work that the same author did just before this change. */
   readonly earlier?: MassChange;
 }
@@ -33,6 +37,8 @@ export interface Hold extends Omit<FoundChange, "earlier"> {
   readonly until: number;
   /** When the change was undone; null if it was not. */
   readonly undoneAt: number | null;
+  /** The users who have hidden its notice. */
+  readonly dismissedBy?: string[] | undefined;
 }
 
 const author = v.nullable(v.string());
@@ -42,6 +48,8 @@ const shape = v.object({
   acceptedAt: v.number(),
   /** The same for single authors. */
   accepted: v.optional(v.array(v.object({ by: author, at: v.number() }))),
+  /** The latest reports of withheld files. `sync` repeats them, but each raises only one alarm. */
+  reports: v.optional(v.array(v.string())),
   /** Ordered by `since`. `until` identifies each, since nodes of 0.5.0 drop unknown fields. */
   changes: v.array(v.object({
     since: v.number(),
@@ -57,6 +65,9 @@ const shape = v.object({
     keyId: v.optional(v.string()),
     otherKeyIds: v.optional(v.array(v.string())),
     grade: v.fallback(v.optional(v.picklist(grades)), undefined),
+    isRelated: v.optional(v.boolean()),
+    withheld: v.optional(v.object({ folder: v.string(), files: v.number() })),
+    dismissedBy: v.optional(v.array(v.string())),
   })),
 });
 
@@ -103,6 +114,11 @@ export function isAlarm({ grade }: { readonly grade?: string | undefined }): boo
   return grade !== "ordinary";
 }
 
+/** Whether a change is an alarm that has not been undone. */
+export function isUrgent(hold: Hold): boolean {
+  return isAlarm(hold) && hold.undoneAt === null;
+}
+
 /** The keys and sessions of a user that made a change, the main one first. */
 export function credentialsOf(change: Pick<MassChange, "keyId" | "otherKeyIds">): string[] {
   return [change.keyId ?? [], change.otherKeyIds ?? []].flat();
@@ -111,6 +127,20 @@ export function credentialsOf(change: Pick<MassChange, "keyId" | "otherKeyIds">)
 /** The same without the sessions. */
 export function keyIdsOf(change: Pick<MassChange, "keyId" | "otherKeyIds">): string[] {
   return credentialsOf(change).filter((id) => sessionIdOf(id) === undefined);
+}
+
+/** The author to undo: the keys or sessions of a change if they are known, or else its user. */
+export function culpritOf(change: Pick<MassChange, "by" | "keyId" | "otherKeyIds">): string {
+  return change.keyId === undefined
+    ? change.by?.replace(/^key /, "") ?? tokenAuthor
+    : credentialsOf(change).join();
+}
+
+/** Whether an author, as isMadeBy() understands it, took part in a change. */
+export function involves(change: MassChange, author: string): boolean {
+  return [undefined, ...credentialsOf(change)].some((keyId) =>
+    isMadeBy({ by: change.by ?? undefined, keyId }, author)
+  );
 }
 
 /** From when on replaced versions are kept; undefined without a hold. */
@@ -172,6 +202,17 @@ export function withChange(
     changes.splice(Math.max(1, changes.findIndex((one, at) => at > 0 && !isAlarm(one))), 1);
   }
   return { ...record, changes };
+}
+
+/** The record with other fields for one change. */
+export function withFields(
+  record: HoldRecord,
+  { id, edit }: { readonly id: string; readonly edit: (change: Recorded) => Partial<Recorded> },
+): HoldRecord {
+  return {
+    ...record,
+    changes: record.changes.map((one) => idOf(one) === id ? { ...one, ...edit(one) } : one),
+  };
 }
 
 /** The record without one change. The files of that change do not count again. */
@@ -236,7 +277,11 @@ function idOf({ until }: Recorded): string {
 }
 
 /** Such as "1,240 files in anna/ were replaced or deleted". */
-export function changeWords(change: MassChange, folder: string): string {
+export function changeWords(change: MassChange & Pick<Hold, "withheld">, folder: string): string {
+  const { withheld } = change;
+  if (withheld !== undefined && withheld.files > change.files) {
+    return `${counted(withheld.files, "file")} in a synced copy of ${withheld.folder} changed`;
+  }
   const kinds = (["replaced", "renamed", "deleted"] as const).filter((kind) => change[kind] > 0);
   const verb = change.files === 1 ? "was" : "were";
   return `${counted(change.files, "file")} in ${folder} ${verb} ${listed(kinds, "or")}`;
@@ -249,9 +294,11 @@ export function holdWords(hold: Hold): string {
 }
 
 /** The sentence that follows holdWords(), with a space before it; empty without a grade. */
-export function verdictWords({ grade, undoneAt }: Pick<Hold, "grade" | "undoneAt">): string {
+export function verdictWords({ grade, undoneAt, isRelated, withheld }: Hold): string {
   if (undoneAt !== null) return " That was undone.";
   if (grade === undefined) return "";
+  if (withheld) return " Sync suspects ransomware, and has held the new files back.";
+  if (isRelated) return " The same key or session has raised an alarm in another folder.";
   return grade === "encrypted"
     ? " The files look encrypted, possibly by ransomware."
     : " A sample of the files showed nothing unusual.";
@@ -263,14 +310,16 @@ export function purgeHoldWords(files: number): string {
     `admin can purge ${agreeing(files, "it")}, after which the mass change cannot be undone.`;
 }
 
-/** The command that undoes a change and keeps everyone else's work, quoted for a shell. */
+/** The command that undoes the changes of `by` in a held folder since the time `at`. */
 export function undoCommand(
-  hold: Pick<Hold, "folder" | "since" | "by"> & { readonly grade?: string | undefined },
+  hold: { readonly folder: string; readonly grade?: string | undefined },
+  { by, at }: { readonly by: string; readonly at: string },
 ): string {
-  const place = `${hold.folder}@${new Date(hold.since - 1).toISOString()}`;
-  const flags = ["--by", hold.by?.replace(/^key /, "") ?? tokenAuthor];
-  if (isAlarm(hold)) flags.push("--trash-newer");
-  return shellCommand("skyring restore", [place], flags);
+  return shellCommand("skyring restore", [`${hold.folder}@${at}`], [
+    "--by",
+    by,
+    ...isAlarm(hold) ? ["--trash-newer"] : [],
+  ]);
 }
 
 /** The command that accepts one change. */

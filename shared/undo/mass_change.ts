@@ -25,7 +25,7 @@ export interface Amount {
 export interface Author {
   /** A user, or `key ID` for an access key; null if the records name nobody. */
   readonly by: string | null;
-  /** The user's key; absent after a browser login. */
+  /** The user's key or browser session. */
   readonly keyId?: string | undefined;
 }
 
@@ -69,6 +69,8 @@ export interface Counted {
   readonly counts: (by: string | null, at: number) => boolean;
   /** Whether a content of a name was stored in another folder, under the same last part. */
   readonly wasCopied: (name: string, content: string) => boolean;
+  /** Whether hidden and temporary files count too. */
+  readonly includesTemporary?: boolean;
 }
 
 /** Changes within this time count together. */
@@ -160,7 +162,8 @@ export function isPiledUp(entry: FileEntry, now: number): boolean {
 /** The counted changes that ended a file of this name, the oldest first. */
 export function lossesOf({ name, entry }: Named, counted: Counted): Overwrite[] {
   const { from, counts, wasCopied } = counted;
-  if (entry.changedAt < from || name.endsWith("/") || temporaryName.test(lastPart(name))) return [];
+  const isIgnored = !counted.includesTemporary && temporaryName.test(lastPart(name));
+  if (entry.changedAt < from || name.endsWith("/") || isIgnored) return [];
   const timeline = timelineOf(entry);
   const [present] = timeline;
   const losses: Overwrite[] = [];

@@ -237,7 +237,8 @@ export const unmeasured: Readonly<Record<string, RegExp>> = {
   "it reads and writes one internal record by its name":
     /\/(backups|records|repair|password|logout|second-factor)\b/,
   "it is a measured upload in another encoding": /\/(imports|cars|upload)$|^POST \/s\/\*/,
-  "it needs a hold, which the pool does not have": /^DELETE \/api\/holds|\/undo\/(accept|revoke)/,
+  "it needs a hold, which the pool does not have":
+    /^DELETE \/api\/holds|\/undo\/(accept|dismiss|revoke)/,
   "its purpose is to read everything": /^POST \/api\/index\//,
   "it needs an identity provider or a webhook": /\/(sso|notify)\b/,
 };

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { until } from "../e2e/until.ts";
+import { submit } from "./html_forms.ts";
 import { type Office, withCommandLine, withOffice } from "./office.ts";
 import { type Ask, asking } from "./team.ts";
 
@@ -57,11 +58,16 @@ Deno.test("a harmless change gets a calm notice, and only an admin purges or acc
     const before = await wipe(office);
     assert.match((await form(bob, "/ui/trash/empty", { prefix: "team/" })).text, /Kept 100 files/);
     await look(admin, "team");
-    const told = /100 files in team\/ were deleted since .* by bob/;
+    const told = /100 files in team\/ were deleted by bob/;
     const files = (await bob("GET /ui/files?prefix=team/")).text;
     assert.match(files, told);
     assert.doesNotMatch(files, /notice is-risk|That was me/, "it is not his folder");
     assert.doesNotMatch((await anna("GET /ui/files")).text, told, "she has only a part of it");
+    const dora = await office.add("dora", { grants: [{ folder: "team", access: "write" }] });
+    assert.doesNotMatch((await dora("GET /ui/files?prefix=team/")).text, told, "she is no owner");
+    await submit(bob, files, "/ui/undo/dismiss");
+    assert.doesNotMatch((await bob("GET /ui/files?prefix=team/")).text, told);
+    assert.match((await admin("GET /ui/files?prefix=team/")).text, told);
     const times = await bob("GET /ui/part/times?prefix=team/");
     assert.ok(Number(/at=(\d+)"[^>]*>\s*Before/.exec(times.text)?.[1]) >= before, times.text);
     const plan = await admin("GET /ui/undo?folder=team/");
@@ -94,14 +100,14 @@ Deno.test("one page revokes the attacker's key, restores their changes and relea
     const [place, path] = [{ folder: "team/", change }, `/ui/undo?folder=team/&change=${change}`];
     assert.match(
       (await admin(`GET ${path}`)).text,
-      /1\. Stop.*Revoke this key.*2\. Preview.*by anna.*will be kept.*3\. Restore.*4\. Release/s,
+      /1\. Stop.*Revoke this key.*2\. Choose.*3\. Preview.*by anna.*will be kept.*4\. Release/s,
     );
     assert.equal((await form(admin, "/ui/undo/revoke", place)).status, 303);
     assert.equal((await bob("GET /api/me")).status, 401);
     assert.match((await admin(`GET ${path}`)).text, /no longer works/);
     const begun = await form(admin, "/ui/undo", { ...place, at: String(since - 1), by: "bob" });
     const page = async () => (await admin(`GET ${begun.headers.get("location")}`)).text;
-    await until("the restore", async () => /Restored 100 files.*was undone/s.test(await page()));
+    await until("the restore", async () => /was undone.*Restored 100 files/s.test(await page()));
     assert.equal((await admin("GET /api/files/team/7.txt")).text, "text 7");
     assert.equal((await admin("GET /api/files/team/offers/a.txt")).text, "her edit");
     await form(admin, "/ui/undo/accept", place);
@@ -146,8 +152,8 @@ Deno.test('"That was me" works with a browser login, and not with a key', () =>
     const cookie = (await form(stranger, "/login", login)).headers.getSetCookie()
       .map((one) => one.split(";")[0]).join("; ");
     const browser = asking(endpoint, { cookie, origin: endpoint });
-    assert.match((await browser("GET /ui/files?prefix=dora/")).text, /That was me/);
-    assert.doesNotMatch((await key("GET /ui/files?prefix=dora/")).text, /That was me/);
+    assert.match((await browser("GET /ui/undo?folder=dora/")).text, /That was me/);
+    assert.doesNotMatch((await key("GET /ui/undo?folder=dora/")).text, /That was me/);
     const place = { folder: "dora/", change: (await key("GET /api/holds")).json.items[0].id };
     assert.equal((await form(key, "/ui/undo/accept", place)).status, 403);
     assert.equal((await key("DELETE /api/holds?folder=dora")).status, 403);

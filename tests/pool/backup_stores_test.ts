@@ -117,14 +117,10 @@ async function tryRefusals({ ours, folder }: { ours: Operator; folder: string })
   state.isArchived = false;
 
   const restricted = targetAt(url, { key: mock.restricted, folder });
-  await run(`backup --keep 1 ${restricted}`, 5);
-  state.isFull = true;
-  assert.match(await run(`backup --prune --keep 1 ${restricted}`, 5), /would free no space/);
-  state.isFull = false;
-  const forced = await run(`backup --prune --force --keep 1 ${restricted}`);
-  assert.match(forced, /until a lifecycle rule.*pruned 2 runs, freed 0/s);
+  const warned = await run(`backup --keep 1 ${restricted}`);
+  assert.match(warned, /cannot protect.*until a lifecycle rule.*pruned 2 runs, freed 0/s);
   await run(`backup --prune --keep 1 ${target}`);
-  assert.deepEqual(await problemsOf(ours), ["backup_failed"], "the key is still too weak");
+  assert.deepEqual(await problemsOf(ours), []);
   await run(`backup --forget ${url}/pool`);
 }
 

@@ -45,6 +45,12 @@ export interface HeldChange {
   readonly by: string | null;
   /** The keys of that user which made it. Only admins and the user see them. */
   readonly keyIds?: readonly string[] | undefined;
+  /** The `by` of the restore that undoes it. */
+  readonly undoBy?: string | undefined;
+  /** True if the evidence for the alarm is in another folder. */
+  readonly isRelated?: boolean | undefined;
+  /** Suspicious files that `sync` has not uploaded. */
+  readonly withheld?: { readonly folder: string; readonly files: number } | undefined;
   /** When its hold expires. */
   readonly until: number;
   readonly undoneAt: number | null;

@@ -11,7 +11,7 @@ import {
 } from "../../../shared/api/undo_answers.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { mtimeMax } from "../../../shared/files/file_attributes.ts";
-import { keyIdsOf } from "../../../shared/undo/hold.ts";
+import { culpritOf, keyIdsOf } from "../../../shared/undo/hold.ts";
 import type { Pool } from "../../engine/files/pool.ts";
 import { type App, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
@@ -29,8 +29,9 @@ export function routeUndo(app: App, services: Services): void {
     handle() {
       const { role, name } = services.caller;
       const holds = undo.holds().map((held) => {
-        const { keyId: _, otherKeyIds: _others, ...hold } = held;
-        return { ...hold, keyIds: role === "admin" || hold.by === name ? keyIdsOf(held) : [] };
+        const { keyId: _, otherKeyIds: _others, dismissedBy: _users, ...hold } = held;
+        if (role !== "admin" && hold.by !== name) return { ...hold, keyIds: [] };
+        return { ...hold, keyIds: keyIdsOf(held), undoBy: culpritOf(held) };
       });
       const items = [...Map.groupBy(holds, ({ folder }) => folder).values()].flatMap((all) => {
         const changes = all.map(({ folder: _, ...change }) => change);

@@ -20,7 +20,7 @@ import { createKeys, type Keys } from "../../engine/keys/keys.ts";
 import { Mesh } from "../../engine/membership/mesh.ts";
 import type { Pool } from "../../engine/files/pool.ts";
 import { findAuthor } from "../../engine/people/authors.ts";
-import { readFileStart } from "../../engine/undo/change_grading.ts";
+import { sampleFile } from "../../engine/undo/change_grading.ts";
 import { Holds, type HoldsPorts } from "../../engine/undo/holds.ts";
 import { createPool, type PoolPorts } from "../../engine/files/pool_service.ts";
 import { createFindContents } from "../../engine/links/kept_contents.ts";
@@ -221,7 +221,7 @@ function makeHolds(
     clock: systemClock,
     now: Date.now,
     own: () => engines().own,
-    readStart: (file) => readFileStart(ports, file),
+    sample: (file) => sampleFile(ports, file),
     callerOf: async (author) =>
       (await findAuthor({ ...engines(), poolKeys, now: Date.now }, author))?.caller,
   });

@@ -3,9 +3,13 @@
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { allowedBelow, type Caller } from "../../../shared/people/rights.ts";
+import { isMadeBy } from "../../../shared/undo/authors.ts";
 import {
   countedFrom,
+  credentialsOf,
+  culpritOf,
   type FoundChange,
+  type Hold,
   type HoldRecord,
   openChange,
 } from "../../../shared/undo/hold.ts";
@@ -19,12 +23,14 @@ import {
   massFilesLeast,
   massWindowMs,
   noAmount,
+  type Overwrite,
+  pauseMs,
   secondChangeAt,
   sumOf,
 } from "../../../shared/undo/mass_change.ts";
 import type { ChangedScanPorts } from "../names/changed_scan.ts";
 import type { Grader } from "./change_grading.ts";
-import { type AuthorCount, countLosses } from "./folder_losses.ts";
+import { type AuthorCount, countLosses, type FolderCount } from "./folder_losses.ts";
 
 /** What a search needs. */
 export interface FinderPorts extends ChangedScanPorts {
@@ -39,6 +45,10 @@ export interface Search extends Pick<Counted, "wasCopied"> {
   readonly now: number;
   readonly bytesLeast: number;
   readonly grader: Grader;
+  /** The unresolved alarms of other folders. */
+  readonly alarms: readonly Hold[];
+  /** An upper bound for the files that an author has recently changed in other folders. */
+  readonly filesElsewhere: (by: string | null) => number;
   readonly signal: AbortSignal | undefined;
 }
 
@@ -62,12 +72,7 @@ export async function findChanges(ports: FinderPorts, search: Search): Promise<F
   const { folder, authors } = await countLosses(ports, { ...search, ...counted });
   const unreported = [...authors].filter(([by]) => !openChange(record, { by, now }))
     .flatMap(([, { change }]) => change ?? []);
-  const reaches = new Map<string | null, Amount>();
-  for (const [by, { lost, change }] of authors) {
-    const isAttack = openChange(record, { by, now })?.grade === "encrypted";
-    if (lost.files < largeFilesLeast || isAttack) continue;
-    reaches.set(by, await reachOf(ports, search, change ?? { by }) ?? folder);
-  }
+  const reaches = await reachesOf(ports, search, { folder, authors });
   const isMass = (change: Amount & Author) =>
     isMassChange(change, { folder: reaches.get(change.by) ?? folder, bytesLeast });
   const joint = mainAuthorsOf(unreported.filter((one) => !isMass(one)), { folder, bytesLeast });
@@ -79,8 +84,10 @@ export async function findChanges(ports: FinderPorts, search: Search): Promise<F
     const { change, lost } = author;
     const open = openChange(record, { by, now });
     const isReported = change && (open !== undefined || isMass(change) || joint.includes(change));
+    const related = open?.grade === "encrypted" ? undefined : relatedTo(search.alarms, author);
     const isGraded = change && open?.grade !== "encrypted" &&
-      (isReported || change.files >= massFilesLeast);
+      (isReported || related !== undefined ||
+        change.files + search.filesElsewhere(by) >= massFilesLeast);
     const ordinaryUntil = open?.grade === "ordinary" ? open.lastAt : undefined;
     const grade = isGraded ? await search.grader.grade(author, ordinaryUntil) : undefined;
     const samples = { samples: author.overwrites, stride: author.stride };
@@ -89,7 +96,29 @@ export async function findChanges(ports: FinderPorts, search: Search): Promise<F
     if (change && grade?.attack) {
       const { later, earlier } = await splitAt(ports, search, { ...author, ...grade.attack, by });
       const keepsEarlier = earlier && (open !== undefined || isMass(earlier));
-      changes.push({ ...later ?? change, grade: "encrypted", ...keepsEarlier && { earlier } });
+      const attack = await withInfectedKeys(search, { ...author, change: later ?? change });
+      changes.push({ ...attack, grade: "encrypted", ...keepsEarlier && { earlier } });
+    } else if (change && related) {
+      const { later = change } = await splitAt(ports, search, {
+        by,
+        change,
+        from: related.at,
+        copiedAt: Infinity,
+      });
+      changes.push({
+        ...later,
+        keyId: related.keyId,
+        otherKeyIds: undefined,
+        grade: "encrypted",
+        isRelated: true,
+      });
+    } else if (change && open?.grade === "encrypted") {
+      const attack = await withInfectedKeys(search, {
+        ...author,
+        change,
+        known: credentialsOf(open),
+      });
+      changes.push({ ...attack, grade: "encrypted" });
     } else if (change && from) {
       const split = { by, change, from, copiedAt: Infinity };
       const { later = change, earlier } = await splitAt(ports, search, split);
@@ -100,6 +129,32 @@ export async function findChanges(ports: FinderPorts, search: Search): Promise<F
   return { changes, folder, others, ungraded };
 }
 
+/** An author's first change that a key or session made around or after its alarm elsewhere. */
+function relatedTo(alarms: readonly Hold[], { overwrites }: AuthorCount): Overwrite | undefined {
+  return overwrites.filter((loss) =>
+    alarms.some((alarm) => loss.at >= alarm.since - pauseMs && isMadeBy(loss, culpritOf(alarm)))
+  ).sort((one, other) => one.at - other.at)[0];
+}
+
+/** Removes the user's clean devices from an attack, so that a recovery keeps their work. */
+async function withInfectedKeys(
+  { grader }: Search,
+  { known = [], ...author }: AuthorCount & {
+    readonly change: MassChange;
+    readonly known?: readonly string[];
+  },
+): Promise<MassChange> {
+  const { change } = author;
+  const infected = [...known];
+  for (const id of change.keyId === undefined ? [] : credentialsOf(change)) {
+    if (!known.includes(id) && await grader.isInfected(author, id)) infected.push(id);
+  }
+  const [keyId, ...others] = infected;
+  return keyId === undefined
+    ? change
+    : { ...change, keyId, otherKeyIds: others.length > 0 ? others : undefined };
+}
+
 function countedOf({ record, now, wasCopied }: Search): Counted {
   const open = record?.changes.flatMap(({ by }) => openChange(record, { by, now }) ?? []) ?? [];
   return {
@@ -107,6 +162,20 @@ function countedOf({ record, now, wasCopied }: Search): Counted {
     counts: (by, at) => at >= countedFrom(record, { by, now }),
     wasCopied,
   };
+}
+
+async function reachesOf(
+  ports: FinderPorts,
+  search: Search,
+  { folder, authors }: FolderCount,
+): Promise<Map<string | null, Amount>> {
+  const reaches = new Map<string | null, Amount>();
+  for (const [by, { lost, change }] of authors) {
+    const isAttack = openChange(search.record, { by, now: search.now })?.grade === "encrypted";
+    if (lost.files < largeFilesLeast || isAttack) continue;
+    reaches.set(by, await reachOf(ports, search, change ?? { by }) ?? folder);
+  }
+  return reaches;
 }
 
 /** The files of the folder that an author can change; undefined if that may be all of them. */

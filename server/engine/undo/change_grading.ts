@@ -1,5 +1,5 @@
-// Decides whether an author's changes look like ransomware, and when that began. It reads the
-// start of a few files before and after the change (shared/undo/file_evidence.ts).
+// Decides whether an author's changes look like ransomware, and when that began. It samples
+// a few files before and after the change (shared/undo/file_evidence.ts).
 //
 // Invariant: the start of an attack is placed only after changes that are known to be harmless. A
 // restore to an earlier time reverts a little too much, but one to a later time leaves damage.
@@ -10,7 +10,8 @@ import { RecentMap } from "../../../shared/base/recent_map.ts";
 import { decodeCurrent, decodeEntry } from "../../../shared/files/file_entry.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
 import { timelineOf } from "../../../shared/files/timeline_changes.ts";
-import { type Evidence, evidenceOf, sampleBytes } from "../../../shared/undo/file_evidence.ts";
+import { type Evidence, evidenceOf, overheadBytesMax } from "../../../shared/undo/file_evidence.ts";
+import { type Sample, takeSample } from "../../../shared/undo/file_formats.ts";
 import {
   extensionOf,
   type Overwrite,
@@ -25,8 +26,8 @@ import type { AuthorCount } from "./folder_losses.ts";
 /** What grading reads. */
 export interface GradingPorts {
   readonly catalog: Pick<Catalog, "page" | "get">;
-  /** As readFileStart(). */
-  readonly readStart: (file: StoredFile) => Promise<Uint8Array>;
+  /** As sampleFile(). */
+  readonly sample: (file: StoredFile) => Promise<Sample>;
 }
 
 /** The result for one author. Times in ms since the epoch. */
@@ -42,7 +43,8 @@ export interface Grade {
   readonly isPartial: boolean;
 }
 
-interface Finding {
+/** What one change looks like. */
+export interface Finding {
   readonly change: Overwrite;
   /** `deleted`: no file that may be its encrypted copy has taken its place. */
   readonly evidence: Evidence | "deleted" | "unread";
@@ -50,7 +52,8 @@ interface Finding {
   readonly copy?: Successor;
 }
 
-type Successor = StoredFile & { readonly name: string; readonly writtenAt: number };
+type NamedFile = StoredFile & { readonly name: string };
+type Successor = NamedFile & { readonly writtenAt: number };
 
 /** A deleted file and its encrypted copy may reach the pool this far apart. */
 export const copiesApartMs = 600_000;
@@ -62,20 +65,21 @@ const samplesPerRange = 8;
 const precedingSamples = 4;
 /** The newest changes get samples of their own, since an attack may follow a large job. */
 const newestRanges = [128, 4];
-/** Ransomware adds a header or a wrapped key of at most this size. */
-const overheadBytesMax = 1_024;
-const readMsMax = 5_000;
+const readMsMax = 10_000;
 const cachedPairsMax = 2_000;
 
-/** The first bytes of a stored file. @throws {SkyringError} unavailable, corrupt, timeout */
-export async function readFileStart(ports: PullPorts, file: StoredFile): Promise<Uint8Array> {
-  if (file.size === 0) return new Uint8Array(0);
+/** Samples a stored file. @throws {SkyringError} unavailable, corrupt, timeout */
+export async function sampleFile(ports: PullPorts, file: StoredFile): Promise<Sample> {
+  if (file.size === 0) return { size: 0, head: "", middle: "", tail: "" };
   const signal = AbortSignal.timeout(readMsMax);
   try {
     const { replicas, need = 1 } = file;
     const dag = await openDag(ports, file.cid, { replicas, need, signal });
-    const range = { start: 0, end: Math.min(dag.size, sampleBytes) };
-    return joined(await Array.fromAsync(dag.read(range, signal), (piece) => piece.slice()));
+    return await takeSample(
+      dag.size,
+      async (range) =>
+        joined(await Array.fromAsync(dag.read(range, signal), (piece) => piece.slice())),
+    );
   } catch (error) {
     if (!signal.aborted) throw error;
     throw new SkyringError("timeout", `Cannot read ${file.cid}: no node responded in time`);
@@ -94,13 +98,14 @@ export class Grader {
   /** @param reportedUntil the end of a change of this author that was reported as ordinary */
   async grade(author: AuthorCount, reportedUntil = 0): Promise<Grade> {
     const changes = author.overwrites.toSorted((one, other) => one.at - other.at);
-    const picks = new Set([changes.length, ...newestRanges].flatMap((count) => {
-      const range = changes.slice(-count);
-      const step = Math.max(1, range.length / samplesPerRange);
-      return range.filter((_, at) => at % step < 1);
-    }));
+    // Each key gets its own samples, so that a busy clean computer cannot hide an infected one.
+    const ranges = [
+      ...Map.groupBy(changes, ({ keyId }) => keyId).values(),
+      ...newestRanges.map((count) => changes.slice(-count)),
+    ];
+    const picks = new Set(ranges.flatMap((range) => evenSample(range, samplesPerRange)));
     const findings = await Promise.all(
-      changes.filter((change) => picks.has(change)).map((change) => this.#examine(change)),
+      changes.filter((change) => picks.has(change)).map((change) => this.examine(change)),
     );
     const isPartial = findings.some(({ evidence }) => evidence === "unread");
     const encrypted = findings.filter(({ evidence }) => evidence === "encrypted");
@@ -116,7 +121,7 @@ export class Grader {
       const preceding = changes.slice(0, changes.indexOf(change))
         .filter(({ at, keyId }) => keyId === first.change.keyId && change.at - at <= pauseMs);
       const samples = [change, ...preceding.slice(-precedingSamples)];
-      return (await Promise.all(samples.map((one) => this.#examine(one)))).every(isHarmless);
+      return (await Promise.all(samples.map((one) => this.examine(one)))).every(isHarmless);
     };
     let start = 0;
     for (
@@ -135,6 +140,17 @@ export class Grader {
     }));
     const from = last && next && Math.min(last.at + 1, next.at);
     return { attack: { from, copiedAt }, isPartial };
+  }
+
+  /** Whether any of a few sampled changes made with this key or session looks encrypted. */
+  async isInfected({ overwrites }: AuthorCount, credential: string): Promise<boolean> {
+    const changes = overwrites.filter(({ keyId }) => keyId === credential).sort((one, other) =>
+      other.at - one.at
+    );
+    for (const change of evenSample(changes, samplesPerRange)) {
+      if ((await this.examine(change)).evidence === "encrypted") return true;
+    }
+    return false;
   }
 
   /** Bisects between a harmless change and an encrypted one. @returns the attack's first index */
@@ -156,20 +172,26 @@ export class Grader {
     // An ordinary edit in the middle of the attack may have misled the bisection.
     for (let at = start - 1; at >= Math.max(0, start - samplesPerRange); at--) {
       const change = changes[at];
-      if (change && (await this.#examine(change)).evidence === "encrypted") start = at;
+      if (change && (await this.examine(change)).evidence === "encrypted") start = at;
     }
     return start;
   }
 
-  async #examine(change: Overwrite): Promise<Finding> {
-    const { before, renamedTo } = change;
+  /** Compares a file with the content that replaced it, under its own name or another. */
+  async examine(change: Overwrite): Promise<Finding> {
+    const { name, renamedTo } = change;
+    const before = change.before && { ...change.before, name };
     try {
       if (before === undefined) return { change, evidence: "opaque" };
       if (change.after !== undefined || renamedTo !== undefined) {
         const moved = renamedTo && this.#ports.catalog.get(fileKey(renamedTo));
         const after = moved ? decodeCurrent(moved.value.body) : change.after;
         const isChanged = after !== undefined && after.cid !== before.cid;
-        return { change, evidence: isChanged ? await this.#compare(before, after) : "opaque" };
+        if (!isChanged) return { change, evidence: "opaque" };
+        return {
+          change,
+          evidence: await this.#compare(before, { ...after, name: renamedTo ?? name }),
+        };
       }
       let mayBeEncrypted = false;
       for (const copy of this.#successorsOf(change, before)) {
@@ -184,15 +206,19 @@ export class Grader {
     }
   }
 
-  async #compare(old: StoredFile, next: StoredFile, { isGuess = false } = {}): Promise<Evidence> {
+  async #compare(old: NamedFile, next: NamedFile, { isGuess = false } = {}): Promise<Evidence> {
+    if (old.cid === next.cid) return "intact";
     // The S3 encryption clients store their wrapped key in these headers.
     if (Object.keys(next.headers ?? {}).some((name) => name.startsWith("x-amz-meta-x-amz-key"))) {
       return "opaque";
     }
-    const key = `${old.cid} ${next.cid} ${isGuess}`;
-    const { readStart } = this.#ports;
+    const key = `${old.cid} ${next.cid} ${isGuess} ${extensionOf(next.name)}`;
+    const read = async (file: NamedFile) => ({
+      ...await this.#ports.sample(file),
+      name: file.name,
+    });
     const evidence = this.#known.get(key) ??
-      evidenceOf({ before: await readStart(old), after: await readStart(next), isGuess });
+      evidenceOf({ before: await read(old), after: await read(next), isGuess });
     this.#known.set(key, evidence);
     return evidence;
   }
@@ -216,4 +242,10 @@ export class Grader {
     const [exact] = named.filter((file) => file.name.startsWith(name));
     return exact ? [exact] : [...named, ...filesAt(folder).filter(hasItsSize)].slice(0, 2);
   }
+}
+
+/** About `count` items at equal distances, starting with the first. */
+export function evenSample<Item>(items: readonly Item[], count: number): Item[] {
+  const step = Math.max(1, items.length / count);
+  return items.filter((_, at) => at % step < 1);
 }

@@ -2,6 +2,7 @@
 // hold, and all of them for the marks on the dashboard's control for the time.
 
 import { decodeEntry } from "../../../shared/files/file_entry.ts";
+import { fileKey } from "../../../shared/files/file_record.ts";
 import { timelineOf } from "../../../shared/files/timeline_changes.ts";
 import {
   type Amount,
@@ -16,6 +17,7 @@ import {
   Repositories,
   sumOf,
 } from "../../../shared/undo/mass_change.ts";
+import type { Named } from "../../../shared/undo/past_state.ts";
 import type { Catalog } from "../names/catalog.ts";
 import { type ChangedScanPorts, countFiles, scanChanged } from "../names/changed_scan.ts";
 import type { PastFolder } from "./past_folder.ts";
@@ -77,7 +79,7 @@ export async function countLosses(
   for await (const page of scanChanged(ports, { prefix, since: counted.from, signal })) {
     for (const { key: { name }, value } of page) {
       const entry = decodeEntry(value);
-      const losses = lossesOf({ name, entry }, counted);
+      const losses = readLosses(ports, { name, entry }, counted);
       const file = entry.current;
       const bytes = losses[0]?.bytes ?? file?.size;
       if (bytes === undefined || name.endsWith("/")) continue;
@@ -99,6 +101,25 @@ export async function countLosses(
     bytes: Math.max(0, bytes - changedNow.bytes),
   });
   return { folder, authors: new Map([...tallies].map(([by, tally]) => [by, tally.count()])) };
+}
+
+/**
+ * The losses of a name, with each rename dated by the write of its new name. That write comes
+ * first, so a restore to just before the old name's deletion would keep both names.
+ */
+export function readLosses(
+  { catalog }: ChangedScanPorts,
+  named: Named,
+  counted: Counted,
+): Overwrite[] {
+  return lossesOf(named, counted).map((loss) => {
+    if (loss.renamedTo === undefined) return loss;
+    const arrival = timelineOf(decodeEntry(catalog.getAny(fileKey(loss.renamedTo))?.value))
+      .find(({ other, from }) => other === named.name && from <= loss.at);
+    return arrival && counted.counts(loss.by ?? null, arrival.from)
+      ? { ...loss, at: arrival.from }
+      : loss;
+  });
 }
 
 /** Adds up one author's changes in bounded memory. */

@@ -8,15 +8,14 @@
 
 import * as v from "valibot";
 import { GiB, MiB } from "../../../shared/base/limits.ts";
-import { RecentMap } from "../../../shared/base/recent_map.ts";
 import { counted } from "../../../shared/base/words.ts";
 import { bucketRecords, type BucketSettings } from "../../../shared/buckets/bucket_settings.ts";
 import { decodeCurrent, decodeEntry, lastAuthor } from "../../../shared/files/file_entry.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
 import { topFolderOf } from "../../../shared/files/quota.ts";
-import { shortCid } from "../../../shared/files/renames.ts";
 import { isOwnName, valueHeader } from "../../../shared/names/own_names.ts";
 import {
+  culpritOf,
   heldSinceOf,
   type Hold,
   holdId,
@@ -26,14 +25,16 @@ import {
   isAlarm,
   openChange,
   withChange,
+  withFields,
   withoutChange,
   withUndo,
 } from "../../../shared/undo/hold.ts";
 import {
   type Amount,
+  type Author,
   isMassChange,
   isNoLoss,
-  lastPart,
+  largeFilesLeast,
   massFilesLeast,
   massWindowMs,
   noAmount,
@@ -47,6 +48,7 @@ import { readRange } from "../names/catalog_scan.ts";
 import type { OwnRecords } from "../own/own_records.ts";
 import { findChanges, type FinderPorts, type Found } from "./change_finder.ts";
 import { copiesApartMs, Grader, type GradingPorts } from "./change_grading.ts";
+import { RecentCopies } from "./recent_copies.ts";
 
 export interface HoldsPorts extends FinderPorts, GradingPorts {
   readonly catalog: ChangedScanPorts["catalog"] & Pick<Catalog, "get" | "onChange">;
@@ -58,10 +60,19 @@ export interface HoldsPorts extends FinderPorts, GradingPorts {
   readonly now: () => number;
 }
 
+/** Suspicious files in a synced folder. `id` is the same for as long as the files are. */
+export interface WithheldReport {
+  readonly id: string;
+  readonly folder: string;
+  readonly files: number;
+}
+
 /** What this node knows of the changes in one top folder. */
 interface Watched {
   /** By author: files replaced or deleted since the last scan began, whether they count or not. */
   unseen: Map<string | null, Amount>;
+  /** When a file was last replaced or deleted. */
+  changedAt?: number;
   /** Whether a file was written since the last scan. Only writes can reveal encryption. */
   hasWrites?: boolean;
   /** Whether files were moved since the last scan, whose folder sizes may now be too high. */
@@ -78,24 +89,24 @@ const restMsMax = 30_000;
 const countingRestTimes = 4;
 /** Below the threshold, since the last scan may have seen the first few files of an attack. */
 const regradedFiles = massFilesLeast / 2;
-/** A program that moves a folder may copy so many files before it deletes the first. */
-const copiesMax = 100_000;
+const reportsMax = 32;
 /** Few files are a mass change only if their bytes matter to the pool or to their quota. */
 const [poolShareLeast, quotaShareLeast] = [0.01, 0.1];
 
 /** Methods throw as those of Pool. */
 export class Holds implements HoldRules {
   readonly #ports: HoldsPorts;
-  readonly #grader: Grader;
+  readonly grader: Grader;
   readonly #watched = new Map<string, Watched>();
-  /** The new name of each file that may be moving by a copy or an upload, all as hashes. */
-  readonly #copied = new RecentMap<number, number>(copiesMax);
+  readonly #copies = new RecentCopies();
+  /** The alarms for which other folders have been queued for a scan. */
+  #spread = new Set<string>();
   #records: { readonly cleared: number; readonly all: Map<string, HoldRecord> } | undefined;
   #isRecounted = false;
 
   constructor(ports: HoldsPorts) {
     this.#ports = ports;
-    this.#grader = new Grader(ports);
+    this.grader = new Grader(ports);
     ports.catalog.onChange((changes) => changes.forEach((change) => this.#note(change)));
   }
 
@@ -123,6 +134,7 @@ export class Holds implements HoldRules {
     const watched = this.#watch(folder);
     // A scan that is under way may have passed the last changes.
     if (this.since(name) === undefined) await watched.scan;
+    this.#spreadAlarms();
     const isDue = watched.last === undefined || this.#mayBeMass(folder, watched);
     if (isDue && this.since(name) === undefined) await this.#scan(folder);
     else if (this.since(name) === undefined) await watched.scan;
@@ -141,11 +153,13 @@ export class Holds implements HoldRules {
   async look(signal: AbortSignal): Promise<StepReport> {
     if (!this.#isRecounted) await this.#recount("", signal);
     this.#isRecounted = true;
-    for (const [folder, watched] of this.#watched) {
-      const times = this.#isOnlyCounting(folder, watched) ? countingRestTimes : 1;
-      if (!isRested(watched.last, this.#ports.now(), times) || this.#isExempt(folder)) continue;
-      if (this.#mayBeMass(folder, watched)) await this.#scan(folder, signal);
-    }
+    do {
+      for (const [folder, watched] of this.#watched) {
+        const times = this.#isOnlyCounting(folder, watched) ? countingRestTimes : 1;
+        if (!isRested(watched.last, this.#ports.now(), times) || this.#isExempt(folder)) continue;
+        if (this.#mayBeMass(folder, watched)) await this.#scan(folder, signal);
+      }
+    } while (this.#spreadAlarms());
     const folders = new Set(this.all().map(({ folder }) => folder));
     return { more: false, progress: `${counted(folders.size, "folder")} held` };
   }
@@ -156,7 +170,7 @@ export class Holds implements HoldRules {
     const edit = (record?: HoldRecord): HoldRecord =>
       record && id !== undefined
         ? withoutChange(record, { id, now })
-        : { folder, acceptedAt: now, accepted: [], changes: [] };
+        : { ...record, folder, acceptedAt: now, accepted: [], changes: [] };
     await this.#ports.own().change(holdRecords, { id: holdId(folder), edit });
   }
 
@@ -165,6 +179,70 @@ export class Holds implements HoldRules {
     if (watchedFolderOf(folder) !== folder || await this.check(folder) === undefined) return;
     const edit = (record: HoldRecord) => withUndo(record, undo);
     await this.#ports.own().changeIfThere(holdRecords, { id: holdId(folder), edit });
+  }
+
+  /** Changes some fields of a held change, unless it has been accepted. */
+  async update(
+    { folder, id }: Hold,
+    edit: Parameters<typeof withFields>[1]["edit"],
+  ): Promise<void> {
+    await this.#ports.own().changeIfThere(holdRecords, {
+      id: holdId(folder),
+      edit: (record) => withFields(record, { id, edit }),
+    });
+  }
+
+  /** Raises an alarm for suspicious files that `sync` has not uploaded, once for each `id`. */
+  async reportWithheld(author: Author, { id, ...withheld }: WithheldReport): Promise<void> {
+    const folder = watchedFolderOf(withheld.folder);
+    const report = holdId(`${culpritOf(author)} ${id}`).slice(0, 12);
+    if (!folder || this.#isExempt(folder) || this.#recordOf(folder)?.reports?.includes(report)) {
+      return;
+    }
+    await this.current(folder);
+    const now = this.#ports.now();
+    const counts = { ...noAmount, replaced: 0, renamed: 0, deleted: 0, since: now, lastAt: now };
+    const change = { ...counts, ...author, withheld, grade: "encrypted" } as const;
+    const edit = (known: HoldRecord = { folder, acceptedAt: 0, changes: [] }) => {
+      const { reports = [] } = known;
+      if (reports.includes(report)) return known;
+      return {
+        ...withChange(known, { change, now }),
+        reports: [...reports, report].slice(-reportsMax),
+      };
+    };
+    await this.#ports.own().change(holdRecords, { id: holdId(folder), edit });
+  }
+
+  /** The unresolved alarms that have their own evidence, and that identify a user or key. */
+  #alarms(): Hold[] {
+    return this.all().filter(({ grade, undoneAt, isRelated, by }) =>
+      grade === "encrypted" && undoneAt === null && !isRelated && by !== null
+    );
+  }
+
+  /** Queues the other folders of each new alarm's author for a scan. @returns whether any is new */
+  #spreadAlarms(): boolean {
+    const [alarms, now] = [this.#alarms(), this.#ports.now()];
+    const fresh = alarms.filter(({ folder, id }) => !this.#spread.has(folder + id));
+    this.#spread = new Set(alarms.map(({ folder, id }) => folder + id));
+    for (const { by } of fresh) {
+      for (const [folder, watched] of this.#watched) {
+        const open = openChange(this.#recordOf(folder), { by, now });
+        if (open ? !isAlarm(open) : watched.last?.others.has(by)) addUnseen(watched, by, noAmount);
+      }
+    }
+    return fresh.length > 0;
+  }
+
+  #filesElsewhere(folder: string, by: string | null): number {
+    const from = this.#ports.now() - massWindowMs;
+    let files = 0;
+    for (const [other, { unseen, last, changedAt = 0 }] of this.#watched) {
+      if (other === folder || changedAt < from) continue;
+      files += (unseen.get(by)?.files ?? 0) + (last?.others.get(by)?.lost.files ?? 0);
+    }
+    return files;
   }
 
   /** Counts the recent changes below a prefix again, which a restart has forgotten. */
@@ -186,11 +264,7 @@ export class Holds implements HoldRules {
     if (folder === undefined) return;
     const entry = decodeEntry(value);
     const { current, expiring, gone, timeline: [state, earlier] = [] } = entry;
-    if (state?.isCopy && state.other !== undefined && lastPart(state.other) === lastPart(name)) {
-      this.#copied.set(hashOf(state.other + state.content), hashOf(name));
-    } else if (before === undefined && current !== undefined) {
-      this.#copied.set(hashOf(folder + lastPart(name) + shortCid(current.cid)), hashOf(name));
-    }
+    this.#copies.note({ name, entry }, { isNew: before === undefined });
     // Moves and restores destroy nothing, so they need no scan. But if this node has missed an
     // intermediate version of the record, that version may have replaced or deleted a file.
     const isOnlyChange = before !== undefined && value.n === before.value.n + 1;
@@ -207,6 +281,7 @@ export class Holds implements HoldRules {
     const isLoss = old !== undefined && old.cid !== current?.cid;
     if (!isLoss && !this.#awaitsCopies(folder, by)) return;
     addUnseen(this.#watch(folder), by, { files: 1, bytes: old?.size ?? 0 });
+    this.#watch(folder).changedAt = entry.changedAt;
   }
 
   /** Whether a new file by this author may turn their recent deletions into an alarm. */
@@ -250,6 +325,10 @@ export class Holds implements HoldRules {
       const gradedAt = lost.files < massFilesLeast ? massFilesLeast : lost.files + step;
       if (all.files >= gradedAt || isMassOf(all, reach)) return true;
       if (openChange(record, { by, now }) !== undefined) return true;
+      if (this.#spread.size > 0 && this.#alarms().some((alarm) => alarm.by === by)) return true;
+      const isSpread = isAffordable && amount.files >= largeFilesLeast &&
+        all.files < massFilesLeast;
+      if (isSpread && all.files + this.#filesElsewhere(folder, by) >= massFilesLeast) return true;
     }
     const losses = [...unseen.values(), ...known?.others.values().map(({ lost }) => lost) ?? []];
     return isMassOf(losses.reduce(sumOf), known?.folder);
@@ -279,11 +358,13 @@ export class Holds implements HoldRules {
       this.#watch(folder).unseen.clear();
     }
     const [at, record] = [ports.now(), this.#recordOf(folder)];
-    const wasCopied = (name: string, content: string) =>
-      [name, folder + lastPart(name)].some((place) =>
-        ![undefined, hashOf(name)].includes(this.#copied.get(hashOf(place + content)))
-      );
-    const rules = { bytesLeast: this.#bytesLeast(folder), grader: this.#grader, wasCopied };
+    const rules = {
+      bytesLeast: this.#bytesLeast(folder),
+      grader: this.grader,
+      wasCopied: this.#copies.matcher(),
+      alarms: this.#alarms().filter((alarm) => alarm.folder !== folder),
+      filesElsewhere: (by: string | null) => this.#filesElsewhere(folder, by),
+    };
     const found = await findChanges(ports, { folder, record, now: at, signal, ...rules });
     const tookMs = ports.now() - at;
     const edit = (known: HoldRecord = { folder, acceptedAt: 0, changes: [] }) =>
@@ -359,11 +440,4 @@ function isRested(last: Watched["last"], now: number, times: number = 1): boolea
 
 function addUnseen({ unseen }: Watched, by: string | null, amount: Amount): void {
   unseen.set(by, sumOf(unseen.get(by) ?? noAmount, amount));
-}
-
-/** FNV-1a, cut to a small integer. A collision lets one deleted file pass as a moved one. */
-function hashOf(text: string): number {
-  let hash = 0x811c9dc5;
-  for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);
-  return hash >> 1;
 }

@@ -3,6 +3,7 @@
 // who may release a hold.
 
 import type { JobSnapshot } from "../../../shared/admin/job.ts";
+import type { RecoveryPlan } from "../../../shared/api/recovery_plan.ts";
 import type { RestoreList, UndoPlan } from "../../../shared/api/undo_answers.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { tombstoneAgeMs } from "../../../shared/base/limits.ts";
@@ -14,8 +15,15 @@ import { isOwnName, ownNameRefused } from "../../../shared/names/own_names.ts";
 import type { TrackedFolder } from "../../../shared/folders/tracked_folder.ts";
 import type { RecentRename } from "../../../shared/names/recent_changes.ts";
 import { allowedBelow, type Caller, may, sees } from "../../../shared/people/rights.ts";
-import { credentialOf } from "../../../shared/undo/authors.ts";
-import { type Hold, holdWords, utcText, whyNotAccept } from "../../../shared/undo/hold.ts";
+import { credentialOf, tokenAuthor } from "../../../shared/undo/authors.ts";
+import {
+  type Hold,
+  holdWords,
+  involves,
+  isAlarm,
+  utcText,
+  whyNotAccept,
+} from "../../../shared/undo/hold.ts";
 import { changeSettings } from "../buckets/settings.ts";
 import type { BulkJobs } from "../bulk/bulk_jobs.ts";
 import { redactJob } from "../bulk/job_ids.ts";
@@ -23,14 +31,18 @@ import { survey, timeAfterRenames } from "../bulk/work.ts";
 import type { DeletedFile, FileInfo, OpenFile } from "../files/pool.ts";
 import type { FolderPorts } from "../folders/attachments.ts";
 import { findNewName, recentRenames, trackFolder } from "../folders/new_names.ts";
+import { shownNames } from "../folders/operation_kind.ts";
 import { assertNoObstacles } from "../folders/restore_access.ts";
 import { assertMay, authorOf, forAdmins } from "../people/guarded_pool.ts";
 import { withAudit } from "../people/pending_commands.ts";
 import { findMarks, type Mark } from "./folder_losses.ts";
+import type { WithheldReport } from "./holds.ts";
 import { listPast, openPast, type PastPage, viewpointOf } from "./past_pool.ts";
 import { PastFolder } from "./past_folder.ts";
 import { type PastLevel, pastLevel, type RowRange } from "./past_level.ts";
 import { countPast, type PastSize } from "./past_size.ts";
+import { runRecovery } from "./recovery_job.ts";
+import { planRecovery, type RecoveryQuery } from "./recovery_plan.ts";
 import { runUndo, type UndoOrder, type UndoPorts } from "./undo_job.ts";
 import { planUndo } from "./undo_plan.ts";
 import { listRestores } from "./restore_records.ts";
@@ -52,6 +64,16 @@ export interface FolderAt {
   readonly trashesNewer?: boolean | undefined;
 }
 
+interface RestoreRequest extends FolderAt {
+  readonly trashesNewer: boolean;
+  readonly isConfirmed?: boolean | undefined;
+}
+
+interface RecoveryRequest extends Omit<RestoreRequest, "folder"> {
+  readonly by: string;
+  readonly folders: readonly string[];
+}
+
 /** The pool as it was at one time. */
 export interface PastPool {
   open(name: string, listed?: { readonly cid?: string | undefined }): Promise<OpenFile>;
@@ -71,7 +93,7 @@ export interface AcceptOptions {
 
 /** Methods throw as those of Pool, and `forbidden`. */
 export interface Undo {
-  /** The held changes in folders that the caller may read as a whole. */
+  /** The caller's own held changes, and those in folders that they may read as a whole. */
   holds(): readonly Hold[];
   /** For each held top folder that the caller sees, the time from which versions are held. */
   heldSince(): ReadonlyMap<string, number>;
@@ -93,12 +115,14 @@ export interface Undo {
   pastSize(folder: string, signal: AbortSignal): Promise<PastSize>;
   plan(asked: FolderAt, signal: AbortSignal): Promise<UndoPlan>;
   /** Also throws the plan's refusal, and `conflict` with `data.obstacles` unless confirmed. */
-  start(
-    asked: FolderAt & {
-      readonly trashesNewer: boolean;
-      readonly isConfirmed?: boolean | undefined;
-    },
-  ): Promise<JobSnapshot>;
+  start(asked: RestoreRequest): Promise<JobSnapshot>;
+  planRecovery(query: RecoveryQuery): Promise<RecoveryPlan>;
+  /** Undoes one author's changes in several folders, and logs that. @throws as start() */
+  recover(asked: RecoveryRequest): Promise<JobSnapshot>;
+  /** Hides the notice of one of holds() from the caller. The hold stays. */
+  dismiss(hold: Hold): Promise<void>;
+  /** Raises an alarm against the caller's key for files that `sync` has held back. */
+  reportWithheld(report: WithheldReport): Promise<void>;
   /** The status of a restore. Only its owner and admins see the names in it. */
   job(id: string): Promise<JobSnapshot>;
   /** The restores that concern a folder. `author` is an earlier user or key of the computer. */
@@ -111,7 +135,7 @@ export interface Undo {
 /** The undo for a caller. `onOpen` gets each earlier file that they open, for reads by its CID. */
 export type UndoFor = (caller: Caller, onOpen?: (file: FileInfo) => void) => Undo;
 
-const jobKind = "undo";
+const [jobKind, recoveryKind] = ["undo", "recovery"];
 /** A job's title has room for a folder and an author of these lengths. */
 const [shownFolderMax, shownAuthorMax] = [140, 40];
 /** No id of a key is longer. */
@@ -121,8 +145,12 @@ const authorLengthMax = 256;
 export function createUndo(options: UndoOptions): UndoFor {
   const { holds, jobs, now } = options;
   jobs.register(jobKind, (run) => runUndo(options, run));
+  jobs.register(recoveryKind, (run) => runRecovery(options, run));
   return (caller, onOpen) => ({
-    holds: () => holds.all().filter(({ folder }) => may(caller, "list", folder)),
+    holds: () =>
+      holds.all().filter(({ folder, by }) =>
+        may(caller, "list", folder) || by === caller.name && !caller.isLimited
+      ),
     heldSince: () =>
       new Map(
         holds.all().flatMap(({ folder }) => {
@@ -155,34 +183,25 @@ export function createUndo(options: UndoOptions): UndoFor {
 
     plan: async (asked, signal) => (await planFor(options, caller, { ...asked, signal })).plan,
 
-    async start({ isConfirmed, ...asked }) {
-      const { at, by, trashesNewer } = asked;
-      const folder = storedFolder(options, asked.folder);
-      assertMay(caller, "write", folder);
-      options.assertWritable();
-      const begunAt = await startTime(options, folder);
-      const { plan: { obstacles = [], folders }, refusal } = await planFor(options, caller, asked);
-      if (refusal !== undefined) throw refusal;
-      if (!isConfirmed) assertNoObstacles(folder, obstacles);
-      const viewpoint = viewpointOf({ caller, at }, folder);
-      const order: UndoOrder = {
-        ...viewpoint,
-        readable: [...viewpoint.readable],
-        owned: [...viewpoint.owned ?? []],
-        trashesNewer,
-        renames: [...folders ?? []],
-        isConfirmed,
-        author: by,
-        by: authorOf(caller),
-        keyId: caller.name && credentialOf(caller),
-        countsNewer: caller.role !== "admin" && holds.since(folder) === undefined,
-        begunAt,
-      };
-      const shown = folder.slice(0, shownFolderMax);
-      const what = by === undefined
-        ? `restore ${shown} as of ${utcText(at)}`
-        : `undo the changes of ${by.slice(0, shownAuthorMax)} in ${shown} since ${utcText(at)}`;
-      return await jobs.start(jobKind, { what, caller, params: { order: JSON.stringify(order) } });
+    start: (asked) => startRestore(options, caller, asked),
+    planRecovery: (query) => planRecovery(options, { ...query, folders: options.portsOf(caller) }),
+    recover: (asked) => startRecovery(options, caller, asked),
+    dismiss: (hold) =>
+      holds.update(
+        hold,
+        ({ dismissedBy = [] }) => ({
+          dismissedBy: [...new Set([...dismissedBy, authorOf(caller) ?? tokenAuthor])],
+        }),
+      ),
+
+    async reportWithheld(report) {
+      const folder = storedFolder(options, report.folder);
+      // A computer that cannot change the folder is no danger to it.
+      if (
+        !caller.mayWrite || allowedBelow(caller, { action: "delete", prefix: folder }).length === 0
+      ) return;
+      const author = { by: authorOf(caller) ?? null, keyId: caller.name && credentialOf(caller) };
+      await holds.reportWithheld(author, { ...report, folder });
     },
 
     async restores(given, { since, author: former }) {
@@ -193,10 +212,83 @@ export function createUndo(options: UndoOptions): UndoFor {
 
     async job(id) {
       const job = await options.findJob(id);
-      if (job.kind === jobKind) return redactJob(job, caller);
+      if (job.kind === jobKind || job.kind === recoveryKind) return redactJob(job, caller);
       throw new SkyringError("not_found", "Cannot find that job");
     },
   });
+}
+
+async function startRestore(
+  options: UndoOptions,
+  caller: Caller,
+  asked: RestoreRequest,
+): Promise<JobSnapshot> {
+  const order = await checkRestore(options, caller, asked);
+  const { folder, at, author } = order;
+  const shown = folder.slice(0, shownFolderMax);
+  const what = author === undefined
+    ? `restore ${shown} as of ${utcText(at)}`
+    : `undo the changes of ${author.slice(0, shownAuthorMax)} in ${shown} since ${utcText(at)}`;
+  const start = () =>
+    options.jobs.start(jobKind, { what, caller, params: { order: JSON.stringify(order) } });
+  const isRecovery = options.holds.all().some((hold) =>
+    isAlarm(hold) && hold.undoneAt === null && folder.startsWith(hold.folder) && at < hold.lastAt &&
+    (author === undefined || involves(hold, author))
+  );
+  const deed = { action: "recovery.start", subject: folder, detail: what };
+  return await (isRecovery ? withAudit(options.portsOf(caller), deed, start) : start());
+}
+
+async function startRecovery(
+  options: UndoOptions,
+  caller: Caller,
+  { folders, ...asked }: RecoveryRequest,
+): Promise<JobSnapshot> {
+  if (folders.length === 0) throw new SkyringError("bad_request", "No folder is selected");
+  const orders: UndoOrder[] = [];
+  for (const folder of folders) {
+    orders.push(await checkRestore(options, caller, { ...asked, folder }));
+  }
+  const what = `undo the changes of ${asked.by.slice(0, shownAuthorMax)} since ${
+    utcText(asked.at)
+  }`;
+  const deed = { action: "recovery.start", subject: shownNames(folders), detail: what };
+  const request = { what, caller, params: { orders: JSON.stringify(orders) } };
+  return await withAudit(
+    options.portsOf(caller),
+    deed,
+    () => options.jobs.start(recoveryKind, request),
+  );
+}
+
+/** Validates the restore of one folder. @returns the parameters for its job */
+async function checkRestore(
+  options: UndoOptions,
+  caller: Caller,
+  { isConfirmed, ...asked }: RestoreRequest,
+): Promise<UndoOrder> {
+  const { at, by, trashesNewer } = asked;
+  const folder = storedFolder(options, asked.folder);
+  assertMay(caller, "write", folder);
+  options.assertWritable();
+  const begunAt = await startTime(options, folder);
+  const { plan: { obstacles = [], folders }, refusal } = await planFor(options, caller, asked);
+  if (refusal !== undefined) throw refusal;
+  if (!isConfirmed) assertNoObstacles(folder, obstacles);
+  const viewpoint = viewpointOf({ caller, at }, folder);
+  return {
+    ...viewpoint,
+    readable: [...viewpoint.readable],
+    owned: [...viewpoint.owned ?? []],
+    trashesNewer,
+    renames: [...folders ?? []],
+    isConfirmed,
+    author: by,
+    by: authorOf(caller),
+    keyId: caller.name && credentialOf(caller),
+    countsNewer: caller.role !== "admin" && options.holds.since(folder) === undefined,
+    begunAt,
+  };
 }
 
 /** A restore's start time: after every change so far, even one by a node whose clock is ahead. */
@@ -232,7 +324,10 @@ async function accept(
   }
   for (const { by } of changes) assertAllowed(folder, by);
   const detail = [...always ? ["always"] : [], ...changes.slice(0, 3).map(holdWords)].join("; ");
-  const deed = { action: "hold.accept", subject: given, detail };
+  const action = changes.every(({ undoneAt }) => undoneAt !== null)
+    ? "hold.release"
+    : "hold.accept";
+  const deed = { action, subject: given, detail };
   await withAudit(options.portsOf(caller), deed, async () => {
     if (isAdmin && id === undefined) await options.holds.accept(folder);
     else for (const change of changes) await options.holds.accept(folder, change.id);

@@ -105,19 +105,24 @@ const namesAtOnce = 64;
 /** Runs the job of an undo. @throws {SkyringError} conflict if files could not be changed */
 export async function runUndo(ports: UndoPorts, run: BulkRun): Promise<void> {
   const order = v.parse(orderShape, JSON.parse(String(run.params["order"])));
+  await restoreFolder(ports, { run, order, mark: run.mark, saveMark: (mark) => run.save(mark) });
+}
+
+/** Restores one folder within a job, from a checkpoint. @returns a summary @throws as runUndo() */
+export async function restoreFolder(
+  ports: UndoPorts,
+  { run, order, mark, saveMark }: Pick<Work, "run" | "order"> & {
+    readonly mark: string;
+    readonly saveMark: (mark: string) => Promise<void>;
+  },
+): Promise<string> {
   const { folder, at, begunAt } = order;
   const { signal } = run;
   const recorder = restoreRecorder(ports, { folder, at, startedAt: begunAt });
-  await run.retry(async () => {
-    await ports.assertReadable();
-    if (await ports.freshCatalog()) return;
-    const text =
-      `Cannot restore ${folder}: its files cannot be listed, because too few nodes responded`;
-    throw new SkyringError("no_quorum", text, { retriable: true });
-  });
-  const progress = run.mark === ""
+  await run.retry(() => requireFreshCatalog(ports, folder));
+  const progress = mark === ""
     ? await begin(ports, { order, signal, recorder })
-    : v.parse(progressShape, JSON.parse(run.mark));
+    : v.parse(progressShape, JSON.parse(mark));
   const report = () => {
     const { done, total } = progress;
     const files = { done: Math.min(done.files, total.files), total: total.files };
@@ -129,7 +134,7 @@ export async function runUndo(ports: UndoPorts, run: BulkRun): Promise<void> {
     });
   };
   for (const author of progress.unrecorded ?? []) recorder.missing.add(author);
-  const save = () => run.save(JSON.stringify({ ...progress, unrecorded: [...recorder.missing] }));
+  const save = () => saveMark(JSON.stringify({ ...progress, unrecorded: [...recorder.missing] }));
   await save();
   if (order.renames?.length && progress.renamedAt === undefined) {
     await renameFolders(ports, { order, run });
@@ -163,7 +168,17 @@ export async function runUndo(ports: UndoPorts, run: BulkRun): Promise<void> {
   await finish(work, progress);
   progress.done = progress.total;
   report();
-  run.report({ note: lastNote(progress, order) });
+  const note = lastNote(progress, order);
+  run.report({ note });
+  return note;
+}
+
+async function requireFreshCatalog(ports: UndoPorts, folder: string): Promise<void> {
+  await ports.assertReadable();
+  if (await ports.freshCatalog()) return;
+  const text =
+    `Cannot restore ${folder}: its files cannot be listed, because too few nodes responded`;
+  throw new SkyringError("no_quorum", text, { retriable: true });
 }
 
 /** Records the result. @throws {SkyringError} conflict for failed files or a missing record */

@@ -1,6 +1,9 @@
-// Steps in which somebody deletes or moves something in the dashboard, and then presses "Undo".
-// Source: docs/dashboard.md
+// Steps in which somebody changes files, and then uses the Undo that Skyring shows or prints. The
+// model reverts exactly that change, so the usual checks fail if the pool reverts more or less.
+// Source: docs/dashboard.md, docs/files.md, docs/undo.md
 
+import { until } from "../../e2e/until.ts";
+import { fieldsOfForm } from "../../http/html_forms.ts";
 import {
   byAttachments,
   isAllOrNothing,
@@ -21,6 +24,7 @@ import {
   pickActor,
   pickFile,
   pickTarget,
+  queryOf,
 } from "./step.ts";
 import { type Step, Violation } from "./step.ts";
 import { isCalm } from "./undo_steps.ts";
@@ -122,17 +126,99 @@ const undoFolderMove: Step = {
   },
 };
 
-export const revertSteps = [undoDeletion, undoFileMove, undoFolderMove];
+const undoRemoval: Step = {
+  name: "run rm, and then the command that it prints",
+  weight: 2,
+  plan(model, dice) {
+    const folder = pickFilled(model, dice);
+    if (folder === undefined) return;
+    const actor = pickLogin(model, { dice, names: [folder], way: "cli" });
+    const files = [...filesBelow(model, folder)];
+    return actor && {
+      ...actor,
+      says: `deletes ${folder} with rm, and runs the printed undo`,
+      names: [folder],
+      outcome: "done",
+      situations: {
+        "a printed undo leaves earlier deletions in the trash": [...model.files].some((
+          [name, { deleted }],
+        ) => deleted && name.startsWith(folder)),
+      },
+      async perform(visitor) {
+        const { text } = await visitor.cli("rm", "-r", "--force", folder);
+        const [, code] = /--undo (\S+).* undoes it/.exec(text) ?? [];
+        if (code === undefined) throw new Violation("result", `no undo is printed: ${text}`);
+        return await visitor.cli("restore", folder, "--undo", code, "--yes");
+      },
+      apply(model) {
+        for (const [name, old] of files) {
+          deleteFile(model, name);
+          putFile(model, name, old);
+        }
+      },
+    };
+  },
+};
+
+const recover: Step = {
+  name: "overwrite files in several folders, and recover",
+  weight: 2,
+  plan(model, dice) {
+    const isFit = (who: Credential) => who.kind === "key" && who.user !== undefined;
+    const actor = pickActor(model, dice, { ways: ["api"], isAllowed: isFit, isFit });
+    if (actor === undefined) return;
+    const writable = [...filesBelow(model)].filter(([name]) =>
+      name.includes("/") && isCalm(model, name) && may(model, actor.who, "write", name)
+    );
+    const files = [...new Map(writable.map((file) => [topOf(file[0]), file])).values()];
+    const [names, content] = [files.map(([name]) => name), newContent(model, dice)];
+    return names.length === 0 ? undefined : {
+      ...actor,
+      says: `overwrites ${names.join(", ")}, and the admin undoes that key's changes`,
+      names,
+      outcome: "done",
+      situations: { "a recovery covers several folders": names.length > 1 },
+      async perform(visitor) {
+        const at = await visitor.stage.pause();
+        for (const name of names) await visitor.api("PUT", filePath(name), { body: content });
+        const { keyId } = JSON.parse((await visitor.api("GET", "/api/me")).text);
+        const admin = new Visitor(visitor.stage, { ...visitor, who: token });
+        const { text } = await admin.api("GET", `/ui/undo${queryOf({ by: keyId, at })}`);
+        const { status, headers } = await admin.api("POST", "/ui/undo", {
+          body: `${fieldsOfForm(text, "/ui/undo")}&confirm=1`,
+          headers: { "content-type": "application/x-www-form-urlencoded" },
+        });
+        if (status !== 303) return { ok: false };
+        let page = "";
+        await until(
+          "the recovery",
+          async () =>
+            /data-state/.test(page = (await admin.api("GET", headers.get("location") ?? "")).text),
+          { withinMs: 60_000 },
+        );
+        return { ok: page.includes('data-state="done"') };
+      },
+      apply(model) {
+        for (const [name, old] of files) {
+          putFile(model, name, content);
+          putFile(model, name, old);
+        }
+      },
+    };
+  },
+};
+
+export const revertSteps = [undoDeletion, undoRemoval, recover, undoFileMove, undoFolderMove];
 
 /** A login that may change all of `names`, if no quota or expiry interferes with them. */
 function pickLogin(
   model: Model,
-  { dice, names }: { dice: Dice; names: readonly string[] },
+  { dice, names, way = "dashboard" }: { dice: Dice; way?: Actor["way"]; names: readonly string[] },
 ): Actor | undefined {
   if (!names.every((name) => isCalm(model, name))) return;
   const isAllowed = (who: Credential) =>
     names.every((name) => may(model, who, "write", name)) && isAllOrNothing(model, who, names);
-  return pickActor(model, dice, { ways: ["dashboard"], isAllowed, isFit: isAllowed });
+  return pickActor(model, dice, { ways: [way], isAllowed, isFit: isAllowed });
 }
 
 async function moveAndUndo(visitor: Visitor, { from, to }: Pair): Promise<Answer> {

@@ -46,6 +46,8 @@ const deeds: Readonly<Record<string, string>> = {
   "link.change": "changed the expiry of a link to",
   "link.end": "revoked a link to",
   "hold.accept": "accepted the mass change in",
+  "hold.release": "released the hold after restoring",
+  "recovery.start": "started a recovery of",
   "trash.purge": "permanently deleted files in",
   "version.delete": "deleted versions in",
   "voters.set": "set the number of voters",

@@ -5,6 +5,7 @@ import { grantsOfUserKey } from "../../../shared/people/key_grants.ts";
 import { keyRightsText } from "../../../shared/words/key_words.ts";
 import { Ago, Until } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
+import { changesHref } from "../base/words.ts";
 
 /** A key in a table. Times in ms. */
 export interface ShownKey
@@ -50,7 +51,11 @@ export function KeyTable({ keys, now, action, showsOwner = false }: {
           <td class="said">{rights}</td>
           <td class="nowrap">
             <span class="only-s">last used</span>
-            {usedAt === null ? "never" : <Ago at={usedAt} now={now} />}
+            {usedAt === null ? "never" : (
+              <>
+                <Ago at={usedAt} now={now} /> · <a href={changesHref(id)}>Changes</a>
+              </>
+            )}
           </td>
           <td class="nowrap">
             <span class="only-s">expires</span>

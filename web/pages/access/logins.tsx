@@ -1,8 +1,10 @@
 // The browsers in which a user is logged in.
 
 import type { LoginRow } from "../../../shared/api/people_answers.ts";
+import { credentialOf } from "../../../shared/undo/authors.ts";
 import { Ago } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
+import { changesHref } from "../base/words.ts";
 
 /** The logins of the user `name`, each with a form that ends it at `action`. */
 export function LoginTable({ logins, now, name, action, ownIds = [] }: {
@@ -26,7 +28,8 @@ export function LoginTable({ logins, now, name, action, ownIds = [] }: {
             <td class="name">{browser || "A browser"}{ownIds.includes(id) && " (this one)"}</td>
             <td>{address}</td>
             <td>
-              <Ago at={madeAt} now={now} />
+              <Ago at={madeAt} now={now} /> ·{" "}
+              <a href={changesHref(credentialOf({ name, sessionId: id }) ?? name)}>Changes</a>
             </td>
             <td class="num">
               <form method="post" action={action}>

@@ -84,3 +84,8 @@ export function authorText(by: string | undefined, people: People): string {
 
 /** Shown with every result that comes from an incomplete file index. */
 export const indexingWords = "This node is still indexing its files, so some may not be shown yet.";
+
+/** The address of the page that shows a key's or a session's changes, and undoes them. */
+export function changesHref(by: string, at?: number): string {
+  return `/ui/undo?${new URLSearchParams({ by, ...at !== undefined && { at: String(at) } })}`;
+}

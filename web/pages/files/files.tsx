@@ -20,7 +20,7 @@ import { newTextName } from "./edit.tsx";
 import { Drop } from "./drop.tsx";
 import { FileJobNotice, UndoButton } from "./job.tsx";
 import { Head, Live, Page, pageOfName, type PageProps } from "../base/frame.tsx";
-import { EarlierTimes, HoldNotice } from "./times.tsx";
+import { EarlierTimes, HoldNotices } from "./times.tsx";
 import { FormResult } from "../base/outcome.tsx";
 import { Notice, Refusal } from "../base/picture.tsx";
 import { RenameForm } from "./row_menu.tsx";
@@ -252,7 +252,7 @@ export function FilesPart({ view }: { readonly view: FilesView }) {
   const { items } = view;
   return (
     <>
-      {view.holds.map((hold) => <HoldNotice hold={hold} />)}
+      <HoldNotices holds={view.holds} prefix={view.prefix} />
       {view.jobs.map((job) => <FileJobNotice folder={folderOf(view.prefix)} job={job} />)}
       {view.isIndexing && (
         <Notice sign="joining">

@@ -1,27 +1,32 @@
-// The page of one mass change. After an attack it leads through the recovery: revoke the key,
-// preview, restore, release the hold. For an ordinary change it first offers to accept it.
+// The changes of one key or session. After an attack, the page leads through the recovery. For an
+// ordinary mass change, it first offers to accept it.
 
-import { jobEnded, type JobSnapshot } from "../../../shared/admin/job.ts";
+import type { Child } from "hono/jsx";
+import type { JobSnapshot } from "../../../shared/admin/job.ts";
 import type { UndoPlan } from "../../../shared/api/undo_answers.ts";
 import { listed } from "../../../shared/base/words.ts";
-import { type Hold, holdWords, isAlarm, verdictWords } from "../../../shared/undo/hold.ts";
-import { Head, Page, pageOfName, type PageProps } from "../base/frame.tsx";
-import { Section } from "../base/picture.tsx";
-import { capital, exactTime } from "../base/words.ts";
-import { Folders } from "./file_list.tsx";
+import { sessionIdOf } from "../../../shared/undo/authors.ts";
 import {
-  AcceptForm,
-  ChangeFields,
-  pastHref,
-  recoveryHref,
-  type ShownHold,
-  undoHref,
-} from "./times.tsx";
-import { AuthorGroups, JobProgress, PlanGroups, RestoreForm } from "./undo.tsx";
+  type Hold,
+  holdWords,
+  isAlarm,
+  isUrgent,
+  verdictWords,
+} from "../../../shared/undo/hold.ts";
+import {
+  type Period,
+  type RecoveryPlan,
+  restoredFiles,
+} from "../../../shared/api/recovery_plan.ts";
+import { Head, Page, type PageProps } from "../base/frame.tsx";
+import { Notice, Section } from "../base/picture.tsx";
+import { capital, changesHref, counted, exactTime, whole } from "../base/words.ts";
+import { ChangeFields, pastHref, recoveryHref, type ShownHold, TimeField } from "./times.tsx";
+import { AuthorGroups, JobProgress, PlanGroups } from "./undo.tsx";
 
 /** What the visitor can do about the author of a change. */
 export interface Cause {
-  /** The keys that made it and still work, if the visitor may revoke them. */
+  /** The keys and sessions that made it and still work, if the visitor may revoke them. */
   readonly keys: readonly { readonly id: string; readonly label?: string | undefined }[];
   /** True if keys made it, and none of them works any more. */
   readonly isRevoked: boolean;
@@ -31,15 +36,15 @@ export interface Cause {
 
 /** What the page shows. */
 export interface RecoveryView {
-  readonly hold: ShownHold;
+  readonly plan: RecoveryPlan;
+  readonly holds: readonly ShownHold[];
   readonly cause: Cause;
-  /** null while a restore is running, and after the change was undone. */
-  readonly plan: UndoPlan | null;
-  /** The restore that was started from this page. */
-  readonly job: JobSnapshot | null;
-  readonly mayRestore: boolean;
+  /** The finished restore that was started from this page. */
+  readonly job: JobSnapshot | undefined;
   readonly isAdmin: boolean;
-  /** The changes that are not undone yet, in this folder or by this author. */
+  /** Whether the visitor can read every folder that the author can change. */
+  readonly seesAll: boolean;
+  /** Other changes that are not undone yet, in the same folders or by the same user. */
   readonly others: readonly Hold[];
 }
 
@@ -49,35 +54,25 @@ interface StepProps {
   readonly step: string;
 }
 
+const [periodsShownMax, namesShownMax] = [12, 1_000];
+
 /** The whole page. */
 export function RecoveryPage({ view, frame }: PageProps<RecoveryView>) {
-  const { hold, others } = view;
-  const { folder } = hold;
-  const title = isAlarm(hold) ? `Recover ${folder}` : `A large change in ${folder}`;
+  const { plan, holds, others, job, cause: { keys: [key] } } = view;
+  const who = (plan.by ?? plan.author) + (key?.label ? ` (${key.label})` : "");
+  const title = holds.some(isAlarm) ? `Recover from the changes by ${who}.` : `Changes by ${who}.`;
+  const steps = job !== undefined
+    ? [Result, Release, StopCause, Start, Restore]
+    : isCalm(view)
+    ? [Release, Start, Restore, StopCause]
+    : [StopCause, Start, Restore, Release];
   return (
-    <Page view={frame} title={title} page={pageOfName(folder, frame)} look="undo">
-      <Head
-        above={<Folders prefix={folder} home={frame.user?.home} />}
-        title={title}
-        says={`${holdWords(hold)}.${verdictWords(hold)}`}
-      />
-      {isAlarm(hold)
-        ? (
-          <>
-            <StopCause view={view} step="1. " />
-            <Preview view={view} step="2. " />
-            <Restore view={view} step="3. " />
-            <Release view={view} step="4. " />
-          </>
-        )
-        : (
-          <>
-            <Release view={view} step="" />
-            <Preview view={view} step="" />
-            <Restore view={view} step="" />
-            {view.cause.keys.length > 0 && <StopCause view={view} step="" />}
-          </>
-        )}
+    <Page view={frame} title="Recovery" page="files" look="undo">
+      <Head title={title} />
+      <ul class="marks">{holds.map((hold) => <li>{holdWords(hold)}.{verdictWords(hold)}</li>)}</ul>
+      {steps.map((Step, index) => (
+        <Step view={view} step={job || isCalm(view) ? "" : `${index + 1}. `} />
+      ))}
       {others.length > 0 && (
         <Section id="others" title="Related changes">
           {others.map((other) => (
@@ -92,15 +87,40 @@ export function RecoveryPage({ view, frame }: PageProps<RecoveryView>) {
   );
 }
 
-function StopCause({ view: { cause: { keys, isRevoked, more }, hold }, step }: StepProps) {
-  const used = keys.map(({ id, label }) => `the key ${label ? `"${label}" (${id})` : id}`);
+/** The page while the restore is running. */
+export function RecoveryProgressPage({ view: job, frame }: PageProps<JobSnapshot>) {
+  return (
+    <Page view={frame} title="Recovery" page="files" look="undo">
+      <Head title="The restore is running." says="It continues even if you close this page." />
+      <JobProgress job={job} />
+    </Page>
+  );
+}
+
+function isCalm({ holds }: RecoveryView): boolean {
+  return holds.length > 0 && !holds.some(isAlarm);
+}
+
+function PlanFields({ plan: { author, at } }: Pick<RecoveryView, "plan">) {
+  return (
+    <>
+      <input type="hidden" name="by" value={author} />
+      <input type="hidden" name="at" value={String(at)} />
+    </>
+  );
+}
+
+function StopCause({ view: { cause: { keys, isRevoked, more }, plan }, step }: StepProps) {
+  const used = keys.map(({ id, label }) =>
+    sessionIdOf(id) ? `a session of ${label}` : `the key ${label ? `"${label}" (${id})` : id}`
+  );
   return (
     <Section id="cause" title={`${step}Stop the cause`}>
       {isRevoked
         ? (
           <p>
-            <b>The key that made this change no longer works.</b>{" "}
-            Clean that computer before you give it a new one.
+            <b>The key or session that made these changes no longer works.</b>{" "}
+            Clean that computer before you connect it again.
           </p>
         )
         : (
@@ -111,10 +131,11 @@ function StopCause({ view: { cause: { keys, isRevoked, more }, hold }, step }: S
           </p>
         )}
       <form class="acts" method="post" action="/ui/undo/revoke">
-        <ChangeFields hold={hold} />
+        <PlanFields plan={plan} />
+        <input type="hidden" name="user" value={plan.by} />
         {keys.map(({ id, label }) => (
           <button type="submit" name="key" value={id} class="btn btn-risk">
-            {keys.length === 1 ? "Revoke this key" : `Revoke ${label || id}`}
+            Revoke {keys.length > 1 ? label || id : sessionIdOf(id) ? "this session" : "this key"}
           </button>
         ))}
         {more && <a class="btn" href={more.href}>{more.text}</a>}
@@ -123,77 +144,215 @@ function StopCause({ view: { cause: { keys, isRevoked, more }, hold }, step }: S
   );
 }
 
-function Preview({ view: { plan, hold: { folder, since } }, step }: StepProps) {
+function Start({ view: { plan: { author, at, periods } }, step }: StepProps) {
+  const first = Math.max(0, periods.filter(({ since }) => since > at).length - periodsShownMax / 2);
+  const shown = periods.slice(first, first + periodsShownMax);
   return (
-    <Section id="plan" title={step === "" ? "If it was a mistake" : `${step}Preview`}>
-      {plan && <PlanGroups plan={plan} />}
-      {plan && <AuthorGroups plan={plan} isKeptOnly />}
-      <div class="acts">
-        <a class="btn" href={pastHref(folder, since - 1)}>Browse the files before the change</a>
-        <a class="btn" href={undoHref(folder, since - 1)}>Other ways to restore…</a>
+    <Section id="start" title={`${step}Choose the start`}>
+      <p>
+        Changes after <b>{exactTime(at)}</b>{" "}
+        are undone, whether or not they look harmful. Select a time to start there instead.
+      </p>
+      <ul class="marks">
+        {first > 0 && <li class="soft">{counted(first, "later period")}: included</li>}
+        {shown.map((period) => (
+          <li>
+            <a href={changesHref(author, period.since - 1)}>{exactTime(period.since)}</a>{" "}
+            {periodWords(period)}: {period.lastAt <= at
+              ? "kept"
+              : <b>{period.since > at ? "included" : "partly included"}</b>}
+          </li>
+        ))}
+        {periods.length === 0 && <li>There are no changes since a week before that time.</li>}
+      </ul>
+      <form class="tools" action="/ui/undo">
+        <input type="hidden" name="by" value={author} />
+        <TimeField label="Another start" at={at} />
+        <button type="submit" class="btn">Update the preview</button>
+      </form>
+    </Section>
+  );
+}
+
+function periodWords(period: Period): string {
+  if (period.isAddition) return `added ${counted(period.files, "file")}`;
+  const kinds = (["replaced", "renamed", "deleted"] as const).filter((kind) => period[kind] > 0);
+  return listed(kinds.map((kind) => `${kind} ${counted(period[kind], "file")}`));
+}
+
+function Restore({ view, step }: StepProps) {
+  const { plan, plan: { folders }, job, holds } = view;
+  const sum = (count: (one: UndoPlan) => number) =>
+    folders.reduce((all, one) => all + count(one), 0);
+  const [files, newer] = [sum(restoredFiles), sum((one) => one.newer.files)];
+  const hasWork = files + newer + sum(({ newNames }) => newNames) > 0 ||
+    folders.length > 0 && holds.some(isUrgent);
+  if (job !== undefined && !hasWork) return null;
+  return (
+    <Section id="restore" title={`${step}Preview and restore`}>
+      {job === undefined && <Remains view={view} />}
+      {!hasWork ? <p>No files need to be restored.</p> : (
+        <form method="post" action="/ui/undo">
+          <PlanFields plan={plan} />
+          {folders.map((one) => (
+            <>
+              <label class="check block-s">
+                <input type="checkbox" name="in" value={one.folder} checked={!one.refusal} />
+                <b>{one.folder}</b>
+                <a href={pastHref(one.folder, plan.at)}>as it was</a>
+              </label>
+              <PlanGroups plan={one} />
+              <AuthorGroups plan={one} isKeptOnly />
+            </>
+          ))}
+          {newer > 0 && (
+            <label class="check block-s">
+              <input type="checkbox" name="trash-newer" value="1" checked={!isCalm(view)} />
+              Move the {counted(newer, "added file")} to the trash
+            </label>
+          )}
+          {folders.some(({ obstacles }) => obstacles?.length) && (
+            <label class="check">
+              <input type="checkbox" name="confirm" value="1" required />Restore despite the
+              warnings
+            </label>
+          )}
+          <div class="tools">
+            <button type="submit" class="btn btn-main">
+              {files === 0 ? "Restore" : `Restore ${counted(files, "file")}`}
+            </button>
+            <span class="soft">
+              Changes by other {plan.author === plan.by ? "users" : "users and devices"} are kept.
+            </span>
+          </div>
+        </form>
+      )}
+    </Section>
+  );
+}
+
+function Result({ view, view: { job, plan } }: StepProps) {
+  const groups = plan.folders.flatMap((
+    one,
+  ) => [one.replaced, one.deleted, one.renamed, one.newer, one.unknown]);
+  const later = plan.folders.flatMap(({ changedLater }) => changedLater ?? []);
+  const isClean = [...groups, ...later].every(({ files }) => files === 0) &&
+    plan.damaged.length + plan.unreachable.length === 0 &&
+    plan.folders.every(({ newNames, mayLackNames }) => newNames === 0 && !mayLackNames);
+  const note = job?.state === "cancelled" ? `The restore was cancelled: ${job.note}` : job?.note;
+  return (
+    <Section id="result" title="Result">
+      <p data-state={job?.state}>{capital(job?.error?.detail ?? note ?? "")}.</p>
+      <p>
+        <b>
+          {isClean
+            ? "The check found no damaged files and nothing left behind."
+            : "Some files need your attention."}
+        </b>
+      </p>
+      <Names groups={groups} says="left behind" />
+      <Names groups={later} says="also changed by someone else; check the current version" />
+      <Remains view={view} />
+    </Section>
+  );
+}
+
+/** What a restore from this start does not cover. */
+function Remains({ view: { plan, seesAll } }: Pick<StepProps, "view">) {
+  const { author, at, damaged, unreachable, unchecked } = plan;
+  const names = [...new Set(damaged.map(({ name }) => name))];
+  const first = Math.min(...damaged.map((file) => file.at));
+  return (
+    <>
+      <Names
+        groups={[{ files: names.length, names }]}
+        says="apparently damaged, and not covered by this restore"
+      >
+        {first <= at && <a href={changesHref(author, first - 1)}>Start before the first of them</a>}
+      </Names>
+      <Names
+        groups={[{ files: unreachable.length, names: unreachable }]}
+        noun="item"
+        says="changed where you cannot restore a folder; use the file's page, or ask an admin"
+      />
+      {unchecked > 0 && (
+        <p class="caption">
+          Changes that are kept were only sampled: {counted(unchecked, "change", "was")}{" "}
+          not checked for damage.
+        </p>
+      )}
+      {!seesAll && (
+        <p class="caption">
+          This covers only the folders that you can read. Ask an admin to check the others.
+        </p>
+      )}
+    </>
+  );
+}
+
+function Names({ groups, says, noun = "file", children }: {
+  readonly groups: readonly { readonly files: number; readonly names: readonly string[] }[];
+  readonly says: string;
+  readonly noun?: string;
+  readonly children?: Child;
+}) {
+  const count = groups.reduce((all, { files }) => all + files, 0);
+  const names = groups.flatMap((group) => group.names).slice(0, namesShownMax);
+  return count === 0 ? null : (
+    <Notice sign="looking" tone="wanted">
+      <div>
+        <details open={count <= 5}>
+          <summary>
+            <b>{counted(count, noun)}</b>: {says}
+          </summary>
+          <ul class="lines">
+            {names.map((name) => <li>{name}</li>)}
+            {count > names.length && <li>and {whole(count - names.length)} more</li>}
+          </ul>
+        </details>
+        {children}
       </div>
-    </Section>
+    </Notice>
   );
 }
 
-function Restore({ view: { plan, job, hold, mayRestore }, step }: StepProps) {
-  const result = job && jobEnded(job) &&
-    (job.state === "done"
-      ? capital(job.note)
-      : job.error?.detail ?? `The restore was cancelled. Last status: ${job.note}`);
+function Release({ view, view: { holds, isAdmin, others }, step }: StepProps) {
+  if (holds.length === 0) return null;
+  const allowed = holds.filter(({ mayAccept }) => mayAccept);
+  const isPending = holds.some(({ undoneAt }) => undoneAt === null);
+  const staysHeld = others.some(({ folder }) => holds.some((hold) => hold.folder === folder));
+  const [advice, button] = !isPending
+    ? ["Release them once you have checked the files.", "Release the hold"]
+    : isCalm(view)
+    ? [
+      "If the change was intended, you can release them now.",
+      holds[0]?.isOwn ? "That was me" : "Accept the change",
+    ]
+    : [
+      "Release them without restoring only if the change was intended.",
+      "Release the hold without restoring",
+    ];
   return (
-    <Section id="restore" title={`${step}Restore`}>
-      {job && !jobEnded(job) && <JobProgress job={job} />}
-      {result && (
-        <p data-state={job.state}>
-          <b>{result}.</b>
-        </p>
-      )}
-      {hold.undoneAt !== null && (
-        <p>
-          The change was undone on{" "}
-          {exactTime(hold.undoneAt)}. Computers that sync this folder download the restored files.
-        </p>
-      )}
-      {plan && <p>This undoes only the changes of {plan.by}. Everyone else's work is kept.</p>}
-      {plan && (
-        <RestoreForm plan={plan} mayRestore={mayRestore} trashesNewer={isAlarm(hold)}>
-          <input type="hidden" name="change" value={hold.id} />
-        </RestoreForm>
-      )}
-    </Section>
-  );
-}
-
-function Release(
-  { view: { hold, isAdmin, others }, step }: StepProps,
-) {
-  const { mayAccept } = hold;
-  const isPending = hold.undoneAt === null;
-  const staysHeld = others.some(({ folder }) => folder === hold.folder);
-  const title = step === "" && isPending ? "If it was intended" : `${step}Release the hold`;
-  return (
-    <Section id="accept" title={title}>
+    <Section id="accept" title={`${step}Release the hold`}>
       <p>
         The earlier versions are kept until{" "}
-        {exactTime(hold.until)}, even if the pool or the folder's quota gets full. {!mayAccept
-          ? "An admin can release them earlier."
-          : !isAlarm(hold)
-          ? "You do not have to do anything, but you can release them now."
-          : isPending
-          ? "Release them without restoring only if the change was intended."
-          : "Release them once you have checked the files."}
-        {staysHeld && " The other changes in this folder stay on hold."}
+        {exactTime(Math.min(...holds.map(({ until }) => until)))}, even if the pool or a quota gets
+        full.
+        {allowed.length > 0 && ` ${advice}`}
+        {allowed.length < holds.length && " Only an admin can release all of them early."}
+        {staysHeld && " Other changes in the same folders stay on hold."}
       </p>
-      {mayAccept && (
-        <AcceptForm hold={hold}>
-          {isAdmin && !isAlarm(hold) && !staysHeld && (
+      {allowed.length > 0 && (
+        <form class="acts" method="post" action="/ui/undo/accept">
+          {allowed.map((hold) => <ChangeFields hold={hold} />)}
+          <button type="submit" class="btn">{button}</button>
+          {isAdmin && isCalm(view) && holds.length === 1 && !staysHeld && (
             <label class="check">
               <input type="checkbox" name="always" value="1" />Always accept mass changes in this
               folder
             </label>
           )}
-        </AcceptForm>
+        </form>
       )}
     </Section>
   );

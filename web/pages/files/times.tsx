@@ -1,11 +1,12 @@
 // The control for the time of a folder, with marks for large changes, and the notice of a hold.
 
-import type { Child } from "hono/jsx";
+import { listed } from "../../../shared/base/words.ts";
 import {
   changeWords,
+  culpritOf,
   type Hold,
   holdWords,
-  isAlarm,
+  isUrgent,
   verdictWords,
 } from "../../../shared/undo/hold.ts";
 import type { MassChange } from "../../../shared/undo/mass_change.ts";
@@ -73,19 +74,7 @@ export function TimeControl({ view }: { readonly view: TimesView }) {
       <TimeLine view={view} />
       <form class="tools" action="/ui/past">
         <input type="hidden" name="prefix" value={prefix} />
-        <label class="field">
-          <span>
-            Time<span data-zone>, in UTC</span>
-          </span>
-          <input
-            class="input"
-            type="datetime-local"
-            name="utc"
-            step="1"
-            required
-            value={new Date(at ?? now).toISOString().slice(0, 19)}
-          />
-        </label>
+        <TimeField label="Time" at={at ?? now} />
         <button type="submit" class="btn">Show</button>
       </form>
       {marks.length === 0 && <p class="caption">There have been no mass changes here recently.</p>}
@@ -105,6 +94,26 @@ export function TimeControl({ view }: { readonly view: TimesView }) {
         ))}
       </ul>
     </>
+  );
+}
+
+/** A field for a time. The page's script converts it to the visitor's time zone. */
+export function TimeField({ label, at }: { readonly label: string; readonly at: number }) {
+  return (
+    <label class="field">
+      <span>
+        {label}
+        <span data-zone>, in UTC</span>
+      </span>
+      <input
+        class="input"
+        type="datetime-local"
+        name="utc"
+        step="1"
+        required
+        value={new Date(at).toISOString().slice(0, 19)}
+      />
+    </label>
   );
 }
 
@@ -159,49 +168,44 @@ export function recoveryHref(
   return `/ui/undo?${new URLSearchParams({ folder, ...id && { change: id } })}`;
 }
 
-/** A mass change on the Files page: a red banner for an alarm, and otherwise a calm notice. */
-export function HoldNotice(
-  { hold }: { readonly hold: ShownHold },
+/** One red banner for each key or session with alarms, and one line for each other change. */
+export function HoldNotices(
+  { holds, prefix }: { readonly holds: readonly Hold[]; readonly prefix: string },
 ) {
-  const isUrgent = hold.undoneAt === null && isAlarm(hold);
-  const details = <a class="btn" href={recoveryHref(hold)}>Review…</a>;
-  return (
-    <Notice sign={isUrgent ? "dead" : "seeding"} tone={isUrgent ? "risk" : "off"}>
-      <p data-hold={hold.folder}>
-        {isUrgent ? <b>{holdWords(hold)}.</b> : `${holdWords(hold)}.`}
-        {verdictWords(hold)}
-        {hold.undoneAt === null && " The earlier versions are protected by a hold."}
-      </p>
-      {!isUrgent && hold.mayAccept
-        ? <AcceptForm hold={hold} beside={details} />
-        : (
-          <div class="acts">
-            {isUrgent ? <a class="btn btn-main" href={recoveryHref(hold)}>Recover…</a> : details}
-          </div>
-        )}
-    </Notice>
+  const alarms = holds.filter(isUrgent).toSorted((one, other) =>
+    Number(!!one.isRelated) - Number(!!other.isRelated)
   );
-}
-
-/** The button that releases the hold of one change. */
-export function AcceptForm(
-  { hold, children, beside }: {
-    readonly hold: ShownHold;
-    readonly children?: Child;
-    readonly beside?: Child;
-  },
-) {
-  const accept = hold.isOwn ? "That was me" : "Accept the change";
-  const deed = isAlarm(hold) ? "Release the hold without restoring" : accept;
   return (
-    <form class="acts" method="post" action="/ui/undo/accept">
-      <ChangeFields hold={hold} />
-      <button type="submit" class="btn">
-        {hold.undoneAt === null ? deed : "Release the hold"}
-      </button>
-      {beside}
-      {children}
-    </form>
+    <>
+      {[...Map.groupBy(alarms, culpritOf).values()].map(([hold, ...others]) =>
+        hold && (
+          <Notice sign="dead" tone="risk">
+            <p data-hold={hold.folder}>
+              <b>{holdWords(hold)}.</b>
+              {verdictWords(hold)}
+              {others.length > 0 &&
+                ` Also affected: ${listed(others.map(({ folder }) => folder))}.`}
+              {" The earlier versions are protected by a hold."}
+            </p>
+            <div class="acts">
+              <a class="btn btn-main" href={recoveryHref(hold)}>Recover…</a>
+            </div>
+          </Notice>
+        )
+      )}
+      {holds.filter((hold) => !isUrgent(hold)).map((hold) => (
+        <form class="hold-line" method="post" action="/ui/undo/dismiss" data-hold={hold.folder}>
+          <ChangeFields hold={hold} />
+          <input type="hidden" name="prefix" value={prefix} />
+          <a href={recoveryHref(hold)} title={holdWords(hold)}>
+            {hold.undoneAt !== null && "Undone: "}
+            {changeWords(hold, hold.folder)}
+            {hold.by && ` by ${hold.by}`}
+          </a>
+          <button type="submit" class="btn btn-bare">Dismiss</button>
+        </form>
+      ))}
+    </>
   );
 }
 

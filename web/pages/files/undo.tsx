@@ -1,6 +1,5 @@
 // The plan to restore a folder as it was, and the page that follows the job.
 
-import type { Child } from "hono/jsx";
 import { jobEnded, type JobSnapshot } from "../../../shared/admin/job.ts";
 import type { UndoPlan } from "../../../shared/api/undo_answers.ts";
 import { formatSize } from "../../../shared/base/units.ts";
@@ -123,12 +122,11 @@ export function PlanGroups({ plan }: { readonly plan: UndoPlan }) {
 }
 
 /** The form that starts a restore. `trashesNewer` presets its checkbox. */
-export function RestoreForm(
-  { plan, mayRestore, trashesNewer, children }: {
+function RestoreForm(
+  { plan, mayRestore, trashesNewer }: {
     readonly plan: UndoPlan;
     readonly mayRestore: boolean;
     readonly trashesNewer: boolean;
-    readonly children?: Child;
   },
 ) {
   const { folder, at, replaced, deleted, renamed, newer } = plan;
@@ -143,7 +141,6 @@ export function RestoreForm(
         <form method="post" action="/ui/undo">
           <input type="hidden" name="folder" value={folder} />
           <input type="hidden" name="at" value={String(at)} />
-          {children}
           {plan.by !== undefined && <input type="hidden" name="by" value={plan.by} />}
           {newer.files > 0 && (
             <label class="check">

@@ -1,116 +1,174 @@
-// The page of one mass change, and its forms that revoke a key and release the hold. They work
-// without script.
+// The recovery page of a key or session, and the forms that revoke it and release its holds. They
+// work without script.
 
 import { jobEnded } from "../../../../shared/admin/job.ts";
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
-import { may, owns } from "../../../../shared/people/rights.ts";
-import { tokenAuthor } from "../../../../shared/undo/authors.ts";
-import { type Hold, keyIdsOf } from "../../../../shared/undo/hold.ts";
+import { owns } from "../../../../shared/people/rights.ts";
+import { keyAuthor, sessionIdOf } from "../../../../shared/undo/authors.ts";
+import { culpritOf, involves, isAlarm, isUrgent } from "../../../../shared/undo/hold.ts";
+import { changesHref } from "../../../../web/pages/base/words.ts";
 import { filesHref } from "../../../../web/pages/files/file_list.tsx";
-import { type Cause, RecoveryPage } from "../../../../web/pages/files/recovery.tsx";
+import {
+  type Cause,
+  RecoveryPage,
+  RecoveryProgressPage,
+} from "../../../../web/pages/files/recovery.tsx";
 import { sharingHref } from "../../../../web/pages/files/share_mark.tsx";
-import { recoveryHref } from "../../../../web/pages/files/times.tsx";
 import { revokeKey } from "../../../engine/auth/access_keys.ts";
 import { findAuthor } from "../../../engine/people/authors.ts";
 import { forAdmins } from "../../../engine/people/guarded_pool.ts";
 import { revokeUserKey } from "../../../engine/people/user_keys.ts";
+import { endLogin } from "../../../engine/people/user_logins.ts";
+import type { RecoveryQuery } from "../../../engine/undo/recovery_plan.ts";
 import { readForm } from "../../app/form_fields.ts";
 import { seeOther } from "../../app/page_answer.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { keyPortsOf } from "../../rest/access.ts";
+import { readAt } from "../../rest/undo.ts";
 import { shownHold } from "../views/file_views.ts";
 import { page, type Ui } from "../base/page_routes.ts";
-import { planForForm } from "./restore_plan.ts";
+
+/** An author with their held changes. Without a start time, the page suggests one. */
+type Incident = Omit<RecoveryQuery, "signal">;
 
 const refreshSeconds = 2;
 
 /** Adds the forms. The page shares its address with the plan of a restore. */
 export function routeRecoveryForms(app: App, { services }: Ui): void {
   const members = openTo(app, "member");
+  const undo = services.undoFor(services.caller);
   members.post("/ui/undo/accept", async ({ req }) => {
     const fields = await readForm(req.raw);
-    const [folder, id] = [fields.get("folder") ?? "", fields.get("change") ?? undefined];
-    await services.undoFor(services.caller).accept(folder, { id, always: fields.has("always") });
-    return seeOther(filesHref({ prefix: folder }));
+    const [[first = "", ...others], ids] = [fields.getAll("folder"), fields.getAll("change")];
+    for (const [index, folder] of [first, ...others].entries()) {
+      await undo.accept(folder, { id: ids[index], always: fields.has("always") });
+    }
+    return seeOther(filesHref({ prefix: others.length === 0 ? first : "" }));
+  });
+  members.post("/ui/undo/dismiss", async ({ req }) => {
+    const fields = await readForm(req.raw);
+    const hold = undo.holds().find(({ id, folder }) =>
+      id === fields.get("change") && folder === fields.get("folder")
+    );
+    if (hold !== undefined) await undo.dismiss(hold);
+    return seeOther(filesHref({ prefix: fields.get("prefix") ?? "" }));
   });
   members.post("/ui/undo/revoke", async ({ req }) => {
     const fields = await readForm(req.raw);
-    const hold = findChange(services, fields);
-    if (hold === undefined || hold.id !== fields.get("change")) {
+    const incident = findIncident(services, fields);
+    if (
+      incident === undefined ||
+      fields.has("change") && incident.holds[0]?.id !== fields.get("change")
+    ) {
       const text = "Cannot find that change: it may have been accepted, or flagged as possible " +
         "ransomware. Reload the page";
       throw new SkyringError("not_found", text);
     }
-    const { keys, isRevoked } = await causeOf(services, hold);
+    const { author, at, holds } = incident;
+    const name = holds[0]?.by ?? fields.get("user") ?? "";
+    const { keys, isRevoked } = await causeOf(services, { ...incident, by: name });
     if (keys.length === 0 && !isRevoked) throw forAdmins("revoke someone else's key");
-    for (const key of keys.filter(({ id }) => id === (fields.get("key") ?? id))) {
-      if (keyIdsOf(hold).includes(key.id)) {
-        await revokeUserKey(services, { ...key, name: hold.by ?? "" });
-      } else await revokeKey(keyPortsOf(services), key.id);
+    for (const { id } of keys.filter(({ id }) => id === (fields.get("key") ?? id))) {
+      const session = sessionIdOf(id);
+      if (session !== undefined) await endLogin(services, { name, id: session });
+      else if (name.startsWith(keyAuthor(""))) await revokeKey(keyPortsOf(services), id);
+      else await revokeUserKey(services, { name, id });
     }
-    return seeOther(recoveryHref(hold));
+    return seeOther(changesHref(author, at));
   });
 }
 
-/** The change that a query names, or else the most urgent one in its folder. */
-export function findChange(services: Services, query: URLSearchParams): Hold | undefined {
-  const holds = services.undoFor(services.caller).holds()
-    .filter(({ folder }) => `${query.get("folder")}/`.startsWith(folder));
-  return holds.find(({ id }) => id === query.get("change")) ?? holds[0];
+/** The incident that a query names by its author, or by one of its changes or held folders. */
+export function findIncident(services: Services, query: URLSearchParams): Incident | undefined {
+  const all = services.undoFor(services.caller).holds();
+  const [folder, by, utc] = [query.get("folder"), query.get("by"), query.get("utc")];
+  const time = utc === null ? query.get("at") : `${utc}Z`;
+  if (folder === null && by) {
+    const at = time === null ? undefined : readAt(time);
+    const own = all.filter((hold) => involves(hold, by));
+    const holds = own.filter((hold) => isUrgent(hold) || hold.lastAt > (at ?? Infinity));
+    return { author: by, at, holds };
+  }
+  const held = time === null ? all.filter((hold) => `${folder}/`.startsWith(hold.folder)) : [];
+  const main = held.find(({ id }) => id === query.get("change")) ?? held[0];
+  if (main === undefined) return undefined;
+  const author = culpritOf(main);
+  const others = all.filter((hold) =>
+    hold !== main && involves(hold, author) &&
+    (hold.since >= main.since ||
+      isAlarm(hold) && isAlarm(main) && isUrgent(hold) === isUrgent(main))
+  );
+  return { author, holds: [main, ...others] };
 }
 
-/** The page of a change. It reloads itself while the restore in the query's `job` is running. */
-export async function recoveryPage(ui: Ui, request: Request, hold: Hold): Promise<Response> {
+/** The page of an incident. It reloads itself while the restore in the query's `job` is running. */
+export async function recoveryPage(
+  ui: Ui,
+  request: Request,
+  incident: Incident,
+): Promise<Response> {
   const { services } = ui;
   const { caller } = services;
   const undo = services.undoFor(caller);
   const jobId = new URL(request.url).searchParams.get("job");
   const job = jobId === null ? undefined : await undefinedIf("not_found", undo.job(jobId));
-  const isRunning = job !== undefined && !jobEnded(job);
-  // The job may have marked the change as undone just now.
-  hold = undo.holds().find(({ id, folder }) => id === hold.id && folder === hold.folder) ?? hold;
-  const asked = { folder: hold.folder, at: hold.since - 1, by: hold.by ?? tokenAuthor };
+  if (job !== undefined && !jobEnded(job)) {
+    const response = await page(ui, request, (frame) => RecoveryProgressPage({ view: job, frame }));
+    response.headers.set("refresh", String(refreshSeconds));
+    return response;
+  }
+  const plan = await undo.planRecovery({ ...incident, signal: request.signal });
+  // Read the holds again, since the job may have marked them as undone just now.
+  const { own = [], others = [] } = Object.groupBy(
+    undo.holds(),
+    (hold) =>
+      incident.holds.some(({ id, folder }) => id === hold.id && folder === hold.folder)
+        ? "own"
+        : "others",
+  );
   const view = {
-    hold: shownHold(caller, hold),
-    job: job ?? null,
-    plan: isRunning || hold.undoneAt !== null
-      ? null
-      : await planForForm(undo, asked, request.signal),
-    cause: await causeOf(services, hold),
-    mayRestore: may(caller, "write", hold.folder),
+    plan,
+    job,
+    holds: own.toSorted((one, other) => other.files - one.files).map((hold) =>
+      shownHold(caller, hold)
+    ),
+    cause: await causeOf(services, { ...incident, by: plan.by }),
     isAdmin: caller.role === "admin",
-    others: undo.holds().filter(({ id, folder, by, undoneAt }) =>
-      undoneAt === null && (folder === hold.folder ? id !== hold.id : by === hold.by)
+    seesAll: caller.role === "admin" || plan.by === caller.name && !caller.isLimited,
+    others: others.filter(({ folder, by, undoneAt }) =>
+      undoneAt === null && (by === plan.by || own.some((hold) => hold.folder === folder))
     ),
   };
-  const response = await page(ui, request, (frame) => RecoveryPage({ view, frame }));
-  if (isRunning) response.headers.set("refresh", String(refreshSeconds));
-  return response;
+  return await page(ui, request, (frame) => RecoveryPage({ view, frame }));
 }
 
-async function causeOf(services: Services, hold: Hold): Promise<Cause> {
+async function causeOf(
+  services: Services,
+  { author, by, holds }: Incident & { readonly by: string | undefined },
+): Promise<Cause> {
   const { caller, accounts, rootKey } = services;
-  const { by, folder } = hold;
-  const [ports, keyIds] = [{ ...keyPortsOf(services), accounts }, keyIdsOf(hold)];
-  const authors = await Promise.all(
-    (keyIds.length > 0 ? keyIds : [undefined]).map((keyId) => findAuthor(ports, { by, keyId })),
-  );
-  const [author] = authors;
-  const liveKeys = authors.flatMap((one) => one?.key ?? []).map(({ id, label }) => ({ id, label }));
-  const isAccessKey = by?.startsWith("key ") === true;
-  // The root key is a setting of the nodes, so no list has it.
-  const isRootKey = isAccessKey && rootKey?.id.startsWith(by.slice("key ".length)) === true;
-  const isRevoked = (isAccessKey || keyIds.length > 0) && !isRootKey && liveKeys.length === 0;
+  if (by === undefined) return { keys: [], isRevoked: false };
+  const ports = { ...keyPortsOf(services), accounts };
   const [isAdmin, isOwn] = [caller.role === "admin", by === caller.name];
-  const more = author?.caller.name === undefined
+  const user = (await accounts.directory()).users.get(by);
+  const logins = user === undefined ? [] : await accounts.logins.of(user);
+  const credentials = author.split(",").filter((one) => one !== user?.name);
+  const keys = (await Promise.all(credentials.map(async (id) => {
+    const login = logins.find((one) => one.id === sessionIdOf(id));
+    if (login !== undefined) return { id, label: `${login.browser} at ${login.address}` };
+    return (await findAuthor(ports, { by, keyId: id }))?.key ?? [];
+  }))).flat();
+  // The root key is a setting of the nodes, so no list has it.
+  const isRootKey = rootKey !== undefined && keyAuthor(rootKey.id) === by;
+  const isRevoked = author !== by && !isRootKey && keys.length === 0;
+  const owned = holds.find(({ folder }) => owns(caller, folder));
+  const more = user === undefined
     ? undefined
     : isOwn
     ? { href: "/ui/account", text: "Your other keys and logins…" }
     : isAdmin
     ? { href: `/ui/person?name=${by}`, text: `All keys and logins of ${by}…` }
-    : owns(caller, folder)
-    ? { href: sharingHref(folder), text: `Revoke access for ${by}…` }
-    : undefined;
-  return { keys: isAdmin || isOwn ? liveKeys : [], isRevoked, more };
+    : owned && { href: sharingHref(owned.folder), text: `Revoke access for ${by}…` };
+  return { keys: isAdmin || isOwn ? keys : [], isRevoked, more };
 }

@@ -1,6 +1,7 @@
 // The past on the dashboard: a folder at an earlier time, the plan to restore it, and the form that
 // starts the job. They work without script.
 
+import { changesHref } from "../../../../web/pages/base/words.ts";
 import { pageRows } from "../../../../web/pages/files/files_view.ts";
 import { may } from "../../../../shared/people/rights.ts";
 import { filesHref } from "../../../../web/pages/files/file_list.tsx";
@@ -20,7 +21,7 @@ import { previewKind } from "../../http/previews.ts";
 import { queryInteger } from "../../http/requests.ts";
 import { readAt } from "../../rest/undo.ts";
 import { page, part, routeLive, type Ui } from "../base/page_routes.ts";
-import { findChange, recoveryPage, routeRecoveryForms } from "./recovery.ts";
+import { findIncident, recoveryPage, routeRecoveryForms } from "./recovery.ts";
 import { planForForm } from "./restore_plan.ts";
 
 /** Adds the pages and their forms. */
@@ -44,8 +45,8 @@ export function routeUndoPages(app: App, ui: Ui): void {
   });
   members.get("/ui/undo", async ({ req }) => {
     const query = new URL(req.url).searchParams;
-    const hold = query.has("at") ? undefined : findChange(services, query);
-    if (hold !== undefined) return await recoveryPage(ui, req.raw, hold);
+    const incident = findIncident(services, query);
+    if (incident !== undefined) return await recoveryPage(ui, req.raw, incident);
     // The link of a notice may be older than the release of its hold.
     if (query.has("change")) return seeOther(filesHref({ prefix: folderOf(query.get("folder")) }));
     const view = await undoView(services, req.raw);
@@ -54,12 +55,12 @@ export function routeUndoPages(app: App, ui: Ui): void {
   members.post("/ui/undo", async ({ req }) => {
     const fields = await readForm(req.raw);
     const [asked, by] = [placeOf(fields), fields.get("by") ?? undefined];
-    const { id } = await undo.start({
-      ...asked,
-      by,
-      trashesNewer: fields.has("trash-newer"),
-      isConfirmed: fields.has("confirm"),
-    });
+    const choices = { trashesNewer: fields.has("trash-newer"), isConfirmed: fields.has("confirm") };
+    if (!fields.has("folder") && by !== undefined) {
+      const { id } = await undo.recover({ ...asked, ...choices, by, folders: fields.getAll("in") });
+      return seeOther(`${changesHref(by, asked.at)}&job=${id}`);
+    }
+    const { id } = await undo.start({ ...asked, ...choices, by });
     const change = fields.get("change");
     if (change !== null) return seeOther(`${recoveryHref({ ...asked, id: change })}&job=${id}`);
     return seeOther(`/ui/undo-job?${new URLSearchParams({ folder: asked.folder, id })}`);

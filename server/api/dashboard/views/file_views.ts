@@ -1,10 +1,12 @@
 // The views of the files' pages: a list of names, and one file with a part of its block map.
 // Counting copies asks other nodes, so ten open pages share one answer for some seconds.
 
+import { undefinedIf } from "../../../../shared/base/errors.ts";
 import { linksMaxOf } from "../../../../shared/blocks/file_layout.ts";
-import { type Hold, isAlarm, whyNotAccept } from "../../../../shared/undo/hold.ts";
+import { tokenAuthor } from "../../../../shared/undo/authors.ts";
+import { type Hold, isUrgent, whyNotAccept } from "../../../../shared/undo/hold.ts";
 import type { ShownHold } from "../../../../web/pages/files/times.tsx";
-import { type Caller, homeOf, may } from "../../../../shared/people/rights.ts";
+import { type Caller, homeOf, may, owns } from "../../../../shared/people/rights.ts";
 import type { ContentView, FileView, ShareLink } from "../../../../web/pages/base/file_view.ts";
 import type { LevelOrder } from "../../../../shared/names/folder_level.ts";
 import { lookOf, orderOf } from "../../../../web/pages/files/file_list.tsx";
@@ -121,7 +123,7 @@ export function createFileViews(services: Services, views: Views): FileViews {
         pieces: page.pieces ?? [],
         shares: await sharesOf(request, { folder, folders: folders.items, items: page.items }),
         user: caller.name,
-        holds: holdsAt(services, prefix),
+        holds: await holdsAt(services, prefix),
         jobs: services.nodeActions.jobsOf(caller),
         next: encodeCursor(page.next),
         copies: copies === undefined ? null : {
@@ -291,15 +293,30 @@ async function readWindow(pool: Pool, name: string, from: number): Promise<Piece
   return rows;
 }
 
-/** The list of all folders shows every alarm, but only so many calm notices. */
 const calmHoldsMax = 2;
 
-function holdsAt({ undoFor, caller }: Services, prefix: string): ShownHold[] {
-  const holds = undoFor(caller).holds()
-    .filter(({ folder }) => prefix === "" || prefix.startsWith(folder));
-  const calm = holds.filter((hold) => !isAlarm(hold));
-  return [...holds.filter(isAlarm), ...prefix === "" ? calm.slice(0, calmHoldsMax) : calm]
-    .map((hold) => shownHold(caller, hold));
+/** Alarms concern every reader. A notice is for its author and the owner, or else the admins. */
+async function holdsAt(
+  { undoFor, caller, accounts }: Services,
+  prefix: string,
+): Promise<ShownHold[]> {
+  const user = caller.name ?? tokenAuthor;
+  const all = undoFor(caller).holds();
+  const isHere = ({ folder }: Hold) => prefix === "" || prefix.startsWith(folder);
+  const alarms = all.filter((hold) =>
+    isUrgent(hold) && (isHere(hold) || hold.by === user || caller.role === "admin")
+  );
+  const calm = all.filter((hold) =>
+    !isUrgent(hold) && isHere(hold) && !hold.dismissedBy?.includes(user)
+  );
+  const homes = calm.length > 0 && caller.role === "admin"
+    ? (await undefinedIf("not_ready", accounts.directory()))?.users
+    : undefined;
+  const notices = calm.filter(({ by, folder }) =>
+    (by ?? tokenAuthor) === user || owns(caller, folder) ||
+    homes?.has(folder.slice(0, -1)) === false
+  );
+  return [...alarms, ...notices.slice(0, calmHoldsMax)].map((hold) => shownHold(caller, hold));
 }
 
 /** A held change with what the caller may do about it. */

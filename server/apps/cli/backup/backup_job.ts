@@ -193,7 +193,7 @@ async function toEncrypted(job: Job, encrypted: Required<Target>["encrypted"]): 
       signal.throwIfAborted();
       return written.faults[written.faults.length] = failureAt(target, error);
     });
-  await attempt(extendLocks(backup, writer));
+  await attempt(extendLocks(backup, { run: writer, terminal }));
   const hasDamage = isFaulty || written.badBlocks > 0;
   if (job.checkedShare > 0 || hasDamage) await attempt(requireWholeRuns(backup));
   if (keep === undefined) return written;
@@ -207,8 +207,11 @@ async function toEncrypted(job: Job, encrypted: Required<Target>["encrypted"]): 
   return written;
 }
 
-/** @throws {CliFailure} that names the permissions which the access key lacks for it */
-async function extendLocks({ store, name }: PackBackup, run: PackRun): Promise<void> {
+/** Warns if the key cannot see locks or versions. @throws {CliFailure} if an extension fails */
+async function extendLocks(
+  { store, name }: PackBackup,
+  { run, terminal }: Pick<Job, "terminal"> & { readonly run: PackRun },
+): Promise<void> {
   await run.extendLocks().catch((error) => {
     const text = `Cannot extend the object lock of older backup data: ${messageOf(error)}`;
     const code = hasCode(error, "forbidden") ? exitCodes.notAllowed : exitCodes.failed;
@@ -220,9 +223,9 @@ async function extendLocks({ store, name }: PackBackup, run: PackRun): Promise<v
     versions && "s3:ListBucketVersions, so delete markers can hide the backup",
   ].filter(Boolean).join(". The key also lacks ");
   if (lacks === "") return;
-  const text = `Cannot protect ${name}: its bucket has versioning, and the access key lacks ` +
+  const text = `cannot protect ${name}: its bucket has versioning, and the access key lacks ` +
     `${lacks}. See "Backup to cloud storage" in the manual for a suitable policy`;
-  throw new CliFailure(exitCodes.notAllowed, text);
+  terminal.warn(text);
 }
 
 /** The time of a new run, and the last run's totals if that run is of another pool. */

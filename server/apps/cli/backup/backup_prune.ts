@@ -14,7 +14,7 @@ import { formatCount, formatSize } from "../../../../shared/base/units.ts";
 import { dayMs } from "../../../../shared/buckets/lifecycle.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import { isDamage } from "../../../engine/rescue/backup_port.ts";
-import { CliFailure, type ExitCode, exitCodes } from "../base/cli_failure.ts";
+import { CliFailure, exitCodes } from "../base/cli_failure.ts";
 import type { Command } from "../base/command.ts";
 import type { PackBackup } from "../packs/pack_backup.ts";
 import { type Pruned, prunePacks } from "../packs/pack_prune.ts";
@@ -36,8 +36,8 @@ export async function pruneBackup(
 ): Promise<Pruned> {
   const { args, client, terminal, signal } = command;
   const isForced = args.flags.has("force");
-  const refusal = (why: string, code: ExitCode = exitCodes.failed) =>
-    new CliFailure(code, `Cannot prune ${backup.name}: ${why}`);
+  const refusal = (why: string) =>
+    new CliFailure(exitCodes.failed, `Cannot prune ${backup.name}: ${why}`);
   const { problems } = readShape(healthShape, await client.json("GET", "/api/health"));
   if (problems.some(({ code }) => code === "mass_change")) {
     throw refusal(
@@ -45,15 +45,7 @@ export async function pruneBackup(
         "holds",
     );
   }
-  // Reading the runs can reveal versioning.
   const all = await runsOf(backup);
-  if ((await backup.store.blindSpots()).versions && !isForced) {
-    throw refusal(
-      "its bucket has versioning, and the access key lacks s3:ListBucketVersions, so deleting " +
-        "would free no space. If a lifecycle rule expires old versions, use --prune --force",
-      exitCodes.notAllowed,
-    );
-  }
   if (all.length === 0) throw refusal("it has no finished run");
   const dated = runsUpTo(backup.runs, now);
   const runs = all.filter(({ at }) => dated.includes(at));

@@ -3,7 +3,12 @@
 import { formatSize } from "../../../../shared/base/units.ts";
 import { counted, listed, whole } from "../../../../shared/base/words.ts";
 import { operationAuthor } from "../../../../shared/undo/authors.ts";
-import { acceptCommand, changeWords, undoCommand } from "../../../../shared/undo/hold.ts";
+import {
+  acceptCommand,
+  changeWords,
+  culpritOf,
+  undoCommand,
+} from "../../../../shared/undo/hold.ts";
 import {
   authorWords,
   changedEarlierWords,
@@ -75,16 +80,33 @@ function changeRows(hold: HeldChange & { readonly folder: string }): string[][] 
   const revocations = by?.startsWith("key ")
     ? [`skyring access --revoke ${shellWord(by.slice("key ".length))}`]
     : keyIds.map((key) => `skyring key revoke ${shellWord(key)}`);
-  const verdict = grade === "encrypted" ? "ALARM: the files look encrypted" : "nothing unusual";
+  const reason = hold.withheld
+    ? "sync has held back suspicious files"
+    : hold.isRelated
+    ? "the same key raised an alarm in another folder"
+    : "the files look encrypted";
+  const verdict = grade === "encrypted" ? `ALARM: ${reason}` : "nothing unusual";
+  const undo = undoCommand(hold, {
+    by: hold.undoBy ?? culpritOf({ by }),
+    at: localIsoTime(hold.since - 1),
+  });
   return [
     ["change", `${changeWords(hold, folder)}, ${formatSize(hold.bytes)}`],
     ["since", `${timeText(hold.since)}${by === null ? "" : ` by ${authorWords({ by, keyIds })}`}`],
     ...grade === undefined ? [] : [["sample", verdict]],
     ["held until", timeText(hold.until)],
     ...undoneAt === null ? revocations.map((command) => ["to revoke", command]) : [],
-    undoneAt === null ? ["to undo", undoCommand(hold)] : ["undone", timeText(undoneAt)],
+    undoneAt === null ? ["to undo", undo] : ["undone", timeText(undoneAt)],
     [undoneAt === null ? "to accept" : "to release", acceptCommand({ folder, id })],
   ];
+}
+
+/** An exact time in the same zone as the other times in the output, such as 14:02:10.381+01:00. */
+function localIsoTime(ms: number): string {
+  const offsetMs = -new Date(ms).getTimezoneOffset() * 60_000;
+  const zone = (offsetMs < 0 ? "-" : "+") +
+    new Date(Math.abs(offsetMs)).toISOString().slice(11, 16);
+  return new Date(ms + offsetMs).toISOString().replace("Z", offsetMs === 0 ? "Z" : zone);
 }
 
 /** Runs `restore FOLDER/@TIME`. @throws {CliFailure} also for a hole in the history */
@@ -146,7 +168,7 @@ async function printUndo(
   },
 ): Promise<void> {
   const [at, by] = [startedAt - 1, operationAuthor(id)];
-  const place = `${folder}@${new Date(at).toISOString()}`;
+  const place = `${folder}@${localIsoTime(at)}`;
   // Nodes of 0.6.0 do not record which job made a change.
   const { isAuthorFound } = await client.files.undo.plan(folder, at, { by });
   terminal.remark(

@@ -1,11 +1,25 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { createHash } from "node:crypto";
-import { gzipSync } from "node:zlib";
+import { brotliCompressSync, gzipSync } from "node:zlib";
 import { evidenceOf } from "../../../../shared/undo/file_evidence.ts";
+import { takeSample } from "../../../../shared/undo/file_formats.ts";
+import { damaged, documentOf, extensions, layouts, noise } from "./damaged_files.ts";
 
-const noise = (seed: string, outputLength = 2_000) =>
-  createHash("shake256", { outputLength }).update(seed).digest();
+async function compare(before: Uint8Array, after: Uint8Array, [from, to] = ["a", "a"]) {
+  const sample = async (name: string, bytes: Uint8Array) => ({
+    name,
+    ...await takeSample(
+      bytes.length,
+      ({ start, end }) => Promise.resolve(bytes.subarray(start, end)),
+    ),
+  });
+  return evidenceOf({
+    before: await sample(from, before),
+    after: await sample(to, after),
+    isGuess: from !== to,
+  });
+}
+
 const headed = (head: string, seed: string) =>
   Buffer.concat([Buffer.from(head, "latin1"), noise(seed)]);
 const prose = Buffer.from("The quick brown fox jumps over the lazy dog.\n".repeat(20));
@@ -31,13 +45,56 @@ const cases: readonly (readonly [string, Uint8Array, Uint8Array, string])[] = [
 ];
 
 for (const [name, before, after, expected] of cases) {
-  Deno.test(`evidenceOf() is ${expected} for ${name}`, () => {
-    assert.equal(evidenceOf({ before, after, isGuess: false }), expected);
+  Deno.test(`evidenceOf() is ${expected} for ${name}`, async () => {
+    assert.equal(await compare(before, after), expected);
   });
 }
 
-Deno.test("evidenceOf() accuses a guessed successor only if it is random", () => {
+Deno.test("evidenceOf() accuses a guessed successor only if it is random", async () => {
   const compiled = Buffer.from("\x01\x02\0\0code\0".repeat(100));
-  assert.equal(evidenceOf({ before: prose, after: compiled, isGuess: true }), "opaque");
-  assert.equal(evidenceOf({ before: prose, after: noise("a"), isGuess: true }), "encrypted");
+  assert.equal(await compare(prose, compiled, ["a", "b"]), "opaque");
+  assert.equal(await compare(prose, noise("a"), ["a", "b"]), "encrypted");
+});
+
+for (const [family, layout] of Object.entries(layouts)) {
+  Deno.test(`evidenceOf() recognizes the layout ${family}, with or without a new name`, async () => {
+    for (const name of extensions.map((extension) => `a.${extension}`)) {
+      for (const before of [2_000, 9_000, 200_000].map((size) => documentOf(name, size))) {
+        for (const to of [name, name + layout.extension]) {
+          const evidence = await compare(before, damaged(before, layout), [name, to]);
+          assert.equal(evidence, to === "a.cad" ? "opaque" : "encrypted", `${to} ${before.length}`);
+        }
+      }
+    }
+  });
+}
+
+Deno.test("evidenceOf() does not accuse edits, conversions or other text encodings", async () => {
+  for (const name of extensions.map((extension) => `a.${extension}`)) {
+    const before = documentOf(name);
+    assert.notEqual(await compare(before, documentOf(name, 6_300), [name, name]), "encrypted");
+    const results = {
+      "a.jxl": headed("\xff\n", "a"),
+      "a.aac": noise("a", 6_500),
+      "a.ts": noise("a", 9_000),
+      "a.newcodec": noise("a", 3_000),
+      [`${name}.gz`]: gzipSync(before),
+      [`${name}.br`]: brotliCompressSync(before),
+    };
+    for (const [to, after] of Object.entries(results)) {
+      assert.notEqual(await compare(before, after, [name, to]), "encrypted", `${name} to ${to}`);
+    }
+  }
+  for (
+    const text of ["Grüße 😀 aus Köln\n".repeat(900), "漢字一二三".repeat(2_000), "Привет, мир"]
+  ) {
+    const utf16 = () => Buffer.from(text, "utf16le");
+    const utf32 = new Uint8Array(
+      Uint32Array.from([...text], (one) => one.codePointAt(0) ?? 0).buffer,
+    );
+    for (const after of [utf16(), utf16().swap16(), utf32]) {
+      assert.equal(await compare(Buffer.from(text), after), "intact");
+      assert.equal(await compare(after, Buffer.from(text)), "intact");
+    }
+  }
 });

@@ -25,7 +25,7 @@ import type {
 import { knownPolicies } from "../../../../../server/engine/policies/policy_table.ts";
 import { systemClock } from "../../../../../server/platform/work/clock.ts";
 import { createTestPool } from "../blocks/test_pool.ts";
-import { readFileStart } from "../../../../../server/engine/undo/change_grading.ts";
+import { sampleFile } from "../../../../../server/engine/undo/change_grading.ts";
 import { tokenHolder } from "../../../../../shared/people/rights.ts";
 import type { Purger } from "../../../../../server/engine/bulk/purges.ts";
 import { Holds } from "../../../../../server/engine/undo/holds.ts";
@@ -74,7 +74,7 @@ export function createPoolPorts(
       now,
       clock: systemClock,
       capacity: () => Infinity,
-      readStart: (file) => readFileStart(ports, file),
+      sample: (file) => sampleFile(ports, file),
       callerOf: () => Promise.resolve(undefined),
     }),
     ...linkHooksOf(own),

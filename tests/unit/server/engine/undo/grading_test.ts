@@ -4,9 +4,14 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { SkyringError } from "../../../../../shared/base/errors.ts";
 import { type Caller, tokenHolder } from "../../../../../shared/people/rights.ts";
-import { holdId, type HoldRecord, holdRecords } from "../../../../../shared/undo/hold.ts";
+import {
+  culpritOf,
+  holdId,
+  type HoldRecord,
+  holdRecords,
+} from "../../../../../shared/undo/hold.ts";
 import { Holds, type HoldsPorts } from "../../../../../server/engine/undo/holds.ts";
-import { readFileStart } from "../../../../../server/engine/undo/change_grading.ts";
+import { sampleFile } from "../../../../../server/engine/undo/change_grading.ts";
 import { dayMs, times, undoPool } from "./undo_pool.ts";
 
 const member = (name: string, folder: string): Caller => ({
@@ -40,8 +45,8 @@ async function office({ others = 0 } = {}) {
     told: async () => summary(await given.held()),
     /** The first step of the watch on a node that has just started. */
     async toldAfterRestart(callerOf: HoldsPorts["callerOf"] = () => Promise.resolve(undefined)) {
-      const readStart: HoldsPorts["readStart"] = (file) => readFileStart(ports, file);
-      const more = { own: () => own, capacity: () => Infinity, callerOf, readStart };
+      const sample: HoldsPorts["sample"] = (file) => sampleFile(ports, file);
+      const more = { own: () => own, capacity: () => Infinity, callerOf, sample };
       const holds = new Holds({ ...ports, ...more });
       await holds.look(signal);
       return summary(holds.all());
@@ -260,8 +265,8 @@ Deno.test("files that could not be read are graded again without a further chang
     own: () => own,
     capacity: () => Infinity,
     callerOf: () => Promise.resolve(undefined),
-    readStart: (file) =>
-      isReadable ? readFileStart(ports, file) : Promise.reject(new SkyringError("timeout", "late")),
+    sample: (file) =>
+      isReadable ? sampleFile(ports, file) : Promise.reject(new SkyringError("timeout", "late")),
   });
   await holds.look(signal);
   assert.equal(holds.isAny(), false);
@@ -269,4 +274,21 @@ Deno.test("files that could not be read are graded again without a further chang
   pass(60_000);
   await holds.look(signal);
   assert.equal(holds.all()[0]?.grade, "encrypted");
+});
+
+Deno.test("an alarm names only the infected key, and holds its other folders", async () => {
+  const { put, encrypt, held, pass } = await office();
+  await put("team/a", "\x02 an unknown format");
+  pass(dayMs);
+  await encrypt("team/a");
+  assert.deepEqual(await held(), []);
+  await times(30, async (at) => {
+    await encrypt(`anna/photos/${at}.gif`);
+    await times(
+      5,
+      (more) => put(`anna/docs/${5 * at + more}.txt`, "edited", { by: "anna", keyId: "SKY2" }),
+    );
+  });
+  const alarms = (await held()).map((hold) => [hold.folder, hold.grade, culpritOf(hold)].join(" "));
+  assert.deepEqual(alarms, ["anna/ encrypted SKY1", "team/ encrypted SKY1"]);
 });

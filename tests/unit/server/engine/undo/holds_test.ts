@@ -79,7 +79,7 @@ Deno.test("nobody gives up held versions, also before the watch has looked", asy
     own: () => given.own,
     capacity: () => Infinity,
     callerOf: () => Promise.resolve(undefined),
-    readStart: () => Promise.resolve(new Uint8Array(0)),
+    sample: () => Promise.resolve({ size: 0, head: "", middle: "", tail: "" }),
   });
   const trim = {
     folder: "docs",
@@ -316,4 +316,21 @@ Deno.test("a quota evicts a version from both names of an unfinished rename", as
   const counts = ["old", "renamed", "other"]
     .map(async (name) => (await pool.versions(`docs/${name}`)).items.length);
   assert.deepEqual(await Promise.all(counts), [0, 0, 1]);
+});
+
+Deno.test("deleting files that were just copied is a mass change, even if a copy remains", async () => {
+  for (const [deleted, expected] of [["a", count], ["abc", 3 * count], ["ab", count]] as const) {
+    const { pool, held } = await filled();
+    for (const folder of deleted === "a" ? "a" : "abc") {
+      await times(
+        count,
+        async (at) =>
+          pool.copy(await pool.stat(`docs/w/${at}.txt`), { name: `docs/${folder}/${at}.txt` }),
+      );
+    }
+    for (const folder of deleted) {
+      await times(count, (at) => pool.remove(`docs/${folder}/${at}.txt`));
+    }
+    assert.equal((await held())[0]?.files, expected, deleted);
+  }
 });

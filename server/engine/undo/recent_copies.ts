@@ -1,0 +1,64 @@
+// Recognizes files that a client moves by copying or uploading them, and then deleting the
+// originals. Such a deletion loses nothing, provided that the copy still exists.
+
+import { RecentMap } from "../../../shared/base/recent_map.ts";
+import { hasFile, type NameState } from "../../../shared/files/timeline.ts";
+import { timelineOf } from "../../../shared/files/timeline_changes.ts";
+import { type Counted, lastPart } from "../../../shared/undo/mass_change.ts";
+import type { Named } from "../../../shared/undo/past_state.ts";
+
+/** A program that moves a folder may copy 100,000 files before it deletes the first. */
+const keysMax = 200_000;
+
+/** The latest copy of each file. Keys and names are hashed to save memory. */
+export class RecentCopies {
+  readonly #names = new RecentMap<number, number>(keysMax);
+
+  /** Notes the latest change of a name. `isNew` is true if the name had no record before. */
+  note({ name, entry }: Named, { isNew }: { readonly isNew: boolean }): void {
+    const [state, earlier] = timelineOf(entry);
+    if (state === undefined) return;
+    if (hasFile(state)) {
+      for (const key of isNew || state.isCopy ? keysOf(name, state) : []) {
+        this.#names.set(key, hashOf(name));
+      }
+    } else if (earlier && !state.other && this.#copyOf(name, earlier.content) === undefined) {
+      for (const key of keysOf(name, earlier)) {
+        if (this.#names.get(key) === hashOf(name)) this.#names.delete(key);
+      }
+    }
+  }
+
+  /** Returns the test for one scan, in which a copy accounts for at most one deleted file. */
+  matcher(): Counted["wasCopied"] {
+    const originals = new Map<number, number>();
+    return (name, content) => {
+      const copy = this.#copyOf(name, content);
+      if (copy === undefined) return false;
+      if (!originals.has(copy)) originals.set(copy, hashOf(name));
+      return originals.get(copy) === hashOf(name);
+    };
+  }
+
+  #copyOf(name: string, content: string): number | undefined {
+    return [name, namesakeKey(name)].map((key) => this.#names.get(hashOf(key + content)))
+      .find((copy) => copy !== undefined && copy !== hashOf(name));
+  }
+}
+
+function keysOf(name: string, { isCopy, other = "", content }: NameState): number[] {
+  const source = isCopy && lastPart(other) === lastPart(name) ? [other] : [];
+  return [namesakeKey(name), ...source].map((key) => hashOf(key + content));
+}
+
+/** An upload names no source, so it matches any file of that base name in its top folder. */
+function namesakeKey(name: string): string {
+  return `${name.slice(0, name.indexOf("/"))}//${lastPart(name)}`;
+}
+
+/** FNV-1a, cut to a small integer. A collision lets one deleted file pass as a moved one. */
+function hashOf(text: string): number {
+  let hash = 0x811c9dc5;
+  for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);
+  return hash >> 1;
+}

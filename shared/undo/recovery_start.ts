@@ -1,0 +1,54 @@
+// Suggests where a recovery should start. An attack usually begins before the first change that
+// raised its alarm: in another folder, with files of unknown formats, or with a ransom note.
+
+import type { Evidence } from "./file_evidence.ts";
+import { extensionOf, lastPart, massWindowMs, pauseMs } from "./mass_change.ts";
+
+/** A file that an author has created. */
+export interface Addition {
+  readonly name: string;
+  readonly at: number;
+}
+
+const noteName = /read.?me|decrypt|recover|restore|how.?to|instruction|ransom|unlock/i;
+/** Fewer files with a new extension may be ordinary work. */
+const newExtensionFilesMin = 10;
+
+/** Moves a start time back over the suspicious changes that lead up to it, given newest first. */
+export function startBeforeDamage(
+  start: number,
+  changes: readonly { readonly at: number; readonly evidence: Evidence | "deleted" | "unread" }[],
+): number {
+  let isAdjacent = true;
+  for (const { at, evidence } of changes.filter((change) => change.at <= start)) {
+    isAdjacent = evidence === "encrypted"
+      ? start - at <= massWindowMs
+      : isAdjacent && (evidence === "opaque" || evidence === "unread") && start - at <= pauseMs;
+    if (isAdjacent) start = Math.min(start, at - 1);
+  }
+  return start;
+}
+
+/** Moves a start time back over the ransom notes and encrypted copies that directly precede it. */
+export function startBeforeAdditions(
+  start: number,
+  { additions, lostNames }: {
+    /** The newest first. */
+    readonly additions: readonly Addition[];
+    readonly lostNames: ReadonlySet<string>;
+  },
+): number {
+  const later = additions.filter(({ at }) => at > start).map(({ name }) => name);
+  const [byName, byExtension] = [Map.groupBy(later, lastPart), Map.groupBy(later, extensionOf)];
+  for (const name of lostNames) byExtension.delete(extensionOf(name));
+  for (const { name, at } of additions.slice(later.length)) {
+    const extension = extensionOf(name);
+    const isSuspicious = noteName.test(lastPart(name)) || byName.has(lastPart(name)) ||
+      lostNames.has(name.slice(0, -extension.length)) ||
+      (byExtension.get(extension)?.length ?? 0) >= newExtensionFilesMin;
+    // A file that was damaged afterwards is a victim, even if it is called README.
+    if (!isSuspicious || lostNames.has(name) || start - at > pauseMs) break;
+    start = Math.min(start, at - 1);
+  }
+  return start;
+}

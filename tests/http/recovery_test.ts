@@ -1,0 +1,177 @@
+// A recovery covers everything that one key or session did, using only the dashboard's own forms.
+
+import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
+import { join } from "node:path";
+import { until } from "../e2e/until.ts";
+import {
+  damaged,
+  documentOf,
+  extensions,
+  layouts,
+  noise,
+} from "../unit/shared/undo/damaged_files.ts";
+import { submit } from "./html_forms.ts";
+import { type Office, withCommandLine, withOffice } from "./office.ts";
+import { moment, put, share, textOf } from "./past_steps.ts";
+import { type Ask, asking } from "./team.ts";
+
+const folders = ["anna", "team/offers", "carl/project"];
+/** No folder reaches the threshold of 100 files on its own. */
+const counts = [3, 60, 42];
+const clean = /no damaged files and nothing left behind/;
+
+/** This fixture runs no watch, but a request to accept a change first scans the folder. */
+async function look({ admin }: Office): Promise<void> {
+  for (const top of ["team", "carl", "anna"]) {
+    await admin(`DELETE /api/holds?folder=${top}&change=none`);
+  }
+}
+
+async function logIn({ order, stranger, endpoint }: Office, name: string): Promise<Ask> {
+  const password = "a long phrase for this test";
+  await order(`PATCH /api/users/${name}`, { password });
+  const { headers } = await stranger("POST /login", {
+    body: new URLSearchParams({ name, password }),
+  });
+  const cookie = headers.getSetCookie().map((one) => one.split(";")[0]).join("; ");
+  return asking(endpoint, { cookie, origin: endpoint });
+}
+
+async function follow(ask: Ask, html: string, label: string): Promise<string> {
+  const [, href = ""] = RegExp(`href="([^"]*)">${label}`).exec(html) ??
+    assert.fail(`no link ${label}`);
+  return (await ask(`GET ${href.replaceAll("&amp;", "&")}`)).text;
+}
+
+/** Submits a form, and returns the next page once it has stopped reloading. */
+async function press(ask: Ask, html: string, action: string): Promise<string> {
+  let answer = await submit(ask, html, action);
+  assert.equal(answer.status, 303, answer.text);
+  const request = `GET ${answer.headers.get("location")}`;
+  await until("the page", async () => !(answer = await ask(request)).headers.has("refresh"), {
+    withinMs: 120_000,
+  });
+  return answer.text;
+}
+
+async function contents({ order }: Office): Promise<Record<string, string>> {
+  const { items } = await order("GET /api/files?limit=1000");
+  return Object.fromEntries(
+    items.flatMap(({ name, cid }: { name: string; cid: string }) =>
+      name.endsWith("/") ? [] : [[name, cid]]
+    ),
+  );
+}
+
+for (const [family, layout] of Object.entries(layouts)) {
+  Deno.test(`an attack through sync on a home and two shares is fully undone: ${family}`, () =>
+    withOffice(async (office) => {
+      const { admin, bob, carl, keyOf, order } = office;
+      await put(carl, { "carl/project/plan": "plan" });
+      await share(carl, "carl/project/", "anna");
+      const browser = await logIn(office, "anna");
+      const [laptop, phone] = [await keyOf("anna", {}), await keyOf("anna", {})];
+      const names = folders.flatMap((folder, index) =>
+        Array.from(
+          { length: counts[index] ?? 0 },
+          (_, at) => `${folder}/${at}.${extensions[at % extensions.length]}`,
+        )
+      );
+      await withCommandLine({ ...office, person: laptop }, async ({ run, folder: root }) => {
+        const sync = async () => {
+          for (const folder of folders) await run("sync", "--once", "--force", folder, folder);
+        };
+        for (const folder of folders) Deno.mkdirSync(join(root, folder), { recursive: true });
+        for (const name of names) Deno.writeFileSync(join(root, name), documentOf(name));
+        await sync();
+        const before = await contents(office);
+        for (const name of names) {
+          Deno.writeFileSync(join(root, name), damaged(documentOf(name), layout));
+          Deno.renameSync(join(root, name), join(root, name + layout.extension));
+        }
+        for (const folder of folders) {
+          Deno.writeTextFileSync(join(root, folder, "!_readme.txt"), "a note");
+        }
+        await sync();
+        await put(bob, { "team/offers/a.txt": "a colleague's edit" });
+        await put(phone, { "anna/new": "from a clean device", "carl/project/plan": "her edit" });
+        const work = Object.entries(await contents(office)).filter(([name]) =>
+          /\/(a.txt|new|plan)$/.test(name)
+        );
+        await look(office);
+        assert.equal((await order("GET /api/holds")).items.length, 3);
+
+        const visitor = family.startsWith("Lock") ? admin : browser;
+        const page = await follow(visitor, (await visitor("GET /ui/files")).text, "Recover…");
+        const result = await press(
+          visitor,
+          await press(visitor, page, "/ui/undo/revoke"),
+          "/ui/undo",
+        );
+        assert.deepEqual(await contents(office), { ...before, ...Object.fromEntries(work) });
+        assert.match(result, clean);
+        assert.deepEqual([
+          (await laptop("GET /api/me")).status,
+          (await phone("GET /api/me")).status,
+        ], [401, 200]);
+        assert.doesNotMatch(await press(visitor, result, "/ui/undo/accept"), /Recover…/);
+        assert.equal((await order("GET /api/holds")).items.length, visitor === admin ? 0 : 2);
+        assert.match((await admin("GET /api/audit")).text, /hold\.release.*recovery\.start/);
+      });
+    }));
+}
+
+Deno.test("a session's changes are undone without an alarm, and a late start is reported", () =>
+  withOffice(async (office) => {
+    const { anna, bob } = office;
+    const browser = await logIn(office, "anna");
+    const spoil = (name: string) =>
+      browser(`PUT /api/files/${name}`, { body: Buffer.from(noise(name)).toString("base64") });
+    await put(anna, { "anna/early": "early text", "anna/late": "late text" });
+    await spoil("anna/early");
+    const at = await moment();
+    for (const name of ["anna/late", "team/offers/a.txt"]) await spoil(name);
+    await put(anna, { "anna/other": "with her key" });
+    await put(bob, { "team/offers/a.txt": "rewritten" });
+    const [link] = /\/ui\/undo\?by=session[^"]*/.exec((await browser("GET /ui/account")).text) ??
+      [];
+    assert.match((await anna(`GET ${link}`)).text, /replaced 3 files.*Restore 2 files/s);
+    assert.doesNotMatch((await bob(`GET ${link}`)).text, /anna\/(early|late)|Revoke this/);
+    const page = await press(anna, (await anna(`GET ${link}&at=${at}`)).text, "/ui/undo/revoke");
+    assert.equal((await browser("GET /api/me")).status, 401);
+    const result = await press(anna, page, "/ui/undo");
+    assert.match(result, /need your attention.*someone else.*offers\/a.txt.*damaged.*anna\/early/s);
+    await press(anna, await follow(anna, result, "Start before the first"), "/ui/undo");
+    const texts = ["anna/early", "anna/late", "anna/other", "team/offers/a.txt"].map((name) =>
+      textOf(anna, name)
+    );
+    assert.deepEqual(await Promise.all(texts), [
+      "early text",
+      "late text",
+      "with her key",
+      "rewritten",
+    ]);
+  }));
+
+Deno.test("files that sync holds back raise one alarm, for the member and the admins", () =>
+  withOffice(async ({ admin, anna, carl, order, services }) => {
+    const report = async (ask: Ask) =>
+      await services.undoFor((await ask("GET /api/me")).json).reportWithheld({
+        id: "a",
+        folder: "team/offers",
+        files: 120,
+      });
+    await report(carl);
+    assert.deepEqual((await order("GET /api/holds")).items, [], "he cannot write there");
+    await put(anna, { "team/offers/HOW_TO_DECRYPT.txt": "a note" });
+    await moment();
+    await report(anna);
+    assert.match((await anna("GET /ui/files")).text, /is-risk.*120 files in a synced copy/s);
+    const page = await follow(admin, (await admin("GET /ui/files")).text, "Recover…");
+    await press(admin, await press(admin, page, "/ui/undo"), "/ui/undo/accept");
+    assert.equal((await anna("GET /api/files/team/offers/HOW_TO_DECRYPT.txt")).status, 404);
+    assert.equal((await anna("GET /api/restores?folder=team/offers")).json.items[0].isYours, true);
+    await report(anna);
+    assert.deepEqual((await order("GET /api/holds")).items, []);
+  }));
