@@ -11,7 +11,6 @@ import {
   foldersAbove,
   foldersAround,
   isFolder,
-  isSameIdentity,
   type Sides,
   topOf,
 } from "./sides.ts";
@@ -23,7 +22,7 @@ export interface FolderRename {
 }
 
 /** Both sides, and the identity that each local folder had in the last pass. */
-export interface SidesWithFolders extends Sides {
+export interface SidesWithFolders extends Pick<Sides, "here" | "common"> {
   readonly folders: ReadonlyMap<string, FileIdentity>;
 }
 
@@ -36,28 +35,28 @@ export function foldersOf(names: Iterable<string>): Set<string> {
   return foldersAround(all).union(new Set(all.filter(isFolder)));
 }
 
-/** Local renames of folders that the pool still has under the old name, outermost target first. */
-export function localRenames(sides: SidesWithFolders): FolderRename[] {
-  const { here, there, common, held, folders } = sides;
-  const byInode = Map.groupBy(
-    [...here].filter(([name]) => isFolder(name)),
-    ([, { inode }]) => inode,
+/** The name that a folder has while it makes way for another one. */
+export function temporaryName(folder: string): string {
+  return `${bare(folder)} (renaming)/`;
+}
+
+/**
+ * Orders renames that describe only a start and an end state, such as a swap, so that they can be
+ * applied one by one. Those that overlap another go through a temporary name.
+ */
+export function inSequence(renames: readonly FolderRename[]): FolderRename[] {
+  const names = renames.flatMap(({ from, to }) => [from, to]);
+  const [uses, parents] = [Map.groupBy(names, (name) => name), foldersAround(names)];
+  const overlaps = (name: string) =>
+    uses.get(name)?.length !== 1 || parents.has(name) ||
+    foldersAbove(name).some((above) => uses.has(above));
+  const { direct = [], staged = [] } = Object.groupBy(
+    renames.toSorted((one, other) => other.from.length - one.from.length),
+    ({ from, to }) => overlaps(from) || overlaps(to) ? "staged" : "direct",
   );
-  const renames: FolderRename[] = [];
-  const missing = new Set<string>();
-  for (const from of foldersOf([...common.keys()].filter((name) => there.has(name)))) {
-    if (topOf(from, held) !== undefined) continue;
-    const known = folders.get(from);
-    // A bind mount shows one folder under two names.
-    const names = byInode.get(known?.inode ?? 0)
-      ?.flatMap(([name, entry]) => isSameIdentity(entry, known) ? [name] : []) ?? [];
-    const [to] = names;
-    if (to === undefined && !here.has(from)) missing.add(from);
-    else if (to !== undefined && !names.includes(from)) renames.push({ from, to });
-  }
-  const depthOf = (name: string) => foldersAbove(name).length;
-  return [...renames, ...renamesByContent(missing, sides)]
-    .sort((one, other) => depthOf(one.to) - depthOf(other.to));
+  const leaving = staged.map(({ from }, at) => ({ from, to: temporaryName(`folder ${at + 1}`) }));
+  const arriving = staged.map(({ to }, at) => ({ from: temporaryName(`folder ${at + 1}`), to }));
+  return [...direct, ...leaving, ...arriving.sort((one, other) => one.to.length - other.to.length)];
 }
 
 /**
@@ -78,7 +77,7 @@ export function nextRenames(renames: readonly FolderRename[]): FolderRename[] {
     }
   }
   const blocker = next.length === 0 && renames[0] && topOf(renames[0].to, sources);
-  return blocker ? [{ from: `${blocker}/`, to: `${blocker} (renaming)/` }] : next;
+  return blocker ? [{ from: `${blocker}/`, to: temporaryName(blocker) }] : next;
 }
 
 /** Moves the entries below a folder to its new name. */
@@ -92,7 +91,7 @@ export function renameKeys<Value>(entries: Map<string, Value>, rename: FolderRen
  * Some disks have no stable identities, and earlier releases recorded none. There, a missing folder
  * counts as renamed if one new folder has most of its files under the same paths.
  */
-function renamesByContent(
+export function renamesByContent(
   missing: ReadonlySet<string>,
   { here, common, folders }: SidesWithFolders,
 ): FolderRename[] {

@@ -3,7 +3,13 @@
 //
 // A running `sync` sees a slow deletion in many small rounds, so it also counts over time windows.
 
-import { type CommonFile, foldersAround, isFolder, type Step } from "./sides.ts";
+import {
+  type CommonFile,
+  foldersAround,
+  isFolder,
+  type Step,
+  type UnplannedFiles,
+} from "./sides.ts";
 
 /** More deletions than this, and than half of all files, need consent. */
 const deletionsMax = 20;
@@ -25,6 +31,7 @@ export interface DeletionWindow {
 /** What the decision needs to know about earlier rounds. */
 export interface DeletionHistory {
   readonly common: ReadonlyMap<string, CommonFile>;
+  readonly unplanned?: UnplannedFiles | undefined;
   readonly windows: readonly DeletionWindow[];
   /** The last deletions were refused, and neither new files nor time can outweigh that. */
   readonly wereRefused: boolean;
@@ -60,7 +67,7 @@ export function massDeletion(
     const gone = [...new Set([...deletions, ...losses.map(({ step }) => step)])];
     return { gone, all: window.files, earlier: window.deleted };
   }
-  const all = filesIn(common).length;
+  const all = filesIn(common).length + (history.unplanned?.files ?? 0);
   const isRefused = isMass(deletions.length, wereRefused ? 0 : all);
   return isRefused ? { gone: deletions, all, earlier: 0 } : undefined;
 }
@@ -81,14 +88,20 @@ export function lossesIn(steps: readonly Step[], common: DeletionHistory["common
 }
 
 /** The windows in which the next deletions count. Call it before they change `common`. */
-export function openWindows({ common, windows }: DeletionHistory, now: number): DeletionWindow[] {
+export function openWindows(
+  { common, windows, unplanned }: DeletionHistory,
+  now: number,
+): DeletionWindow[] {
   const [open, files] = [windows.filter((one) => isOpen(one, now)), filesIn(common)];
-  const last = open.at(-1);
-  if (last && now - last.openedAt < windowEveryMs && files.length <= last.files + deletionsMax) {
+  const [last, count] = [open.at(-1), files.length + (unplanned?.files ?? 0)];
+  if (last && now - last.openedAt < windowEveryMs && count <= last.files + deletionsMax) {
     return open;
   }
-  const newestAt = files.reduce((most, { modifiedAt = 0 }) => Math.max(most, modifiedAt), 0);
-  return [...open, { openedAt: now, newestAt, files: files.length, deleted: 0 }];
+  const newestAt = files.reduce(
+    (most, { modifiedAt = 0 }) => Math.max(most, modifiedAt),
+    unplanned?.newestAt ?? 0,
+  );
+  return [...open, { openedAt: now, newestAt, files: count, deleted: 0 }];
 }
 
 /** The windows with those losses that have been carried out, according to `common`. */

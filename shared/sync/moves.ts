@@ -54,7 +54,7 @@ function withoutMoved(steps: readonly Step[], moves: readonly Step[]): Step[] {
 }
 
 /** Ransomware renames and rewrites most files. That still counts as a mass deletion. */
-function editedMoves(steps: readonly Step[], { here, there, common }: Sides): Step[] {
+function editedMoves(steps: readonly Step[], { here, there, common, unplanned }: Sides): Step[] {
   const files = steps.filter(({ name }) => !isFolder(name));
   const gone = files.filter(({ deed }) => deed === "delete there");
   const byInode = new Map(gone.map(({ name }) => [common.get(name)?.inode, name]));
@@ -65,7 +65,7 @@ function editedMoves(steps: readonly Step[], { here, there, common }: Sides): St
     byInode.delete(local.inode);
     return [{ deed: "move edited", name, from }];
   });
-  return isMass(moves.length, common.size) ? [] : moves;
+  return isMass(moves.length, common.size + (unplanned?.files ?? 0)) ? [] : moves;
 }
 
 /**

@@ -26,6 +26,8 @@ export interface DiskFile extends Stamp, Pick<FileIdentity, "born">, Pick<FileAt
 
 /** Content in the pool. */
 export interface Content extends FileAttributes {
+  /** Identifies the file across renames. Nodes up to 0.6.0 do not report it. */
+  readonly id?: string | undefined;
   readonly cid: string;
   readonly size: number;
   readonly chunkBytes?: number | undefined;
@@ -52,6 +54,8 @@ export interface CommonFile extends Content, FileIdentity {
   readonly wasIgnored?: boolean | undefined;
   /** Flushing the local file failed, so its content may exist only in the page cache. */
   readonly isUnflushed?: boolean | undefined;
+  /** Its folder was renamed, so `modifiedAt` dates from when it had another name. */
+  readonly wasMoved?: boolean | undefined;
 }
 
 /** Why a name, and all below it, is left as it is on both sides. */
@@ -69,6 +73,14 @@ export interface Sides {
   readonly common: ReadonlyMap<string, CommonFile>;
   /** By names without a slash at the end. */
   readonly held: ReadonlyMap<string, Hold>;
+  readonly unplanned?: UnplannedFiles | undefined;
+}
+
+/** Summarizes the synced files that a round does not plan, to judge the size of a deletion. */
+export interface UnplannedFiles {
+  readonly files: number;
+  /** The pool's time of the newest synced file. */
+  readonly newestAt: number;
 }
 
 /** A name that cannot be synced. */
@@ -145,6 +157,11 @@ export function foldersAbove(name: string): string[] {
     at = name.indexOf("/", at + 1);
   }
   return folders;
+}
+
+/** The folder that contains a file or folder; "" at the top. */
+export function parentFolder(name: string): string {
+  return name.slice(0, bare(name).lastIndexOf("/") + 1);
 }
 
 /** All folders that one of these names lies in. */

@@ -115,11 +115,11 @@ export function unknownToPool(sides: CheckedSides): Set<string> {
 /** The common version of a local file that has this content of the pool. */
 export function commonOf(
   local: Pick<CommonFile, "mtime" | "ctime" | "inode" | "born" | "mode" | "isRecent">,
-  { cid, size, chunkBytes = chunkBytesOf(size), hash, mode: poolMode, modifiedAt }: Content,
+  { id, cid, size, chunkBytes = chunkBytesOf(size), hash, mode: poolMode, modifiedAt }: Content,
 ): CommonFile {
   const { mtime, ctime, inode, born, mode, isRecent } = local;
   const stamp = { size, mtime, ctime, inode, born };
-  return { cid, chunkBytes, ...stamp, mode, poolMode, hash, modifiedAt, isRecent };
+  return { id, cid, chunkBytes, ...stamp, mode, poolMode, hash, modifiedAt, isRecent };
 }
 
 function byName(one: { readonly name: string }, other: { readonly name: string }): number {

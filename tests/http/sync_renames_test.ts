@@ -2,7 +2,13 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { change, failureOf, textsOf } from "../unit/server/apps/cli/sync/synced_folders.ts";
+import {
+  change,
+  failureOf,
+  legacyStateOf,
+  textsOf,
+  withDeno,
+} from "../unit/server/apps/cli/sync/synced_folders.ts";
 import type { VerbBench } from "../unit/server/apps/cli/verb_bench.ts";
 import { type Office, statusFor, withCommandLine, withOffice } from "./office.ts";
 
@@ -86,7 +92,7 @@ Deno.test("a rename is found in the state of release 0.5.0, and after an interru
   withSyncedTeam(async (scene) => {
     const { here, mv, sync, attached } = scene;
     const path = join(here, ".skyring-sync");
-    const state = JSON.parse(Deno.readTextFileSync(path));
+    const state = legacyStateOf(here);
     Deno.writeTextFileSync(path, JSON.stringify({ ...state, folders: undefined }));
     mv(["offers", "2026"]);
     await sync();
@@ -202,3 +208,77 @@ for (const who of ["anna", "bob"] as const) {
       })
     ));
 }
+
+for (const source of ["the change feed", "a listing"]) {
+  Deno.test(`unsent files follow two folders that swap names, according to ${source}`, () =>
+    withSyncedTeam(async (scene) => {
+      const { here, order, sync, anna } = scene;
+      // The state of 0.6.0 has no cursor.
+      if (source === "a listing") {
+        change(here, ".skyring-sync", JSON.stringify(legacyStateOf(here)));
+      }
+      change(here, "private/salary", "salary");
+      change(here, "offers/sub/b.txt", "edited");
+      for (const [from, to] of [["offers", "x"], ["private", "offers"], ["x", "private"]]) {
+        await order("POST /api/moves", { from: `team/${from}/`, to: `team/${to}/` });
+      }
+      assert.doesNotMatch((await sync()).said, /downloaded|in the pool/);
+      assert.equal(await statusFor(anna, "team/private/salary"), 404);
+      assert.equal((await anna("GET /api/files/team/private/sub/b.txt")).text, "edited");
+      assert.equal(textsOf(here)["offers/salary"], "salary");
+      await assertInSync(scene);
+    }));
+}
+
+Deno.test("an unsent folder is not merged into a shared one that is renamed to its name", () =>
+  withSyncedTeam(async (scene) => {
+    change(scene.here, "2026/salary", "salary");
+    await scene.order("POST /api/moves", { from: "team/offers/", to: "team/2026/" });
+    const renameSync = () => {
+      throw new Deno.errors.PermissionDenied("another program has it open");
+    };
+    await withDeno({ renameSync }, async () => {
+      assert.match(
+        await failureOf(scene.bench, "sync", "--once", "here", "team"),
+        /out of the way/,
+      );
+    });
+    assert.match((await scene.sync()).said, /uploaded 2026 \(conflict .*\)\/salary/);
+    assert.equal(await statusFor(scene.anna, "team/2026/salary"), 404);
+    await assertInSync(scene);
+  }));
+
+Deno.test("a folder can replace the folder that contains it, and move back into it", () =>
+  withSyncedTeam(async (scene) => {
+    const { here, mv, sync, folder } = scene;
+    change(here, "photos/photos/a", "a");
+    for (const local of ["here", "other"]) await sync(local);
+    const followed = async () => {
+      for (const local of ["here", "other"]) {
+        assert.doesNotMatch((await sync(local)).said, /loaded|trash/);
+      }
+      assert.deepEqual(textsOf(join(folder, "other")), textsOf(here));
+    };
+    mv(["photos/photos", "x"], ["x", "photos"]);
+    await followed();
+    Deno.mkdirSync(join(here, "x"));
+    mv(["photos", "x/photos"], ["x", "photos"]);
+    await followed();
+    await assertInSync(scene);
+  }));
+
+Deno.test("a folder that is moved during a scan keeps its share", () =>
+  withSyncedTeam(async ({ here, mv, sync, attached, app }) => {
+    for (const name of ["archive", "middle"]) change(here, `${name}/a`, name);
+    await sync();
+    const [real, moves] = [Deno.readDirSync, [["offers", "archive/offers"] as const]];
+    const readDirSync: typeof real = (path) => {
+      if (path === join(here, "middle")) mv(...moves.splice(0));
+      return real(path);
+    };
+    await withCommandLine(
+      { app },
+      (admin) => withDeno({ readDirSync }, () => admin.run("sync", "--once", here, "team")),
+    );
+    assert.deepEqual(await attached("team/archive/"), [`team/archive/offers/ ${share}`]);
+  }));

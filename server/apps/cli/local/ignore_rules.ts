@@ -32,6 +32,7 @@ const litter: readonly string[] = [
 
 /** More warnings about one file would hide all other messages. */
 const warningsMax = 10;
+const cachedResultsMax = 10_000;
 
 /** The patterns for one folder and all below it. */
 export interface IgnoreRules {
@@ -89,8 +90,19 @@ export function litterMatcher(): (name: string) => boolean {
   return (name) => matcher.ignores(name);
 }
 
-function matcherOf(patterns: readonly string[]): ignore.Ignore {
-  return ignore({ ignorecase: false, allowRelativePaths: true }).add(patterns);
+function matcherOf(
+  patterns: readonly string[],
+): { add(patterns: readonly string[]): void; ignores(name: string): boolean } {
+  const create = () => ignore({ ignorecase: false, allowRelativePaths: true });
+  let [matcher, uses] = [create().add(patterns), 0];
+  return {
+    add: (more) => void matcher.add(more),
+    ignores: (name) => {
+      // The library caches every result, and only a new instance frees that memory.
+      if (++uses % cachedResultsMax === 0) matcher = create().add(matcher);
+      return matcher.ignores(name);
+    },
+  };
 }
 
 function warningsOf(lines: readonly PatternLine[]): string[] {

@@ -1,7 +1,7 @@
 // What kind of disk a folder lies on, and under which paths it holds names.
 
 import { dirname, join } from "node:path";
-import { infoAt, isAbsence } from "./local_entry.ts";
+import { infoAt, isAbsence, type LocalEntry } from "./local_entry.ts";
 import { localPath } from "./local_name.ts";
 
 /** How a disk treats names and permissions. */
@@ -21,8 +21,8 @@ export interface MountPoint {
 }
 
 /** Tells a disk from the others, by its top folder. It may change when the disk is mounted anew. */
-export function diskIdOf({ dev, birthtime }: Deno.FileInfo): string {
-  return `${dev}:${birthtime?.getTime() ?? 0}`;
+export function diskIdOf({ device, born = 0 }: LocalEntry): string {
+  return `${device}:${born}`;
 }
 
 /**

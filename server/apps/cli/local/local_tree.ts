@@ -9,7 +9,6 @@ import { readStart } from "../../../platform/disk/text_file.ts";
 import { CliFailure, exitCodes } from "../base/cli_failure.ts";
 import { ignoreBytesMax } from "./ignore_file.ts";
 import { ignoreFileName, type IgnoreRules } from "./ignore_rules.ts";
-import { diskIdOf, mountPointsIn } from "./local_disk.ts";
 import { entryOf, infoAt, isAbsence, isSpecial, type LocalEntry, reasonOf } from "./local_entry.ts";
 import { isOwnName } from "./local_name.ts";
 import { readUnsent, type UnsentList, unsentListName } from "./unsent_list.ts";
@@ -19,10 +18,13 @@ export interface LeftOut {
   /** Without a slash at its end. */
   readonly inner: string;
   readonly path: string;
-  /** own: unfinished pulls and the state of `sync`. special: FIFOs, sockets and devices. */
-  readonly kind: "ignored" | "own" | "special" | "unread";
+  /**
+   * own: unfinished downloads and the state of `sync`. special: FIFOs, sockets and devices.
+   * nested: a folder that another `sync` handles.
+   */
+  readonly kind: "ignored" | "own" | "special" | "unread" | "nested";
   readonly error?: unknown;
-  /** Set only for the kinds `ignored` and `unread`. */
+  /** Set only for the kinds `ignored`, `unread` and `nested`. */
   readonly isDirectory?: boolean;
 }
 
@@ -31,8 +33,6 @@ export interface LocalTree {
   /** Files, links and folders. A folder follows what lies in it, so the top one is last. */
   readonly entries: readonly LocalEntry[];
   readonly left: readonly LeftOut[];
-  /** Folders at which a disk is mounted, each with the id of that disk. */
-  readonly mounts: ReadonlyMap<string, string>;
   /** Lists of names that must not be sent. `entries` still has these names. */
   readonly unsent: readonly UnsentList[];
 }
@@ -47,50 +47,60 @@ const unknownCharacter = "\ufffd";
 export function readTree(root: string, rules: IgnoreRules): LocalTree {
   const entries: LocalEntry[] = [];
   const left: LeftOut[] = [];
-  const mounts = new Map<string, string>();
   const unsent: UnsentList[] = [];
-  const mountPoints = mountPointsIn(root);
-  const walk = (folder: string, { above, info }: { above: string; info: Deno.FileInfo }) => {
-    const found = [...Deno.readDirSync(folder)].sort((a, b) => a.name < b.name ? -1 : 1);
+  const walk = (entry: LocalEntry) => {
+    const [folder, above] = [entry.path, entry.inner === "/" ? "" : entry.inner];
+    const found = [...Deno.readDirSync(folder)];
     if (found.some(({ name }) => name === ignoreFileName)) addIgnoreFile(rules, { folder, above });
     if (found.some(({ name }) => name === unsentListName)) {
       unsent.push({ folder, above, names: readUnsent(folder) });
     }
-    for (const [at, { name, isDirectory }] of found.entries()) {
-      const place = { path: join(folder, name), inner: above + name.normalize("NFC") };
+    for (const child of readChildren(found, { folder, above, rules })) {
       try {
-        if (isOwnName(name)) left.push({ ...place, kind: "own" });
-        else if (rules.ignores(place.inner + (isDirectory ? "/" : ""))) {
-          left.push({ ...place, kind: "ignored", isDirectory });
-        } else if (name === found[at - 1]?.name) throw notUtf8();
-        else visit(place, info);
+        if ("kind" in child) left.push(child);
+        else if (kindOf(child) === "folder") walk(child);
+        else entries.push(child);
       } catch (error) {
-        // What has vanished since the folder was listed is simply not there.
-        if (!isAbsence(error)) left.push({ ...place, kind: "unread", error, isDirectory });
+        const place = { path: child.path, inner: bare(child.inner) };
+        if (!isAbsence(error)) left.push({ ...place, kind: "unread", error, isDirectory: true });
       }
     }
-    entries.push(entryOf(folder, { inner: above || "/", info }));
+    entries.push(entry);
   };
-  const visit = (place: Pick<LeftOut, "path" | "inner">, parent: Deno.FileInfo) => {
-    const { path, inner } = place;
-    const info = infoAt(path);
-    if (info === undefined) {
-      if (inner.includes(unknownCharacter)) throw notUtf8();
-    } else if (info.isDirectory) {
-      if (info.dev !== parent.dev || mountPoints.has(path)) mounts.set(`${inner}/`, diskIdOf(info));
-      walk(path, { above: `${inner}/`, info });
-    } else if (isSpecial(info)) left.push({ ...place, kind: "special" });
-    else entries.push(entryOf(path, { inner, info }));
-  };
-  walk(root, { above: "", info: Deno.statSync(root) });
+  walk(entryOf(root, { inner: "/", info: Deno.statSync(root) }));
   const twins = twinsIn(entries);
   const isTwin = new Set(twins.map(({ inner }) => inner));
   return {
     entries: entries.filter(({ inner }) => !isTwin.has(bare(inner))),
     left: [...left, ...twins],
-    mounts,
     unsent,
   };
+}
+
+/** Describes the listed children of one folder, sorted by name, except those that have vanished. */
+export function readChildren(
+  children: readonly Pick<Deno.DirEntry, "name" | "isDirectory">[],
+  { folder, above, rules }: { folder: string; above: string; rules: IgnoreRules },
+): (LocalEntry | LeftOut)[] {
+  const sorted = children.toSorted((a, b) => a.name < b.name ? -1 : 1);
+  return sorted.flatMap(({ name, isDirectory }, at): (LocalEntry | LeftOut)[] => {
+    const [path, inner] = [join(folder, name), above + name.normalize("NFC")];
+    try {
+      if (isOwnName(name)) return [{ path, inner, kind: "own" }];
+      if (rules.ignores(isDirectory ? `${inner}/` : inner)) {
+        return [{ path, inner, kind: "ignored", isDirectory }];
+      }
+      const info = infoAt(path);
+      if (name === sorted[at - 1]?.name || !info && inner.includes(unknownCharacter)) {
+        throw notUtf8();
+      }
+      if (info === undefined) return [];
+      if (isSpecial(info)) return [{ path, inner, kind: "special" }];
+      return [entryOf(path, { inner: info.isDirectory ? `${inner}/` : inner, info })];
+    } catch (error) {
+      return isAbsence(error) ? [] : [{ path, inner, kind: "unread", error, isDirectory }];
+    }
+  });
 }
 
 /** Adds the ignore file of a local folder. @returns whether it has one @throws {CliFailure} */
@@ -125,7 +135,7 @@ function notUtf8(): Error {
 }
 
 /** Names that exist in two Unicode forms. Two such folders count as one. */
-function twinsIn(entries: readonly LocalEntry[]): LeftOut[] {
+export function twinsIn(entries: readonly LocalEntry[]): LeftOut[] {
   return [...Map.groupBy(entries, ({ inner }) => bare(inner))].flatMap(([inner, all]) => {
     if (all.length === 1 || all.every((entry) => kindOf(entry) === "folder")) return [];
     const paths = all.map(({ path }) => path);

@@ -1,26 +1,153 @@
-// Where the state of a synced folder is kept: in the folder, so that it moves with it. A folder
-// that cannot be written, such as a locked card, has its state in the user's own data folder.
+// Where the state of a synced folder is stored: in the folder, so that it moves with it. For a
+// read-only folder, such as a locked card, it is stored in the user's data folder. While the disk
+// is full, it is kept in memory. It is open only during a pass, so that the disk can be unmounted.
 
 import { dirname, join } from "node:path";
 import * as v from "valibot";
 import { sha256Text, toHex } from "../../../../shared/base/hash.ts";
+import { readStart } from "../../../platform/disk/text_file.ts";
 import { homeFolder } from "../../launch/program.ts";
-import { infoAt, isAbsence } from "../local/local_entry.ts";
+import { infoAt, reasonOf } from "../local/local_entry.ts";
 import { replaceText } from "../local/local_files.ts";
-import { identityOf, stateName } from "./sync_state.ts";
+import { importLegacyState } from "./legacy_state.ts";
+import { StateDatabase, StateFailure } from "./state_database.ts";
+import { commitState, identityOf, loadState, stateName } from "./sync_state.ts";
 
-/** A state outside. It is outdated once the folder's own file no longer has the hash `inner`. */
+/**
+ * Describes a state outside its folder, which is outdated once the folder's own file no longer has
+ * the fingerprint `inner`. Releases up to 0.6.0 stored the state itself in `text`.
+ */
 const outerShape = v.object({
   inner: v.string(),
   inode: v.number(),
   born: v.number(),
-  text: v.string(),
+  text: v.optional(v.string()),
 });
 
-/** The text of a state. `isUnproven`: it may be that of another disk at the same path. */
-export interface SavedState {
-  readonly text: string;
-  readonly isUnproven: boolean;
+/** SQLite's header, which has a counter that every commit increments. */
+const headerBytes = 100;
+
+/** A state database that is open for one pass. */
+export interface OpenState extends Disposable {
+  readonly database: StateDatabase;
+  /** Whether it may belong to another disk that was mounted at the same path. */
+  readonly isUnproven?: boolean;
+  /** Why the previous state was discarded. */
+  readonly damage?: string;
+  /** Why the state is only in memory. */
+  readonly unsaved?: unknown;
+}
+
+/** A database file, the JSON of an earlier release, or neither. */
+interface Source {
+  readonly path?: string;
+  readonly text?: string;
+  readonly isUnproven?: boolean;
+}
+
+/** Opens the state of one folder for each pass of a process. */
+export class StateStore {
+  readonly #root: string;
+  #unsaved: { readonly database: StateDatabase; readonly fingerprint: string } | undefined;
+  #isVerified = false;
+  #isWritable = false;
+
+  constructor(root: string) {
+    this.#root = root;
+  }
+
+  /** Call it with the folder locked. `failure` is what ended the previous attempt at this pass. */
+  open(failure?: StateFailure): OpenState {
+    // Another process may have saved a newer state.
+    if (this.#unsaved && this.#unsaved.fingerprint !== fingerprintOf(this.#root)) this.close();
+    try {
+      if (failure?.isCorruption) throw failure;
+      return this.#open(findSource(this.#root), failure);
+    } catch (error) {
+      if (!isDamage(error)) throw error;
+      this.close();
+      return { ...this.#open({}), damage: `its ${stateName} is damaged (${reasonOf(error)})` };
+    }
+  }
+
+  /** Discards a state that could not be saved. */
+  close(): void {
+    this.#unsaved?.database[Symbol.dispose]();
+    this.#unsaved = undefined;
+  }
+
+  #open(source: Source, failure?: StateFailure): OpenState {
+    const { isUnproven = false } = source;
+    try {
+      if (failure !== undefined) throw failure;
+      return { ...this.#openFile(source), isUnproven };
+    } catch (unsaved) {
+      if (isDamage(unsaved)) throw unsaved;
+      this.#isWritable = false;
+      if (failure !== undefined) this.close();
+      const database = this.#unsaved?.database ?? new StateDatabase(":memory:");
+      if (this.#unsaved === undefined) this.#fill(database, source);
+      this.#unsaved = { database, fingerprint: fingerprintOf(this.#root) };
+      return { database, isUnproven, unsaved, [Symbol.dispose]: () => undefined };
+    }
+  }
+
+  #openFile(source: Source): OpenState {
+    const root = this.#root;
+    const [inner, outer, note] = [
+      join(root, stateName),
+      outerPath(root, "db"),
+      outerPath(root, "state"),
+    ];
+    this.#isWritable ||= isWritable(root);
+    const path = this.#isWritable ? inner : outer;
+    if (path === outer) Deno.mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+    if (this.#unsaved !== undefined || source.path !== path) this.#install(path, source);
+    if (path === inner && readOuter(root) !== undefined) removeFiles(note, outer);
+    using undo = new DisposableStack();
+    // A first pass that saved nothing must not leave the folder marked as synced.
+    undo.defer(() => void (infoAt(path)?.size === 0 && removeFiles(path)));
+    const database = undo.use(new StateDatabase(path));
+    if (!this.#isVerified) database.verify();
+    this.#isVerified = true;
+    const state = loadState(database);
+    if (path === outer && (source.path !== outer || source.isUnproven)) {
+      // The new note vouches for this disk, so the doubt must be saved first.
+      if (source.isUnproven) commitState({ ...state, isUnproven: true });
+      replaceText(note, JSON.stringify({ root, ...identityOf(root), inner: fingerprintOf(root) }));
+    }
+    const opened = undo.move();
+    return { database, [Symbol.dispose]: () => opened.dispose() };
+  }
+
+  /** Replaces the file at `path` atomically, so that an interrupted migration can be repeated. */
+  #install(path: string, source: Source): void {
+    const [draft, journal] = [`${path}.new`, `${path}-journal`];
+    if (!this.#unsaved && !source.path && !source.text) return removeFiles(path, journal);
+    removeFiles(draft, `${draft}-journal`);
+    try {
+      {
+        using database = new StateDatabase(draft);
+        this.#fill(database, source);
+        database.commit();
+      }
+      removeFiles(journal);
+      Deno.renameSync(draft, path);
+      this.close();
+    } finally {
+      removeFiles(draft);
+    }
+  }
+
+  #fill(database: StateDatabase, { path, text }: Source): void {
+    if (this.#unsaved !== undefined) database.copyFrom(this.#unsaved.database);
+    else if (text) importLegacyState(database, text);
+    else if (path !== undefined) {
+      using source = new StateDatabase(path);
+      source.verify();
+      database.copyFrom(source);
+    }
+  }
 }
 
 /** Whether a folder has a state in it. */
@@ -34,50 +161,60 @@ export function wasReadOnly(root: string): boolean {
     [...Deno.readDirSync(root)].length > 0;
 }
 
-/** The newest state of a folder; undefined without one. @throws the system's error */
-export function readState(root: string): SavedState | undefined {
-  const [text, outer] = [readInner(root), readOuter(root)];
-  if (outer === undefined || outer.inner !== hashOf(text ?? "")) {
-    return text === undefined ? undefined : { text, isUnproven: false };
-  }
-  const { inode, born } = identityOf(root);
-  // The top folders of all FAT disks have the same number, and no date.
-  const isSame = born !== 0 && born === outer.born && inode === outer.inode;
-  return { text: outer.text, isUnproven: !isSame };
-}
-
-/** Replaces the state of a folder. @throws the system's error */
-export function writeState(root: string, text: string): void {
-  const path = outerPath(root, "state");
-  try {
-    replaceText(join(root, stateName), text);
-  } catch (error) {
-    const isReadOnly = error instanceof Deno.errors.PermissionDenied ||
-      /\(os error (19|30)\)/.test(String(error));
-    if (!isReadOnly) throw error;
-    Deno.mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
-    const inner = hashOf(readInner(root) ?? "");
-    return replaceText(path, JSON.stringify({ root, ...identityOf(root), inner, text }));
-  }
-  if (readOuter(root) !== undefined) Deno.removeSync(path);
-}
-
 /** The path of a file about a synced folder, in the user's own data folder. */
 export function outerPath(root: string, extension: string): string {
   return join(homeFolder(), "data", ".synced", `${hashOf(root)}.${extension}`);
 }
 
-function hashOf(text: string): string {
-  return toHex(sha256Text(text)).slice(0, 32);
+function findSource(root: string): Source {
+  const outer = readOuter(root);
+  if (outer === undefined || outer.inner !== fingerprintOf(root)) return innerSource(root);
+  const { inode, born } = identityOf(root);
+  // The top folders of all FAT disks have the same inode number, and no creation time.
+  const isUnproven = born === 0 || born !== outer.born || inode !== outer.inode;
+  return { isUnproven, ...outer.text ? { text: outer.text } : { path: outerPath(root, "db") } };
 }
 
-function readInner(root: string): string | undefined {
+function innerSource(root: string): Source {
+  const path = join(root, stateName);
+  if (!infoAt(path)?.size) return {};
+  // Anything but JSON goes to SQLite, whose journal can repair a header that a crash has torn.
+  const isJson = readStart(path, 1)[0] === "{".charCodeAt(0);
+  return isJson ? { text: Deno.readTextFileSync(path) } : { path };
+}
+
+function fingerprintOf(root: string): string {
+  const { path, text = "" } = innerSource(root);
+  return hashOf(path === undefined ? text : toHex(readStart(path, headerBytes)));
+}
+
+/** SQLite needs to write the state file, and to create a journal beside it. */
+function isWritable(root: string): boolean {
+  const path = join(root, stateName);
   try {
-    return Deno.readTextFileSync(join(root, stateName));
+    if (hasState(root)) Deno.openSync(path, { write: true }).close();
+    Deno.openSync(`${path}.new`, { write: true, create: true }).close();
+    removeFiles(`${path}.new`);
+    return true;
   } catch (error) {
-    if (isAbsence(error)) return undefined;
+    if (error instanceof Deno.errors.PermissionDenied) return false;
+    if (/\(os error (19|30)\)/.test(String(error))) return false;
     throw error;
   }
+}
+
+function isDamage(error: unknown): boolean {
+  return error instanceof StateFailure
+    ? error.isCorruption
+    : error instanceof SyntaxError || v.isValiError(error);
+}
+
+function removeFiles(...paths: readonly string[]): void {
+  for (const path of paths) if (infoAt(path) !== undefined) Deno.removeSync(path);
+}
+
+function hashOf(text: string): string {
+  return toHex(sha256Text(text)).slice(0, 32);
 }
 
 function readOuter(root: string): v.InferOutput<typeof outerShape> | undefined {

@@ -14,18 +14,14 @@ import {
   withLosses,
   withoutDeletions,
 } from "../../../../shared/sync/mass_deletion.ts";
-import type { Step } from "../../../../shared/sync/sides.ts";
+import type { Sides, Step } from "../../../../shared/sync/sides.ts";
 import { CliFailure, exitCodes } from "../base/cli_failure.ts";
-import type { Command } from "../base/command.ts";
 import { confirms, someOf } from "../base/question.ts";
 import type { RestoreGuard } from "./sync_restores.ts";
-import type { Questions } from "./sync_host.ts";
+import type { Pass } from "./sync_pass.ts";
 import type { SyncState } from "./sync_state.ts";
 
-interface Guarded {
-  readonly command: Command;
-  readonly session: { readonly folder: string; readonly questions: Questions };
-  readonly state: SyncState;
+interface Guarded extends Pass {
   readonly restores: RestoreGuard;
 }
 
@@ -47,17 +43,19 @@ const choices = [
  * @returns undefined if the answer has changed the state, which requires a new plan
  */
 export async function withConsent(
-  { command, session, state, restores }: Guarded,
-  steps: readonly Step[],
+  pass: Guarded,
+  { steps, survey: { unplanned } }: { readonly steps: readonly Step[]; readonly survey: Sides },
 ): Promise<Consent | undefined> {
+  const { command, folder, questions, state, restores } = pass;
   const { flags } = command.args;
   const doubted = steps.filter((step) => !restores.explains(step));
-  const mass = massDeletion(doubted, { ...state, now: Date.now() });
+  const mass = massDeletion(doubted, { ...state, unplanned, now: Date.now() });
   if (mass === undefined) {
     if (state.wereRefused) [state.wereRefused, state.windows] = [false, []];
     // Each run of a script is judged by itself, since it cannot answer for earlier ones.
     const isCounted = !flags.has("once") && !flags.has("force");
-    return { allowed: steps, losses: isCounted ? lossesIn(doubted, state.common) : [] };
+    const losses = isCounted ? lossesIn(doubted, state.common) : [];
+    return { ...await withoutSuspects(pass, steps), losses };
   }
   const { gone } = mass;
   const waiting = new Set(replacementsOf(steps, { gone, common: state.common }));
@@ -65,9 +63,9 @@ export async function withConsent(
   const renamed = gone.filter(({ deed }) => deed === "move edited");
   const suspects = [...waiting, ...renamed].map(({ name }) => name);
   const warning = deletionWarning({ isFromPool, similar: suspects.length });
-  const what = deletionWords(mass, session.folder);
+  const what = deletionWords(mass, folder);
   const prompt = `${what}${warning}. Delete them on the other side, too?`;
-  const answer = flags.has("force") ? "delete" : await session.questions.ask(
+  const answer = flags.has("force") ? "delete" : await questions.ask(
     {
       kind: "deletion",
       text: what + warning,
@@ -76,10 +74,11 @@ export async function withConsent(
       suspicious: suspects.length,
       suspiciousNames: suspects.slice(0, suspiciousNamesMax),
     },
-    async () => await confirms(command, prompt, session.questions.declined) ? "delete" : undefined,
+    async () => await confirms(command, prompt, questions.declined) ? "delete" : undefined,
   );
   state.wereRefused = answer === undefined;
   if (answer !== undefined) state.windows = [];
+  state.suspects = answer === "delete" ? [] : [...new Set([...state.suspects, ...suspects])];
   if (answer === "delete") return { allowed: steps, losses: [] };
   if (answer === "restore") {
     return void gone.forEach((step) => state.common.delete(oldNameOf(step)));
@@ -93,13 +92,47 @@ export async function withConsent(
   };
 }
 
+/** Restoring the deleted files, or a reset, must not upload the files that had replaced them. */
+async function withoutSuspects(
+  { command, questions, state }: Pass,
+  steps: readonly Step[],
+): Promise<Omit<Consent, "losses">> {
+  const { local, remote } = state.database;
+  const names = state.suspects = state.suspects.filter((name) =>
+    local.has(name) && !remote.has(name)
+  );
+  if (names.length === 0) return { allowed: steps };
+  const text = `Ransomware may have written ${formatCount(names.length, "file")}, which sync has ` +
+    `not uploaded: ${someOf(names)}. If so, remove the malware, and delete those files`;
+  const prompt = () => confirms(command, `${text}. Upload them anyway?`, questions.declined);
+  const answer = command.args.flags.has("force") || await questions.ask({
+    kind: "deletion",
+    text,
+    names,
+    choices: [{ value: "upload", label: "Upload them anyway" }],
+    suspicious: names.length,
+    suspiciousNames: names.slice(0, suspiciousNamesMax),
+  }, async () => await prompt() ? "upload" : undefined);
+  if (answer) {
+    state.suspects = [];
+    return { allowed: steps };
+  }
+  const held = new Set(names);
+  const refusal = new CliFailure(exitCodes.failed, `${text}. Otherwise, --force uploads them`);
+  return { allowed: steps.filter(({ name }) => !held.has(name)), refusal };
+}
+
 /** Runs the steps of a round, and records which of these losses they have caused. */
 export async function countingLosses(
-  { state, losses }: { readonly state: SyncState; readonly losses: readonly Loss[] },
+  { state, survey: { unplanned }, losses }: {
+    readonly state: SyncState;
+    readonly survey: Sides;
+    readonly losses: readonly Loss[];
+  },
   work: () => Promise<void>,
 ): Promise<void> {
   if (losses.length === 0) return await work();
-  state.windows = openWindows(state, Date.now());
+  state.windows = openWindows({ ...state, unplanned }, Date.now());
   try {
     await work();
   } finally {

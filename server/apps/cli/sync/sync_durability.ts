@@ -12,45 +12,52 @@ import { flushContents, flushesAtOnce, flushNames } from "../../../platform/disk
 import type { Command } from "../base/command.ts";
 import { someOf } from "../base/question.ts";
 import { pathFinder } from "../local/local_disk.ts";
+import type { Pass } from "./sync_pass.ts";
 import type { SyncState } from "./sync_state.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 
 type Entry = readonly [name: string, file: CommonFile];
 
 /**
- * Returns a function that flushes the local files whose entries in the state have changed since
- * its previous call. If the disk fails, it marks those entries and throws `disk_failed`.
+ * Flushes the local files whose entries differ from `durable`, and then writes those entries to the
+ * database and to `durable`. If the disk fails, it marks them and throws `disk_failed`.
  */
-export function createStateFlusher(root: string, { common }: SyncState): () => Promise<void> {
-  let durable = new Map(common);
-  return async () => {
-    const changed = [...common].filter(([name, file]) => !isSameOnDisk(file, durable.get(name)));
-    const removed = [...durable].filter(([name]) => !common.has(name));
-    if (changed.length + removed.length === 0) return;
-    // The files of a renamed folder have new names, but their content is already durable.
-    const byInode = new Map(removed.map(([, file]) => [file.inode, file]));
-    const written = changed.filter(([, file]) => !isSameOnDisk(file, byInode.get(file.inode)));
-    const pathOf = pathFinder(root);
-    const errors: unknown[] = [];
-    const markUnflushed = (entries: readonly Entry[]) => (error: unknown) => {
-      errors.push(error);
-      for (const [name, file] of entries) {
-        common.set(name, { ...file, ctime: undefined, isUnflushed: true });
-      }
-    };
-    await forEachConcurrent(
-      written,
-      flushesAtOnce,
-      (entry) => flushContents(pathsOf([entry], pathOf)).catch(markUnflushed([entry])),
-    );
-    await flushNames(pathsOf([...changed, ...removed], pathOf)).catch((error) => {
-      markUnflushed(changed)(error);
-      // A deleted file may reappear after a power failure, and must not then look new.
-      for (const [name, file] of removed) common.set(name, file);
-    });
-    durable = new Map(common);
-    if (errors.length > 0) throw errors[0];
+export async function storeSyncedVersions(
+  { root, state: { common, database } }: Pass,
+  durable: Map<string, CommonFile>,
+): Promise<void> {
+  const changed = [...common].filter(([name, file]) => !isSameOnDisk(file, durable.get(name)));
+  const removed = [...durable].filter(([name]) => !common.has(name));
+  // A moved file has a new name, but its content is already durable.
+  const byInode = new Map(removed.map(([, file]) => [file.inode, file]));
+  const written = changed.filter(([, file]) => !isSameOnDisk(file, byInode.get(file.inode)));
+  const pathOf = pathFinder(root);
+  const errors: unknown[] = [];
+  const markUnflushed = (entries: readonly Entry[]) => (error: unknown) => {
+    errors.push(error);
+    for (const [name, file] of entries) {
+      common.set(name, { ...file, ctime: undefined, isUnflushed: true });
+    }
   };
+  await forEachConcurrent(
+    written,
+    flushesAtOnce,
+    (entry) => flushContents(pathsOf([entry], pathOf)).catch(markUnflushed([entry])),
+  );
+  await flushNames(pathsOf([...changed, ...removed], pathOf)).catch((error) => {
+    markUnflushed(changed)(error);
+    // A deleted file may reappear after a power failure, and must not then look new.
+    for (const [name, file] of removed) common.set(name, file);
+  });
+  for (const [name] of removed) {
+    database.synced.delete(name);
+    durable.delete(name);
+  }
+  for (const [name, file] of common) {
+    if (durable.get(name) !== file) database.synced.set(name, file);
+    durable.set(name, file);
+  }
+  if (errors.length > 0) throw errors[0];
 }
 
 /**

@@ -1,180 +1,127 @@
-// Repeats the rename of a folder on the other side, before any of its files is compared. The state
-// names each file as the pool does. So a rename in the pool is applied first, to the state and to
-// the disk. That also completes an own rename after which `sync` was interrupted.
+// Repeats local folder renames in the pool, so that shares, links and settings move with them. The
+// state does not change here: it follows when the pool reports the rename (pool_renames.ts), which
+// also completes a rename after which `sync` was interrupted.
 
-import { dirname } from "node:path";
 import { hasCode, isRefusal, messageOf, SkyringError } from "../../../../shared/base/errors.ts";
-import { renamed } from "../../../../shared/folders/attachment.ts";
+import { shellCommand } from "../../../../shared/base/shell.ts";
 import {
   type FolderRename,
   foldersOf,
-  localRenames,
   nextRenames,
-  renameKeys,
+  renamesByContent,
+  temporaryName,
 } from "../../../../shared/sync/folder_renames.ts";
-import {
-  bare,
-  foldersAbove,
-  type Hold,
-  isFolder,
-  isSameIdentity,
-  topOf,
-} from "../../../../shared/sync/sides.ts";
+import { bare, foldersAbove, type Hold, isFolder, topOf } from "../../../../shared/sync/sides.ts";
 import { type Command, isFailureOfPool } from "../base/command.ts";
 import { confirms, someOf } from "../base/question.ts";
-import { ignoreRulesOf } from "../local/ignore_rules.ts";
-import { pathFinder } from "../local/local_disk.ts";
-import { infoAt } from "../local/local_entry.ts";
-import { listIgnored } from "../local/pattern_changes.ts";
 import { ifKnown } from "../verbs/folder_reports.ts";
-import { moveSince } from "./sync_renames.ts";
-import type { Questions } from "./sync_host.ts";
-import type { SyncState } from "./sync_state.ts";
-import type { SyncTally } from "./sync_summary.ts";
-import type { Listing, SyncedFolder } from "./sync_survey.ts";
-import { shellCommand } from "../../../../shared/base/shell.ts";
+import { namesOfFolder } from "./local_folders.ts";
+import { conditions, type StateDatabase, within } from "./state_database.ts";
+import { readOnlyReason } from "./sync_host.ts";
+import type { Pass } from "./sync_pass.ts";
+import { loadSides, type Survey } from "./sync_survey.ts";
 
-/** What the rounds of one run share. */
-export interface RenameOptions extends SyncedFolder {
-  readonly state: SyncState;
-  readonly save: () => Promise<void>;
-  readonly tally: SyncTally;
-  readonly questions: Questions;
-  /** Why the pool did not rename a folder, by its old name. "" lets its files move one by one. */
-  readonly refused: Map<string, string>;
-  readonly remarks: Set<string>;
-  /** Whether local changes are held back after a restore. */
-  readonly isHeld: boolean;
-}
-
-interface Work extends RenameOptions {
-  readonly command: Command;
-  readonly listing: Listing;
-}
-
-/** A round asks the pool about this many folders. The files of others move one by one. */
+/** A round asks the pool about the shares of at most this many deleted folders. */
 const askedMax = 64;
 
 /**
- * Renames some folders. @returns undefined if it did, so that both sides must be listed again;
- * otherwise the listing, in which the folders that could not be renamed are held
+ * Renames some folders in the pool. @returns undefined if it did, which outdates the trees;
+ * otherwise the names to hold, because their rename was refused or is still running
  */
-export async function renameFolders(
-  command: Command,
-  listing: Listing,
-  options: RenameOptions,
-): Promise<Listing | undefined> {
+export async function sendLocalRenames(
+  pass: Pass,
+  { isPaused }: { readonly isPaused: boolean },
+): Promise<Map<string, Hold> | undefined> {
+  const { state, refused } = pass;
+  const running = state.renames.flatMap(({ from, to }) => [from ?? [], to ?? []].flat());
+  const held = new Map<string, Hold>(running.map((name) => [bare(name), {}]));
+  for (const { to, isBlocked } of state.renames) {
+    const why = "another folder was given this name in the pool, and the local folder cannot be " +
+      "moved out of the way; close the files in it, or rename it";
+    if (isBlocked && to !== null) held.set(bare(to), { why, isFault: true });
+  }
   // An encrypted name depends on its folder, so the pool cannot rename such folders.
-  if (command.args.flags.has("hide-names")) return listing;
-  const work = { ...options, command, listing };
-  const { state, refused } = options;
-  if (await followPool(work)) return undefined;
-  if (options.isHeld) return listing;
-  const held = new Map<string, Hold>(listing.held);
-  const isFree = (name: string) => topOf(name, held) === undefined;
-  let open = localRenames({ ...listing, folders: state.folders });
+  let open = isPaused || state.hidesNames ? [] : findLocalRenames(state.database);
+  if (open.length === 0) return held;
+  const sides = loadSides(pass, open.flatMap(({ from, to }) => [from, to]));
+  const isFree = (name: string) => (topOf(name, held) ?? topOf(name, sides.held)) === undefined;
   // A rename that waits blocks those that involve its names, and these may block others.
   for (let count = -1; count !== open.length;) {
     count = open.length;
     open = open.filter(({ from, to }) => {
       const why = refused.get(from);
-      if (!why && isFree(from) && isFree(to)) return why === undefined;
-      if (isFree(to)) held.set(bare(to), { why, isFault: why !== undefined });
+      const isBusy = running.some((name) => name.startsWith(from) || name.startsWith(to));
+      if (!why && !isBusy && isFree(from) && isFree(to)) return why === undefined;
+      if (isFree(to)) held.set(bare(to), { why: why || undefined, isFault: Boolean(why) });
       if (isFree(from)) held.set(bare(from), {});
       return false;
     });
   }
-  for (const rename of nextRenames(open)) await renameInPool(work, rename);
-  if (open.length > 0) return undefined;
-  await reportLeftAttachments(work, isFree);
-  for (const name of state.folders.keys()) if (isFree(name)) state.folders.delete(name);
-  for (const [name, { inode, born }] of listing.here) {
-    if (isFolder(name) && isFree(name)) state.folders.set(name, { inode, born });
+  for (const rename of nextRenames(open)) {
+    if (!await pass.remote.hasNewRenames()) await renameInPool(pass, rename);
   }
-  return { ...listing, held };
+  return open.length > 0 ? undefined : held;
 }
 
-/** Removes the local folders above a name that are empty and that the pool does not have. */
-export function removeEmptyParents(
-  name: string,
-  { here, mounts, inPool }: Pick<Listing, "here" | "mounts"> & { inPool: ReadonlySet<string> },
-): void {
-  for (const folder of foldersAbove(name).reverse()) {
-    const path = here.get(folder)?.path;
-    if (path === undefined || inPool.has(folder) || mounts.has(folder) || !infoAt(path)) return;
-    if (!Deno.readDirSync(path).next().done) return;
-    Deno.removeSync(path);
+/** Records which local folder has each name, once no rename of it is pending. */
+export async function recordFolders(pass: Pass, survey: Survey): Promise<void> {
+  const { folders, remote } = pass.state.database;
+  const isFree = (name: string) => topOf(name, survey.held) === undefined;
+  if (!pass.state.hidesNames) await reportLeftAttachments(pass, { survey, isFree });
+  for (const name of survey.scope) {
+    if (!isFolder(name) || !isFree(name)) continue;
+    const entry = survey.here.get(name);
+    if (entry === undefined) folders.delete(name);
+    else folders.set(name, { ...entry, isInPool: remote.hasWithin(name) });
   }
 }
 
-/** Applies renames that were made in the pool. @returns whether there were any */
-async function followPool(work: Work): Promise<boolean> {
-  const { command, folder, listing: { there, held }, state: { common } } = work;
-  const [known, inPool] = [foldersOf(common.keys()), foldersOf(there.keys())];
-  const added = inPool.difference(known);
-  if (added.size === 0) return false;
-  const unchanged = [...common].filter(([name, { cid }]) => there.get(name)?.cid === cid);
-  const vacated = known.difference(foldersOf(unchanged.map(([name]) => name)));
-  const done = new Set<string>();
-  for (const from of [...vacated].sort((a, b) => a.length - b.length).slice(0, askedMax)) {
-    if (topOf(from, held) !== undefined || topOf(from, done) !== undefined) continue;
-    const files = [...common].filter(([name]) => name.startsWith(from));
-    const move = await moveSince(command, { folder: `${folder}/${bare(from)}`, files });
-    const to = move?.to?.startsWith(`${folder}/`) ? move.to.slice(folder.length + 1) : "";
-    if (!added.has(to) || topOf(to, held) !== undefined || topOf(to, done) !== undefined) continue;
-    if (!renameOnDisk(work, { from, to, inPool })) continue;
-    await noteRename(work, { from, to });
-    done.add(bare(from)).add(bare(to));
+/** Finds the folders that the pool still has under an old name, outermost target first. */
+function findLocalRenames(database: StateDatabase): FolderRename[] {
+  const { local, remote, synced, folders } = database;
+  const candidates = foldersOf(database.names(
+    `SELECT name FROM dirty WHERE ${conditions.isFolder} OR
+    name IN (SELECT name FROM synced) AND name NOT IN (SELECT name FROM local)`,
+  ));
+  const births = new Set(candidates.values().map((name) => local.get(name)?.born));
+  const renames: FolderRename[] = [];
+  const missing: string[] = [];
+  for (const from of candidates) {
+    const known = folders.get(from);
+    const names = namesOfFolder(database, known);
+    if (names.includes(from) || !remote.hasWithin(from)) continue;
+    if (!known?.isInPool && !synced.hasWithin(from)) continue;
+    if (names[0] !== undefined) renames.push({ from, to: names[0] });
+    else if (!local.has(from) && (!known?.born || births.has(known.born))) missing.push(from);
   }
-  return done.size > 0;
+  const guessed = missing.length === 0 ? [] : renamesByContent(new Set(missing), {
+    here: new Map(local.where("name IN dirty AND name NOT IN (SELECT name FROM synced)")),
+    common: new Map(missing.flatMap((name) => synced.where(...within(name)))),
+    folders: new Map(missing.flatMap((name) => folders.where("name = ?", name))),
+  });
+  return [...renames, ...guessed.filter(({ to }) => !synced.hasWithin(to))]
+    .sort((one, other) => foldersAbove(one.to).length - foldersAbove(other.to).length);
 }
 
-/** @returns false if the files of the folder have to move one by one */
-function renameOnDisk(
-  { command, listing, root, state }: Work,
-  { inPool, ...rename }: FolderRename & { readonly inPool: ReadonlySet<string> },
-): boolean {
-  const { from, to } = rename;
-  const { here, left, mounts } = listing;
-  const known = state.folders.get(from);
-  const wasRenamed = ([name, entry]: [string, { inode: number }]) =>
-    name !== from && isSameIdentity(entry, known);
-  if ([...here].some(wasRenamed)) return true;
-  const local = here.get(from);
-  if (local === undefined) return here.has(to);
-  if (mounts.has(from) || foldersAbove(to).some((above) => here.has(bare(above)))) return false;
-  const unlisted = left.filter(({ inner, kind }) => inner.startsWith(from) && kind !== "own");
-  const excluded = ignoreRulesOf(command, { hasLitter: false });
-  const losesExclusion = unlisted.map(({ inner, isDirectory }) => inner + (isDirectory ? "/" : ""))
-    .some((name) => excluded.ignores(name) && !excluded.ignores(renamed(name, rename)));
-  const away = [...state.mounts.keys()].filter((name) => listing.held.has(bare(name)));
-  try {
-    const path = pathFinder(root)(bare(to));
-    if (losesExclusion || infoAt(path) !== undefined) return false;
-    // Patterns that name the old folder no longer match its ignored files.
-    if (unlisted.length + away.length > 0) listIgnored(command, { root, folders: [from], away });
-    Deno.mkdirSync(dirname(path), { recursive: true });
-    Deno.renameSync(local.path, path);
-    removeEmptyParents(from, { here, mounts, inPool });
-  } catch {
-    // The steps for single files report what is wrong.
-    if (infoAt(local.path) !== undefined) return false;
-  }
-  if (!command.terminal.quiet) command.terminal.say(`renamed ${from} to ${to} locally`);
-  return true;
-}
-
-async function renameInPool(work: Work, rename: FolderRename): Promise<void> {
-  const { command, folder, listing: { there }, refused } = work;
+async function renameInPool(pass: Pass, rename: FolderRename): Promise<void> {
+  const { command, folder, refused, state, state: { database } } = pass;
   const [from, to] = [`${folder}/${rename.from}`, `${folder}/${rename.to}`];
+  if ([from, to].some((name) => pass.host.isReadOnly?.(name))) {
+    return void refused.set(rename.from, readOnlyReason);
+  }
+  state.requested.push(rename);
+  pass.commit();
   const move = async (confirm: boolean) => {
-    if ([...foldersAbove(rename.to), rename.to].some((name) => there.has(bare(name)))) {
+    if ([...foldersAbove(rename.to), rename.to].some((name) => database.remote.has(bare(name)))) {
       throw new SkyringError("exists", "the pool has a file in its place");
     }
     const { stayed: [stayed], carried = [], ended = [] } = await command.client.files
       .move(from, to, { confirm });
     if (stayed !== undefined) throw new SkyringError("conflict", stayed.detail);
-    await noteRename(work, rename);
+    if (state.cursor === undefined) {
+      state.renames.push({ ...rename, isCommitted: true, isOwn: true, activeAt: 0 });
+    }
+    pass.tally.addChange();
     for (const line of ended) command.terminal.warn(`revoked: ${line}`);
     if (command.terminal.quiet) return;
     command.terminal.say(`renamed ${rename.from} to ${rename.to} in the pool`);
@@ -186,16 +133,21 @@ async function renameInPool(work: Work, rename: FolderRename): Promise<void> {
       if (!obstacles) throw error;
       const text = `${obstacles}. Rename ${from} to ${to} anyway?`;
       const choices = [{ value: "rename", label: "Rename it anyway" }];
-      const answer = await work.questions.ask(
+      const answer = await pass.questions.ask(
         { kind: "rename", text, names: [text], choices },
-        async () => await confirms(command, text, work.questions.declined) ? "rename" : undefined,
+        async () => await confirms(command, text, pass.questions.declined) ? "rename" : undefined,
       );
       if (answer === undefined) throw error;
       await move(true);
     });
   } catch (error) {
     if (!isRefusal(error) || isFailureOfPool(error)) throw error;
-    const isReplaced = foldersOf(work.state.common.keys()).has(rename.to);
+    state.requested.pop();
+    // Nodes up to 0.6.0 cannot move a folder directly onto one that contains it.
+    if (hasCode(error, "bad_request") && from.startsWith(to)) {
+      return await renameInPool(pass, { ...rename, to: temporaryName(rename.to) });
+    }
+    const isReplaced = database.synced.hasWithin(rename.to);
     refused.set(rename.from, await reasonToWait(command, { from, to, error, isReplaced }));
   }
 }
@@ -243,8 +195,13 @@ async function attachedTo({ client }: Command, folder: string): Promise<string> 
 }
 
 /** Permissions outlive a folder that is deleted, or whose files are moved out one by one. */
-async function reportLeftAttachments(work: Work, isFree: (name: string) => boolean): Promise<void> {
-  const { command, folder, listing: { here, there, common }, remarks } = work;
+async function reportLeftAttachments(
+  { command, folder, remarks }: Pass,
+  { survey: { here, there, common }, isFree }: {
+    survey: Survey;
+    isFree: (name: string) => boolean;
+  },
+): Promise<void> {
   const gone = [...foldersOf([...common.keys()].filter((name) => there.has(name)))]
     .filter((name) => !here.has(name) && foldersAbove(name).every((above) => here.has(above)));
   for (const name of gone.filter(isFree).slice(0, askedMax)) {
@@ -255,14 +212,4 @@ async function reportLeftAttachments(work: Work, isFree: (name: string) => boole
         "`skyring rm -r --detach` removes them",
     );
   }
-}
-
-async function noteRename({ state, save, tally }: Work, rename: FolderRename): Promise<void> {
-  tally.addChange();
-  const mounts = new Map(state.mounts);
-  renameKeys(state.common, rename);
-  renameKeys(state.folders, rename);
-  renameKeys(mounts, rename);
-  state.mounts = mounts;
-  await save();
 }

@@ -4,6 +4,10 @@
 import { sha256Text, toHex } from "../../../../shared/base/hash.ts";
 import type { FailedFile } from "../base/command.ts";
 
+/** The fault of a local change that the user may not upload. */
+export const readOnlyReason =
+  "this folder is read-only for you, so your change stays on this computer";
+
 /** A decision that blocks some changes until the user makes it. */
 export interface SyncQuestion {
   readonly kind: "deletion" | "restore" | "rename";
@@ -35,6 +39,8 @@ export interface SyncStatus {
   /** The first conflict copies that still exist, relative to the synced folder. */
   readonly conflicts: readonly string[];
   readonly questions: readonly SyncQuestion[];
+  /** What is skipped on purpose. */
+  readonly remarks: readonly string[];
   /** Why the whole pass failed. */
   readonly error?: unknown;
 }
@@ -50,8 +56,14 @@ export interface SyncHost {
   ask?(question: SyncQuestion): string | undefined;
   /** Called frequently during transfers. The engine awaits only the call that ends a pass. */
   onStatus?(status: SyncStatus): Promise<void> | void;
-  /** While this is true, local changes are kept and reported instead of being uploaded. */
-  isReadOnly?(): boolean;
+  /** Resolves when a pass is needed for another reason, such as an answer or a new login. */
+  nudged?(signal: AbortSignal): Promise<void>;
+  /** Local changes to such a pool name are kept and reported instead of being uploaded. */
+  isReadOnly?(name: string): boolean;
+  /** Checked before each pass and each deletion. While it is false, the engine changes nothing. */
+  isPresent?(): boolean;
+  /** Makes the first pass download missing files instead of deleting them in the pool. */
+  readonly restoresMissing?: boolean;
 }
 
 /** Passes questions to the host, and collects those that remain unanswered. */

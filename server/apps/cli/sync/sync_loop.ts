@@ -5,11 +5,13 @@ import { waitFor } from "../../../../shared/peer/wait.ts";
 import { CliFailure, type ExitCode, exitCodes, failureOf } from "../base/cli_failure.ts";
 import { type Command, failureLine, isFailureOfPool, requireNoneFailed } from "../base/command.ts";
 import { type LocalEntry, reasonOf } from "../local/local_entry.ts";
-import { Questions, type SyncHost, type SyncStatus } from "./sync_host.ts";
-import { requireItsDisk } from "./sync_root.ts";
-import { type RunResult, runSync, type SyncSession } from "./sync_run.ts";
-import { SyncTally } from "./sync_summary.ts";
-import { watchSides } from "./sync_watch.ts";
+import { OutwardLink } from "../local/local_files.ts";
+import type { SyncHost, SyncStatus } from "./sync_host.ts";
+import { createSession, type SyncedFolder, type SyncSession } from "./sync_pass.ts";
+import { requireItsDisk, requirePresent } from "./sync_root.ts";
+import type { RunResult } from "./sync_rounds.ts";
+import { runSync, scanForChanges } from "./sync_run.ts";
+import { pollMs, SyncWatch } from "./sync_watch.ts";
 import { ReaderGone } from "../base/terminal.ts";
 
 /** Programs often write several files at once. */
@@ -20,6 +22,11 @@ const restMs = 2_000;
 const restlessMsMax = 600_000;
 /** The wait after a run that failed as a whole. */
 const retryMs = 5_000;
+/** Full scans find what no watcher reports. They take about this share of the time. */
+const scanShare = 1 / 1_000;
+const [scanEveryMsMin, scanEveryMsMax] = [60_000, 3_600_000];
+/** An idle folder still has a pass this often, so that its saved cursor does not expire. */
+const passEveryMsMax = 6 * 3_600_000;
 
 /**
  * Syncs a folder until the command's signal aborts, or for one pass with --once.
@@ -27,26 +34,20 @@ const retryMs = 5_000;
  */
 export async function syncFolder(
   command: Command,
-  { root, folder, host = {} }: {
-    readonly root: string;
-    readonly folder: string;
-    readonly host?: SyncHost;
-  },
+  synced: SyncedFolder & { readonly host?: SyncHost },
 ): Promise<ExitCode | void> {
   const { args: { flags }, terminal } = command;
-  const memory = {
-    host,
-    status: { phase: "scanning", folder, failed: [], conflicts: [], questions: [] } as const,
-    failures: new Map(),
-    habits: new Map(),
-    questions: new Questions(host),
-    tally: new SyncTally({ showsSizes: terminal.outputIsTerminal }),
-    resets: flags.has("reset"),
-  };
-  const session = { root, folder, givenFolder: folder, ...memory, isRestless: () => false };
+  const session = createSession(command, synced);
+  using _store = { [Symbol.dispose]: () => session.store.close() };
   if (!flags.has("once")) return await keepInStep(command, session);
   makeRoot(session);
-  const result = await runPass(command, session);
+  let result = await runPass(command, session);
+  if (result.awaitsRename) terminal.remark("waiting for the pool to finish renaming a folder");
+  while (result.awaitsRename) {
+    await waitFor(gatherMs, command.signal);
+    command.signal.throwIfAborted();
+    result = await runPass(command, session);
+  }
   terminal.give(session.tally.take(session.folder, result));
   const { failed, remarks, refusal, count } = result;
   for (const line of remarks) terminal.remark(line);
@@ -64,8 +65,8 @@ async function runPass(command: Command, session: SyncSession): Promise<RunResul
   session.questions.clear("rename");
   try {
     const result = await runSync(command, session);
-    const { failed, conflicts } = result;
-    await report({ phase: "idle", failed, conflicts, questions: session.questions.open });
+    const { failed, conflicts, remarks } = result;
+    await report({ phase: "idle", failed, conflicts, remarks, questions: session.questions.open });
     return result;
   } catch (error) {
     if (!command.signal.aborted) await report({ phase: "error", error });
@@ -73,7 +74,8 @@ async function runPass(command: Command, session: SyncSession): Promise<RunResul
   }
 }
 
-function makeRoot({ root, resets }: SyncSession): void {
+function makeRoot({ root, resets, host }: SyncSession): void {
+  requirePresent({ root, host });
   if (!resets) requireItsDisk(root);
   try {
     Deno.mkdirSync(root, { recursive: true });
@@ -86,7 +88,8 @@ function makeRoot({ root, resets }: SyncSession): void {
 async function keepInStep(command: Command, given: SyncSession): Promise<ExitCode> {
   const { signal, terminal } = command;
   const rest = restWatch(command.now);
-  const session = { ...given, isRestless: rest.isRestless };
+  const awaitRemovals = () => watch.awaitRemovals();
+  const session: SyncSession = { ...given, isRestless: rest.isRestless, awaitRemovals };
   let told = new Set<string>();
   const tell = (lines: readonly string[]) => {
     for (const line of lines) if (!told.has(line)) terminal.warn(line);
@@ -95,7 +98,7 @@ async function keepInStep(command: Command, given: SyncSession): Promise<ExitCod
   terminal.say(`syncing ${session.root} with ${session.folder}/; press Ctrl-C to stop`);
   while (!signal.aborted && !hasRoot(session, tell)) await waitFor(retryMs, signal);
   if (signal.aborted) return exitCodes.interrupted;
-  const watch = watchSides(command, session);
+  const watch = new SyncWatch(command, session);
   let last: RunResult | undefined;
   const linesOf = (result: RunResult | undefined) => [
     ...result?.failed.map(failureLine) ?? [],
@@ -104,7 +107,7 @@ async function keepInStep(command: Command, given: SyncSession): Promise<ExitCod
   ];
   try {
     while (!signal.aborted) {
-      let waitMsMax: number | undefined;
+      let waitMsMax = retryMs;
       try {
         last = await runPass(command, session);
         const isNews = linesOf(last).some((line) => !told.has(line));
@@ -112,16 +115,14 @@ async function keepInStep(command: Command, given: SyncSession): Promise<ExitCod
           terminal.give(session.tally.take(session.folder, last));
         }
         tell(linesOf(last));
-        watch.follow(last);
-        if (last.failed.some(({ error }) => isFailureOfPool(error))) waitMsMax = retryMs;
+        watch.follow({ ...last, rules: session.scanner.rules });
+        waitMsMax = pauseAfter(last, { session, now: command.now() });
       } catch (error) {
         if (signal.aborted) break;
         if (error instanceof ReaderGone) throw error;
         tell([...linesOf(last), `${failureOf(error).message}; trying again`]);
-        waitMsMax = retryMs;
       }
-      await watch.changed(rest.endRun() ? restMs : waitMsMax);
-      await waitFor(gatherMs, signal);
+      await awaitChange(command, { session, watch, msMax: rest.endRun() ? restMs : waitMsMax });
     }
   } finally {
     await watch.stop();
@@ -131,9 +132,46 @@ async function keepInStep(command: Command, given: SyncSession): Promise<ExitCod
   return exitCodes.interrupted;
 }
 
+/** How long a folder can stay idle after a pass, if nothing changes. */
+function pauseAfter(
+  { failed, awaitsRename, cursor }: RunResult,
+  { session, now }: { readonly session: SyncSession; readonly now: number },
+): number {
+  if (awaitsRename || failed.some(({ error }) => isFailureOfPool(error))) return retryMs;
+  // Unlike the change feed, the event stream of earlier releases can miss changes.
+  const idleMs = cursor === undefined
+    ? scanEveryMsMin
+    : failed.length > 0
+    ? scanEveryMsMax
+    : passEveryMsMax;
+  return session.failures.values().filter(({ error }) => !(error instanceof OutwardLink))
+    .reduce((ms, { retryAt }) => Math.min(ms, Math.max(retryMs, retryAt - now)), idleMs);
+}
+
+/** Waits until an event or a periodic scan shows a change, for at most `msMax`. */
+async function awaitChange(
+  command: Command,
+  { session, watch, msMax }: { session: SyncSession; watch: SyncWatch; msMax: number },
+): Promise<void> {
+  const [{ now, signal }, { scanner }] = [command, session];
+  const scanAt = () => {
+    const { at, ms } = scanner.lastFullScan;
+    const everyMs = Math.min(scanEveryMsMax, Math.max(scanEveryMsMin, ms / scanShare));
+    return at + (watch.isWatchingDisk ? everyMs : pollMs);
+  };
+  for (const end = now() + msMax; !signal.aborted;) {
+    if (await watch.changed(Math.min(end - now(), Math.max(retryMs, scanAt() - now())))) break;
+    if (signal.aborted || now() + gatherMs >= end || await scanForChanges(command, session)) break;
+  }
+  await waitFor(gatherMs, signal);
+  if (watch.hasLostEvents || now() >= scanAt()) scanner.invalidate();
+  watch.hasLostEvents = false;
+}
+
 /** At the start of a system, `sync` may come before the folder's disk. Then it waits. */
 function hasRoot(session: SyncSession, tell: (lines: readonly string[]) => void): boolean {
   try {
+    requirePresent(session);
     if (!session.resets) requireItsDisk(session.root);
   } catch (error) {
     tell([`${failureOf(error).message}; trying again`]);

@@ -43,7 +43,10 @@ export async function forgetForeignFiles(
   for (const [name] of state.isCopy ? watched : []) if (!here.has(name)) common.delete(name);
   state.isCopy = false;
   // The pool's folder may have been renamed, or --hide-names has got another passphrase.
-  const isAllGone = !state.wereRefused && !watched.some(([name]) => there.has(name));
+  const isAllGone = !state.wereRefused &&
+    state.database.number(
+        "SELECT 1 FROM synced CROSS JOIN remote USING (name) WHERE wasIgnored IS NULL LIMIT 1",
+      ) === 0;
   if (!state.isUnbound && !isAllGone) return;
   const cids = new Set([...there.values()].map(({ cid }) => cid));
   const doubted = [...common].filter(([name, { cid, wasIgnored }]) =>

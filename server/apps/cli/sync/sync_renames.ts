@@ -3,11 +3,12 @@
 // parent folder. After a move to another parent it stops, because other people may read there.
 
 import { parentOf } from "../../../../shared/folders/attachment.ts";
-import { type CommonFile, isFolder } from "../../../../shared/sync/sides.ts";
 import { CliFailure, exitCodes } from "../base/cli_failure.ts";
 import type { Command } from "../base/command.ts";
 import { ifKnown } from "../verbs/folder_reports.ts";
-import { type Binding, parseState, type SyncState } from "./sync_state.ts";
+import { conditions } from "./state_database.ts";
+import type { Pass } from "./sync_pass.ts";
+import { type Binding, mismatchOf, type SyncState } from "./sync_state.ts";
 
 /** The pool's folder has another name now. `next` is that name, if `sync` may follow it. */
 export class RootRenamed extends CliFailure {
@@ -21,19 +22,15 @@ export class RootRenamed extends CliFailure {
 
 /**
  * Requires that files which the pool's folder lacks have not left with the whole folder.
- * @param there the names that the pool has below it @throws {RootRenamed}
+ * @throws {RootRenamed}
  */
 export async function requireNotRenamed(
-  command: Command,
-  { root, folder, state, there }: {
-    readonly root: string;
-    readonly folder: string;
-    readonly state: SyncState;
-    readonly there: Pick<ReadonlySet<string>, "has">;
-  },
+  { command, root, folder, state }: Pass,
+  { isForbidden }: { readonly isForbidden: boolean },
 ): Promise<void> {
-  const gone = [...state.common].filter(([name, file]) => !there.has(name) && !file.wasIgnored);
-  const move = await moveSince(command, { folder, files: gone });
+  const gone = `SELECT synced.* FROM dirty CROSS JOIN synced USING (name) WHERE NOT EXISTS (
+    SELECT 1 FROM remote WHERE remote.name = dirty.name AND coalesce(remote.id = synced.id, 1))`;
+  const move = await moveSince(command, { folder, state, files: isForbidden ? "synced" : gone });
   if (!move?.isMoved) return;
   const why = move.to === null
     ? "was moved to a folder that you cannot read"
@@ -46,30 +43,25 @@ export async function requireNotRenamed(
   throw new RootRenamed(message, next?.slice(0, -1));
 }
 
-/** As parseState(). A state also counts for the name that its folder has got since. */
-export async function stateAfterRename(
+/** Whether a state is for the same folder as `binding`, under a name that it had earlier. */
+export async function wasRenamedTo(
   command: Command,
-  { text, ...place }: { readonly text: string; readonly root: string; readonly binding: Binding },
-): Promise<ReturnType<typeof parseState>> {
-  const read = parseState(text, place);
-  const { otherFolder: folder } = read;
-  if (folder === undefined) return read;
-  const { state } = parseState(text, { ...place, binding: { ...place.binding, folder } });
-  const move = await moveSince(command, { folder, files: [...state.common] });
-  // With `isUnbound`, the next round deletes a local file only if the pool proves that it had it.
-  return move?.to === `${place.binding.folder}/` ? { state: { ...state, isUnbound: true } } : read;
+  { state, binding }: { readonly state: SyncState; readonly binding: Binding },
+): Promise<boolean> {
+  const { folder = binding.folder } = state;
+  if (folder === binding.folder || mismatchOf(state, { ...binding, folder })) return false;
+  const move = await moveSince(command, { folder, state, files: "synced" });
+  return move?.to === `${binding.folder}/`;
 }
 
-/** Asks about the folder in which the newest of these files was stored. */
-export async function moveSince(
+/** Asks about the folder in which the newest of `files`, a table or query, was stored. */
+async function moveSince(
   { client }: Command,
-  { folder, files }: {
-    readonly folder: string;
-    readonly files: readonly (readonly [string, CommonFile])[];
-  },
+  { folder, state, files }: { folder: string; state: SyncState; files: string },
 ): Promise<{ readonly isMoved: boolean; readonly to: string | null } | undefined> {
-  const times = files.flatMap(([name, { modifiedAt = 0 }]) => isFolder(name) ? [] : [modifiedAt]);
-  if (times.length === 0) return undefined;
-  const at = times.reduce((last, time) => Math.max(last, time));
-  return await ifKnown(client.folders.movedSince(folder, at));
+  const at = state.database.number(
+    `SELECT coalesce(max(coalesce(modifiedAt, 0)), -1) FROM (${files})
+    WHERE wasIgnored IS NULL AND NOT ${conditions.isFolder}`,
+  );
+  return at < 0 ? undefined : await ifKnown(client.folders.movedSince(folder, at));
 }

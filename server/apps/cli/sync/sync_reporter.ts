@@ -9,7 +9,8 @@ import {
   syncReportEveryMs,
 } from "../../../../shared/people/sync_report.ts";
 import type { Command } from "../base/command.ts";
-import type { RunResult, SyncSession } from "./sync_run.ts";
+import type { SyncSession } from "./sync_pass.ts";
+import type { RunResult } from "./sync_rounds.ts";
 
 const answerMsMax = 3_000;
 

@@ -5,7 +5,7 @@
 import { dirname, join } from "node:path";
 import { formatCount } from "../../../../shared/base/units.ts";
 import { foldersOf } from "../../../../shared/sync/folder_renames.ts";
-import { bare, isFolder, type Step } from "../../../../shared/sync/sides.ts";
+import { bare, foldersAbove, isFolder, type Step } from "../../../../shared/sync/sides.ts";
 import { utcText } from "../../../../shared/undo/hold.ts";
 import type { RestoreList } from "../../../../web/client/undo.ts";
 import { CliFailure, exitCodes, misuse } from "../base/cli_failure.ts";
@@ -14,10 +14,9 @@ import { confirms, someOf } from "../base/question.ts";
 import { timeText } from "../base/terminal.ts";
 import { infoAt, reasonOf } from "../local/local_entry.ts";
 import { ifKnown } from "../verbs/folder_reports.ts";
-import { removeEmptyParents } from "./sync_folders.ts";
-import type { Questions } from "./sync_host.ts";
-import type { SyncState } from "./sync_state.ts";
-import type { Survey, SyncedFolder } from "./sync_survey.ts";
+import { removeEmptyFolders } from "./local_folders.ts";
+import type { Pass } from "./sync_pass.ts";
+import type { Survey } from "./sync_survey.ts";
 
 /** The folder for replaced local files. Its name keeps it from being synced (local_name.ts). */
 const asideName = ".skyring-aside";
@@ -37,11 +36,6 @@ export const sendingDeeds: ReadonlySet<Step["deed"]> = new Set(
   ] as const,
 );
 
-interface GuardOptions extends SyncedFolder {
-  readonly state: SyncState;
-  readonly questions: Questions;
-}
-
 /** The value of --after-undo. @throws {SkyringError} bad_setting */
 export function choiceAfterUndo(flags: Command["args"]["flags"]): "replace" | "upload" | undefined {
   const choice = flags.get("after-undo");
@@ -52,16 +46,16 @@ export function choiceAfterUndo(flags: Command["args"]["flags"]): "replace" | "u
 /** The restores that one run has to respect. */
 export class RestoreGuard {
   readonly #command: Command;
-  readonly #options: GuardOptions;
+  readonly #pass: Pass;
   readonly #settled: Set<string>;
   /** Undefined if the node is of an earlier release. */
   #list: RestoreList | undefined;
   #replacements = 0;
 
-  constructor(command: Command, options: GuardOptions) {
-    this.#command = command;
-    this.#options = options;
-    this.#settled = new Set(options.state.restores?.settled);
+  constructor(pass: Pass) {
+    this.#command = pass.command;
+    this.#pass = pass;
+    this.#settled = new Set(pass.state.restores?.settled);
   }
 
   /** Whether local changes are held back. */
@@ -71,14 +65,14 @@ export class RestoreGuard {
 
   /** Call it after the pool was listed, so that it knows each restore whose work is in the list. */
   async update(): Promise<void> {
-    const { folder, state: { restores } } = this.#options;
+    const { folder, state: { restores } } = this.#pass;
     const asked = { since: restores?.next, author: restores?.author };
     this.#list = await ifKnown(this.#command.client.files.undo.restores(folder, asked));
   }
 
   /** Whether a step deletes a file that a restore has removed. Its user has confirmed that. */
   explains({ deed, name }: Step): boolean {
-    const { folder, state: { common } } = this.#options;
+    const { folder, state: { common } } = this.#pass;
     const storedAt = common.get(name)?.modifiedAt ?? 0;
     return deed === "delete here" &&
       (this.#list?.items ?? []).some((restore) =>
@@ -127,7 +121,7 @@ export class RestoreGuard {
     if (this.#list === undefined || this.isHolding) return;
     const { items, next, author } = this.#list;
     const settled = items.map(({ id }) => id).filter((id) => this.#settled.has(id));
-    this.#options.state.restores = { next, author, settled };
+    this.#pass.state.restores = { next, author, settled };
   }
 
   #open(): RestoreList["items"] {
@@ -136,13 +130,13 @@ export class RestoreGuard {
 
   #settle(): undefined {
     for (const { id } of this.#open()) this.#settled.add(id);
-    const { state } = this.#options;
+    const { state } = this.#pass;
     // The decision must survive an interruption of the uploads that it allows.
     state.restores = { ...state.restores, settled: [...this.#settled] };
   }
 
   async #choose(text: string, names: readonly string[]): Promise<string | undefined> {
-    const { questions } = this.#options;
+    const { questions } = this.#pass;
     const given = this.#replacements > 0 ? "replace" : choiceAfterUndo(this.#command.args.flags);
     const ask = (question: string) => confirms(this.#command, question, questions.declined);
     const download = `Download the pool's files, keeping yours in ${asideName}`;
@@ -158,12 +152,13 @@ export class RestoreGuard {
 
   /** Without a local file and a common version, the next round downloads what the pool has. */
   #replace(changes: readonly Step[], survey: Survey & { inPool: ReadonlySet<string> }): void {
-    const { root, state: { common, folders } } = this.#options;
+    const { root, scanner, state: { common, database } } = this.#pass;
     const { here, mounts } = survey;
     const time = timeText(Date.now()).replaceAll(":", "");
     const places = new Set<string>();
     // A renamed folder that is left behind must not be renamed in the pool later.
-    folders.clear();
+    for (const name of survey.scope) database.folders.delete(name);
+    scanner.report(changes.map(({ name }) => name));
     for (const { deed, name, from = name } of changes.toReversed()) {
       common.delete(name);
       common.delete(from);
@@ -173,12 +168,12 @@ export class RestoreGuard {
       const disk = [...mounts.keys()].findLast((top) => bare(name).startsWith(top)) ?? "";
       const place = join(here.get(disk)?.path ?? root, asideName, time);
       try {
-        if (isFolder(name) && deed !== "set aside") removeEmptyParents(`${name}.`, survey);
-        else {
+        if (!isFolder(name) || deed === "set aside") {
           moveAside({ path, target: join(place, name.slice(disk.length)) });
           places.add(place);
         }
-        removeEmptyParents(name, survey);
+        const unknown = foldersAbove(`${name}.`).filter((folder) => !survey.inPool.has(folder));
+        removeEmptyFolders(this.#pass, unknown);
       } catch (cause) {
         const message = `Cannot move ${path} to ${place}: ${reasonOf(cause)}`;
         throw new CliFailure(exitCodes.failed, message, { cause });

@@ -9,6 +9,7 @@ import { CliFailure, exitCodes } from "../base/cli_failure.ts";
 import { type MountPoint, mountPointOf } from "../local/local_disk.ts";
 import { reasonOf } from "../local/local_entry.ts";
 import { hasState, outerPath, wasReadOnly } from "./state_file.ts";
+import type { SyncHost } from "./sync_host.ts";
 import { type FolderIdentity, identityOf, isSameFolder } from "./sync_state.ts";
 import { replaceText } from "../local/local_files.ts";
 
@@ -73,11 +74,18 @@ export function isSwapped(root: string, seen: SeenRoot): boolean {
   return isOther || (seen.hasState && [...Deno.readDirSync(root)].length === 0);
 }
 
-/** Whether the very folder that was seen is still there, as each step of a run needs it. */
-export function isSameRoot(root: string, seen: SeenRoot): boolean {
+/** Requires that the folder with which a pass began is still there. @throws {CliFailure} */
+export function requireSameRoot(root: string, seen: SeenRoot): void {
   const now = seeRoot(root);
-  if (now.device !== seen.device || !isSameFolder(now, seen)) return false;
-  return now.hasState || !seen.hasState;
+  const isSame = now.device === seen.device && isSameFolder(now, seen);
+  if (isSame && (now.hasState || !seen.hasState)) return;
+  throw new CliFailure(exitCodes.failed, `Cannot sync ${root}: it was replaced or unmounted`);
+}
+
+/** Requires that the host still regards the folder as synced. @throws {CliFailure} */
+export function requirePresent({ root, host }: { root: string; host: SyncHost }): void {
+  if (host.isPresent?.() !== false) return;
+  throw new CliFailure(exitCodes.failed, `Cannot sync ${root}: it was removed from this computer`);
 }
 
 /**

@@ -1,14 +1,10 @@
-// A hidden file in a synced folder notes what the folder and the pool had in common last time.
-// Without it, `sync` deletes nothing on either side, and unites both. It counts only for the same
-// folder of the same pool. Its members `pool` and `files` are all that older releases know.
+// What `sync` remembers about a folder besides its three trees. Without a state, it merges both
+// sides and deletes nothing. A state is valid only for the same folder of the same pool.
 
 import * as v from "valibot";
 import { lineageBeginning } from "../../../../shared/base/ids.ts";
-import { chunkBytesDefault } from "../../../../shared/base/limits.ts";
-import type { Mounts } from "../../../../shared/sync/inner_disks.ts";
-import type { DeletionWindow } from "../../../../shared/sync/mass_deletion.ts";
-import type { CommonFile, FileIdentity } from "../../../../shared/sync/sides.ts";
-import { reasonOf } from "../local/local_entry.ts";
+import type { CommonFile } from "../../../../shared/sync/sides.ts";
+import type { StateDatabase } from "./state_database.ts";
 
 /** Which folder of which pool a state is about. */
 export interface Binding {
@@ -19,174 +15,119 @@ export interface Binding {
   readonly formerName?: string | undefined;
 }
 
-/** What a computer knows about the restores of its folder. */
-export interface KnownRestores {
-  /** Where the next list of restores starts. */
-  readonly next?: number | undefined;
-  /** The user or key with which it synced. */
-  readonly author?: string | undefined;
-  /** The ids of the restores that no longer hold back local changes. */
-  readonly settled: readonly string[];
-}
-
-/** What `sync` remembers between rounds. */
-export interface SyncState {
-  /** Common versions by their name below the folder. */
-  readonly common: Map<string, CommonFile>;
-  /** The identity of each local folder, by its name in the pool. */
-  readonly folders: Map<string, FileIdentity>;
-  restores?: KnownRestores | undefined;
-  mounts: Mounts;
-  /** Whether a mass deletion waits for consent. */
-  wereRefused: boolean;
-  /** The recent deletions that nobody has confirmed. */
-  windows: readonly DeletionWindow[];
-  /** An older release wrote it, and did not note the folder of the pool. */
-  isUnbound: boolean;
-  /** It was copied here with the folder, and that copy may lack files. */
-  isCopy: boolean;
-  /** It was kept outside the folder, and another disk may have taken its place since. */
-  isUnproven: boolean;
-  /** Which start of which node answered in the last run. */
-  bootId?: string | undefined;
-}
-
-/** Tells a folder from a copy of it. A value is 0 if the disk does not say. */
+/** Distinguishes a folder from a copy of it. A value is 0 if the file system lacks it. */
 export interface FolderIdentity {
   readonly inode: number;
   readonly born: number;
 }
 
-/** No push and no sync sends this file (local_name.ts). */
+/** The state's file name. Names with this prefix are never uploaded (local_name.ts). */
 export const stateName = ".skyring-sync";
+/** The row of the settings table that holds the JSON. */
+export const settingsKey = "state";
 
-const number = v.optional(v.number());
-const fileShape = v.object({
-  cid: v.string(),
-  chunkBytes: v.number(),
-  size: v.number(),
-  mtime: v.number(),
-  ctime: number,
-  inode: number,
-  born: number,
-  mode: number,
-  poolMode: number,
-  modifiedAt: number,
-  hash: v.optional(v.string()),
-  wasIgnored: v.optional(v.boolean()),
-  isUnflushed: v.optional(v.boolean()),
+const [text, number] = [v.optional(v.string()), v.optional(v.number())];
+const flag = v.optional(v.boolean(), false);
+const list = <Item extends v.GenericSchema>(item: Item) => v.optional(v.array(item), () => []);
+
+const renameShape = v.object({
+  /** Relative to the synced folder, or null if the name is outside it. */
+  from: v.nullable(v.string()),
+  to: v.nullable(v.string()),
+  /** False while the pool is still giving the files their new names. */
+  isCommitted: v.boolean(),
+  /** Whether this computer requested it, so that the disk needs no change. */
+  isOwn: v.optional(v.boolean()),
+  /** Whether a local folder has the new name, and could not be moved out of the way. */
+  isBlocked: v.optional(v.boolean()),
+  /** The local time at which the feed last reported progress. */
+  activeAt: v.number(),
 });
-const windowShape = v.object({
-  openedAt: v.number(),
-  newestAt: v.number(),
-  files: v.number(),
-  deleted: v.number(),
-});
-const stateShape = v.object({
+
+/** The stored settings. The JSON states of earlier releases have a subset of these fields. */
+export const settingsShape = v.object({
   pool: v.string(),
-  folder: v.optional(v.string()),
+  folder: text,
   hidesNames: v.optional(v.boolean()),
+  formerName: text,
   root: v.optional(v.object({ inode: v.number(), born: v.number() })),
-  mounts: v.optional(v.array(v.tuple([v.string(), v.string()])), []),
-  folders: v.optional(v.array(v.tuple([v.string(), v.number(), v.number()])), []),
-  restores: v.optional(
-    v.object({ next: number, author: v.optional(v.string()), settled: v.array(v.string()) }),
+  /** The folders at which a disk is expected, each with the ID of that disk. */
+  mounts: list(v.tuple([v.string(), v.string()])),
+  /** Where the next list of restores starts, who synced, and the restores that are dealt with. */
+  restores: v.optional(v.object({ next: number, author: text, settled: v.array(v.string()) })),
+  /** Whether a mass deletion is waiting for confirmation. */
+  wereRefused: flag,
+  /** The recent deletions that nobody has confirmed. */
+  windows: list(
+    v.object({
+      openedAt: v.number(),
+      newestAt: v.number(),
+      files: v.number(),
+      deleted: v.number(),
+    }),
   ),
-  wereRefused: v.optional(v.boolean(), false),
-  windows: v.optional(v.array(windowShape), []),
-  bootId: v.optional(v.string()),
-  // Not v.record(), which drops files named `constructor` or `prototype`.
-  files: v.custom<object>((files) => typeof files === "object" && files !== null),
+  /** New files that are not uploaded because ransomware may have written them. */
+  suspects: list(v.string()),
+  /** The state may describe another pool folder, so a deletion needs proof. */
+  isUnbound: flag,
+  /** The state was copied here with the folder, and that copy may lack files. */
+  isCopy: flag,
+  /** The state was kept outside the folder, and another disk may have been mounted there since. */
+  isUnproven: flag,
+  /** Which start of which node responded in the last pass. */
+  bootId: text,
+  /** Identifies the process of the last full scan. Another one may exclude different files. */
+  scanId: text,
+  /** The position of the remote tree in the change feed. Without it, the pool is listed. */
+  cursor: text,
+  /** Whether the pool was listed, so that `renames` may be incomplete. */
+  hasFeedGap: flag,
+  /** The folder renames in the pool that this computer has yet to repeat, oldest first. */
+  renames: list(renameShape),
+  /** The renames that this computer has requested since it last read the feed. */
+  requested: list(v.object({ from: v.string(), to: v.string() })),
 });
 
-/** The state of a folder that was never synced. */
-function emptyState(): SyncState {
-  const flags = { wereRefused: false, isUnbound: false, isCopy: false, isUnproven: false };
-  return { common: new Map(), folders: new Map(), mounts: new Map(), windows: [], ...flags };
+/** A folder rename in the pool. */
+export type PoolRename = v.InferOutput<typeof renameShape>;
+
+/** The state of an open folder. */
+export interface SyncState extends v.InferOutput<typeof settingsShape> {
+  readonly database: StateDatabase;
+  /** The synced versions of the current batch. Changes are written back when its round ends. */
+  common: Map<string, CommonFile>;
 }
 
-/** Reads the text of a state. `anew` says why it does not count, if people should know that. */
-export function parseState(
-  text: string,
-  { root, binding }: { readonly root: string; readonly binding: Binding },
-): { readonly state: SyncState; readonly anew?: string; readonly otherFolder?: string } {
-  try {
-    const read = v.parse(stateShape, JSON.parse(text));
-    const { folder = binding.folder, hidesNames = binding.hidesNames } = read;
-    // Whatever the folder was synced with, the disks in it are the same.
-    const empty = { ...emptyState(), mounts: new Map(read.mounts) };
-    if (lineageBeginning(read.pool) !== lineageBeginning(binding.pool)) {
-      return { state: empty, anew: "the local folder was synced with a different pool" };
-    }
-    if (folder !== binding.folder) {
-      return {
-        state: empty,
-        anew: `the local folder was synced with ${folder}/`,
-        otherFolder: folder,
-      };
-    }
-    if (hidesNames !== binding.hidesNames) {
-      return {
-        state: empty,
-        anew: `the local folder was synced ${hidesNames ? "with" : "without"} --hide-names`,
-      };
-    }
-    for (const [name, file] of Object.entries(read.files)) {
-      const composed = name.normalize("NFC");
-      if (name === composed || !empty.common.has(composed)) {
-        empty.common.set(composed, v.parse(fileShape, file));
-      }
-    }
-    for (const [name, inode, born] of read.folders) empty.folders.set(name, { inode, born });
-    const isCopy = read.root !== undefined && !isSameFolder(read.root, identityOf(root));
-    const isUnbound = read.folder === undefined;
-    const { wereRefused, windows, bootId, restores } = read;
-    return { state: { ...empty, wereRefused, windows, isUnbound, isCopy, bootId, restores } };
-  } catch (error) {
-    return { state: emptyState(), anew: `its ${stateName} is damaged (${reasonOf(error)})` };
+/** Loads the state. `pool` is "" if the folder was never synced. */
+export function loadState(database: StateDatabase): SyncState {
+  const json = database.settings.get(settingsKey)?.json ?? '{"pool":""}';
+  return { ...v.parse(settingsShape, JSON.parse(json)), database, common: new Map() };
+}
+
+/** Commits the state. Every local file in its synced tree must have been flushed. */
+export function commitState(state: SyncState): void {
+  state.database.settings.set(settingsKey, { json: JSON.stringify(v.parse(settingsShape, state)) });
+  state.database.commit();
+}
+
+/** Explains why a state is not valid for a folder. @returns undefined if it is valid */
+export function mismatchOf(state: SyncState, binding: Binding): string | undefined {
+  const { pool, folder = binding.folder, hidesNames = binding.hidesNames } = state;
+  if (pool === "") return undefined;
+  if (lineageBeginning(pool) !== lineageBeginning(binding.pool)) {
+    return "the local folder was synced with a different pool";
   }
+  if (folder !== binding.folder) return `the local folder was synced with ${folder}/`;
+  if (hidesNames === binding.hidesNames) return undefined;
+  return `the local folder was synced ${hidesNames ? "with" : "without"} --hide-names`;
 }
 
-/** An empty state that still knows the restores, since `--reset` must not upload damaged files. */
-export function stateAfterReset(
-  text: string | undefined,
-  place: Parameters<typeof parseState>[1],
-): SyncState {
-  const restores = text === undefined ? undefined : parseState(text, place).state.restores;
-  return { ...emptyState(), restores };
-}
-
-/** The folder of the pool that a name on the command line stands for, according to a state. */
-export function followedFolder(text: string | undefined, given: string): string {
-  const shape = v.object({ formerName: v.literal(given), folder: v.string() });
-  // Most states have no former name, and are too large to parse twice.
-  if (!text?.includes('"formerName"')) return given;
-  const read = v.safeParse(v.pipe(v.string(), v.parseJson(), shape), text);
-  return read.success ? read.output.folder : given;
-}
-
-/** The text of a state. */
-export function stateText(
-  { common, folders, restores, mounts, wereRefused, windows, isUnbound, bootId }: SyncState,
-  { root, binding }: { readonly root: string; readonly binding: Binding },
-): string {
-  const files = [...common].map(([name, { isRecent, hash, ...file }]) => [name, {
-    ...file,
-    // Without a stamp the next run hashes the file, and so does an older release.
-    ...(isRecent === true || file.ctime === undefined ? { mtime: -1, ctime: undefined } : {}),
-    hash: file.size > chunkBytesDefault ? hash : undefined,
-  }]);
-  return JSON.stringify({
-    ...(isUnbound ? { pool: binding.pool } : binding),
-    root: identityOf(root),
-    mounts: [...mounts],
-    folders: [...folders].map(([name, { inode = 0, born = 0 }]) => [name, inode, born]),
-    restores,
-    wereRefused,
-    windows,
-    bootId,
-    files: Object.fromEntries(files),
-  });
+/** Empties the trees, and returns a new state that has only the `kept` settings. */
+export function resetState({ database }: SyncState, kept: Partial<SyncState>): SyncState {
+  for (const table of ["local", "remote", "synced", "folders", "dirty", "settings"]) {
+    database.run(`DELETE FROM ${table}`);
+  }
+  return { ...loadState(database), ...kept };
 }
 
 /** A rename keeps both values, and a copy neither. Some disks change one of them by themselves. */

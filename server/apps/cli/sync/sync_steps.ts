@@ -6,7 +6,6 @@ import { dirname } from "node:path";
 import { hasCode } from "../../../../shared/base/errors.ts";
 import { chunkBytesOf } from "../../../../shared/blocks/file_layout.ts";
 import { kindOf } from "../../../../shared/files/file_attributes.ts";
-import { conflictName } from "../../../../shared/sync/conflict_name.ts";
 import { renameKeys } from "../../../../shared/sync/folder_renames.ts";
 import {
   bare,
@@ -17,7 +16,6 @@ import {
 } from "../../../../shared/sync/sides.ts";
 import { commonOf } from "../../../../shared/sync/sync_plan.ts";
 import type { KnownFile } from "../../../../web/client/file_info.ts";
-import type { Command } from "../base/command.ts";
 import {
   ChangedMeanwhile,
   changedMeanwhile,
@@ -32,20 +30,21 @@ import type { Progress } from "../base/progress.ts";
 import { pullFile } from "../transfer/pull_file.ts";
 import { pushFile, pushLatest } from "../transfer/push_file.ts";
 import { requireContent } from "../transfer/same_content.ts";
-import { isSameRoot, type SeenRoot } from "./sync_root.ts";
+import { type DownloadSources, syncedCidOf } from "./local_content.ts";
+import { freeConflictName, isReplaced } from "./local_folders.ts";
+import type { Pass } from "./sync_pass.ts";
+import { requirePresent, requireSameRoot } from "./sync_root.ts";
 import type { SyncState } from "./sync_state.ts";
-import type { SyncTally } from "./sync_summary.ts";
-import type { Survey, SyncedFolder } from "./sync_survey.ts";
-import { timeText } from "../base/terminal.ts";
+import type { Survey } from "./sync_survey.ts";
 
 /** What all steps of a round share. */
-export interface Round extends SyncedFolder {
-  readonly command: Command;
+export interface Round extends Pass {
   readonly survey: Survey;
-  readonly seen: SeenRoot;
   readonly common: SyncState["common"];
   readonly progress: Progress;
-  readonly tally: SyncTally;
+  readonly sources: DownloadSources;
+  /** The local folders that this round has created. */
+  readonly created: Map<string, LocalEntry>;
   readonly claims: Claims;
   /** The local path for a name without a slash at its end. */
   readonly pathOf: (name: string) => string;
@@ -147,28 +146,45 @@ function sideOf<T>(side: ReadonlyMap<string, T>, name: string): T {
   return found;
 }
 
-/** No folder was swapped or unmounted since the survey, and no link lies on the way to the name. */
-function requireSameFolders(round: Round, name: string): void {
-  const { root, survey } = round;
-  if (!isSameRoot(root, round.seen)) throw changedMeanwhile(root);
-  for (const folder of foldersAbove(name)) {
-    const [path, found] = [placeOf(round, folder), survey.here.get(folder)];
-    const info = infoAt(path);
-    // What was a file or link in the survey is deleted in this round, if all goes well.
-    if (info === undefined ? !survey.mounts.has(folder) : !info.isDirectory && !found) return;
-    if (info?.isDirectory !== true || info.dev !== (found?.device ?? info.dev)) {
-      throw changedMeanwhile(path);
+/** Whether the folders above a name are still those for which the round was planned. */
+export function hasSameFolders({ survey, created }: Round, name: string): boolean {
+  return foldersAbove(name).every((above) => {
+    const folder = created.get(above) ?? survey.here.get(above);
+    try {
+      return folder === undefined || !isReplaced(folder);
+    } catch {
+      return false; // The next scan reports why the folder is unreadable.
     }
-  }
+  });
 }
 
-/** The place for a file of the pool. Only folders may lie on the way to it. */
+function requireSameFolders(round: Round, name: string): void {
+  requireSameRoot(round.root, round.seen);
+  if (!hasSameFolders(round, name)) throw changedMeanwhile(name);
+}
+
+/** The path for an incoming file. It must not lead through a link or an unscanned folder. */
 function newPlaceOf(round: Round, name: string): string {
-  for (const folder of foldersAbove(name)) {
+  for (const folder of foldersAbove(`${name}.`)) {
+    if (round.survey.here.has(folder) || round.created.has(folder)) continue;
     const path = placeOf(round, folder);
-    if (infoAt(path)?.isDirectory === false) throw changedMeanwhile(path);
+    if (infoAt(path) !== undefined) throw changedMeanwhile(path);
   }
   return placeOf(round, name);
+}
+
+/** Records a write in the remote tree at once, since a node without a feed would not report it. */
+function stored({ remote }: Round, file: KnownFile): KnownFile {
+  remote.record({ name: file.name, file });
+  return file;
+}
+
+async function deleteInPool(
+  { command, remote }: Round,
+  { name, cid, moved = false }: Pick<KnownFile, "name" | "cid"> & { moved?: boolean | string },
+): Promise<void> {
+  await command.client.files.delete(name, { cid, moved });
+  remote.record({ name, file: null });
 }
 
 /** The mode to send. A disk that keeps no permissions must not take them from the others. */
@@ -181,12 +197,14 @@ function modeToSend({ survey, common }: Round, step: { name: string; from: strin
 }
 
 /** New content goes to names in NFC, so a file in another form is renamed before it is changed. */
-async function composedName({ command, folder, survey }: Round, name: string): Promise<string> {
+async function composedName(round: Round, name: string): Promise<string> {
+  const { command, folder, survey } = round;
   const [whole, file] = [`${folder}/${name}`, survey.there.get(name)];
   if (file === undefined || file.name === whole) return whole;
   const { cid, mode } = file;
-  await command.client.files.link(whole, cid, { formerly: file.name, onlyIf: "absent", mode });
-  await command.client.files.delete(file.name, { cid, moved: whole });
+  const options = { formerly: file.name, onlyIf: "absent", mode } as const;
+  stored(round, await command.client.files.link(whole, cid, options));
+  await deleteInPool(round, { ...file, moved: whole });
   return whole;
 }
 
@@ -198,18 +216,25 @@ async function push(round: Round, name: string): Promise<string> {
   if (!found.isRecent) requireAsFound(found.path, found);
   const local = { ...found, mode: modeToSend(round, { name, from: name }) };
   const source = { name: await composedName(round, name), local };
-  const task = { source, name: source.name, size: local.size, deed: "send" } as const;
+  const cid = await syncedCidOf(found, {
+    database: round.state.database,
+    hashes: survey.hashes.get(name),
+  });
+  const onRetry = () => requireSameFolders(round, name);
+  if (cid !== undefined) onRetry();
+  const deed = cid === undefined ? { deed: "send" } as const : { deed: "name", cid } as const;
+  const task = { source, name: source.name, size: local.size, ...deed };
   const onlyIf = old === undefined ? "absent" as const : { cid: old.cid };
   let keptBytes = 0;
   const onKept = (bytes: number) => void (keptBytes = bytes);
   const counting = { progress, onKept, onUnsent: () => onKept(local.size) };
-  const upload = { task, encrypt: undefined, onlyIf, isBatched: true };
+  const upload = { task, encrypt: undefined, onlyIf, onRetry, isBatched: true };
   const file = await send(command, { ...upload, ...counting }).catch(
     (error) => {
       throw infoAt(found.path) === undefined ? changedMeanwhile(found.path) : error;
     },
   );
-  note(round, { name, local: found, file, hash: file.cid });
+  note(round, { name, local: found, file: stored(round, file), hash: file.cid });
   return `uploaded ${name}${round.tally.addTransfer("uploaded", { bytes: file.size, keptBytes })}`;
 }
 
@@ -229,6 +254,7 @@ async function fetchInto(
     progress,
     claims,
     root,
+    source: round.sources.pathFor(name),
     onAnswer: ({ cid }) => {
       if (cid !== file.cid) throw changedMeanwhile(file.name);
     },
@@ -237,7 +263,10 @@ async function fetchInto(
       return onPlace(path);
     },
   });
-  noteNow(round, { name, file });
+  // The user may already have changed or moved the file, so its stamp must be verified by hashing.
+  const placed = hasSameFolders(round, name) ? entryAt(path) : undefined;
+  if (placed === undefined) round.common.set(name, commonOf({ mtime: -1 }, file));
+  else note(round, { name, local: { ...placed, isRecent: true }, file });
   return round.tally.addTransfer("downloaded", { bytes, keptBytes: resumed + unchanged });
 }
 
@@ -265,28 +294,16 @@ async function keepBoth(round: Round, name: string): Promise<string> {
 }
 
 /** Gives a local file or folder the name of a conflict copy. @returns that name */
-function setAside({ survey, common, pathOf }: Round, name: string): string {
+function setAside({ survey, common, pathOf, state, scanner }: Round, name: string): string {
   const local = sideOf(survey.here, name);
   requireAsFound(local.path, local);
-  const place = { machine: machineName(), day: timeText(Date.now()).slice(0, 10) };
-  for (let number = 1;; number++) {
-    const other = conflictName(name, { ...place, number });
-    const path = pathOf(other);
-    if (survey.there.has(other) || common.has(other) || infoAt(path) !== undefined) continue;
-    Deno.mkdirSync(dirname(path), { recursive: true });
-    Deno.renameSync(local.path, path);
-    // If the pool's version does not arrive now, its absence here must not count as a deletion.
-    common.delete(name);
-    return other;
-  }
-}
-
-function machineName(): string {
-  try {
-    return Deno.hostname();
-  } catch {
-    return ""; // the user has not allowed this process to know it
-  }
+  const other = freeConflictName(name, { database: state.database, pathOf });
+  scanner.report([other]);
+  Deno.mkdirSync(dirname(pathOf(other)), { recursive: true });
+  Deno.renameSync(local.path, pathOf(other));
+  // If the pool's version does not arrive now, its absence here must not count as a deletion.
+  common.delete(name);
+  return other;
 }
 
 async function deleteHere(round: Round, name: string): Promise<string | undefined> {
@@ -302,22 +319,24 @@ async function deleteHere(round: Round, name: string): Promise<string | undefine
   const found = await command.client.files.info(`${folder}/${name}`).catch((error) => {
     if (!hasCode(error, "not_found")) throw error;
   });
-  if (found !== undefined) throw changedMeanwhile(found.name);
+  if (found !== undefined) throw changedMeanwhile(stored(round, found).name);
   await requireCommon(round, name);
+  requireSameFolders(round, name);
   Deno.removeSync(path);
   common.delete(name);
   return `deleted ${name} locally`;
 }
 
 async function deleteThere(round: Round, name: string): Promise<string> {
-  const { command, survey, common } = round;
+  const { survey, common } = round;
+  requirePresent(round);
   const [file, path] = [sideOf(survey.there, name), placeOf(round, name)];
   // Programs save by renaming, so a file may be away for a moment. On a disk that ignores
   // capitals, another name may answer for this one.
   const isOtherKind = survey.here.has(isFolder(name) ? bare(name) : `${name}/`) ||
     foldersAbove(name).some((folder) => survey.here.has(bare(folder)));
   if (!isOtherKind && !survey.ignoresCase(name)) requireAsFound(path, undefined);
-  await command.client.files.delete(file.name, { cid: file.cid });
+  await deleteInPool(round, file);
   common.delete(name);
   return `moved ${name} to the pool's trash`;
 }
@@ -379,11 +398,12 @@ async function moveThere(
   const file = await client.files.link(`${folder}/${name}`, cid, options).catch((error) => {
     if (!hasCode(error, "unavailable")) throw error;
   });
+  if (file !== undefined) stored(round, file);
   // If the pool has lost blocks of the content, the file is sent again.
   if (file === undefined) await push(round, name);
   else if (isEdited) common.set(name, { ...base, ctime: undefined, modifiedAt: file.modifiedAt });
   else note(round, { name, local, file, hash: base.hash ?? cid });
-  await client.files.delete(old.name, { cid, moved: file?.name ?? false });
+  await deleteInPool(round, { ...old, moved: file?.name ?? false });
   common.delete(from);
   return `renamed ${from} to ${name} in the pool`;
 }
@@ -410,14 +430,14 @@ async function setModeThere(round: Round, { deed, name }: Step): Promise<string>
   const { command: { client }, survey, common } = round;
   const [local, { cid, name: known }] = [sideOf(survey.here, name), sideOf(survey.there, name)];
   if (deed === "delete mark") {
-    await client.files.delete(known, { cid, moved: true });
+    await deleteInPool(round, { name: known, cid, moved: true });
     common.delete(name);
   } else {
     const [whole, { mtime, mode }] = [await composedName(round, name), local];
     // With its own name as the old one, the file keeps the headers that S3 clients gave.
     const same = { formerly: whole, onlyIf: { cid } };
     const file = await client.files.link(whole, cid, { ...same, mtime, mode });
-    note(round, { name, local, file });
+    note(round, { name, local, file: stored(round, file) });
   }
   return `changed the permissions of ${name} in the pool`;
 }

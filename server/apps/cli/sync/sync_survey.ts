@@ -1,39 +1,44 @@
-// Reads both sides for one round of `sync`, and the content of local files whose stamp does not
-// tell enough. Whatever cannot be read or named is held: it is left as it is on both sides.
+// Loads names from the three trees for planning, and reads the local files whose stamp does not
+// prove their content. Whatever cannot be read or named is held: it is left as it is on both sides.
 
 import { dirname, join } from "node:path";
-import { hasCode, messageOf, SkyringError } from "../../../../shared/base/errors.ts";
+import { messageOf, SkyringError } from "../../../../shared/base/errors.ts";
 import { checkMark, checkName, checkOldName } from "../../../../shared/base/name.ts";
-import { kindOf, modeOf } from "../../../../shared/files/file_attributes.ts";
-import { waitFor } from "../../../../shared/peer/wait.ts";
+import { shellCommand } from "../../../../shared/base/shell.ts";
+import { kindOf } from "../../../../shared/files/file_attributes.ts";
 import { missingDisks, type Mounts } from "../../../../shared/sync/inner_disks.ts";
-import { bare, foldersAround, type Hold, isFolder, topOf } from "../../../../shared/sync/sides.ts";
+import {
+  bare,
+  foldersAbove,
+  foldersAround,
+  type Hold,
+  isFolder,
+  isSameIdentity,
+  topOf,
+} from "../../../../shared/sync/sides.ts";
 import { type CheckedSides, contentChecks } from "../../../../shared/sync/sync_plan.ts";
 import type { KnownFile } from "../../../../web/client/file_info.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import { type Command, isFailureOfPool } from "../base/command.ts";
-import { type IgnoreRules, ignoreRulesOf } from "../local/ignore_rules.ts";
-import { type DiskHabits, habitsOf } from "../local/local_disk.ts";
-import { isAbsence, type LocalEntry, reasonOf } from "../local/local_entry.ts";
+import type { IgnoreRules } from "../local/ignore_rules.ts";
+import { entryAt, isAbsence, type LocalEntry, reasonOf } from "../local/local_entry.ts";
 import { leadsInside } from "../local/local_files.ts";
 import { localPath } from "../local/local_name.ts";
-import { type LeftOut, readTree } from "../local/local_tree.ts";
+import type { LeftOut } from "../local/local_tree.ts";
 import type { UnsentList } from "../local/unsent_list.ts";
 import { hasContent, type Hashes, hashOf } from "../transfer/same_content.ts";
-import { forgetForeignFiles, forgetLostVersions } from "./sync_proofs.ts";
-import { requireNotRenamed } from "./sync_renames.ts";
-import type { SyncState } from "./sync_state.ts";
-import { recoverLostWrites } from "./sync_durability.ts";
-import { shellCommand } from "../../../../shared/base/shell.ts";
-
-/** A folder on this disk, and its name in the pool. */
-export interface SyncedFolder {
-  readonly root: string;
-  readonly folder: string;
-}
+import { pathOfRow } from "./local_scanner.ts";
+import { conditions, within } from "./state_database.ts";
+import { hasState } from "./state_file.ts";
+import type { Pass } from "./sync_pass.ts";
+import { withContext } from "./sync_scope.ts";
+import { stateName, type SyncState } from "./sync_state.ts";
 
 /** Both sides, before any file is read. */
-export type Listing = Omit<Survey, "cids" | "hashes">;
+export interface Listing extends Omit<Survey, "cids" | "hashes" | "replaced"> {
+  readonly common: SyncState["common"];
+  readonly held: Holds;
+}
 
 /** Both sides, as they were found. */
 export interface Survey extends CheckedSides {
@@ -49,150 +54,136 @@ export interface Survey extends CheckedSides {
   /** The device of the folder itself, and the disks inside it that are mounted now. */
   readonly device: number;
   readonly mounts: Mounts;
-}
-
-/** What a survey needs. It brings `state` up to date with disks and patterns. */
-export interface SurveyOptions extends SyncedFolder {
-  readonly state: SyncState;
-  /** Whether a file is left for a later round, because it may still be written. */
-  readonly isRestless: (entry: LocalEntry) => boolean;
-  /** The habits of disks that earlier surveys found. */
-  readonly habits: Map<string, DiskHabits>;
+  /** The disks to expect in the next round, and the folders whose disk is missing now. */
+  readonly expectedMounts: Mounts;
+  readonly away: readonly string[];
+  /** All names that were looked up, including those that no tree has. */
+  readonly scope: ReadonlySet<string>;
+  /** Files that were moved or replaced while they were read, and must be scanned again. */
+  readonly replaced: readonly string[];
 }
 
 type Holds = Map<string, Hold>;
 
+interface Loading extends Pick<Listing, "scope" | "held" | "common"> {
+  readonly here: Map<string, LocalEntry>;
+  readonly there: Map<string, KnownFile>;
+  readonly left: LeftOut[];
+}
+
 const comparedAtOnce = 4;
 
-const listRetryPausesMs = [250, 1_000];
-
-/** Lists both sides. @throws {SkyringError} no_quorum, when the pool cannot list all names */
-export async function listSides(command: Command, options: SurveyOptions): Promise<Listing> {
-  const { root, state } = options;
-  const { common } = state;
-  const rules = ignoreRulesOf(command, { hasLitter: true, synced: common });
-  const { entries, left, mounts, unsent } = readTree(root, rules);
-  const held: Holds = new Map(left.map((each) => [each.inner, holdOf(each)]));
-  const here = localSide(entries, { ...options, held });
-  const list = () => poolSide(command, { ...options, rules, held });
-  const there = await retryIfIncomplete(list, command.signal).catch(async (error) => {
-    // A member's right has moved with the folder.
-    if (hasCode(error, "forbidden")) {
-      await requireNotRenamed(command, { ...options, there: new Set() });
-      await suggestOwnFolder(command, options);
-    }
-    throw error;
-  });
-  await requireNotRenamed(command, { ...options, there });
-  const device = entries.at(-1)?.device ?? 0;
-  const habitsAt = (name: string) => {
-    const top = [...mounts.keys()].findLast((folder) => name.startsWith(folder)) ?? "";
-    const key = `${top} ${mounts.get(top) ?? device}`;
-    const habits = options.habits.get(key) ?? habitsOf(here.get(top)?.path ?? root);
-    options.habits.set(key, habits);
-    return habits;
+/** Loads these names, and the others that planning them requires. It changes nothing. */
+export function loadSides(pass: Pass, names: readonly string[]): Listing {
+  const { root, scanner, scanner: { rules, unsent }, seen: { device }, state: { database } } = pass;
+  const scope = withContext(database, names);
+  const sides: Loading = {
+    scope,
+    here: new Map(),
+    there: new Map(),
+    common: new Map(),
+    held: new Map(),
+    left: [],
   };
-  for (const [name, entry] of here) {
-    if (kindOf(entry) !== "file") continue;
-    if (habitsAt(name).fakesModes) here.set(name, { ...entry, mode: undefined });
+  const { here, there, common, held, left } = sides;
+  // A folder comes before its contents, so that one bad name is one fault.
+  for (const name of [...scope].sort()) {
+    const base = database.synced.get(name);
+    if (base !== undefined) common.set(name, base);
+    loadLocal(pass, { name, sides });
+    loadRemote(pass, { name, sides });
   }
-  holdDataFolders({ here, held });
+  const disks = database.local.where("disk IS NOT NULL").sort(([a], [b]) => a.length - b.length);
+  const mounts = new Map(disks.map(([name, { disk = "" }]) => [name, disk]));
+  const habitsAt = (name: string) => {
+    const top = disks.findLast(([folder]) => name.startsWith(folder));
+    return scanner.habitsAt(top ? pathOfRow(root, top) : root, top?.[1].disk ?? device);
+  };
   for (const name of there.keys()) {
     if (here.has(name)) continue;
     const why = whyNotLocal(name, { root, system: habitsAt(name).system });
     if (why !== undefined) held.set(bare(name), { why, isFault: true });
   }
-  for (const [name, base] of common) {
-    if (!rules.ignores(name)) continue;
-    if (topOf(name, held) === undefined) common.delete(name);
-    else common.set(name, { ...base, wasIgnored: true });
-  }
-  const sides = { here, there, common, held };
-  holdAbsentDisks(sides, { root, state, mounts });
-  await forgetForeignFiles(command, { ...options, sides });
-  await forgetLostVersions(command, { ...options, sides });
-  recoverLostWrites(command, sides);
+  const absent = holdAbsentDisks(pass, { held, mounts });
+  holdLinkedFolders(sides, root);
   const ignoresCase = (name: string) => habitsAt(name).ignoresCase;
-  const special = left.filter(({ kind }) => kind === "special")
-    .map(({ path }) => `${path} is skipped: it is a FIFO, socket or device`);
-  const remarks = [...rules.warnings, ...special];
-  return { ...sides, ignoresCase, left, rules, unsent, remarks, device, mounts };
+  const remarks = [...rules.warnings, ...left.flatMap(remarksAbout)];
+  const unplanned = countUnplanned(pass, sides);
+  return { ...sides, ...absent, ignoresCase, rules, unsent, remarks, device, mounts, unplanned };
 }
 
-interface OpenSides extends Pick<Survey, "here" | "there"> {
-  readonly common: SyncState["common"];
-  readonly held: Holds;
+function remarksAbout({ kind, path }: LeftOut): string[] {
+  if (kind === "special") return [`${path} is skipped: it is a FIFO, socket or device`];
+  if (kind !== "nested" || !hasState(path)) return [];
+  return [
+    `${path} is skipped: it is synced separately. If it no longer is, delete its ${stateName}`,
+  ];
 }
 
-function holdOf({ kind, error }: LeftOut): Hold {
-  if (kind === "unread") return { why: reasonOf(error), isFault: true };
+function holdOf({ kind, error, path }: LeftOut): Hold {
+  if (kind === "unread") return { why: String(error), isFault: true };
   if (kind === "special") return { why: "a local FIFO, socket or device has this name" };
+  if (kind === "nested") return hasState(path) ? {} : { why: "shared folders are synced there" };
   return { why: "an ignored local file or folder has this name" };
 }
 
-function localSide(
-  entries: readonly LocalEntry[],
-  { folder, held, isRestless }: SurveyOptions & { readonly held: Holds },
-): Map<string, LocalEntry> {
-  const here = new Map<string, LocalEntry>();
-  // A folder comes before what lies in it, so that one bad name is one fault.
-  for (const entry of entries.toReversed()) {
-    const { inner } = entry;
-    if (inner === "/") continue;
-    here.set(inner, entry);
-    const check = (isFolder(inner) ? checkMark : checkName)(`${folder}/${inner}`);
-    if (topOf(inner, held) !== undefined) continue;
-    if (!check.ok) held.set(bare(inner), { why: check.message, isFault: true });
-    else if (!isFolder(inner) && isRestless(entry)) held.set(inner, {});
+function loadLocal(
+  { root, folder, isRestless, state: { database: { local, synced } } }: Pass,
+  { name, sides: { here, held, left } }: { readonly name: string; readonly sides: Loading },
+): void {
+  const row = local.get(name);
+  if (row === undefined) return;
+  const { skipped: kind, error, isDirectory = false, isRecent = false, device = 0 } = row;
+  const place = { inner: name, path: pathOfRow(root, [name, row]) };
+  if (kind !== undefined) {
+    left.push({ ...place, kind, error, isDirectory });
+    return void held.set(name, holdOf({ ...place, kind, error }));
   }
-  return here;
-}
-
-/** One busy node is enough for an incomplete list, and `--once` has no later pass. */
-async function retryIfIncomplete<List>(
-  list: () => Promise<List>,
-  signal: AbortSignal,
-): Promise<List> {
-  for (const pauseMs of listRetryPausesMs) {
-    try {
-      return await list();
-    } catch (error) {
-      if (!hasCode(error, "no_quorum")) throw error;
-      await waitFor(pauseMs, signal);
-      signal.throwIfAborted();
+  const entry = Object.assign(row, place, { isRecent, device });
+  here.set(name, entry);
+  if (topOf(name, held) !== undefined) return;
+  const check = (isFolder(name) ? checkMark : checkName)(`${folder}/${name}`);
+  if (!check.ok) held.set(bare(name), { why: check.message, isFault: true });
+  else if (isFolder(name) && local.has(`${name}skyring.db`) && local.has(`${name}identity`)) {
+    // Each upload changes a node's folder, and another machine's files would destroy the node.
+    const why = "it is a node's data folder; add an ignore pattern for it";
+    held.set(bare(name), { why, isFault: true });
+  } else if (!isFolder(name) && isRestless(entry)) {
+    held.set(name, {});
+    // If the file was also renamed, its old name must not be deleted in the meantime.
+    for (const [old, base] of entry.inode ? synced.where("inode = ?", entry.inode) : []) {
+      if (isSameIdentity(entry, base) && !local.has(old)) held.set(old, {});
     }
   }
-  return await list();
 }
 
-async function poolSide(
-  { client }: Command,
-  { folder, rules, held }: SyncedFolder & { readonly rules: IgnoreRules; readonly held: Holds },
-): Promise<Map<string, KnownFile>> {
-  const there = new Map<string, KnownFile>();
-  const onDoubts = ({ stale }: { readonly stale: boolean }) => {
-    if (!stale) return;
-    const text =
-      "Cannot compare: some nodes are not responding, so the file list may be incomplete";
-    throw new SkyringError("no_quorum", text, { retriable: true });
-  };
-  for await (const listed of client.files.list(`${folder}/`, { copies: false, onDoubts })) {
-    const inner = listed.name.slice(folder.length + 1).normalize("NFC");
-    if (inner === "" || !listed.name.startsWith(`${folder}/`)) continue;
-    // Other programs make the mark of a folder without a mode.
-    const isBareMark = isFolder(inner) && kindOf(listed) !== "folder";
-    const file = isBareMark ? { ...listed, mode: modeOf("folder", 0o755) } : listed;
-    const name = kindOf(file) === "folder" ? `${bare(inner)}/` : inner;
-    if (rules.ignores(name)) continue;
-    const twin = there.get(name);
-    if (twin !== undefined && !isFolder(name)) {
-      const why = `the pool has both ${twin.name} and ${file.name}, whose names differ only in ` +
-        "their Unicode form; rename one of them";
-      held.set(name, { why, isFault: true });
-    }
-    if (twin === undefined || file.name === `${folder}/${name}`) there.set(name, file);
-  }
-  return there;
+function loadRemote(
+  { folder, scanner, state: { database } }: Pass,
+  { name, sides: { there, held } }: { readonly name: string; readonly sides: Loading },
+): void {
+  const [file, twin] = database.remote.where("name = ? ORDER BY spelling", name).map(([, row]) =>
+    Object.assign(row, { name: `${folder}/${row.spelling || name}`, blocks: 0, writer: "" })
+  );
+  if (file === undefined || scanner.rules.ignores(name)) return;
+  there.set(name, file);
+  if (twin === undefined || isFolder(name)) return;
+  const why = `the pool has both ${twin.name} and ${file.name}, whose names differ only in ` +
+    "their Unicode form; rename one of them";
+  held.set(name, { why, isFault: true });
+}
+
+/** Counting reads the whole synced tree, so it is done only if the round may delete something. */
+function countUnplanned(
+  { state: { database } }: Pass,
+  { here, there, common }: Loading,
+): Listing["unplanned"] {
+  const planned = [...common].filter(([name, { wasIgnored }]) => !isFolder(name) && !wasIgnored);
+  if (planned.every(([name]) => here.has(name) === there.has(name))) return undefined;
+  const files = database.number(
+    `SELECT count(*) FROM synced WHERE wasIgnored IS NULL AND NOT ${conditions.isFolder}`,
+  );
+  const newestAt = database.number("SELECT max(modifiedAt) FROM synced");
+  return { files: files - planned.length, newestAt };
 }
 
 function whyNotLocal(
@@ -208,33 +199,34 @@ function whyNotLocal(
   }
 }
 
-/** Each upload changes the folder of a node, and another machine's files would destroy the node. */
-function holdDataFolders({ here, held }: Pick<OpenSides, "here" | "held">): void {
-  for (const name of here.keys()) {
-    if (!isFolder(name) || topOf(name, held) !== undefined) continue;
-    if (!here.has(`${name}skyring.db`) || !here.has(`${name}identity`)) continue;
-    held.set(bare(name), {
-      why: "it is a node's data folder; add an ignore pattern for it",
-      isFault: true,
-    });
-  }
-}
-
-/** Files that are out of reach are not deleted: their disk is away, or a link leads to them. */
+/** The files of an unmounted disk look deleted, and must not be. */
 function holdAbsentDisks(
-  sides: OpenSides,
-  { root, state, mounts }: { root: string; state: SyncState; mounts: Mounts },
-): void {
-  const { here, there, common, held } = sides;
-  const disks = missingDisks(sides, { noted: state.mounts, found: mounts });
-  state.mounts = disks.mounts;
+  { root, state, state: { database } }: Pass,
+  { held, mounts }: Pick<Listing, "held" | "mounts">,
+): Pick<Listing, "expectedMounts" | "away"> {
+  const noted = new Map(state.mounts);
+  const changed = [...new Set([...noted.keys(), ...mounts.keys()])]
+    .filter((name) => noted.get(name) !== mounts.get(name)).map(within);
+  const disks = missingDisks({
+    here: new Map(changed.flatMap((range) => database.local.where(...range))),
+    there: new Map(changed.flatMap((range) => database.remote.where(...range))),
+    common: new Map(changed.flatMap((range) => database.synced.where(...range))),
+  }, { noted, found: mounts });
   for (const folder of disks.missing) {
-    if (topOf(folder, held) !== undefined) continue;
+    const isSkipped = foldersAbove(`${folder}.`).some((name) =>
+      database.local.get(bare(name))?.skipped
+    );
+    if (isSkipped || topOf(folder, held) !== undefined) continue;
     const why =
       `the disk that was at ${join(root, folder)} is not mounted; mount it, or start over ` +
       "with --reset, which downloads the files again";
     held.set(bare(folder), { why, isFault: true });
   }
+  return { expectedMounts: disks.mounts, away: disks.missing };
+}
+
+/** A folder that was moved away and replaced by a link to it has not been deleted. */
+function holdLinkedFolders({ here, there, common, held }: Loading, root: string): void {
   const links = [...here].filter(([, entry]) => kindOf(entry) === "link");
   if (links.length === 0) return;
   const known = foldersAround([...common.keys()].filter((name) => there.has(name)));
@@ -253,6 +245,7 @@ export async function checkContents(command: Command, listing: Listing): Promise
   const sides = { ...listing, held: new Map(listing.held) };
   const cids = new Map<string, string[]>();
   const all = new Map<string, Hashes>();
+  const replaced: string[] = [];
   await forEachConcurrent(contentChecks(sides), comparedAtOnce, async (check) => {
     const { name, contents, chunkSizes } = check;
     const [local, hashes] = [sides.here.get(name), new Map<number, string>()];
@@ -264,21 +257,22 @@ export async function checkContents(command: Command, listing: Listing): Promise
         if (await hasContent(command, { local, content, hashes })) found.push(content.cid);
       }
       for (const chunkBytes of chunkSizes) await hashOf(local, { chunkBytes, hashes });
+      if (local.born && local.inode && !isSameIdentity(local, entryAt(local.path))) {
+        throw new Deno.errors.NotFound();
+      }
       cids.set(name, [...new Set([...hashes.values(), ...found])]);
       all.set(name, hashes);
     } catch (error) {
       if (isFailureOfPool(error) || command.signal.aborted) throw error;
+      if (isAbsence(error)) replaced.push(name);
       sides.held.set(name, isAbsence(error) ? {} : { why: reasonOf(error), isFault: true });
     }
   });
-  return { ...sides, cids, hashes: all };
+  return { ...sides, cids, hashes: all, replaced };
 }
 
 /** `sync Mine` means the top folder Mine/, which is rarely open to a member. */
-async function suggestOwnFolder(
-  { client, args }: Command,
-  { folder }: SurveyOptions,
-): Promise<void> {
+export async function suggestOwnFolder({ command: { client, args }, folder }: Pass): Promise<void> {
   const me = await client.json("GET", "/api/me");
   const [dir = ""] = args.operands;
   if (typeof me["name"] !== "string" || me["isLimited"] || folder.includes("/")) return;

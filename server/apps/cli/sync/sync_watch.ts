@@ -1,120 +1,206 @@
-// Tells a running `sync` when to look again: after a change on this disk or in the pool, and else
-// at an interval. Events only make it faster, so nothing here can end the command.
+// Tells a running `sync` when to start a pass, and which local names have changed. Events only make
+// it faster, so nothing here can end the command.
 
 import { basename, relative, sep } from "node:path";
+import { changeWaitSecondsMax } from "../../../../shared/api/change_answers.ts";
 import { waitFor, workIsOver } from "../../../../shared/peer/wait.ts";
+import { parentFolder } from "../../../../shared/sync/sides.ts";
 import type { Command } from "../base/command.ts";
 import type { IgnoreRules } from "../local/ignore_rules.ts";
 import { reasonOf } from "../local/local_entry.ts";
 import { isOwnName } from "../local/local_name.ts";
 import { unsentListName } from "../local/unsent_list.ts";
-import type { SyncHost } from "./sync_host.ts";
-import type { SyncedFolder } from "./sync_survey.ts";
+import type { SyncedFolder, SyncSession } from "./sync_pass.ts";
 
-/** Changes that no event told are found at this interval. */
-const lookMs = 60_000;
-/** The same for a folder that cannot be watched, and for a pool that sends no events. */
-const blindLookMs = 10_000;
+/** How often a side is checked while its events are unavailable. */
+export const pollMs = 10_000;
+/** Deletions are sent after this long without another, so that `rm -r` is judged as a whole. */
+const [removalPauseMs, removalsMsMax] = [1_500, 30_000];
 
-/** Watches both sides. */
-export interface SyncWatch {
-  /** Resolves when something has changed since it last resolved, or after `msMax`. */
-  changed(msMax?: number): Promise<void>;
-  /**
-   * Takes the patterns of the last run. It watches the folder anew if `disks` differs from the last
-   * call: a watch stays with its disk.
-   */
-  follow(run: { readonly disks: string; readonly rules: IgnoreRules }): void;
-  stop(): Promise<void>;
-}
+type Watched = SyncedFolder & Partial<Pick<SyncSession, "host" | "scanner">>;
 
-/** Starts to watch. It ends with stop(). */
-export function watchSides(
-  command: Command,
-  synced: SyncedFolder & { readonly host?: SyncHost },
-): SyncWatch {
-  const { root } = synced;
-  const { terminal, args } = command;
-  const stopping = new AbortController();
-  const signal = AbortSignal.any([command.signal, stopping.signal]);
-  let change = new AbortController();
-  const note = () => change.abort(workIsOver);
-  let watcher: Deno.FsWatcher | undefined;
-  let watched: string | undefined;
-  let patterns: IgnoreRules | undefined;
-  // A build or a log that is ignored may write all the time.
-  const isLeftOut = (path: string) => {
-    if (isOwnName(basename(path))) return basename(path) !== unsentListName;
-    const inner = relative(root, path).split(sep).join("/");
-    return inner !== "" && !inner.startsWith("../") &&
-      [inner, `${inner}/`].every((name) => patterns?.ignores(name));
-  };
-  const close = () => {
+/** Watches both sides until stop() is called. */
+export class SyncWatch {
+  /** Whether the system has dropped events, so that only a full scan finds all changes. */
+  hasLostEvents = false;
+  readonly #command: Command;
+  readonly #synced: Watched;
+  readonly #stopping = new AbortController();
+  readonly #signal: AbortSignal;
+  readonly #tasks: Promise<void>[] = [];
+  #change = new AbortController();
+  #watcher: Deno.FsWatcher | undefined;
+  #last: Parameters<SyncWatch["follow"]>[0] | undefined;
+  #cursor: string | undefined;
+  #events: AbortController | undefined;
+  #removals = { firstAt: -Infinity, lastAt: -Infinity };
+
+  constructor(command: Command, synced: Watched) {
+    this.#command = command;
+    this.#synced = synced;
+    this.#signal = AbortSignal.any([command.signal, this.#stopping.signal]);
+    this.#tasks.push(this.#watchDisk(), this.#watchHost("poolChanged"), this.#watchHost("nudged"));
+  }
+
+  get isWatchingDisk(): boolean {
+    return this.#watcher !== undefined;
+  }
+
+  /** Waits up to `msMax`. @returns whether something has changed since the previous call */
+  async changed(msMax = pollMs): Promise<boolean> {
+    const change = this.#change;
+    const signal = AbortSignal.any([this.#signal, change.signal]);
+    const polling = this.#pollFeed(signal);
+    await waitFor(msMax, signal);
+    const hasChanged = change.signal.aborted;
+    this.#change = new AbortController();
+    change.abort(workIsOver);
+    await polling;
+    return hasChanged;
+  }
+
+  /** Takes the results of a pass. A watcher stays with its disk, so new disks need a new one. */
+  follow(pass: { disks: string; rules: IgnoreRules; cursor?: string | undefined }): void {
+    if (this.#last !== undefined && this.#last.disks !== pass.disks) {
+      this.#tasks.push(this.#watchDisk());
+      this.#noteLostEvents();
+    }
+    this.#last = pass;
+    if (this.#synced.host?.poolChanged) return;
+    this.#cursor = pass.cursor;
+    if (pass.cursor !== undefined) this.#events = void this.#events?.abort(workIsOver);
+    else if (this.#events === undefined) {
+      this.#events = new AbortController();
+      this.#tasks.push(this.#watchEvents(AbortSignal.any([this.#signal, this.#events.signal])));
+    }
+  }
+
+  /** Waits while files are being deleted. @returns whether it had to wait */
+  async awaitRemovals(): Promise<boolean> {
+    for (let hasWaited = false;; hasWaited = true) {
+      const { firstAt, lastAt } = this.#removals;
+      const ms = Math.min(lastAt + removalPauseMs, firstAt + removalsMsMax) - performance.now();
+      if (ms <= 0 || this.#signal.aborted) return hasWaited;
+      await waitFor(ms, this.#signal);
+    }
+  }
+
+  async stop(): Promise<void> {
+    this.#stopping.abort(workIsOver);
+    this.#closeWatcher();
+    await Promise.all(this.#tasks);
+  }
+
+  #note(): void {
+    this.#change.abort(workIsOver);
+  }
+
+  #noteLostEvents(): void {
+    this.hasLostEvents = true;
+    this.#note();
+  }
+
+  #closeWatcher(): void {
     try {
-      watcher?.close();
+      this.#watcher?.close();
     } catch {
       // It has closed itself after its error.
     }
-    watcher = undefined;
-  };
-  const hear = async () => {
-    close();
+    this.#watcher = undefined;
+  }
+
+  async #watchDisk(): Promise<void> {
+    const { root } = this.#synced;
+    this.#closeWatcher();
     try {
-      watcher = Deno.watchFs(root, { recursive: true });
-      for await (const { kind, paths } of watcher) {
-        // To read a file is an event, too, and each round would cause the next one.
-        if (kind !== "access" && !(paths.length > 0 && paths.every(isLeftOut))) note();
+      // Some systems report paths with symbolic links resolved.
+      const roots = [root, realPathOf(root)];
+      this.#watcher = Deno.watchFs(root, { recursive: true });
+      for await (const { kind, paths, flag } of this.#watcher) {
+        if (flag === "rescan" || paths.length === 0) this.#noteLostEvents();
+        // Reading a file is an event too, so each pass would cause the next one.
+        else if (kind !== "access") {
+          for (const path of paths) this.#notePath(path, { kind, roots });
+        }
       }
     } catch (error) {
-      // The system limits how many folders can be watched, and new folders count, too.
-      close();
-      terminal.warn(
-        `checking ${root} for changes every ${blindLookMs / 1000} seconds, because it cannot ` +
+      // The system limits how many folders can be watched, and new folders count too.
+      this.#closeWatcher();
+      this.#command.terminal.warn(
+        `checking ${root} for changes every ${pollMs / 1000} seconds, because it cannot ` +
           `be watched: ${reasonOf(error)}`,
       );
-      note();
+      this.#noteLostEvents();
     }
-  };
-  const listen = async () => {
+  }
+
+  #notePath(path: string, { kind, roots }: { kind: string; roots: readonly string[] }): void {
+    const name = roots.map((root) => relative(root, path).split(sep).join("/").normalize("NFC"))
+      .find((inner) => !`${inner}/`.startsWith("../"));
+    if (name === undefined) return this.#noteLostEvents();
+    if (name.split("/").some(isOwnName) && basename(path) !== unsentListName) return;
+    const isIgnored = (one: string) => one !== "" && this.#last?.rules.ignores(one);
+    if (isIgnored(parentFolder(name))) return;
+    this.#synced.scanner?.report([name]);
+    // An ignored log may be written all the time, so it waits for the next pass.
+    if (isIgnored(name) && isIgnored(`${name}/`)) return;
+    if (kind === "remove") {
+      const [now, { firstAt, lastAt }] = [performance.now(), this.#removals];
+      this.#removals = { firstAt: now - lastAt > removalPauseMs ? now : firstAt, lastAt: now };
+    }
+    this.#note();
+  }
+
+  async #watchHost(method: "poolChanged" | "nudged"): Promise<void> {
+    const { host } = this.#synced;
+    while (host?.[method] && !this.#signal.aborted) {
+      await host[method](this.#signal).catch(() => waitFor(pollMs, this.#signal));
+      this.#note();
+    }
+  }
+
+  /** The next pass reads the changes again from its own cursor, so one item is enough here. */
+  async #pollFeed(signal: AbortSignal): Promise<void> {
+    const options = { waitMs: changeWaitSecondsMax * 1_000, limit: 1, signal };
+    try {
+      while (this.#cursor !== undefined && !signal.aborted) {
+        const { items, renames, cursor } = await this.#command.client.files
+          .changes(`${this.#synced.folder}/`, { ...options, cursor: this.#cursor });
+        const hasChanges = items.length + renames.length > 0;
+        // If the next pass fails, the same changes must not start another one at once.
+        this.#cursor = hasChanges ? undefined : cursor;
+        if (hasChanges) this.#note();
+      }
+    } catch {
+      // The next pass reports what is wrong with the pool.
+      await waitFor(pollMs / 2, signal);
+      if (!signal.aborted) this.#note();
+    }
+  }
+
+  /** Nodes up to 0.6.0 have no change feed, only a stream of events. */
+  async #watchEvents(signal: AbortSignal): Promise<void> {
+    const [command, synced] = [this.#command, this.#synced];
     while (!signal.aborted) {
       try {
-        if (synced.host?.poolChanged) {
-          await synced.host.poolChanged(signal);
-          note();
-          continue;
-        }
         for await (const { kind, data } of command.client.events({ signal })) {
-          const isOurs = args.flags.has("hide-names") ||
+          const isOurs = command.args.flags.has("hide-names") ||
             `${data["name"]}`.startsWith(`${synced.folder}/`);
-          if (kind === "resync" || (kind === "file" && isOurs)) note();
+          if (kind === "resync" || (kind === "file" && isOurs)) this.#note();
         }
       } catch {
-        // The next round tells what is wrong with the pool.
+        // The next pass reports what is wrong with the pool.
       }
-      await waitFor(blindLookMs, signal);
-      note();
+      await waitFor(pollMs, signal);
+      this.#note();
     }
-  };
-  let hearing = hear();
-  const listening = listen();
-  return {
-    changed: async (msMax = lookMs) => {
-      const ms = Math.min(msMax, watcher === undefined ? blindLookMs : lookMs);
-      await waitFor(ms, AbortSignal.any([signal, change.signal]));
-      change = new AbortController();
-    },
-    follow: ({ disks, rules }) => {
-      patterns = rules;
-      if (watched !== undefined && watched !== disks) {
-        hearing = hear();
-        note();
-      }
-      watched = disks;
-    },
-    stop: async () => {
-      stopping.abort(workIsOver);
-      close();
-      await Promise.all([hearing, listening]);
-    },
-  };
+  }
+}
+
+function realPathOf(path: string): string {
+  try {
+    return Deno.realPathSync(path);
+  } catch {
+    return path; // Watching it reports what is wrong.
+  }
 }

@@ -27,7 +27,7 @@ export interface Pulled {
   readonly cid: string;
   /** Bytes that an earlier, interrupted pull left. */
   readonly resumed: number;
-  /** Bytes that were taken from the replaced file. Absent if there were none. */
+  /** Bytes that were taken from a local file. Absent if there were none. */
   readonly unchanged?: number;
 }
 
@@ -35,6 +35,8 @@ export interface Pulled {
 export interface PullOptions extends Target {
   readonly progress: Progress;
   readonly claims: Claims;
+  /** A local file that probably has this content. By default, the replaced file is tried. */
+  readonly source?: string | undefined;
   /** No link may lead out of it. */
   readonly root: string;
   /** Called with the node's answer, before its bytes are read. It may throw. */
@@ -113,7 +115,7 @@ async function pullLink(command: Command, options: PullOptions): Promise<void> {
 /** Gets the missing bytes of a part file and gives it its final name. */
 async function fillPart(
   command: Command,
-  { file, path, progress, part, mark, decrypt, onAnswer, onPlace }: PullOptions & {
+  { file, path, progress, part, mark, decrypt, source, onAnswer, onPlace }: PullOptions & {
     readonly part: PartFile;
     /** Follows the CID of a part, because encrypted and decrypted bytes differ. */
     readonly mark: string;
@@ -129,9 +131,13 @@ async function fillPart(
   const from = part.length <= file.size ? Math.max(0, part.length - 1) : 0;
   requireRoom(part.path, file.size - from);
   const isLarge = file.size > partBytesUsual && old?.isFile === true && old.size >= MiB;
+  const similar = source === undefined ? undefined : infoAt(source);
+  const copy = source && similar?.isFile
+    ? { path: source, size: similar.size }
+    : isLarge && { path, size: old.size };
   let [kept, counted] = [0, 0];
   const content = await command.client.files.get(file.name, {
-    old: isLarge ? copyOf({ path, size: old.size }) : undefined,
+    old: copy ? copyOf(copy) : undefined,
     onProgress: (state) => kept = state.kept ?? 0,
     // After renames of folders, two files of an earlier time may have the same name.
     ...(from > 0 || file.at !== undefined ? { start: from, cid: file.cid } : {}),

@@ -54,6 +54,8 @@ export interface PushOptions {
   readonly onKept?: (bytes: number) => void;
   /** Called if the file grew meanwhile, so that only its beginning is stored. */
   readonly onGrown?: () => void;
+  /** Called before a changed file is tried again. It throws if another file has taken the path. */
+  readonly onRetry?: () => void;
   /** Whether the file was looked at anew just now, because it had changed. */
   readonly isAgain?: boolean;
   /** Whether a small file may share a request with others. */
@@ -71,6 +73,7 @@ export async function pushLatest(command: Command, options: PushOptions): Promis
       if (attempt >= (local.size > rereadBytesMax ? 2 : attemptsMax)) throw error;
       const info = await statLocal(local.path);
       if (!info.isFile) throw error;
+      options.onRetry?.();
       const latest = { ...entryOf(local.path, { inner: local.inner, info }), mode: local.mode };
       task = { ...task, source: { ...task.source, local: latest } };
     }

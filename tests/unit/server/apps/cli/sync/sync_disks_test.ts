@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { parseCliArguments } from "../../../../../../server/apps/cli/base/cli_arguments.ts";
 import type { Command } from "../../../../../../server/apps/cli/base/command.ts";
 import { ignoreRulesOf } from "../../../../../../server/apps/cli/local/ignore_rules.ts";
-import { watchSides } from "../../../../../../server/apps/cli/sync/sync_watch.ts";
+import { SyncWatch } from "../../../../../../server/apps/cli/sync/sync_watch.ts";
 import { verbs } from "../../../../../../server/apps/cli/verb_table.ts";
 import { waitFor } from "../../../../../../shared/peer/wait.ts";
 import { entryOf } from "../../../../../../server/apps/cli/local/local_entry.ts";
@@ -215,7 +215,7 @@ Deno.test("sync --once ends although a file changes after each upload", async ()
     for (const name of ["log", "other"]) change(bench.folder, `dir/${name}`, "");
     assert.match(await failureOf(bench, "sync", "--once", "dir"), /^dir\/log: it kept changing/);
     assert.ok(bench.pool.files().has("dir/other"));
-  }, ({ url }) => void (new URL(url).pathname === "/api/files" && edit()));
+  }, ({ method }) => void (method !== "GET" && edit()));
 });
 
 Deno.test("sync goes on when its watch fails, tells a fault once, and lists it at the end", async () => {
@@ -309,7 +309,7 @@ Deno.test("sync is not woken by changes of what it ignores", async () => {
   rules.add("", new TextEncoder().encode("build/\n"));
   const command = { client: { events: () => [] }, signal: new AbortController().signal };
   await withDeno({ watchFs: watchFs as unknown as typeof Deno.watchFs }, async () => {
-    const watch = watchSides(command as unknown as Command, { root: "/dir", folder: "dir" });
+    const watch = new SyncWatch(command as unknown as Command, { root: "/dir", folder: "dir" });
     watch.follow({ disks: "", rules });
     let isWoken = false;
     const changed = watch.changed().then(() => isWoken = true);

@@ -9,6 +9,7 @@ import {
   change,
   changeUnseen,
   failureOf,
+  legacyStateOf,
   storedNames,
   syncBoth,
   textsOf,
@@ -45,7 +46,7 @@ const many = (folder: string, count: number) =>
 /** Leaves of a state what release 0.1 wrote. */
 function makeStateOld(root: string): void {
   const path = join(root, ".skyring-sync");
-  const { pool, files } = JSON.parse(Deno.readTextFileSync(path));
+  const { pool, files } = legacyStateOf(root);
   for (const file of Object.values<Record<string, unknown>>(files)) {
     for (const key of ["ctime", "inode", "hash"]) delete file[key];
   }
@@ -91,8 +92,9 @@ Deno.test("sync goes on from the state of the release before", () =>
 Deno.test("sync takes no file for deleted that a copy of its folder lacks", () =>
   inStep({ a: "1", b: "2" }, async ({ folder, one, run }) => {
     const copy = join(folder, "copy");
+    Deno.mkdirSync(copy);
     for (const name of ["a", ".skyring-sync"]) {
-      change(copy, name, Deno.readTextFileSync(join(one, name)));
+      Deno.copyFileSync(join(one, name), join(copy, name));
     }
     await run("sync", "--once", "copy", "shared");
     assert.deepEqual(textsOf(copy), { a: "1", b: "2" });

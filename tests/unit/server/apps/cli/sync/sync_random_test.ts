@@ -150,11 +150,11 @@ async function badDay(bench: VerbBench, kind: string): Promise<void> {
   const [one, away] = [join(folder, "one"), join(folder, "away")];
   const before = { here: contentsOf(one), there: storedNames(bench) };
   if (kind === "renamed root") {
-    const state = Deno.readTextFileSync(join(one, ".skyring-sync"));
+    const state = Deno.readFileSync(join(one, ".skyring-sync"));
     Deno.renameSync(one, away);
     await run("sync", "--once", "away");
     Deno.renameSync(away, one);
-    Deno.writeTextFileSync(join(one, ".skyring-sync"), state);
+    Deno.writeFileSync(join(one, ".skyring-sync"), state);
     for (const name of pool.files().keys()) {
       if (name.startsWith("away/")) {
         await pool.remove(name, { renamed: { to: undefined }, isMarker: true });
@@ -162,7 +162,7 @@ async function badDay(bench: VerbBench, kind: string): Promise<void> {
     }
   } else if (kind === "unmounted" && foldersOf(one).includes("d")) {
     const disk = join(one, "d");
-    const state = Deno.readTextFileSync(join(one, ".skyring-sync"));
+    const state = Deno.readFileSync(join(one, ".skyring-sync"));
     const mounted = withInfo((path) => `${path}/`.startsWith(`${disk}/`) ? { dev: 7 } : {});
     await withDeno(mounted, () => run("sync", "--once", "one", "shared"));
     Deno.renameSync(disk, away);
@@ -170,7 +170,7 @@ async function badDay(bench: VerbBench, kind: string): Promise<void> {
     const told = await failureOf(bench, "sync", "--once", "--force", "one", "shared");
     assert.match(told, /the disk that was at .* is not mounted/);
     Deno.renameSync(away, disk);
-    Deno.writeTextFileSync(join(one, ".skyring-sync"), state);
+    Deno.writeFileSync(join(one, ".skyring-sync"), state);
   } else if (kind === "other capitals" && infoAt(join(one, "b")) !== undefined) {
     for (const [from, to] of [["b", "B"], ["B", "b"]] as const) {
       Deno.renameSync(join(one, from), join(one, to));

@@ -18,7 +18,7 @@ Deno.test("a running sync does not fill a new folder in the place of its own, an
     try {
       await until(
         "the first run",
-        () => /"b"/.test(Deno.readTextFileSync(join(root, ".skyring-sync"))),
+        () => bench.given.length === 2,
       );
       Deno.renameSync(join(folder, "usb"), join(folder, "unplugged"));
       Deno.mkdirSync(root, { recursive: true });

@@ -3,6 +3,8 @@
 import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { kindOf } from "../../../../../../shared/files/file_attributes.ts";
+import { StateDatabase } from "../../../../../../server/apps/cli/sync/state_database.ts";
+import { loadState } from "../../../../../../server/apps/cli/sync/sync_state.ts";
 import type { VerbBench } from "../verb_bench.ts";
 
 /** The texts of all files below a folder, without the state of `sync`. A link is `-> target`. */
@@ -11,7 +13,7 @@ export function contentsOf(root: string, inner = ""): Map<string, string> {
   const entries = [...Deno.readDirSync(join(root, inner))].sort((a, b) => a.name < b.name ? -1 : 1);
   for (const { name, isDirectory, isFile, isSymlink } of entries) {
     const path = inner === "" ? name : `${inner}/${name}`;
-    if (name === ".skyring-sync") continue;
+    if (/^\.skyring-sync(-journal)?$/.test(name)) continue;
     if (isFile) found.set(path, Deno.readTextFileSync(join(root, path)));
     else if (isSymlink) found.set(path, `-> ${Deno.readLinkSync(join(root, path))}`);
     else if (isDirectory) {
@@ -24,6 +26,18 @@ export function contentsOf(root: string, inner = ""): Map<string, string> {
 /** The same as an object. */
 export function textsOf(root: string): Record<string, string> {
   return Object.fromEntries(contentsOf(root));
+}
+
+/** The state of a folder, as the JSON that release 0.6.0 wrote. */
+export function legacyStateOf(root: string) {
+  using database = new StateDatabase(join(root, ".skyring-sync"));
+  const { pool, folder, hidesNames, root: identity, mounts, bootId } = loadState(database);
+  const files = database.synced.where("1").map(([name, { id: _id, isRecent, ...file }]) =>
+    [name, { ...file, ...isRecent && { mtime: -1, ctime: undefined } }] as const
+  );
+  const folders = database.folders.where("1").map(([name, { inode, born }]) => [name, inode, born]);
+  const binding = { pool, folder, hidesNames, root: identity };
+  return { ...binding, mounts, bootId, folders, files: Object.fromEntries(files) };
 }
 
 /** Writes a file with its folders, or without a text deletes it. */

@@ -1,0 +1,342 @@
+// Keeps the local tree up to date. It reads only the names that the watcher or a step has reported,
+// and the folders above them. It reads everything at the start, and when ignore patterns change.
+//
+// A scan is not atomic, and watchers lose events, so a moved folder can seem deleted or duplicated.
+// Whenever a known name vanishes or reappears elsewhere, the scanner therefore looks again: it
+// rereads each folder whose timestamps have changed, until that finds no further move.
+
+import { join, relative } from "node:path";
+import { kindOf } from "../../../../shared/files/file_attributes.ts";
+import { foldCase } from "../../../../shared/sync/name_clashes.ts";
+import {
+  bare,
+  foldersAbove,
+  isFolder,
+  isSameStamp,
+  parentFolder,
+} from "../../../../shared/sync/sides.ts";
+import { readStart } from "../../../platform/disk/text_file.ts";
+import { sha256, toHex } from "../../../../shared/base/hash.ts";
+import type { Command } from "../base/command.ts";
+import { ignoreBytesMax } from "../local/ignore_file.ts";
+import { ignoreFileName, type IgnoreRules, ignoreRulesOf } from "../local/ignore_rules.ts";
+import { type DiskHabits, diskIdOf, habitsOf, mountPointsIn } from "../local/local_disk.ts";
+import { infoAt, isAbsence, type LocalEntry, reasonOf, stampOf } from "../local/local_entry.ts";
+import { isPartName, lastSegment } from "../local/local_name.ts";
+import { addIgnoreFile, type LeftOut, readChildren, twinsIn } from "../local/local_tree.ts";
+import { readUnsent, type UnsentList, unsentListName } from "../local/unsent_list.ts";
+import { conditions, type LocalRow, rangeOf, StateFailure, within } from "./state_database.ts";
+import { seeRoot } from "./sync_root.ts";
+import { stateName, type SyncState } from "./sync_state.ts";
+
+/** How much of a folder is read: the reported children, all children, or all descendants. */
+type Reach = "reported" | "children" | "descendants";
+
+interface Scan {
+  readonly database: SyncState["database"];
+  readonly isFull: boolean;
+  readonly mountPoints: ReadonlySet<string>;
+  /** The reported names, and for each folder the children that lead to one. */
+  readonly targets: ReadonlySet<string>;
+  readonly children: ReadonlyMap<string, ReadonlySet<string>>;
+  /** Whether a known file or folder has vanished, or has appeared under another name. */
+  sawMove: boolean;
+}
+
+interface Folder {
+  readonly name: string;
+  /** Folders whose names differ only in Unicode form count as one. */
+  readonly paths: readonly string[];
+  readonly device: number;
+  readonly habits: DiskHabits;
+  readonly reach: Reach;
+}
+
+/** These decide whether their folder's files may be uploaded, so every visit checks for them. */
+const controlNames = [ignoreFileName, unsentListName, stateName, `${stateName}-shares`];
+/** A folder in which files never stop moving must still be synced. */
+const secondLooksMax = 8;
+/** Beyond this, one full scan is cheaper than remembering and reading each name. */
+const reportedMax = 30_000;
+const noStamp = { size: 0, mtime: 0, ctime: 0, inode: 0 };
+
+/** The scanner of one synced folder, for the lifetime of a process. */
+export class LocalScanner {
+  rules: IgnoreRules;
+  unsent: UnsentList[] = [];
+  /** When the last full scan ended, on the steady clock, and how long it took. */
+  lastFullScan = { at: 0, ms: 0 };
+  /** Increases whenever a scan finds a change. */
+  changes = 0;
+  readonly #command: Command;
+  readonly #root: string;
+  readonly #id = crypto.randomUUID();
+  readonly #habits = new Map<string, DiskHabits>();
+  /** The ignore files and unsent lists that `rules` and `unsent` were built from, by path. */
+  readonly #controls = new Map<string, { readonly name: string; readonly hash: string }>();
+  #reported = new Set<string>();
+  /** The identity of the root at the last full scan; undefined if another one is needed. */
+  #scanned: string | undefined;
+
+  constructor(command: Command, root: string) {
+    this.#command = command;
+    this.#root = root;
+    this.rules = ignoreRulesOf(command, { hasLitter: true });
+  }
+
+  /** The names of all ignore files and unsent lists. */
+  get controlFiles(): string[] {
+    return [...this.#controls.values()].map(({ name }) => name);
+  }
+
+  /** Makes the next update read these names. */
+  report(names: Iterable<string>): void {
+    for (const name of names) this.#reported.add(bare(name));
+    if (this.#reported.size > reportedMax) this.invalidate();
+  }
+
+  /** Makes the next update read everything. */
+  invalidate(): void {
+    this.#scanned = undefined;
+    this.#reported.clear();
+  }
+
+  /** How the disk that is mounted at a path treats names and permissions. */
+  habitsAt(path: string, disk: string | number): DiskHabits {
+    const habits = this.#habits.get(`${disk} ${path}`) ?? habitsOf(path);
+    this.#habits.set(`${disk} ${path}`, habits);
+    return habits;
+  }
+
+  /** Updates the local tree. @throws if the root or its ignore file cannot be read */
+  update(state: SyncState): void {
+    const reported = [...this.#reported, ...state.mounts.map(([name]) => bare(name))];
+    this.#reported = new Set();
+    const { inode, born, device } = seeRoot(this.#root);
+    const root = `${device} ${inode} ${born}`;
+    const isOutdated = () =>
+      this.#scanned !== root || this.#id !== state.scanId ||
+      this.#controls.entries().some(([path, { hash }]) => hashOfControl(path) !== hash);
+    try {
+      let isInDoubt = isOutdated() || this.#scan(state, reported) || !this.#scanned;
+      for (let look = 0; isInDoubt; look++) {
+        if (isOutdated()) this.#scanAll(state, root);
+        if (look === secondLooksMax) break;
+        isInDoubt = this.#scan(state, this.#changedFolders(state)) || !this.#scanned;
+      }
+    } catch (error) {
+      this.invalidate();
+      throw error;
+    }
+  }
+
+  #scanAll(state: SyncState, root: string): void {
+    const { database } = state;
+    const startedAt = this.#command.now();
+    const synced = new Set(database.synced.names("instr(name, ?) > 0", ignoreFileName));
+    this.rules = ignoreRulesOf(this.#command, { hasLitter: true, synced });
+    this.unsent = [];
+    this.#controls.clear();
+    this.#scan(state, undefined);
+    // With new patterns, names that were ignored need planning although no tree has changed.
+    database.run(`INSERT OR IGNORE INTO dirty
+      SELECT name FROM remote WHERE name NOT IN (SELECT name FROM synced)
+      UNION ALL SELECT name FROM synced WHERE wasIgnored`);
+    [this.#scanned, state.scanId] = [root, this.#id];
+    this.lastFullScan = { at: this.#command.now(), ms: this.#command.now() - startedAt };
+  }
+
+  #changedFolders({ database }: SyncState): string[] {
+    const changed = database.local.where(conditions.isFolder).filter(([name, row]) => {
+      try {
+        const stamp = stampOf(Deno.lstatSync(pathOfRow(this.#root, [name, row])));
+        return row.isRecent || !isSameStamp({ ...stamp, size: 0 }, row);
+      } catch {
+        return true; // Reading the folder again records the error.
+      }
+    });
+    return ["", ...changed.map(([name]) => bare(name))];
+  }
+
+  /** Reads the given names, or everything. @returns whether something may have been moved */
+  #scan({ database }: SyncState, names: readonly string[] | undefined): boolean {
+    if (names?.length === 0) return false;
+    const [targets, children] = [new Set(names), new Map<string, Set<string>>()];
+    for (let name of targets) {
+      for (; name !== ""; name = bare(parentFolder(name))) {
+        const folder = parentFolder(name);
+        children.set(folder, (children.get(folder) ?? new Set<string>()).add(lastSegment(name)));
+      }
+    }
+    const [root, isFull] = [this.#root, names === undefined];
+    const mountPoints = mountPointsIn(root);
+    const scan = { database, isFull, mountPoints, targets, children, sawMove: false };
+    const device = Deno.statSync(root).dev;
+    const reach = isFull ? "descendants" : targets.has("") ? "children" : "reported";
+    const habits = this.habitsAt(root, device);
+    this.#visit(scan, { name: "", paths: [root], device, habits, reach });
+    return scan.sawMove;
+  }
+
+  /** @returns false if the folder has its own sync state, and must be skipped */
+  #visit(scan: Scan, folder: Folder): boolean {
+    const { name: above, habits } = folder;
+    const only = folder.reach === "reported"
+      ? [...scan.children.get(above) ?? [], ...controlNames]
+      : undefined;
+    const found: (LocalEntry | LeftOut)[][] = [];
+    for (const path of folder.paths) {
+      const children = listFolder(path, { only, habits });
+      if (above !== "" && children.some(({ name }) => name.startsWith(stateName))) return false;
+      for (const { name } of children) this.#readControl(scan, { folder: path, above, name });
+      found.push(readChildren(children, { folder: path, above, rules: this.rules }));
+    }
+    const known = knownChildren(scan, { ...folder, only });
+    const present = new Set<string>();
+    for (const twins of Map.groupBy(found.flat(), ({ inner }) => bare(inner)).values()) {
+      const entries = twins.filter((one): one is LocalEntry => !("kind" in one));
+      const skipped = twins.find((one) => "kind" in one) ??
+        (entries.length > 1 ? twinsIn(entries)[0] : undefined);
+      const name = skipped
+        ? this.#storeSkipped(scan, skipped)
+        : this.#storeEntry(scan, { folder, entries });
+      if (name === undefined) continue;
+      present.add(name);
+      if (!known.has(name) && entries[0]) scan.sawMove ||= isKnownElsewhere(scan, entries[0]);
+    }
+    for (const name of known.difference(present)) this.#forget(scan, name);
+    return true;
+  }
+
+  #readControl(
+    { isFull }: Scan,
+    { folder, above, name }: Readonly<Record<"folder" | "above" | "name", string>>,
+  ): void {
+    if (name !== ignoreFileName && name !== unsentListName) return;
+    const path = join(folder, name);
+    if (!isFull) return this.#controls.has(path) ? undefined : this.invalidate();
+    const hash = hashOfControl(path);
+    if (name === ignoreFileName) addIgnoreFile(this.rules, { folder, above });
+    else this.unsent.push({ folder, above, names: readUnsent(folder) });
+    this.#controls.set(path, { name: above + name, hash });
+  }
+
+  /** @returns the name under which the entry was stored, unless it has vanished */
+  #storeEntry(
+    scan: Scan,
+    { folder, entries }: { readonly folder: Folder; readonly entries: readonly LocalEntry[] },
+  ): string | undefined {
+    const [entry] = entries;
+    if (entry === undefined) return undefined;
+    const { inner: name, path, device } = entry;
+    const folded = folder.habits.ignoresCase ? foldCase(bare(name)) : undefined;
+    if (!isFolder(name)) {
+      const mode = folder.habits.fakesModes && kindOf(entry) === "file" ? undefined : entry.mode;
+      return this.#store(scan, { ...entry, folded, mode, device: undefined });
+    }
+    const old = scan.database.local.get(name);
+    const isOther = old?.inode !== entry.inode || old.born !== entry.born || old.device !== device;
+    if (isOther && old !== undefined) scan.sawMove = true;
+    const hasChanged = folder.reach === "children" && old && !isSameStamp(entry, old);
+    const reach = isOther || folder.reach === "descendants"
+      ? "descendants"
+      : hasChanged || scan.targets.has(bare(name))
+      ? "children"
+      : "reported";
+    const isMount = device !== folder.device || scan.mountPoints.has(path);
+    const disk = isMount ? diskIdOf(entry) : undefined;
+    const place = { inner: bare(name), path, isDirectory: true };
+    try {
+      const habits = disk === undefined ? folder.habits : this.habitsAt(path, disk);
+      const inner = { name, paths: entries.map((one) => one.path), device, habits, reach } as const;
+      if ((reach !== "reported" || scan.children.has(name)) && !this.#visit(scan, inner)) {
+        return this.#storeSkipped(scan, { ...place, kind: "nested" });
+      }
+    } catch (error) {
+      if (error instanceof StateFailure) throw error;
+      if (!isAbsence(error)) return this.#storeSkipped(scan, { ...place, kind: "unread", error });
+      return void this.#forget(scan, name);
+    }
+    // A folder's stored timestamps are those of its last complete listing.
+    const { mtime, ctime, isRecent } = reach === "reported" && old ? old : entry;
+    return this.#store(scan, { ...entry, mtime, ctime, isRecent, folded, disk });
+  }
+
+  #storeSkipped(scan: Scan, { kind, error, ...place }: LeftOut): string | undefined {
+    // Recording the state's own files would make every pass change the state.
+    if (kind === "own" && !place.inner.includes("/") && !isPartName(place.inner)) return undefined;
+    if (place.isDirectory) scan.database.local.deleteWhere(...within(`${place.inner}/`));
+    const reason = kind === "unread" ? reasonOf(error) : undefined;
+    return this.#store(scan, { ...place, ...noStamp, skipped: kind, error: reason });
+  }
+
+  #store(scan: Scan, row: Omit<LocalRow, "depth"> & Pick<LocalEntry, "inner" | "path">): string {
+    const { inner: name, path } = row;
+    const spelling = path === path.normalize("NFC") ? undefined : relative(this.#root, path);
+    const depth = foldersAbove(name).length;
+    if (scan.database.local.set(name, { ...row, spelling, depth })) this.changes++;
+    return name;
+  }
+
+  #forget(scan: Scan, name: string): void {
+    const { local, synced } = scan.database;
+    if (isFolder(name)) local.deleteWhere(...within(name));
+    else local.delete(name);
+    scan.sawMove ||= isFolder(name) || synced.has(name);
+    this.changes++;
+  }
+}
+
+/** The path on disk of a row of the local tree. */
+export function pathOfRow(root: string, [name, row]: readonly [string, LocalRow]): string {
+  return join(root, row.spelling ?? bare(name));
+}
+
+/** Lists a folder, or `only` some children in every spelling that the disk may use for them. */
+function listFolder(
+  path: string,
+  { only, habits }: { readonly only: readonly string[] | undefined; readonly habits: DiskHabits },
+): Pick<Deno.DirEntry, "name" | "isDirectory">[] {
+  if (only === undefined) return [...Deno.readDirSync(path)];
+  const keyOf = (name: string) => habits.ignoresCase ? foldCase(name) : name.normalize("NFC");
+  const keys = new Set(only.map(keyOf));
+  try {
+    if (!habits.ignoresCase && only.every((name) => /^[ -~]+$/.test(name))) {
+      return [...keys].flatMap((name) => {
+        // The names may come from the pool, and must not lead out of the folder.
+        const info = /^\.\.?$/.test(name) ? undefined : infoAt(join(path, name));
+        return info === undefined ? [] : [{ name, isDirectory: info.isDirectory }];
+      });
+    }
+  } catch {
+    // The listing below shows whether the error concerns the folder or one name.
+  }
+  return [...Deno.readDirSync(path)].filter(({ name }) => keys.has(keyOf(name)));
+}
+
+function knownChildren(
+  { database: { local } }: Scan,
+  { name: above, habits, only }: Folder & { readonly only: readonly string[] | undefined },
+): Set<string> {
+  const depth = above.split("/").length - 1;
+  return new Set(
+    only?.filter((child) => child !== "").flatMap((child) => [
+      ...local.names("name IN (?1, ?1 || '/')", above + child),
+      ...habits.ignoresCase ? local.names("folded = ?", foldCase(above + child)) : [],
+    ]) ?? local.names("depth = ? AND name > ? AND name < ?", depth, ...rangeOf(above)),
+  );
+}
+
+function isKnownElsewhere({ database, isFull }: Scan, { inner, inode, born }: LocalEntry): boolean {
+  const tree = isFolder(inner) ? database.folders : database.synced;
+  return !isFull && inode !== 0 &&
+    tree.names("inode = ? AND born = ? AND name != ? LIMIT 1", inode, born ?? 0, inner).length > 0;
+}
+
+function hashOfControl(path: string): string {
+  try {
+    return Deno.statSync(path).isFile ? toHex(sha256(readStart(path, ignoreBytesMax))) : "no file";
+  } catch (error) {
+    return reasonOf(error);
+  }
+}

@@ -1,0 +1,244 @@
+// Repeats the pool's folder renames on this computer, in their order, before any file is compared.
+// Unsent changes thereby stay with their folder, and never reach a later folder of the same name.
+//
+// The disk is changed and flushed first, and the state second. Folders are located by their inode,
+// so repeating a rename after a crash between the two changes only the state.
+
+import { dirname, join } from "node:path";
+import { renamed } from "../../../../shared/folders/attachment.ts";
+import { type FolderRename, temporaryName } from "../../../../shared/sync/folder_renames.ts";
+import { bare, foldersAbove, parentFolder, topOf } from "../../../../shared/sync/sides.ts";
+import { flushNames } from "../../../platform/disk/flush.ts";
+import { ignoreRulesOf } from "../local/ignore_rules.ts";
+import { pathFinder } from "../local/local_disk.ts";
+import { ChangedMeanwhile, changedMeanwhile, infoAt } from "../local/local_entry.ts";
+import { listIgnored } from "../local/pattern_changes.ts";
+import {
+  freeConflictName,
+  isReplaced,
+  isTakenByOther,
+  locateFolder,
+  removeEmptyFolders,
+} from "./local_folders.ts";
+import { findMissedRenames } from "./missed_renames.ts";
+import { conditions, rangeOf, type StateDatabase, within } from "./state_database.ts";
+import type { Pass } from "./sync_pass.ts";
+import type { PoolRename } from "./sync_state.ts";
+import { loadSides } from "./sync_survey.ts";
+
+/** The feed does not report a cancelled rename, so one without progress is no longer awaited. */
+const stalledMs = 30_000;
+/** How often a rename is retried because the user has just moved one of its folders. */
+const racesMax = 8;
+/** Matches a synced row whose file the pool still has, untouched, under the same name. */
+const isUntouched = `EXISTS (SELECT 1 FROM remote WHERE remote.name = synced.name
+  AND remote.cid = synced.cid AND remote.modifiedAt = synced.modifiedAt
+  AND coalesce(remote.id = synced.id, 1))`;
+
+/** Applies the renames that are complete. @returns whether there were any */
+export async function followPoolRenames(pass: Pass): Promise<boolean> {
+  const { state, scanner } = pass;
+  const isStalled = ({ activeAt }: PoolRename) => Math.abs(Date.now() - activeAt) > stalledMs;
+  state.renames = state.renames.filter((one) => one.isCommitted || !isStalled(one));
+  for (let races = 0, hasApplied = false;;) {
+    const next = state.renames.find(({ isCommitted }) => isCommitted);
+    if (next === undefined) {
+      if (!state.hasFeedGap) return hasApplied;
+      const missed = await findMissedRenames(pass);
+      state.renames.push(...missed.map((one) => ({ ...one, isCommitted: true, activeAt: 0 })));
+      state.hasFeedGap = false;
+      continue;
+    }
+    const { from, to } = next;
+    if (!isStalled(next) && hasBothNames(state.database, next)) return hasApplied;
+    const at = state.renames.indexOf(next);
+    if (from !== null && to !== null && from.startsWith(to)) {
+      const between = temporaryName(to);
+      state.renames.splice(at, 1, { ...next, to: between }, { ...next, from: between });
+      continue;
+    }
+    scanner.report([from, to].flatMap((name) => name ? [name, locateFolder(state, name)] : []));
+    scanner.update(state);
+    try {
+      next.isBlocked = to !== null && await applyRename(pass, { ...next, to }) === "blocked";
+      if (!next.isBlocked) state.renames.splice(at, 1);
+    } catch (error) {
+      if (!(error instanceof ChangedMeanwhile) || ++races > racesMax) throw error;
+    }
+    scanner.update(state);
+    if (next.isBlocked) return hasApplied;
+    pass.commit();
+    hasApplied = true;
+  }
+}
+
+/** The pool commits a rename once all files have new names, and then deletes the old names. */
+function hasBothNames(database: StateDatabase, { from, to }: PoolRename): boolean {
+  return from !== null && to !== null && database.number(
+        `SELECT 1 FROM remote AS old CROSS JOIN remote AS new
+        ON new.name = ?3 || substr(old.name, length(?1) + 1) AND new.id = old.id
+        WHERE old.name >= ?1 AND old.name < ?2 LIMIT 1`,
+        ...rangeOf(from),
+        to,
+      ) > 0;
+}
+
+async function applyRename(
+  pass: Pass,
+  rename: PoolRename & { to: string },
+): Promise<"blocked" | void> {
+  const { state, state: { database: { local, synced } } } = pass;
+  const { from, to, isOwn } = rename;
+  // The user may have renamed a parent folder, which the pool does not know yet.
+  const placeOf = (name: string) =>
+    locateFolder(state, parentFolder(name)) + name.slice(parentFolder(name).length);
+  const source = from === null ? "" : locateFolder(state, from);
+  const target = placeOf(to);
+  const isDone = from !== null && (isOwn || source !== placeOf(from) || source === target ||
+    !local.has(source) && local.has(target) && hasSameFiles(state.database, { from, to: target }));
+  if (!isDone) {
+    const isMerge = synced.names(
+      `name > ? AND name < ? AND ${isUntouched} LIMIT 1`,
+      ...rangeOf(to),
+    );
+    if (isMerge.length > 0 && local.has(target)) return;
+    if (!source.startsWith(target) && !await makeWay(pass, { to, target })) return "blocked";
+    if (from === null || !isSamePoolFolder(state.database, from)) return;
+    if (!local.has(source) || isTakenByOther(state, { name: from, place: source })) return;
+    const isCycle = target.startsWith(source) || source.startsWith(target);
+    if (!isCycle && !renameOnDisk(pass, { from: source, to: target })) return;
+  }
+  if (from === null) return;
+  await flushNames([source, target].map((name) => join(pass.root, name)));
+  renameInState(pass, { from, to });
+  if (!isOwn) pass.tally.addChange();
+}
+
+/** Without stable inodes, this is the only sign that a local folder already has its new name. */
+function hasSameFiles(database: StateDatabase, { from, to }: FolderRename): boolean {
+  return !database.folders.get(from)?.born && database.number(
+        `SELECT 1 FROM synced CROSS JOIN local ON local.size = synced.size
+        AND local.name = ?3 || substr(synced.name, length(?1) + 1)
+        WHERE synced.name >= ?1 AND synced.name < ?2 LIMIT 1`,
+        ...rangeOf(from),
+        to,
+      ) > 0;
+}
+
+/** The renamed folder may be a namesake of ours. It is ours if one of our files has moved. */
+function isSamePoolFolder(database: StateDatabase, folder: string): boolean {
+  if (!database.synced.hasWithin(folder)) return database.folders.get(folder)?.isInPool === true;
+  return database.synced.names(
+    `name >= ? AND name < ? AND NOT ${isUntouched} AND (
+      EXISTS (SELECT 1 FROM remote WHERE remote.id = synced.id) OR
+      EXISTS (SELECT 1 FROM remote WHERE remote.cid = synced.cid AND (size > 0 OR id IS NULL))
+    ) LIMIT 1`,
+    ...rangeOf(folder),
+  ).length > 0;
+}
+
+/**
+ * Gives a conflict name to a local folder whose name an arriving folder takes. A merge would
+ * show its unsent files to the arriving folder's readers. @returns whether the name is free now
+ */
+async function makeWay(
+  pass: Pass,
+  { to, target }: { to: string; target: string },
+): Promise<boolean> {
+  const { state, root, state: { database } } = pass;
+  const aside = `${freeConflictName(target, { database, pathOf: pathFinder(root) })}/`;
+  let place = locateFolder(state, to);
+  if (database.local.has(target)) {
+    const isEmpty = database.local.names(
+      `NOT ${conditions.isFolder} AND name > ? AND name < ? LIMIT 1`,
+      ...rangeOf(target),
+    ).length === 0;
+    if (isEmpty) removeEmptyFolders(pass, database.local.names(...within(target)));
+    const isOccupied = infoAt(pathFinder(root)(bare(target))) !== undefined;
+    if (isOccupied && !renameOnDisk(pass, { from: target, to: aside })) return false;
+    await flushNames([join(root, aside)]);
+  }
+  if (place === target || database.remote.hasWithin(place) || database.synced.hasWithin(place)) {
+    place = aside;
+  }
+  renameInState(pass, { from: to, to: place });
+  // The pool has not made this move, so it cannot trace these folders.
+  database.run(
+    "UPDATE folders SET formerAt = NULL WHERE name >= ? AND name < ?",
+    ...rangeOf(place),
+  );
+  return true;
+}
+
+/** @returns false if the folder's files have to move one by one */
+function renameOnDisk(pass: Pass, rename: FolderRename): boolean {
+  const { command, root, state, scanner, state: { database } } = pass;
+  const { from, to } = rename;
+  const { here, held, mounts, away } = loadSides(pass, [from, to]);
+  const source = here.get(from);
+  const isBlocked = [from, to].some((name) => topOf(name, held) !== undefined) ||
+    mounts.has(from) || scanner.rules.ignores(to) ||
+    [...foldersAbove(to), to].some((name) => here.has(bare(name)));
+  const skipped = database.local.where(
+    "name > ? AND name < ? AND skipped != 'own'",
+    ...rangeOf(from),
+  )
+    .map(([name, { isDirectory }]) => isDirectory ? `${name}/` : name);
+  const excluded = ignoreRulesOf(command, { hasLitter: false });
+  const losesExclusion = skipped
+    .some((name) => excluded.ignores(name) && !excluded.ignores(renamed(name, rename)));
+  if (source === undefined || isBlocked || losesExclusion) return false;
+  scanner.report([from, to]);
+  for (const name of [from, ...foldersAbove(to)]) {
+    const folder = here.get(name);
+    if (folder !== undefined && isReplaced(folder)) throw changedMeanwhile(folder.path);
+  }
+  try {
+    const path = pathFinder(root)(bare(to));
+    if (infoAt(path) !== undefined) return false;
+    // Patterns that name the old folder no longer match its ignored files.
+    if (skipped.length + away.length > 0) listIgnored(command, { root, folders: [from], away });
+    Deno.mkdirSync(dirname(path), { recursive: true });
+    Deno.renameSync(source.path, path);
+  } catch {
+    return false; // The steps for single files report what is wrong.
+  }
+  removeEmptyFolders(pass, foldersAbove(from).filter((name) => !database.remote.hasWithin(name)));
+  if (!command.terminal.quiet) command.terminal.say(`renamed ${from} to ${to} locally`);
+  return true;
+}
+
+/**
+ * A file that was uploaded to the old name after the pool's rename keeps that name in the synced
+ * tree. It then looks as if the user had moved it, so the planner moves it in the pool too.
+ */
+function renameInState({ state }: Pass, rename: FolderRename): void {
+  const { database } = state;
+  const values = [...rangeOf(rename.from), rename.to];
+  const newName = "?3 || substr(name, length(?1) + 1)";
+  const isInside = "name >= ?1 AND name < ?2";
+  const hasMoved = `${isInside} AND (NOT ${isUntouched} OR
+    EXISTS (SELECT 1 FROM remote WHERE remote.name = ?3 || substr(synced.name, length(?1) + 1)
+      AND remote.cid = synced.cid))`;
+  database.run(
+    `UPDATE folders SET formerName = name, formerAt = (
+      SELECT max(modifiedAt) FROM synced WHERE wasMoved IS NULL AND NOT ${isUntouched}
+      AND name >= folders.name AND name < substr(folders.name, 1, length(folders.name) - 1) || '0'
+    ) WHERE ${isInside} AND formerAt IS NULL`,
+    ...rangeOf(rename.from),
+  );
+  for (const table of ["synced", "folders"]) {
+    database.run(
+      `INSERT OR IGNORE INTO dirty SELECT name FROM ${table} WHERE ${isInside}
+      UNION ALL SELECT ${newName} FROM ${table} WHERE ${isInside}`,
+      ...values,
+    );
+  }
+  database.run(
+    `UPDATE OR REPLACE synced SET name = ${newName}, wasMoved = 1 WHERE ${hasMoved}`,
+    ...values,
+  );
+  database.run(`UPDATE OR REPLACE folders SET name = ${newName} WHERE ${isInside}`, ...values);
+  state.mounts = state.mounts.map(([name, disk]) => [renamed(name, rename), disk]);
+  state.suspects = state.suspects.map((name) => renamed(name, rename));
+}

@@ -1,0 +1,190 @@
+// Keeps the remote tree up to date from the change feed, and queues the folder renames that the
+// feed reports. It lists the pool only if there is no usable cursor, or the node has no feed.
+
+import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
+import { kindOf, modeOf } from "../../../../shared/files/file_attributes.ts";
+import { waitFor } from "../../../../shared/peer/wait.ts";
+import { bare, isFolder } from "../../../../shared/sync/sides.ts";
+import type { ChangePage } from "../../../../web/client/changes.ts";
+import type { KnownFile } from "../../../../web/client/file_info.ts";
+import type { Command } from "../base/command.ts";
+import { ifKnown } from "../verbs/folder_reports.ts";
+import type { SyncState } from "./sync_state.ts";
+
+/** One busy node is enough for an incomplete list, and `--once` has no later pass. */
+const retryPausesMs = [250, 1_000];
+/** No step starts with knowledge of folder renames that is older than this. */
+const renameCheckMs = 1_000;
+
+/** The remote tree during one pass. Methods throw SkyringError. */
+export class RemoteTree {
+  readonly #command: Command;
+  readonly #prefix: string;
+  readonly #state: SyncState;
+  /** Pages read during transfers. They are applied after the results of those transfers. */
+  readonly #pages: ChangePage[] = [];
+  #isDistrusted = false;
+  #checkedAt = -Infinity;
+  #check: Promise<boolean> = Promise.resolve(false);
+
+  constructor(command: Command, { folder, state }: { folder: string; state: SyncState }) {
+    this.#command = command;
+    this.#prefix = `${folder}/`;
+    this.#state = state;
+  }
+
+  /** Reads all changes. @throws {SkyringError} no_quorum if some may be missing */
+  async update(): Promise<void> {
+    const { signal, now } = this.#command;
+    for (const pauseMs of [...retryPausesMs, undefined]) {
+      try {
+        if (!await this.#readFeed() || this.#isDistrusted) await this.#list();
+        break;
+      } catch (error) {
+        if (pauseMs === undefined || !hasCode(error, "no_quorum")) throw error;
+        await waitFor(pauseMs, signal);
+        signal.throwIfAborted();
+      }
+    }
+    const state = this.#state;
+    state.requested = state.requested.filter(({ from, to }) =>
+      state.renames.some((one) => !one.isCommitted && one.from === from && one.to === to)
+    );
+    [this.#checkedAt, this.#check] = [now(), Promise.resolve(false)];
+  }
+
+  /** Whether a folder may have been renamed since update(), which invalidates the current plan. */
+  hasNewRenames(): Promise<boolean> {
+    const { now } = this.#command;
+    if (this.#state.cursor !== undefined && now() - this.#checkedAt > renameCheckMs) {
+      this.#checkedAt = Infinity;
+      this.#check = this.#readAhead().catch(() => true).then((hasRenames) => {
+        if (!hasRenames) this.#checkedAt = now();
+        return hasRenames;
+      });
+    }
+    return this.#check;
+  }
+
+  /** Makes the next update list the pool. */
+  distrust(): void {
+    this.#isDistrusted = true;
+  }
+
+  /** Stores the current state of a pool name. `file` is null if the name has none. */
+  record({ name, file }: ChangePage["items"][number]): void {
+    const { remote } = this.#state.database;
+    if (!name.startsWith(this.#prefix) || name === this.#prefix) return;
+    const spelled = name.slice(this.#prefix.length);
+    const inner = spelled.normalize("NFC");
+    const asFolder = `${bare(inner)}/`;
+    const wanted = file && (kindOf(file) === "folder" ? asFolder : inner);
+    for (const key of new Set([inner, asFolder])) {
+      const spelling = key === spelled ? "" : spelled;
+      if (file !== null && key === wanted) {
+        remote.set(key, { ...file, mode: modeInTree(key, file), spelling });
+      } else if (remote.has(key)) remote.deleteWhere("name = ? AND spelling = ?", key, spelling);
+    }
+  }
+
+  async #readAhead(): Promise<boolean> {
+    for (;;) {
+      const page = await this.#fetch(this.#pages.at(-1)?.cursor ?? this.#state.cursor);
+      if (page === undefined) return true;
+      if (this.#pages.at(-1)?.items.length === 0) this.#pages.pop();
+      this.#pages.push(page);
+      if (page.renames.length > 0 || !page.more) return page.renames.length > 0;
+    }
+  }
+
+  /** @returns false if the cursor is unusable */
+  async #readFeed(): Promise<boolean> {
+    const state = this.#state;
+    for (const page of this.#pages.splice(0)) this.#apply(page);
+    while (state.cursor !== undefined) {
+      const page = await this.#fetch(state.cursor);
+      if (page === undefined) break;
+      this.#apply(page);
+      if (page.more) continue;
+      requireComplete(page);
+      return true;
+    }
+    state.cursor = undefined;
+    return false;
+  }
+
+  async #fetch(cursor: string | undefined): Promise<ChangePage | undefined> {
+    try {
+      return await ifKnown(this.#command.client.files.changes(this.#prefix, { cursor }));
+    } catch (error) {
+      // "Not ready" means that the cursor's node is down. Listing avoids minutes of waiting for it.
+      const isUnusable = hasCode(error, "cursor_expired") ||
+        hasCode(error, "not_ready") && await this.#canList(cursor);
+      if (!isUnusable) throw error;
+      return undefined;
+    }
+  }
+
+  /** An outage of the whole pool must not cost the cursor. */
+  async #canList(cursor: string | undefined): Promise<boolean> {
+    return cursor !== undefined && (await this.#fetch(undefined))?.stale === false;
+  }
+
+  #apply({ items, renames, cursor }: ChangePage): void {
+    const [state, prefix] = [this.#state, this.#prefix];
+    const inner = (name: string | null) =>
+      name?.startsWith(prefix) && name !== prefix ? name.slice(prefix.length) : null;
+    for (const item of items) this.record(item);
+    for (const rename of state.renames) {
+      const folders = [rename.from, rename.to].flatMap((name) => name ? [prefix + name] : []);
+      const isActive = items.some(({ name }) => folders.some((one) => name.startsWith(one)));
+      if (isActive) rename.activeAt = Date.now();
+    }
+    for (const rename of renames) {
+      const [from, to, isCommitted] = [
+        inner(rename.from),
+        inner(rename.to),
+        rename.movedAt !== null,
+      ];
+      const isSame = (other: Pick<typeof rename, "from" | "to">) =>
+        other.from === from && other.to === to;
+      state.renames = state.renames.filter((other) => other.isCommitted || !isSame(other));
+      // After a listing, committed renames are looked up instead, and must not be applied twice.
+      if ((from ?? to) === null || isCommitted && state.hasFeedGap) continue;
+      const isOwn = state.requested.some(isSame);
+      if (isCommitted) state.requested = state.requested.filter((other) => !isSame(other));
+      state.renames.push({ from, to, isCommitted, isOwn, activeAt: Date.now() });
+    }
+    state.cursor = cursor;
+  }
+
+  async #list(): Promise<void> {
+    const [state, prefix] = [this.#state, this.#prefix];
+    state.hasFeedGap ||= state.cursor === undefined;
+    this.#isDistrusted = false;
+    const start = state.cursor ?? (await this.#fetch(undefined))?.cursor;
+    const missing = new Set(
+      state.database.names("SELECT iif(spelling = '', name, spelling) AS name FROM remote"),
+    );
+    const options = { copies: false, onDoubts: requireComplete };
+    for await (const file of this.#command.client.files.list(prefix, options)) {
+      this.record({ name: file.name, file });
+      missing.delete(file.name.slice(prefix.length));
+    }
+    for (const name of missing) this.record({ name: prefix + name, file: null });
+    state.cursor = start;
+    // A listing is not atomic. The feed has whatever changed while it ran.
+    await this.#readFeed();
+  }
+}
+
+/** Other programs create folder markers without a mode. */
+function modeInTree(name: string, file: KnownFile): number | undefined {
+  return isFolder(name) && kindOf(file) !== "folder" ? modeOf("folder", 0o755) : file.mode;
+}
+
+function requireComplete({ stale }: { readonly stale: boolean }): void {
+  if (!stale) return;
+  const text = "Cannot compare: some nodes are not responding, so the file list may be incomplete";
+  throw new SkyringError("no_quorum", text, { retriable: true });
+}

@@ -1,0 +1,338 @@
+// The work of one sync pass. Each round updates the local and remote trees, repeats folder renames,
+// plans one batch of dirty names and runs its steps. A batch is done when a round finds no step.
+// A pass always ends: a failed step is not retried, and a name that keeps changing is skipped.
+
+import { basename } from "node:path";
+import { hasCode } from "../../../../shared/base/errors.ts";
+import { isConflictName } from "../../../../shared/sync/conflict_name.ts";
+import { bare, foldersAbove, isFolder, type Step, topOf } from "../../../../shared/sync/sides.ts";
+import { planRound, type SyncPlan } from "../../../../shared/sync/sync_plan.ts";
+import { CliFailure, exitCodes } from "../base/cli_failure.ts";
+import type { FailedFile } from "../base/command.ts";
+import { ignoreFileName } from "../local/ignore_rules.ts";
+import { infoAt } from "../local/local_entry.ts";
+import { OutwardLink } from "../local/local_files.ts";
+import { isPartName, lastSegment } from "../local/local_name.ts";
+import { followPoolRenames } from "./pool_renames.ts";
+import { conditions } from "./state_database.ts";
+import { factsOf, runSteps } from "./step_runner.ts";
+import { countingLosses, withConsent } from "./sync_deletions.ts";
+import { recoverLostWrites, storeSyncedVersions } from "./sync_durability.ts";
+import { recordFolders, sendLocalRenames } from "./sync_folders.ts";
+import { readOnlyReason } from "./sync_host.ts";
+import type { Pass } from "./sync_pass.ts";
+import { forgetForeignFiles, forgetLostVersions } from "./sync_proofs.ts";
+import { requireNotRenamed } from "./sync_renames.ts";
+import { RestoreGuard, sendingDeeds } from "./sync_restores.ts";
+import { requireSameRoot } from "./sync_root.ts";
+import { type Batch, limitBatch, namesMovedInto, namesOfBatch, namesWithin } from "./sync_scope.ts";
+import { noteSettled } from "./sync_steps.ts";
+import {
+  checkContents,
+  type Listing,
+  loadSides,
+  suggestOwnFolder,
+  type Survey,
+} from "./sync_survey.ts";
+import { holdUnsent } from "./sync_unsent.ts";
+
+/** How a pass ended. */
+export interface RunResult {
+  /** Names that are not the same on both sides, and why. */
+  readonly failed: readonly FailedFile[];
+  /** What is skipped on purpose, and is no failure. */
+  readonly remarks: readonly string[];
+  /** Changes that wait for a confirmation: a mass deletion, or local changes after a restore. */
+  readonly refusal: CliFailure | undefined;
+  /** How many files both sides have together. Counted only if `--once` has failures to report. */
+  readonly count: number;
+  readonly conflicts: readonly string[];
+  /** Changes when the folder or a disk inside it is another one than before. */
+  readonly disks: string;
+  /** The position in the change feed, if the node has one. */
+  readonly cursor: string | undefined;
+  /** Whether some names were skipped because the pool is still renaming their folder. */
+  readonly awaitsRename: boolean;
+}
+
+interface Rounds extends Pass {
+  readonly restores: RestoreGuard;
+  /** How often each name of the current batch has had a step. */
+  readonly attempts: Map<string, number>;
+  /** The errors of the finished batches, by pool name. */
+  readonly failed: Map<string, unknown>;
+  flushError?: unknown;
+  refusal?: CliFailure | undefined;
+  /** The number of rounds that have changed something. */
+  busyRounds: number;
+}
+
+/** A conflict takes two steps of one name, and so does a concurrent change. */
+const attemptsMax = 4;
+/** The rounds of one batch, while new files keep coming. */
+const roundsMax = 12;
+/** Steps can dirty the names of earlier batches, so all batches are visited again. */
+const sweepsMax = 4;
+/** Each folder in a chain of renames, such as of rotated logs, takes a round of its own. */
+const renameRoundsMax = 1_000;
+/** An unfinished download is kept this long for the next try. */
+const partMsMax = 7 * 86_400_000;
+const conflictsMax = 100;
+
+/** Runs rounds until no dirty name has a step left. @throws {CliFailure}, SkyringError */
+export async function runRounds(pass: Pass): Promise<RunResult> {
+  const { state: { database }, scanner } = pass;
+  const restores = new RestoreGuard(pass);
+  const rounds: Rounds = {
+    ...pass,
+    restores,
+    attempts: new Map(),
+    failed: new Map(),
+    busyRounds: 0,
+  };
+  // A file that was synced just after a write may have changed again without a new timestamp.
+  database.run("INSERT OR IGNORE INTO dirty SELECT name FROM synced WHERE isRecent = 1");
+  database.run("UPDATE synced SET ctime = NULL, isRecent = NULL WHERE isRecent = 1");
+  scanner.report(database.names("SELECT name FROM dirty"));
+  let isFinished = false;
+  for (let sweep = 0; sweep < sweepsMax && !isFinished; sweep++) {
+    rounds.failed.clear();
+    rounds.refusal = undefined;
+    let after = await runBatch(rounds, "");
+    const { busyRounds } = rounds;
+    while (after !== undefined) after = await runBatch(rounds, after);
+    isFinished = rounds.busyRounds === busyRounds;
+  }
+  restores.finish();
+  for (const name of pass.failures.keys()) {
+    const isDirty = database.number("SELECT 1 FROM dirty WHERE name = ?", name) > 0;
+    const isDue = (pass.failures.get(name)?.retryAt ?? 0) < pass.startedAt;
+    if (!isDirty || isDue) pass.failures.delete(name);
+  }
+  if (!isFinished) rounds.failed.set(`${pass.folder}/`, new Error("it kept changing"));
+  return resultOf(rounds);
+}
+
+/** @returns the last name of the batch, unless no batch follows */
+async function runBatch(rounds: Rounds, after: string): Promise<string | undefined> {
+  const { state, restores, root } = rounds;
+  rounds.attempts.clear();
+  for (let round = 1, renameRounds = 0, batch: Batch = { after };; rounds.busyRounds++) {
+    // Without a feed, listing the pool for every batch would take quadratic time.
+    const skipsPool = state.cursor === undefined && after !== "" && round <= 2 && !renameRounds;
+    const hasFollowed = await updateTrees(rounds, { skipsPool });
+    if (hasFollowed) rounds.busyRounds++;
+    const held = await sendLocalRenames(rounds, { isPaused: restores.isHolding });
+    if (held === undefined) {
+      if (++renameRounds <= renameRoundsMax) continue;
+      const text = `Cannot sync ${root}: its folders are being renamed repeatedly; try again later`;
+      throw new CliFailure(exitCodes.failed, text);
+    }
+    for (const name of namesMovedInto(state.database, held.keys())) {
+      if (!isFolder(name) && topOf(name, held) === undefined) held.set(name, {});
+    }
+    const needsProof = state.isCopy || state.isUnbound || state.isUnproven;
+    batch = needsProof || restores.isHolding
+      ? { after: "" }
+      : limitBatch(state.database, batch, rounds.batchSize);
+    const unsent = rounds.scanner.unsent
+      .flatMap(({ above, names }) => names.map((name) => above + name));
+    const names = [
+      ...namesOfBatch(state.database, batch).filter((name) => topOf(name, held) === undefined),
+      ...(needsProof ? [""] : unsent).flatMap((name) => namesWithin(state.database, name)),
+      ...rounds.scanner.controlFiles,
+    ];
+    if (await runRound(rounds, { names, held, isLast: round++ >= roundsMax })) return batch.through;
+  }
+}
+
+/** @returns whether the pool has renamed folders */
+async function updateTrees(
+  rounds: Rounds,
+  { skipsPool }: { skipsPool: boolean },
+): Promise<boolean> {
+  const { root, seen, state } = rounds;
+  try {
+    if (!skipsPool) await rounds.remote.update();
+  } catch (error) {
+    if (!hasCode(error, "forbidden")) throw error;
+    // A member's permission moves with a renamed folder.
+    await requireNotRenamed(rounds, { isForbidden: true });
+    await suggestOwnFolder(rounds);
+    throw error;
+  }
+  await requireNotRenamed(rounds, { isForbidden: false });
+  await rounds.restores.update();
+  requireSameRoot(root, seen);
+  rounds.scanner.update(state);
+  requireSameRoot(root, seen);
+  return await followPoolRenames(rounds);
+}
+
+/** @returns whether the round had nothing to do */
+async function runRound(
+  rounds: Rounds,
+  { names, held, isLast }: { names: readonly string[]; held: Survey["held"]; isLast: boolean },
+): Promise<boolean> {
+  const { command, folder, state } = rounds;
+  const sides = loadSides(rounds, names);
+  const stored = new Map(sides.common);
+  state.common = sides.common;
+  state.mounts = [...sides.expectedMounts];
+  for (const [name, hold] of held) if (!sides.held.get(name)?.why) sides.held.set(name, hold);
+  markIgnored(sides);
+  await forgetForeignFiles(command, { folder, state, sides });
+  await forgetLostVersions(command, { folder, state, sides });
+  recoverLostWrites(command, sides);
+  const checked = await checkContents(command, sides);
+  // A file has moved since the scan, so its old name would be planned as a deletion.
+  rounds.scanner.report(checked.replaced);
+  const isOutdated = checked.replaced.length > 0 && !isLast;
+  const survey = { ...checked, ...holdUnsent(checked) };
+  const plan = withoutForbidden(rounds, planRound(survey));
+  for (const name of plan.settled) noteSettled(name, { survey, common: state.common });
+  const save = async () => {
+    await storeSyncedVersions(rounds, stored).catch((error) => {
+      if (!hasCode(error, "disk_failed")) throw error;
+      rounds.flushError = error;
+    });
+  };
+  await save();
+  if (!rounds.restores.isHolding) await recordFolders(rounds, survey);
+  markClean(rounds, { survey, plan });
+  try {
+    return !isOutdated && await runPlan(rounds, { plan, survey, isLast });
+  } finally {
+    await save();
+    rounds.commit();
+  }
+}
+
+/** @returns whether no step could run */
+async function runPlan(
+  rounds: Rounds,
+  { plan, survey, isLast }: { plan: SyncPlan; survey: Survey; isLast: boolean },
+): Promise<boolean> {
+  const { folder, failures, attempts, state } = rounds;
+  const deletes = plan.steps.some(({ deed }) => deed === "delete there");
+  if (deletes && !isLast && await rounds.awaitRemovals()) return false;
+  rounds.questions.clear("deletion", "restore");
+  const guarded = await rounds.restores.guard(plan.steps, survey);
+  const consent = guarded && await withConsent(rounds, { steps: guarded.allowed, survey });
+  if (guarded === undefined || consent === undefined) return false;
+  const failed = new Map<string, unknown>(
+    plan.faults.map(({ name, why }) => [name, new Error(why)]),
+  );
+  const open = consent.allowed.filter((step) => {
+    const failure = failures.get(step.name);
+    if (failure?.facts === factsOf(step, survey) && failure.retryAt >= rounds.startedAt) {
+      failed.set(step.name, failure.error);
+    } else if (isLast || (attempts.get(step.name) ?? 0) >= attemptsMax) {
+      failed.set(step.name, new Error("it kept changing"));
+    } else return true;
+    return false;
+  });
+  if (open.length > 0) {
+    // New patterns apply before anything is uploaded that they would exclude.
+    const patterns = open.filter((step) => bringsPatterns(step, survey));
+    const steps = patterns.length > 0 ? patterns : open;
+    const work = () => runSteps(rounds, { survey, steps, attempts });
+    await countingLosses({ state, survey, losses: consent.losses }, work);
+    return false;
+  }
+  for (const remark of survey.remarks) rounds.remarks.add(remark);
+  for (const [name, error] of failed) {
+    if (error instanceof OutwardLink) rounds.remarks.add(error.message);
+    else rounds.failed.set(`${folder}/${name}`, error);
+  }
+  rounds.refusal = consent.refusal ?? guarded.refusal ?? rounds.refusal;
+  removeOldParts(survey);
+  return true;
+}
+
+/** An ignored name is not watched, so its later absence must not count as a deletion. */
+function markIgnored({ common, held, rules, left }: Listing): void {
+  const nested = new Set(left.flatMap(({ inner, kind }) => kind === "nested" ? [inner] : []));
+  for (const [name, base] of common) {
+    if (!rules.ignores(name) && topOf(name, nested) === undefined) continue;
+    if (topOf(name, held) === undefined) common.delete(name);
+    else if (!base.wasIgnored) common.set(name, { ...base, wasIgnored: true });
+  }
+}
+
+/** A name stays dirty while it has a step, is held, or must be reported by every pass. */
+function markClean(
+  { state: { database } }: Pass,
+  { survey, plan }: { readonly survey: Survey; readonly plan: SyncPlan },
+): void {
+  const { scope, here, there, common, left } = survey;
+  const settled = new Set(plan.settled);
+  const reported = new Set(
+    left.filter(({ kind, inner }) =>
+      kind === "own" ? isPartName(lastSegment(inner)) : kind !== "ignored"
+    )
+      .map(({ inner }) => inner),
+  );
+  for (const name of scope) {
+    const base = common.get(name);
+    const isUnused = !here.has(name) && !there.has(name) && (!base || base.wasIgnored);
+    const isClean = (settled.has(name) || isUnused) && !reported.has(name) && !base?.isUnflushed;
+    const [known, found] = isFolder(name) ? [database.folders.get(name), here.get(name)] : [];
+    const mayBeRenamed = known?.inode !== found?.inode || known?.born !== found?.born;
+    if (isClean && !mayBeRenamed) database.run("DELETE FROM dirty WHERE name = ?", name);
+    else database.markDirty(name);
+  }
+}
+
+/** In a read-only folder, local changes stay on this computer and are reported as faults. */
+function withoutForbidden({ host, folder }: Pass, plan: SyncPlan): SyncPlan {
+  const isForbidden = ({ deed, name, from = name }: Step) =>
+    sendingDeeds.has(deed) && deed !== "keep both" && deed !== "set aside" &&
+    [name, from].some((one) => host.isReadOnly?.(`${folder}/${one}`));
+  const faults = plan.steps.filter(isForbidden).map(({ name }) => ({ name, why: readOnlyReason }));
+  const steps = plan.steps.filter((step) => !isForbidden(step));
+  return { ...plan, steps, faults: [...plan.faults, ...faults] };
+}
+
+function bringsPatterns({ deed, name }: Step, { here }: Survey): boolean {
+  return ["pull", "keep both", "move here"].includes(deed) &&
+    lastSegment(name) === ignoreFileName &&
+    !foldersAbove(name).some((folder) => here.has(bare(folder)));
+}
+
+function resultOf(rounds: Rounds): RunResult {
+  const { command, root, folder, seen, flushError, refusal, state: { database, cursor, renames } } =
+    rounds;
+  const failed = [...rounds.failed].map(([name, error]) => ({ name, error }));
+  const count = failed.length === 0 || !command.args.flags.has("once") ? 0 : database.number(
+    `SELECT count(*) FROM (
+      SELECT name FROM local WHERE skipped IS NULL AND NOT ${conditions.isFolder}
+      UNION SELECT name FROM remote WHERE NOT ${conditions.isFolder}
+      UNION SELECT value FROM json_each(?))`,
+    JSON.stringify(failed.map(({ name }) => name.slice(folder.length + 1))),
+  );
+  if (flushError !== undefined) failed.unshift({ name: root, error: flushError });
+  const mounts = database.rows("SELECT name, disk FROM local WHERE disk IS NOT NULL");
+  return {
+    failed,
+    refusal,
+    cursor,
+    count: Math.max(count, failed.length),
+    awaitsRename: renames.length > 0 && !renames.some(({ isBlocked }) => isBlocked),
+    remarks: [...rounds.remarks],
+    conflicts: database.local.names(conditions.mayBeConflict).filter(isConflictName)
+      .slice(0, conflictsMax),
+    disks: JSON.stringify([seen.inode, seen.device, mounts]),
+  };
+}
+
+function removeOldParts({ left }: Survey): void {
+  for (const { path } of left.filter(({ path }) => isPartName(basename(path)))) {
+    try {
+      const changedAt = infoAt(path)?.ctime?.getTime() ?? Infinity;
+      if (Date.now() - changedAt > partMsMax) Deno.removeSync(path);
+    } catch {
+      // It only takes space, and the next run tries again.
+    }
+  }
+}

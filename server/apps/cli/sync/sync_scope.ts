@@ -1,0 +1,126 @@
+// Chooses the names that one round plans. The planner sees nothing else, so a scope has:
+//
+//   - a batch of dirty names, which bounds the memory of a first sync
+//   - every pending deletion, so that a mass deletion is judged as a whole
+//   - the possible other ends of those deletions, so that moves are recognized
+//   - the folders above all these, and the names that could clash with them
+//   - for each folder, one other name in it, so that it does not look empty
+
+import { foldCase } from "../../../../shared/sync/name_clashes.ts";
+import { bare, isFolder, parentFolder } from "../../../../shared/sync/sides.ts";
+import { ignoreFileName } from "../local/ignore_rules.ts";
+import { rangeOf, type StateDatabase, within } from "./state_database.ts";
+
+/** The dirty names in (after, through]. Without `through`, the batch is the last one. */
+export interface Batch {
+  readonly after: string;
+  readonly through?: string | undefined;
+}
+
+/** The dirty names that were synced, and are now missing on at least one side. */
+const departures = `SELECT synced.* FROM dirty CROSS JOIN synced USING (name)
+  WHERE wasIgnored IS NULL AND (
+    name NOT IN (SELECT name FROM local) OR
+    NOT EXISTS (SELECT 1 FROM remote WHERE remote.name = dirty.name))`;
+
+/** Shortens a batch to at most `size` names. */
+export function limitBatch(database: StateDatabase, batch: Batch, size: number): Batch {
+  const [through, next] = database.names(
+    "SELECT name FROM dirty WHERE name > ? AND name <= ? ORDER BY name LIMIT 2 OFFSET ?",
+    batch.after,
+    batch.through ?? rangeOf("")[1],
+    size - 1,
+  );
+  return next === undefined ? batch : { after: batch.after, through };
+}
+
+/** The names of a batch, and those from other batches on which its plan depends. */
+export function namesOfBatch(database: StateDatabase, { after, through }: Batch): string[] {
+  const dirty = database.names(
+    // New patterns must arrive before anything is uploaded that they would exclude.
+    "SELECT name FROM dirty WHERE name > ? AND name <= ? OR instr(name, ?) > 0",
+    after,
+    through ?? rangeOf("")[1],
+    ignoreFileName,
+  );
+  const gone = database.names(`SELECT name FROM (${departures})`);
+  // The plus sign stops SQLite from probing the index with every ID for every dirty name.
+  const partners = gone.length === 0 ? [] : database.names(
+    `WITH gone AS MATERIALIZED (${departures})
+    SELECT name FROM dirty CROSS JOIN local USING (name)
+      WHERE name NOT IN (SELECT name FROM synced)
+      AND (size IN (SELECT size FROM gone) OR inode IN (SELECT inode FROM gone))
+    UNION SELECT name FROM dirty CROSS JOIN remote USING (name) WHERE +id IN (SELECT id FROM gone)
+    UNION SELECT name FROM remote WHERE cid IN (SELECT cid FROM gone)`,
+  );
+  // The newest unchanged file shows how far back the pool can have been rolled (lost_versions.ts).
+  const newest = database.names(
+    `SELECT name FROM synced CROSS JOIN remote USING (name, cid, modifiedAt)
+    ORDER BY synced.modifiedAt DESC LIMIT 1`,
+  );
+  return [...dirty, ...gone, ...partners, ...newest];
+}
+
+/** The synced files that seem deleted, but have been moved into one of these folders. */
+export function namesMovedInto(database: StateDatabase, folders: Iterable<string>): string[] {
+  return [...folders].flatMap((folder) =>
+    database.names(
+      `SELECT name FROM (${departures})
+      WHERE +id IN (SELECT id FROM remote WHERE name > ?1 AND name < ?2)
+      OR (+inode, born) IN (SELECT inode, born FROM local WHERE name > ?1 AND name < ?2 AND born)`,
+      ...rangeOf(`${folder}/`),
+    )
+  );
+}
+
+/** A name and everything below it, in all three trees. "" selects everything. */
+export function namesWithin({ local, remote, synced }: StateDatabase, name: string): string[] {
+  const range = within(name && `${bare(name)}/`);
+  return [
+    ...name ? [name] : [],
+    ...[local, remote, synced].flatMap((tree) => tree.names(...range)),
+  ];
+}
+
+/** Adds the folders, possible clashes and sample contents needed to plan these names. */
+export function withContext(database: StateDatabase, names: Iterable<string>): Set<string> {
+  const planned = new Set(names);
+  const scope = new Set(planned);
+  const hasFolded = database.local.names("folded IS NOT NULL LIMIT 1").length > 0;
+  // The loop also visits the names that it adds.
+  for (const name of scope) {
+    if (parentFolder(name) !== "") scope.add(parentFolder(name));
+    const spellings = hasFolded ? database.local.names("folded = ?", foldCase(bare(name))) : [];
+    for (const other of spellings) scope.add(other);
+    if (!isFolder(name)) {
+      const folder = `${name}/`;
+      if (database.remote.hasWithin(folder) || database.local.has(folder)) scope.add(folder);
+      continue;
+    }
+    if (name !== "/") scope.add(bare(name));
+    for (const tree of [database.local, database.remote]) {
+      const other = firstUnplanned(tree, { folder: name, planned });
+      if (other !== undefined) scope.add(other);
+    }
+  }
+  return scope;
+}
+
+/** Prefers a file, because only a file proves that its folder will remain. */
+function firstUnplanned(
+  tree: Pick<StateDatabase["local"], "names">,
+  { folder, planned }: { readonly folder: string; readonly planned: ReadonlySet<string> },
+): string | undefined {
+  let subfolder: string | undefined;
+  for (let after: string | undefined = folder, limit = 2; after !== undefined; limit *= 4) {
+    const names: string[] = tree
+      .names("name > ? AND name < ? ORDER BY name LIMIT ?", after, rangeOf(folder)[1], limit);
+    for (const [at, name] of names.entries()) {
+      if (planned.has(name)) continue;
+      if (!isFolder(name)) return name;
+      if (!names[at + 1]?.startsWith(name)) subfolder = name;
+    }
+    after = names[limit - 1];
+  }
+  return subfolder;
+}
