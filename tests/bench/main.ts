@@ -33,6 +33,7 @@ import { s3Rates } from "./s3_rates.ts";
 import { settledPool } from "./settled_pool.ts";
 import { sizeCosts } from "./size.ts";
 import { storeRates } from "./store_rates.ts";
+import { syncCosts } from "./sync.ts";
 import { versus } from "./versus.ts";
 import { voterCost } from "./voter_cost.ts";
 import { tabRates } from "./tab_bench.ts";
@@ -72,7 +73,7 @@ const { values: args } = parseArgs({
     objects: { type: "string", default: "100000,1000000" },
     keep: { type: "string" },
     rest: { type: "string", default: "40" },
-    /** For folders: their numbers of files, and whether to measure the last release instead. */
+    /** For folders and sync: the numbers of files, and whether to measure the last release. */
     sizes: { type: "string", default: "10000,100000" },
     "last-release": { type: "boolean", default: false },
     /**
@@ -141,6 +142,13 @@ const longParts: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
       program: args["last-release"] ? await programOf(lastRelease) : presentProgram,
     }),
   memory: peakMemory,
+  sync: async (bench) =>
+    syncCosts(bench, {
+      tools: args.rows?.split(","),
+      counts: args.sizes.split(",").map(Number),
+      idleMs: 1_000 * Number(args.rest),
+      program: args["last-release"] ? await programOf(lastRelease) : presentProgram,
+    }),
   voters: voterCost,
   versus: (bench) =>
     versus(bench, {
@@ -239,7 +247,7 @@ const bound = setTimeout(
     console.error("bench: ended after its time limit");
     Deno.exit(1); // the nodes end with the pipes that this process holds
   },
-  chosen?.some((name) => ["aged", "size", "folders", "crowd"].includes(name))
+  chosen?.some((name) => ["aged", "size", "folders", "crowd", "sync"].includes(name))
     ? fillMsMax
     : runMsMax,
 );

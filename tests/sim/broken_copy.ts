@@ -24,7 +24,9 @@ export async function loadBroken(options: {
 }): Promise<readonly object[]> {
   const copy = await Deno.makeTempDir({ prefix: `skyring-${options.name}-` });
   try {
-    for (const folder of options.folders) await copyFolder(folder, copy);
+    for (const folder of options.folders) {
+      await copyFolder(folder, { copy, folders: options.folders });
+    }
     for (const patch of options.patches) await apply(patch, join(copy, options.patched));
     const load = (file: string): Promise<object> => import(pathToFileURL(join(copy, file)).href);
     return await Promise.all(options.files.map(load));
@@ -33,12 +35,26 @@ export async function loadBroken(options: {
   }
 }
 
-async function copyFolder(folder: string, copy: string): Promise<void> {
+/** Imports that lead out of the copied folders are redirected to the real files. */
+async function copyFolder(
+  folder: string,
+  { copy, folders }: { readonly copy: string; readonly folders: readonly string[] },
+): Promise<void> {
   await Deno.mkdir(join(copy, folder), { recursive: true });
   for await (const { name, isDirectory } of Deno.readDir(join(root, folder))) {
     const path = join(folder, name);
-    if (isDirectory) await copyFolder(path, copy);
-    else if (name.endsWith(".ts")) await Deno.copyFile(join(root, path), join(copy, path));
+    if (isDirectory) await copyFolder(path, { copy, folders });
+    else if (name.endsWith(".ts")) {
+      const text = (await Deno.readTextFile(join(root, path))).replace(
+        /(?<= from ")\.[^"]+/g,
+        (specifier) => {
+          const target = join(folder, specifier);
+          const isCopied = folders.some((copied) => target.startsWith(`${copied}/`));
+          return isCopied ? specifier : pathToFileURL(join(root, target)).href;
+        },
+      );
+      await Deno.writeTextFile(join(copy, path), text);
+    }
   }
 }
 

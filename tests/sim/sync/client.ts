@@ -1,0 +1,114 @@
+// The part of the client library that sync uses, on the model pool. A request waits for the
+// scheduler on its way there and on its way back, and can be lost in either direction.
+
+import { SkyringError } from "../../../shared/base/errors.ts";
+import { Lineage } from "../../../shared/files/lineage.ts";
+import type { ChangePage } from "../../../web/client/changes.ts";
+import type { KnownFile } from "../../../web/client/file_info.ts";
+import type { GetOptions, LinkOptions } from "../../../web/client/files.ts";
+import type { SkyringClient } from "../../../web/client/skyring_client.ts";
+import type { World } from "./world.ts";
+
+const pageSize = 12;
+const status = { bootId: "1", roster: { epoch: 1, lineage: "00", members: 1, council: [] } };
+const decoder = new TextDecoder();
+
+export function createClient(world: World, owner: string): SkyringClient {
+  const { pool } = world;
+  const request = requester(world, owner);
+  const shown = (file: KnownFile) => world.hasFeed ? file : { ...file, id: undefined };
+  const open = request((name: string) => ({ ...pool.get(name), text: pool.textOf(name) }));
+  const link = (name: string, cid: string, options: LinkOptions) => {
+    world.noteWrite(owner, { name, texts: [pool.texts.get(cid) ?? ""] });
+    return shown(pool.link(name, cid, options));
+  };
+  const files = {
+    info: request((name: string) => shown(pool.get(name))),
+    link: request(link),
+    put: request((name: string, bytes: Uint8Array, options: LinkOptions) => {
+      world.noteWrite(owner, { name, texts: [decoder.decode(bytes)] });
+      world.noteTransfer(owner, { name, bytes: bytes.length });
+      return shown(pool.put(name, decoder.decode(bytes), options));
+    }),
+    delete: request((name: string, { cid }: { cid: string }) => pool.delete(name, cid)),
+    versions: request((name: string) => ({
+      items: (pool.versions.get(name) ?? []).map((cid) => ({ cid })),
+    })),
+    move: request(async (from: string, to: string) => {
+      world.trace(`${owner} asks to rename ${from} to ${to}`);
+      world.noteWrite(owner, {
+        name: to,
+        texts: pool.namesIn(from).map((one) => pool.textOf(one)),
+      });
+      return { stayed: await pool.move({ from, to }) };
+    }),
+    changes: request((_prefix: string, { cursor }: { cursor?: string }) =>
+      readFeed(world, { owner, cursor })
+    ),
+    async *list(prefix: string) {
+      yield* await request(() => {
+        world.noteRead(owner);
+        return pool.namesIn(prefix).map((name) => shown(pool.get(name)));
+      })();
+    },
+    async get(name: string, { old }: GetOptions) {
+      const { cid, size, text } = await open(name);
+      const local = await old?.slice(0, size).arrayBuffer().catch(() => undefined);
+      if (decoder.decode(local) !== text) world.noteTransfer(owner, { name, bytes: size });
+      const body = Object.assign([new TextEncoder().encode(text)], { cancel: () => {} });
+      return { cid, size, start: 0, body };
+    },
+    undo: { restores: request(() => ({ items: [], next: 0 })) },
+  };
+  const folders = {
+    info: request(() => ({
+      attached: [...pool.shares].map((folder) => ({ folder, text: "a share" })),
+    })),
+    movedSince: request((folder: string, at: number) => {
+      const to = new Lineage(pool.moves).currentName(`${folder}/`, at);
+      return to === `${folder}/` ? { isMoved: false, to: null } : { isMoved: true, to };
+    }),
+  };
+  const others = { json: request(() => status), request: request(() => undefined) };
+  return { files, folders, ...others } as unknown as SkyringClient;
+}
+
+function requester(world: World, owner: string) {
+  const start = world.starts.get(owner);
+  const travel = async () => {
+    // A job outlives the process that started it, which must not resume when the job ends.
+    await (world.starts.get(owner) === start ? world.clock.turn(owner) : new Promise(() => {}));
+    if (!world.fault("lost request", 0.004)) return;
+    throw new SkyringError("unreachable", "Cannot reach the pool", { retriable: true });
+  };
+  return <Args extends unknown[], Result>(handle: (...args: Args) => Result) =>
+  async (...args: Args): Promise<Awaited<Result>> => {
+    await travel();
+    try {
+      return await handle(...args);
+    } finally {
+      await travel();
+    }
+  };
+}
+
+function readFeed(
+  world: World,
+  { owner, cursor }: { readonly owner: string; readonly cursor: string | undefined },
+): ChangePage {
+  const { log, epoch, files } = world.pool;
+  if (!world.hasFeed) throw new SkyringError("not_found", "Cannot find this route");
+  const [issued = epoch, start = log.length] = cursor?.split(".").map(Number) ?? [];
+  if (issued !== epoch) throw new SkyringError("cursor_expired", "Cannot use this cursor");
+  const entries = log.slice(start, start + pageSize);
+  const end = start + entries.length;
+  if (end === log.length) world.noteRead(owner);
+  return {
+    items: entries.filter((one) => typeof one === "string")
+      .map((name) => ({ name, file: files.get(name) ?? null })),
+    renames: entries.filter((one) => typeof one !== "string"),
+    cursor: `${epoch}.${end}`,
+    more: end < log.length,
+    stale: false,
+  };
+}

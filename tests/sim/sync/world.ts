@@ -1,0 +1,90 @@
+// What the actors of one simulated run share, and the facts from which its invariants are checked.
+// Every text is written only once, so a text identifies one edit wherever it ends up.
+
+import { createPrng, type Prng } from "../../../shared/base/prng.ts";
+import { ModelPool } from "./pool.ts";
+import { Scheduler } from "./scheduler.ts";
+
+/** The pool folder that all computers sync. */
+export const poolFolder = "home/";
+
+export class World {
+  readonly prng: Prng;
+  readonly clock: Scheduler;
+  readonly pool: ModelPool;
+  /** False simulates nodes of 0.6.0, which have neither a change feed nor file IDs. */
+  readonly hasFeed: boolean;
+  readonly trace: (line: string) => void;
+  readonly violations: string[] = [];
+  readonly counts: Record<string, number> = {};
+  /** The texts that no user has overwritten or deleted. */
+  readonly wanted = new Set<string>();
+  /** How often each computer has started `sync`. */
+  readonly starts = new Map<string, number>();
+  /** The kinds of faults that can happen now. */
+  faults: readonly string[] = [];
+  allowsTransfers = true;
+  /** The position in the log up to which each computer can know of renames. */
+  readonly #reads = new Map<string, number>();
+  readonly #raced = new Set<string>();
+  #texts = 0;
+
+  constructor(seed: number, trace: (line: string) => void = () => {}) {
+    this.prng = createPrng(seed);
+    this.clock = new Scheduler(this.prng);
+    this.pool = new ModelPool(this.clock);
+    this.hasFeed = this.prng.chance(0.85);
+    this.trace = trace;
+    this.pool.onWrite = (name, text) => {
+      const isShared = [...this.pool.shares].some((share) => name.startsWith(share));
+      if (!isShared || !text.startsWith("secret")) return;
+      if (this.#raced.has(text)) this.count("write that raced a rename");
+      else this.violate(`audience: ${text} is readable as ${name}`);
+    };
+  }
+
+  count(event: string): void {
+    this.counts[event] = (this.counts[event] ?? 0) + 1;
+  }
+
+  violate(text: string): void {
+    this.trace(`VIOLATION ${text}`);
+    this.violations.push(text);
+  }
+
+  /** Decides whether a fault of this kind happens now. */
+  fault(kind: string, probability: number): boolean {
+    const happens = this.faults.includes(kind) && this.prng.chance(probability);
+    if (happens) this.count(kind);
+    return happens;
+  }
+
+  newText(isSecret: boolean): string {
+    const text = `${isSecret ? "secret" : "public"} ${++this.#texts}`;
+    this.wanted.add(text);
+    return text;
+  }
+
+  noteRead(owner: string): void {
+    const unfinished = this.hasFeed
+      ? []
+      : [...this.pool.jobs].map((job) =>
+        this.pool.log.findLastIndex((one) => typeof one !== "string" && one.to === job.to)
+      );
+    this.#reads.set(owner, Math.min(this.pool.log.length, ...unfinished));
+  }
+
+  /**
+   * The API addresses files by name. A write is therefore exempt from the audience check if another
+   * folder took that name after the writer last heard from the pool.
+   */
+  noteWrite(owner: string, { name, texts }: { name: string; texts: readonly string[] }): void {
+    const isRaced = this.pool.log.slice(this.#reads.get(owner))
+      .some((one) => typeof one !== "string" && name.startsWith(one.to));
+    if (isRaced) { for (const text of texts) this.#raced.add(text); }
+  }
+
+  noteTransfer(owner: string, { name, bytes }: { name: string; bytes: number }): void {
+    if (bytes > 0 && !this.allowsTransfers) this.violate(`transfer: ${owner} transferred ${name}`);
+  }
+}
