@@ -6,12 +6,54 @@ import { type FolderRename, inSequence } from "../../../../shared/sync/folder_re
 import { bare, foldersAbove, parentFolder } from "../../../../shared/sync/sides.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import { ifKnown } from "../verbs/folder_reports.ts";
+import { conditions, rangeOf, type StateDatabase } from "./state_database.ts";
 import type { Pass } from "./sync_pass.ts";
+import { isStalled } from "./sync_state.ts";
 
 const askedAtOnce = 8;
+const lookupsMax = 5;
 
-/** Returns renames that, applied in order, give each synced folder its current name. */
-export async function findMissedRenames(pass: Pass): Promise<FolderRename[]> {
+/**
+ * Queues renames that, applied in order, give each synced folder its current name.
+ * @returns false if the pool is still working on one, so that all must wait for a later pass
+ */
+export async function queueMissedRenames(pass: Pass): Promise<boolean> {
+  const { state } = pass;
+  let moves = await lookUpMoves(pass);
+  // The lookups are not atomic. If they agree before and after an update, they match its tree.
+  for (
+    let count = 1, previous = "[]";
+    JSON.stringify(moves) !== previous && count < lookupsMax;
+    count++
+  ) {
+    previous = JSON.stringify(moves);
+    await pass.remote.update();
+    moves = await lookUpMoves(pass);
+  }
+  const times = state.renames.flatMap(({ isInferred, activeAt }) => isInferred ? [activeAt] : []);
+  const activeAt = times.length === 0 ? Date.now() : Math.max(...times);
+  const waiting = moves.map((one) => ({ ...one, isCommitted: false, isInferred: true, activeAt }));
+  state.hasFeedGap = waiting.some((one) => !isStalled(one) && hasOldNames(state.database, one));
+  state.renames = [
+    ...state.renames.filter(({ isInferred }) => !isInferred),
+    ...state.hasFeedGap
+      ? waiting
+      : inSequence(moves).map((one) => ({ ...one, isCommitted: true, activeAt: 0 })),
+  ];
+  return !state.hasFeedGap;
+}
+
+/** Whether the pool still has a synced file under both names. This check needs no file IDs. */
+function hasOldNames(database: StateDatabase, { from, to }: FolderRename): boolean {
+  return database.synced.names(
+    `name >= ?1 AND name < ?2 AND ${conditions.isUntouched} AND ${conditions.hasNewName} LIMIT 1`,
+    ...rangeOf(from),
+    to,
+  ).length > 0;
+}
+
+/** Returns the folders that have moved other than with their parent, sorted by old name. */
+async function lookUpMoves(pass: Pass): Promise<FolderRename[]> {
   const { command, folder, state: { database, hidesNames } } = pass;
   // An encrypted name depends on its folder, so the pool cannot rename such folders.
   if (hidesNames) return [];
@@ -41,5 +83,5 @@ export async function findMissedRenames(pass: Pass): Promise<FolderRename[]> {
     const parent = parentFolder(from);
     return to !== renamed(from, { from: parent, to: current.get(parent) ?? parent });
   });
-  return inSequence(moves.map(([from, to]) => ({ from, to })));
+  return moves.sort().map(([from, to]) => ({ from, to }));
 }

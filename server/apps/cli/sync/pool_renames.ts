@@ -20,34 +20,25 @@ import {
   locateFolder,
   removeEmptyFolders,
 } from "./local_folders.ts";
-import { findMissedRenames } from "./missed_renames.ts";
+import { queueMissedRenames } from "./missed_renames.ts";
 import { conditions, rangeOf, type StateDatabase, within } from "./state_database.ts";
 import type { Pass } from "./sync_pass.ts";
-import type { PoolRename } from "./sync_state.ts";
+import { isStalled, type PoolRename } from "./sync_state.ts";
 import { loadSides } from "./sync_survey.ts";
 
-/** The feed does not report a cancelled rename, so one without progress is no longer awaited. */
-const stalledMs = 30_000;
 /** How often a rename is retried because the user has just moved one of its folders. */
 const racesMax = 8;
-/** Matches a synced row whose file the pool still has, untouched, under the same name. */
-const isUntouched = `EXISTS (SELECT 1 FROM remote WHERE remote.name = synced.name
-  AND remote.cid = synced.cid AND remote.modifiedAt = synced.modifiedAt
-  AND coalesce(remote.id = synced.id, 1))`;
+const { isUntouched } = conditions;
 
 /** Applies the renames that are complete. @returns whether there were any */
 export async function followPoolRenames(pass: Pass): Promise<boolean> {
   const { state, scanner } = pass;
-  const isStalled = ({ activeAt }: PoolRename) => Math.abs(Date.now() - activeAt) > stalledMs;
-  state.renames = state.renames.filter((one) => one.isCommitted || !isStalled(one));
   for (let races = 0, hasApplied = false;;) {
     const next = state.renames.find(({ isCommitted }) => isCommitted);
     if (next === undefined) {
-      if (!state.hasFeedGap) return hasApplied;
-      const missed = await findMissedRenames(pass);
-      state.renames.push(...missed.map((one) => ({ ...one, isCommitted: true, activeAt: 0 })));
-      state.hasFeedGap = false;
-      continue;
+      if (state.hasFeedGap && await queueMissedRenames(pass)) continue;
+      state.renames = state.renames.filter((one) => !isStalled(one));
+      return hasApplied;
     }
     const { from, to } = next;
     if (!isStalled(next) && hasBothNames(state.database, next)) return hasApplied;
@@ -172,7 +163,7 @@ async function makeWay(
 
 /** @returns false if the folder's files have to move one by one */
 function renameOnDisk(pass: Pass, rename: FolderRename): boolean {
-  const { command, root, state, scanner, state: { database } } = pass;
+  const { command, root, scanner, state: { database } } = pass;
   const { from, to } = rename;
   const { here, held, mounts, away } = loadSides(pass, [from, to]);
   const source = here.get(from);
@@ -217,9 +208,7 @@ function renameInState({ state }: Pass, rename: FolderRename): void {
   const values = [...rangeOf(rename.from), rename.to];
   const newName = "?3 || substr(name, length(?1) + 1)";
   const isInside = "name >= ?1 AND name < ?2";
-  const hasMoved = `${isInside} AND (NOT ${isUntouched} OR
-    EXISTS (SELECT 1 FROM remote WHERE remote.name = ?3 || substr(synced.name, length(?1) + 1)
-      AND remote.cid = synced.cid))`;
+  const hasMoved = `${isInside} AND (NOT ${isUntouched} OR ${conditions.hasNewName})`;
   database.run(
     `UPDATE folders SET formerName = name, formerAt = (
       SELECT max(modifiedAt) FROM synced WHERE wasMoved IS NULL AND NOT ${isUntouched}

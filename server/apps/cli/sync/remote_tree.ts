@@ -79,11 +79,18 @@ export class RemoteTree {
     const inner = spelled.normalize("NFC");
     const asFolder = `${bare(inner)}/`;
     const wanted = file && (kindOf(file) === "folder" ? asFolder : inner);
+    let hasChanged = file === null;
     for (const key of new Set([inner, asFolder])) {
       const spelling = key === spelled ? "" : spelled;
       if (file !== null && key === wanted) {
-        remote.set(key, { ...file, mode: modeInTree(key, file), spelling });
+        hasChanged = remote.set(key, { ...file, mode: modeInTree(key, file), spelling });
       } else if (remote.has(key)) remote.deleteWhere("name = ? AND spelling = ?", key, spelling);
+    }
+    for (const rename of hasChanged ? this.#state.renames : []) {
+      const isInside = [rename.from, rename.to].some((one) => one && inner.startsWith(one));
+      // Ordinary edits must not make a cancelled rename look active.
+      const isMove = file === null || remote.names("cid = ? LIMIT 2", file.cid).length > 1;
+      if (isInside && isMove) rename.activeAt = Date.now();
     }
   }
 
@@ -135,11 +142,6 @@ export class RemoteTree {
     const inner = (name: string | null) =>
       name?.startsWith(prefix) && name !== prefix ? name.slice(prefix.length) : null;
     for (const item of items) this.record(item);
-    for (const rename of state.renames) {
-      const folders = [rename.from, rename.to].flatMap((name) => name ? [prefix + name] : []);
-      const isActive = items.some(({ name }) => folders.some((one) => name.startsWith(one)));
-      if (isActive) rename.activeAt = Date.now();
-    }
     for (const rename of renames) {
       const [from, to, isCommitted] = [
         inner(rename.from),

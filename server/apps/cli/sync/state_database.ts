@@ -71,10 +71,17 @@ const columns = {
   settings: ["json"],
 } as const;
 
-/** SQLite uses a partial index only for a query that repeats its condition exactly. */
+/** Shared SQL conditions. SQLite uses a partial index only if a query repeats its condition. */
 export const conditions = {
   isFolder: "substr(name, -1) = '/'",
   mayBeConflict: "instr(name, ' (conflict ') > 0",
+  /** Matches a synced row whose file the pool still has, unchanged, under the same name. */
+  isUntouched: `EXISTS (SELECT 1 FROM remote WHERE remote.name = synced.name
+    AND remote.cid = synced.cid AND remote.modifiedAt = synced.modifiedAt
+    AND coalesce(remote.id = synced.id, 1))`,
+  /** Matches a synced row in folder ?1 whose content the pool has at the same path in folder ?3. */
+  hasNewName: `EXISTS (SELECT 1 FROM remote WHERE remote.cid = synced.cid
+    AND remote.name = ?3 || substr(synced.name, length(?1) + 1))`,
 } as const;
 
 const indexes = [

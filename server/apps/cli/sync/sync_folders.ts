@@ -99,7 +99,10 @@ function findLocalRenames(database: StateDatabase): FolderRename[] {
     common: new Map(missing.flatMap((name) => synced.where(...within(name)))),
     folders: new Map(missing.flatMap((name) => folders.where("name = ?", name))),
   });
-  return [...renames, ...guessed.filter(({ to }) => !synced.hasWithin(to))]
+  return [
+    ...renames,
+    ...guessed.filter(({ to }) => !synced.hasWithin(to) && !folders.get(to)?.isInPool),
+  ]
     .sort((one, other) => foldersAbove(one.to).length - foldersAbove(other.to).length);
 }
 

@@ -26,6 +26,8 @@ export const stateName = ".skyring-sync";
 /** The row of the settings table that holds the JSON. */
 export const settingsKey = "state";
 
+const stalledMs = 30_000;
+
 const [text, number] = [v.optional(v.string()), v.optional(v.number())];
 const flag = v.optional(v.boolean(), false);
 const list = <Item extends v.GenericSchema>(item: Item) => v.optional(v.array(item), () => []);
@@ -38,9 +40,11 @@ const renameShape = v.object({
   isCommitted: v.boolean(),
   /** Whether this computer requested it, so that the disk needs no change. */
   isOwn: v.optional(v.boolean()),
+  /** Whether it was reconstructed after a listing, instead of being reported by the feed. */
+  isInferred: v.optional(v.boolean()),
   /** Whether a local folder has the new name, and could not be moved out of the way. */
   isBlocked: v.optional(v.boolean()),
-  /** The local time at which the feed last reported progress. */
+  /** The local time of the last change under either name. */
   activeAt: v.number(),
 });
 
@@ -96,6 +100,11 @@ export interface SyncState extends v.InferOutput<typeof settingsShape> {
   readonly database: StateDatabase;
   /** The synced versions of the current batch. Changes are written back when its round ends. */
   common: Map<string, CommonFile>;
+}
+
+/** The pool does not report a cancelled rename, so one without progress is no longer awaited. */
+export function isStalled({ activeAt }: PoolRename): boolean {
+  return Math.abs(Date.now() - activeAt) > stalledMs;
 }
 
 /** Loads the state. `pool` is "" if the folder was never synced. */
