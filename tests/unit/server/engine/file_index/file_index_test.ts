@@ -128,6 +128,7 @@ Deno.test("an index file that cannot be created is replaced by one in memory", a
   const node = await openNode(memoryDatabase(), { ...file, path: `${file.path}/missing/index.db` });
   await fill(node, [...numbered("a/", 3), "a/empty/"]);
   assert.equal((await node.pool.totals("a/")).files, 3);
+  assert.equal((await node.catalog.index.status()).state, "ready");
   await node.catalog.close();
   assert.deepEqual([node.catalog.index.hasFailed, node.catalog.index.markers], [false, 1]);
 });
