@@ -15,6 +15,7 @@ import {
   withoutDeletions,
 } from "../../../../shared/sync/mass_deletion.ts";
 import type { Sides, Step } from "../../../../shared/sync/sides.ts";
+import { isConversionName } from "../../../../shared/undo/file_evidence.ts";
 import { CliFailure, exitCodes } from "../base/cli_failure.ts";
 import { confirms, someOf } from "../base/question.ts";
 import type { RestoreGuard } from "./sync_restores.ts";
@@ -61,7 +62,9 @@ export async function withConsent(
   const waiting = new Set(replacementsOf(steps, { gone, common: state.common }));
   const isFromPool = gone.some(({ deed }) => deed === "delete here");
   const renamed = gone.filter(({ deed }) => deed === "move edited");
-  const suspects = [...waiting, ...renamed].map(({ name }) => name);
+  const suspects = [...waiting, ...renamed].map(({ name }) => name).filter((name) =>
+    !isConversionName(name)
+  );
   const warning = deletionWarning({ isFromPool, similar: suspects.length });
   const what = deletionWords(mass, folder);
   const prompt = `${what}${warning}. Delete them on the other side, too?`;
