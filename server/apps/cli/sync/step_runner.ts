@@ -81,7 +81,9 @@ export async function runSteps(
     }
   };
   try {
-    pass.commit();
+    // Folder identities and answers must survive a crash during the transfers. A first sync skips
+    // this, so that its uploads begin even on a disk that is about to fail.
+    if (database.synced.hasWithin("")) pass.commit();
     for (const [, some] of [...Map.groupBy(sized, ({ turn }) => turn)].sort(([a], [b]) => a - b)) {
       const { size } = round.created;
       createFolders(round, some);
