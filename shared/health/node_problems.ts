@@ -90,6 +90,12 @@ const rules: Partial<Record<ProblemCode, Rule>> = {
       "Fix the files given by --tls-cert and --tls-key. The node's log says what is wrong " +
       "with them.",
     ],
+  certificate_failed: ({ name, report }) =>
+    !report?.certificateFailure ? undefined : [
+      `${name} cannot obtain or renew an HTTPS certificate (${report.certificateFailure}).`,
+      "With --https, check that the name points to your server, and that port 80 is reachable from " +
+      "the internet. Skyring keeps any current certificate, and retries at least once an hour.",
+    ],
   certificate_ends: ({ name, report: { certificateEndsAt: at } = {} }, { now }) =>
     at === undefined ? undefined : [
       at > now

@@ -47,6 +47,7 @@ export const problemKinds = {
   worker_stopped: { severity: "warning", title: "Worker stopped" },
   keys_old_secret: { severity: "warning", title: "Access keys need an old secret" },
   certificate_ends: { severity: "warning", title: "Certificate expiry" },
+  certificate_failed: { severity: "warning", title: "Certificate not issued" },
   certificate_bad: { severity: "warning", title: "New certificate unusable" },
   notify_failed: { severity: "warning", title: "Notifications failing" },
   version_differs: { severity: "warning", title: "Versions differ" },

@@ -11,6 +11,8 @@ import * as v from "valibot";
 export const reportedNodesMax = 6;
 /** Characters of another node's version. */
 export const reportedVersionMax = 24;
+/** Characters of the reason why a certificate was not issued. */
+export const reportedFailureCharactersMax = 240;
 /** Access keys that a report names. */
 export const reportedKeysMax = 3;
 /** Characters of the id of each. */
@@ -94,6 +96,8 @@ export const nodeReportShape = v.object({
   certificateEndsAt: fact(time),
   /** Present while its files for HTTPS hold no usable pair. */
   certificateUnusable: fact(v.literal(true)),
+  /** Why the node cannot obtain or renew a certificate, for itself or for a gateway. */
+  certificateFailure: fact(v.pipe(v.string(), v.maxLength(reportedFailureCharactersMax))),
   /** The limit for the profile's `metadata`, in bytes. */
   metadataMax: fact(count),
   /** Present while the collector deletes nothing, to be safe. `reason` follows "because". */
@@ -157,6 +161,7 @@ export function briefReport({ tabs: _, crowds: __, ...report }: NodeReport): Nod
   const reason = "they may belong to files whose metadata was lost";
   return {
     ...report,
+    ...report.certificateFailure && { certificateFailure: "see the log" },
     ...awaited && { awaited: awaited.map(({ node }) => ({ node, name: node })) },
     ...collectorWaits && { collectorWaits: { ...collectorWaits, reason } },
     ...keysOfOldSecret && { keysOfOldSecret: { ...keysOfOldSecret, ids: [] } },

@@ -32,6 +32,9 @@ export const loginPolicyFolder = `${accountFolder}login-policy/` as const;
 /** The folder of the pool's address for notifications. */
 export const notifyFolder = `${ownFolders.secret}notify/` as const;
 
+/** The folder of the pool CA, the ACME account and its certificates. */
+export const httpsFolder = `${ownFolders.secret}https/` as const;
+
 /** The folder of the pool's limit on repair bandwidth. */
 export const repairFolder = `${ownFolders.records}repair/` as const;
 

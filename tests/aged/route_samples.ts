@@ -189,6 +189,7 @@ const accounts: readonly Sample[] = [
   ["PUT /api/sharing", { isOn: true }],
   ["POST /ui/people/sharing", { sharing: "on" }],
   ["POST /api/callers", {}],
+  ["POST /api/certificates", { names: ["nas.local"] }],
   ["POST /api/logins"],
   ["POST /api/syncs", { id: "a", computer: "a", folder: "office", isContinuous: true, failed: 0 }],
   ["POST /login", { name: "$me", password }],

@@ -19,6 +19,9 @@ export type Need =
   | "cjpeg"
   | "openssl"
   | "fail2ban-regex"
+  | "pebble"
+  | "WebKitWebDriver"
+  | "xvfb-run"
   | "fish"
   | "fuse"
   | "firefox-esr"
@@ -73,6 +76,9 @@ const remedies: Readonly<Record<Need, string>> = {
   "qemu-aarch64-static": "the Debian packages qemu-user-static and libgcc-s1-arm64-cross",
   "systemd-nspawn": "the Debian packages systemd-container, dbus and libpam-systemd",
   cjpeg: "the Debian package libjpeg-turbo-progs",
+  pebble: "the Debian package pebble",
+  WebKitWebDriver: "the Debian package webkit2gtk-driver",
+  "xvfb-run": "the Debian packages xvfb and xauth",
   openssl: "the Debian package openssl",
   "firefox-esr": "the Debian package firefox-esr",
   "fail2ban-regex": "the Debian package fail2ban",
@@ -126,7 +132,7 @@ export function needing(
 
 /** How to make an ignored test run, taken from its name; undefined when it does not say. */
 export function remedyOf(testName: string): string | undefined {
-  const needs = testName.match(/\[needs ([a-z0-9., -]+)\]$/)?.[1]?.split(", ") ?? [];
+  const needs = testName.match(/\[needs ([\w., -]+)\]$/)?.[1]?.split(", ") ?? [];
   const known = needs.filter((need): need is Need => need in remedies);
   const missing = known.filter((need) => !isPresent(need));
   return missing.length === 0 ? undefined : missing.map((need) => remedies[need]).join(", and ");

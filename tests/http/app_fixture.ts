@@ -243,6 +243,7 @@ export function createFixture(
     nodeActions: withRealJobs(createFakeActions(), { jobs, catalog: ports.catalog }),
     policies: createFakePolicies(),
     voters: createFakeVoters(),
+    certificates: { request: () => Promise.resolve({ askAgainMs: 1_000 }) },
     lookup,
     heal: healLines,
     thumbnails: { of: () => Promise.resolve(undefined) },

@@ -43,6 +43,7 @@ const requests: readonly (readonly [operation: string, path: string, json?: unkn
   ["GET /api/users/{name}/logins", "/api/users/anna/logins"],
   ["PATCH /api/groups/{name}", "/api/groups/office", { add: ["anna"] }],
   ["GET /api/users/{name}", "/api/users/anna"],
+  ["POST /api/certificates", "/api/certificates", { names: ["nas.local"] }],
   ["POST /api/callers", "/api/callers", {}],
   ...["/api/users", "/api/groups", "/api/audit", "/api/me", "/api/sharing"]
     .map((path) => [`GET ${path}`, path] as const),

@@ -58,6 +58,7 @@ export function servicesOf(node: Services, caller: Caller): Services {
     nodeActions: ownJobsOnly(node.nodeActions, caller),
     policies: { ...node.policies, change: () => Promise.reject(forAdmins("change a policy")) },
     voters: { ...node.voters, change: () => Promise.reject(forAdmins("change the voters")) },
+    certificates: { request: () => Promise.reject(forAdmins("request a certificate")) },
     invite: () => Promise.reject(forAdmins("invite a node")),
     changeToken: () => Promise.reject(forAdmins("change the token")),
   };

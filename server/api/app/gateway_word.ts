@@ -17,6 +17,7 @@ export const gatewayHeader = "skyring-gateway";
 
 const word = v.object({
   origin: v.pipe(v.string(), v.regex(/^https?:\/\/[^/\s?#@]{1,255}$/)),
+  poolCa: v.optional(v.pipe(v.string(), v.regex(/^[0-9A-F:]{95}$/))),
   client: v.pipe(v.string(), v.maxLength(64)),
   cluster: v.nullable(v.object({
     processes: v.pipe(
@@ -67,6 +68,7 @@ export function ownOrigin(request: Request, { publicUrl }: HttpConfig): string {
   // Some proxies do not tell the scheme, and some put their target into Host.
   const isHidden = isLoopback(seen.hostname) && isProxied(headers.keys());
   const advertised = new URL(publicUrl);
+  if (!isHidden && seen.protocol === "https:") return seen.origin;
   return isHidden || advertised.host === seen.host ? advertised.origin : seen.origin;
 }
 

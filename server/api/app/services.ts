@@ -42,6 +42,7 @@ import type { Buckets } from "../../engine/buckets/bucket_rules.ts";
 import type { UndoFor } from "../../engine/undo/undo.ts";
 import type { ChangeFeed } from "../../engine/changes/change_feed.ts";
 import type { FileIndex } from "../../engine/file_index/file_index.ts";
+import type { PoolCertificates } from "../../engine/https/pool_certificates.ts";
 
 /** One page of a list whose cursor is the last item's own key. */
 export interface Page<Item> {
@@ -196,6 +197,7 @@ export interface Services {
   readonly nodeActions: NodeActions;
   readonly policies: Policies;
   readonly voters: Voters;
+  readonly certificates: Pick<PoolCertificates, "request">;
   /** Where a key belongs; `cid` is the key as a CID, when it is one. */
   readonly lookup: (key: string, cid: Cid | undefined) => Promise<Lookup>;
   /** Checks and repairs the whole pool; the last line is the report. */

@@ -31,6 +31,7 @@ import { piecesOf, streamOf, wholeBodyOf } from "./responses.ts";
 import { type TargetReader, targetReader } from "./target.ts";
 import { loggedOf, type RequestEnd } from "./request_end.ts";
 import { UploadKeepalive } from "./upload_keepalive.ts";
+import { interceptForHttps, type ManagedHttps } from "./managed_https.ts";
 
 /** With cached blocks and a fast client nothing waits. After this time, other work may run. */
 const turnMs = 10;
@@ -48,7 +49,7 @@ export interface ListenerOptions {
   readonly s3?: { readonly answer: S3Handler; readonly domains: S3Domains } | undefined;
   readonly log: Log;
   readonly end: RequestEnd;
-  readonly encrypted: boolean;
+  readonly https?: ManagedHttps | undefined;
   /** Sent as Skyring-Version with answers that have none. */
   readonly version?: string | undefined;
   readonly connectionOf: (socket: Socket) => HttpSocket;
@@ -66,7 +67,7 @@ export interface ListenerOptions {
 
 interface Listener extends ListenerOptions {
   readonly handler: FetchHandler;
-  readonly readTarget: TargetReader;
+  readonly readTarget: Readonly<Record<"plain" | "tls", TargetReader>>;
   readonly keepalive: UploadKeepalive;
 }
 
@@ -76,7 +77,11 @@ export function createListener(
   options: ListenerOptions,
 ): (incoming: IncomingMessage, outgoing: ServerResponse, expectsContinue?: boolean) => void {
   const keepalive = new UploadKeepalive(options.keepaliveMs);
-  const listener = { ...options, handler, keepalive, readTarget: targetReader(options) };
+  const readTarget = {
+    plain: targetReader({ encrypted: false }),
+    tls: targetReader({ encrypted: true }),
+  };
+  const listener = { ...options, handler, keepalive, readTarget };
   return (incoming, outgoing, expectsContinue = false) => {
     const connection = options.connectionOf(incoming.socket);
     const exchange: Exchange = { incoming, outgoing, connection, holdsBody: expectsContinue };
@@ -129,7 +134,9 @@ async function answer(exchange: Exchange, listener: Listener): Promise<void> {
 
 async function responseTo(exchange: Exchange, listener: Listener): Promise<Response> {
   const { incoming, connection } = exchange;
-  const { s3 } = listener;
+  const [{ s3, https }, { encrypted }] = [listener, connection];
+  const intercepted = https && await interceptForHttps(exchange, { https, encrypted });
+  if (intercepted !== undefined) return intercepted;
   const route = s3 && s3RouteOf(incoming, s3.domains);
   if (s3 !== undefined && route !== undefined) {
     const response = await s3.answer(rawRequest(exchange, listener));
@@ -148,7 +155,7 @@ function rawRequest(exchange: Exchange, listener: Listener): RawRequest {
   const headers = headersAsSent(exchange.incoming);
   const chunks = bodyOf(exchange, listener);
   const [body, signal] = [chunks && streamOf(chunks), signalOf(exchange)];
-  return { method, target, headers, body, signal, isEncrypted: listener.encrypted };
+  return { method, target, headers, body, signal, isEncrypted: exchange.connection.encrypted };
 }
 
 /** The body of a request; null for methods without one. */
@@ -166,7 +173,8 @@ function bodyOf(exchange: Exchange, { bodyWindowMs, keepalive }: Listener): Chun
 /** @throws {SkyringError} bad_request, bad_name */
 function readRequest(exchange: Exchange, listener: Listener): Request {
   const { method = "GET", url = "", headers } = exchange.incoming;
-  const target = listener.readTarget(url, headers.host);
+  const readTarget = listener.readTarget[exchange.connection.encrypted ? "tls" : "plain"];
+  const target = readTarget(url, headers.host);
   if (!target.ok) throw new SkyringError(target.code, target.detail);
   if (refusedMethods.has(method)) {
     throw new SkyringError("bad_request", `Cannot serve ${method} requests`);

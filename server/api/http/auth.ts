@@ -44,8 +44,10 @@ export interface HttpConfig {
   readonly tls: boolean;
   /** `--public`: strangers may use /ipfs and /routing. */
   readonly isPublic: boolean;
-  /** The address that people use, from --advertise. */
+  /** The address that people use, from --https or --advertise. */
   readonly publicUrl?: string | undefined;
+  /** The fingerprint of the pool CA, if it certifies this server for `host` (--https-lan). */
+  readonly poolCaFor?: ((host: string) => string | undefined) | undefined;
 }
 
 /** The parts of a request that the rules read. */

@@ -20,6 +20,8 @@ export interface Connection {
 
 /** What the server knows of one connection. */
 export interface HttpSocket extends Connection {
+  /** Becomes true when a TLS handshake completes. */
+  encrypted: boolean;
   readonly trust: () => void;
   /** A request has come. */
   begin(answer: ServerResponse): void;
@@ -57,7 +59,7 @@ export function keepSockets(
   const keep = (socket: Socket): HttpSocket => {
     const answers = new Set<ServerResponse>();
     const own: HttpSocket = {
-      remoteAddress: socket.remoteAddress ?? "",
+      remoteAddress: socket.remoteAddress?.replace(/^::ffff:(?=\d+\.)/, "") ?? "",
       encrypted,
       begin(answer) {
         if (answers.size === 0) places.setBusy(own, true);
@@ -89,12 +91,14 @@ export function keepSockets(
     void socket.on("error", (error) => log.debug("http_socket_error", { error }));
   node.on("secureConnection", (socket: Socket) => {
     hear(socket);
-    const own = open.get(addressOf(socket));
-    if (own !== undefined) known.set(socket, own);
+    const own = open.get(endpointsOf(socket));
+    if (own === undefined) return;
+    own.encrypted = true;
+    known.set(socket, own);
   });
   node.on("connection", (socket: Socket) => {
     hear(socket);
-    const key = addressOf(socket);
+    const key = endpointsOf(socket);
     const own = keep(socket);
     open.set(key, own);
     socket.once("close", () => {
@@ -112,6 +116,7 @@ export function keepSockets(
   };
 }
 
-function addressOf({ remoteAddress, remotePort }: Socket): string {
-  return `${remoteAddress} ${remotePort}`;
+/** Identifies a TCP connection. A TLS socket has the same endpoints as the socket that it wraps. */
+export function endpointsOf(socket: Socket): string {
+  return `${socket.remoteAddress} ${socket.remotePort} ${socket.localAddress} ${socket.localPort}`;
 }

@@ -108,7 +108,7 @@ export function visitedUrl(
   const told = advertised !== null && `.${host}`.endsWith(`.${advertised.host}`)
     ? advertised.protocol
     : header("x-forwarded-proto");
-  const isTls = told?.startsWith("https") ?? isEncrypted;
+  const isTls = isEncrypted || told?.startsWith("https");
   return `${isTls ? "https" : "http"}://${host}${target.replace(/^https?:\/\/[^/]*|\?.*/gi, "")}`;
 }
 

@@ -1,21 +1,14 @@
 // The certificate of an HTTPS server, and its renewal. The files are read again by their paths, and
 // not watched: certbot and Kubernetes replace symbolic links, of which a watcher hears nothing.
 
-import { createPrivateKey, X509Certificate } from "node:crypto";
+import { createPrivateKey, type X509Certificate } from "node:crypto";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { every } from "../../platform/work/clock.ts";
 import type { Log } from "../../platform/work/log.ts";
+import { parseChain, pemBlocks, type TlsPair, validityOf } from "../../engine/https/pem.ts";
+import { nearExpiry } from "../../../shared/https/renewal.ts";
 
 const lookMsDefault = 5_000;
-const warnMsMax = 21 * 86_400_000;
-/** Tools renew when a third of the lifetime is left, so a warning before that would be false. */
-const warnShare = 1 / 5;
-
-/** A certificate chain and its private key, as PEM. */
-export interface TlsPair {
-  readonly cert: string;
-  readonly key: string;
-}
 
 /** A pair, and where a newer one may come from. */
 export interface TlsSource extends TlsPair {
@@ -54,8 +47,7 @@ export class ServedCertificate {
 
   /** When it ends, in milliseconds since the epoch, if that is near or past. */
   nearEnd(now: number): number | undefined {
-    const [from, to] = [Date.parse(this.#leaf.validFrom), Date.parse(this.#leaf.validTo)];
-    return to - now < Math.min(warnMsMax, (to - from) * warnShare) ? to : undefined;
+    return nearExpiry(validityOf(this.#leaf), now);
   }
 
   /** Calls `listener` with each new pair. If it throws, the old pair stays. */
@@ -100,24 +92,8 @@ function leafOf({ cert, key }: TlsPair): X509Certificate {
       throw refusal(`the file given by ${flag} is not PEM, or is incomplete`, cause);
     }
   };
-  const [first = "", ...issuers] = blocksOf(cert, /^CERTIFICATE$/);
-  const leaf = parse("--tls-cert", () => {
-    for (const issuer of issuers) new X509Certificate(issuer);
-    return new X509Certificate(first);
-  });
-  const [secret = ""] = blocksOf(key, /PRIVATE KEY$/);
+  const [leaf] = parse("--tls-cert", () => parseChain(cert));
+  const [secret = ""] = pemBlocks(key, /PRIVATE KEY$/);
   if (parse("--tls-key", () => leaf.checkPrivateKey(createPrivateKey(secret)))) return leaf;
   throw refusal("--tls-key does not match the first certificate in --tls-cert");
-}
-
-/**
- * The blocks of a PEM file with such a label; "" for one that is cut off. Files also have comments,
- * other blocks and lines of any length, which TLS takes and the parsers of node:crypto refuse.
- */
-function blocksOf(text: string, wanted: RegExp): string[] {
-  const blocks = text.matchAll(/-----BEGIN ([A-Z ]+)-----([^-]*)(-----END )?/g);
-  return [...blocks].filter(([, label = ""]) => wanted.test(label)).map(([, label, body, end]) => {
-    const lines = body?.replace(/\s/g, "").replace(/.{1,64}/g, "$&\n");
-    return end === undefined ? "" : `-----BEGIN ${label}-----\n${lines}-----END ${label}-----\n`;
-  });
 }

@@ -1,4 +1,4 @@
-// The one public port: a node:http server with every limit set. The libp2p listener of
+// The HTTP port: a node:http server with every limit set. The libp2p listener of
 // server/platform/net takes its `upgrade` events (`Upgrade: websocket` on `/`).
 //
 // Why node:http: unlike Deno.serve, it limits headers and connections and closes half-open
@@ -8,15 +8,13 @@
 
 import { createServer, type IncomingMessage, type Server } from "node:http";
 import { createServer as createTlsServer, type Server as TlsServer } from "node:https";
-import type { AddressInfo, Socket } from "node:net";
+import type { Socket } from "node:net";
 import { pendingHeader } from "../../../shared/api/pending_request.ts";
-import { SkyringError } from "../../../shared/base/errors.ts";
 import {
   httpHeaderBytesMax,
   httpHeadersTimeoutMs,
   httpIdleTimeoutMs,
   httpLingerMs,
-  httpStopGraceMs,
   timeoutRecheckMs,
 } from "../../../shared/base/limits.ts";
 import type { Log } from "../../platform/work/log.ts";
@@ -24,6 +22,8 @@ import { type HttpSocket, keepSockets } from "./http_sockets.ts";
 import { createListener, type FetchHandler, type ListenerOptions } from "./adapter.ts";
 import { createRequestEnd, type RequestEnd } from "./request_end.ts";
 import { ServedCertificate, type TlsSource } from "./served_certificate.ts";
+import type { ManagedHttps } from "./managed_https.ts";
+import { managePorts } from "./server_ports.ts";
 
 const headerCheckMs = 500;
 
@@ -39,6 +39,7 @@ export interface HttpServer {
   /** Counts and logs its answers. */
   readonly end: RequestEnd;
   readonly certificate: ServedCertificate | undefined;
+  readonly https: ManagedHttps | undefined;
   /** Listens; resolves with the port in use. @throws {SkyringError} conflict: port in use */
   start(): Promise<number>;
   /** Stops accepting, waits a moment for running answers, then closes the rest. */
@@ -65,14 +66,17 @@ export interface HttpServerOptions {
   readonly version?: string | undefined;
   /** Called when bytes of a body have left. */
   readonly onWritten?: (bytes: Uint8Array) => void | undefined;
+  /** Serves only TLS, with a certificate from files. */
   readonly tls?: TlsSource | undefined;
+  /** Serves both plain HTTP and TLS, with a certificate from the pool. */
+  readonly https?: ManagedHttps | undefined;
   /** Other limits, for tests. */
   readonly limits?: Partial<HttpLimits>;
 }
 
 /** A server for `handler`, not yet listening. @throws {SkyringError} bad_setting */
 export function createHttpServer(handler: FetchHandler, options: HttpServerOptions): HttpServer {
-  const { limits = {}, log, s3, version, onWritten } = options;
+  const { limits = {}, log, s3, version, onWritten, https } = options;
   const certificate = options.tls && new ServedCertificate(options.tls, log);
   const encrypted = certificate !== undefined;
   const settings = {
@@ -86,6 +90,8 @@ export function createHttpServer(handler: FetchHandler, options: HttpServerOptio
     joinDuplicateHeaders: true,
     // Clients may offer another protocol, such as h2c. The server ignores the offer.
     shouldUpgradeCallback: ({ headers, socket }: IncomingMessage) => {
+      const needsTls = https?.publicPorts.includes(socket.localPort ?? 0);
+      if (needsTls && !connectionOf(socket).encrypted) return false;
       const taken = headers.upgrade?.toLowerCase() === "websocket" &&
         node.listenerCount("upgrade") > 0;
       if (taken) connectionOf(socket).release();
@@ -97,6 +103,7 @@ export function createHttpServer(handler: FetchHandler, options: HttpServerOptio
     ...certificate.pair,
     handshakeTimeout: settings.headersTimeout,
   }) as unknown as Server;
+  const ports = managePorts(node, options);
   skipLateHeaderChecks(node);
   certificate?.onRenewed((pair) => (node as TlsServer).setSecureContext(pair));
   node.once("listening", () => certificate && node.once("close", certificate.follow()));
@@ -108,7 +115,7 @@ export function createHttpServer(handler: FetchHandler, options: HttpServerOptio
   );
   const isStopping = () => !node.listening;
   const end = createRequestEnd(log);
-  const given = { log, end, s3, version, encrypted, onWritten, connectionOf, isStopping };
+  const given = { log, end, s3, version, https, onWritten, connectionOf, isStopping };
   const serve = createListener(handler, { ...given, ...limits });
   node.on("request", (incoming, outgoing) => {
     const probed = incoming.url === "/health" && incoming.headers[pendingHeader];
@@ -125,7 +132,7 @@ export function createHttpServer(handler: FetchHandler, options: HttpServerOptio
     if (socket.bytesRead === 0) socket.destroy();
     else rejectRequest(socket, { code, connection, version });
   });
-  return { node, end, certificate, start: () => listen(node, options), stop: () => close(node) };
+  return { node, end, certificate, https, ...ports };
 }
 
 /** Closes a socket whose inactivity timeout expired, unless the server caused the silence. */
@@ -178,32 +185,4 @@ function rejectRequest(
   // Also close on a timer, because a write never completes before TLS is established.
   const late = setTimeout(() => socket.destroy(), httpLingerMs);
   socket.once("close", () => clearTimeout(late));
-}
-
-function listen(node: Server, options: HttpServerOptions): Promise<number> {
-  return new Promise((resolve, reject) => {
-    const failed = (error: Error) => {
-      const data = { host: options.host, port: options.port };
-      const message = `Cannot listen on ${options.host}:${options.port}: ${error.message}`;
-      reject(new SkyringError("conflict", message, { data, cause: error }));
-    };
-    node.once("error", failed);
-    node.listen(options.port, options.host, () => {
-      node.off("error", failed);
-      node.on("error", (error) => options.log.error("http_server_error", { error }));
-      resolve((node.address() as AddressInfo).port);
-    });
-  });
-}
-
-function close(node: Server): Promise<void> {
-  if (!node.listening) return Promise.resolve();
-  return new Promise((resolve) => {
-    const timer = setTimeout(() => node.closeAllConnections(), httpStopGraceMs);
-    node.close(() => {
-      clearTimeout(timer);
-      resolve();
-    });
-    node.closeIdleConnections();
-  });
 }

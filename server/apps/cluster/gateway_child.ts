@@ -45,6 +45,7 @@ export async function startGatewayChild(options: GatewayChildOptions): Promise<G
   const rights = gatewayRights({
     read: [programFolder, dataRoot, userFolder, config.tlsCert, config.tlsKey],
     write: gatewayFolder(dataRoot),
+    httpsLan: config.httpsLan,
     chain: config.tlsCert,
   });
   const supervised = superviseNode({

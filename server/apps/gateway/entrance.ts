@@ -4,7 +4,7 @@
 import { type Caller, isMember } from "../../../shared/people/rights.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { answerLogin, type LoginDesk } from "../../api/app/login.ts";
-import { isOwnPage } from "../../api/http/auth.ts";
+import { hostName, isOwnPage } from "../../api/http/auth.ts";
 import { urlOf } from "../../api/http/plain_request.ts";
 import { jsonResponse } from "../../api/http/responses.ts";
 import {
@@ -61,7 +61,8 @@ export async function answerAtEntrance(
   } else headers.delete("sec-fetch-site");
   if (isData) return await pass(undefined, request);
   const origin = ownOrigin(request, desk.config);
-  const word = () => sealWord({ origin, client, cluster }, desk.config.token);
+  const poolCa = desk.config.poolCaFor?.(hostName(url.host));
+  const word = () => sealWord({ origin, poolCa, client, cluster }, desk.config.token);
   const isTokenOrder = ["PUT /api/token", `POST ${tokenFormPath}`].includes(
     `${method} ${url.pathname}`,
   );

@@ -35,6 +35,8 @@ import { NodeSet, type TokenSource } from "./node_set.ts";
 import { joinUpgrades } from "./upgrades.ts";
 import { answerAtEntrance } from "./entrance.ts";
 import { loginThrough, visitorsOf } from "./node_visitors.ts";
+import { requestCertificate } from "./node_certificates.ts";
+import type { ManagedHttps } from "../../api/http/managed_https.ts";
 
 /** Routes that the gateway answers itself, and their description. */
 export interface OwnRoutes {
@@ -60,6 +62,7 @@ export interface GatewayOptions
   /** The group has a secret that peers must prove. */
   readonly hasSecret: boolean;
   readonly tls?: TlsSource | undefined;
+  readonly https?: ManagedHttps | undefined;
   readonly log: Log;
   /** Additional routes, such as those of a cluster. */
   readonly routes?: OwnRoutes | undefined;
@@ -80,7 +83,7 @@ export interface Gateway {
 
 /** Starts a gateway. @throws {SkyringError} bad_setting, conflict: nothing is left open */
 export async function startGateway(options: GatewayOptions): Promise<Gateway> {
-  const { host, port, log, trustNodes: trustGiven } = options;
+  const { host, port, log, tls, https, trustNodes: trustGiven } = options;
   const self = `${host}:${port}`;
   const nodes = new NodeSet({ ...options, self, given: options.nodes, trustGiven });
   const passing: ForwardOptions = { nodes, bodies: createHeldBodies(), log };
@@ -108,7 +111,8 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
     port,
     log,
     s3,
-    tls: options.tls,
+    tls,
+    https,
     onWritten: freeBehind,
   });
   const line = createLineServer({
@@ -133,6 +137,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
     isOwnHost: (name) => isAllowed(name, config),
   });
   const stop = async () => {
+    https?.certificate.stop();
     leaveUpgrades();
     await line.stop();
     await http.stop();
@@ -142,6 +147,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
     await nodes.start();
     await http.start();
     await line.start();
+    https?.certificate.start((request, signal) => requestCertificate(request, { nodes, signal }));
   } catch (error) {
     await stop();
     throw error;
@@ -167,6 +173,7 @@ function accessOf(options: GatewayOptions, nodes: NodeSet): HttpConfig & S3Domai
     loopback: isLoopback(options.host),
     allowHosts: options.allowHosts.map((name) => name.toLowerCase()),
     tls: options.tls !== undefined,
+    poolCaFor: options.https?.certificate.poolCaFor,
   };
 }
 

@@ -1,10 +1,10 @@
 // The gateway as a process: flags, signals, output, exit code (0 stopped, 1 failed, 2 refused to
-// start). On disk it has only a lock file under data/gateway/, where the command line finds it.
+// start). Its folder under data/gateway/ has a lock file, by which the command line finds it.
 
 import { join } from "node:path";
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { withoutSecrets } from "../../../shared/base/visible.ts";
-import { type Config, publicUrlOf, takeFlags } from "../launch/config.ts";
+import { type Config, httpsUrlOf, publicUrlOf, takeFlags } from "../launch/config.ts";
 import {
   type FolderHolder,
   type FolderLock,
@@ -23,6 +23,7 @@ import { gatewayFolder } from "./gateway_folder.ts";
 import { type Gateway, type GatewayOptions, startGateway } from "./gateway.ts";
 import { onStopSignals } from "../../platform/work/system.ts";
 import { supervisorGone } from "../launch/supervisor.ts";
+import { managedHttpsOf } from "../launch/https_setup.ts";
 
 const defaultPort = 8_000;
 const linePortOffset = 100;
@@ -34,6 +35,7 @@ const help = `Usage: deno task gateway [--port 8000] [--nodes URL,URL] [flags]
   --line-port PORT  line protocol (default: the HTTP port + ${linePortOffset})
   --token, --token-file: the nodes' token (default: from a node under data/)
   --host, --line-host, --line-auth, --allow-host, --trusted-proxy, --advertise, --public,
+  --https, --https-lan, --https-port, --redirect-port, --acme-directory, --acme-email,
   --secret, --tls-cert, --tls-key, --log, --log-level, --config: as for a node`;
 
 /** Runs a gateway until it is told to stop. @returns the exit code; never throws */
@@ -142,9 +144,10 @@ export async function startSeated(
       s3Domains: config.s3Domains,
       siteDomains: config.siteDomains,
       isPublic: config.public,
-      publicUrl: publicUrlOf(config),
+      publicUrl: httpsUrlOf(config) ?? publicUrlOf(config),
       hasSecret: config.secrets !== undefined,
       tls: tlsOf(config),
+      https: managedHttpsOf(config, { folder, port, log, ownsPublicPorts: true }),
       log,
       routes: options.routes,
     });

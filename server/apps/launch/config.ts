@@ -17,6 +17,7 @@ import { helpRows } from "./help_layout.ts";
 import { environmentName, type Setting, type SettingKey, settingTable } from "./setting_table.ts";
 import { settingsIn } from "./settings_file.ts";
 import { type PathPlaces, readBoolean, readPath, variableValue } from "./typed_values.ts";
+import { isPrivateName } from "../../engine/https/private_names.ts";
 
 /** The value of each setting, as its `read` function returns it. */
 type Values = {
@@ -85,6 +86,7 @@ export function resolveConfig(sources: ConfigSources): Config {
     group: invited.group ?? values.group ?? groupDefault,
     capacity: values.capacity ?? 0,
     join: invited.addresses,
+    allowHosts: [...values.allowHosts, ...values.https],
     secrets: values.secrets ?? fromFile("secrets", secretFile, sources) ?? invited.secrets,
     token: values.token ?? fromFile("token", tokenFile, sources),
     rootKey: rootKeyOf(values),
@@ -278,6 +280,13 @@ function checkTogether(config: Config): void {
   if ((config.tlsCert === undefined) !== (config.tlsKey === undefined)) {
     throw badUse("Cannot serve HTTPS: tls-cert and tls-key must be given together", "tls-cert");
   }
+  if ([config.https.length > 0, config.httpsLan, config.tlsCert].filter(Boolean).length > 1) {
+    throw badUse("Cannot serve HTTPS: use only one of https, https-lan and tls-cert", "https");
+  }
+  const local = config.https.find(isPrivateName);
+  if (local !== undefined && config.acmeDirectory === settingTable.acmeDirectory.fallback) {
+    throw badUse(`Cannot use --https ${local}: it is not a public name; use --https-lan`, local);
+  }
   const ports = [config.port, config.p2pPort, config.blockPort, config.linePort]
     .filter((port) => port !== undefined && port !== 0);
   if (new Set(ports).size !== ports.length) {
@@ -312,6 +321,19 @@ function badUse(message: string, value: string): SkyringError {
 /** The address that people use, if --advertise names one. */
 export function publicUrlOf({ advertise }: Config): string | undefined {
   return advertise.find((address) => address.startsWith("http"));
+}
+
+/**
+ * The origin at which --https serves its first name. It differs from publicUrlOf(), which must lead
+ * to this node: several nodes can serve one name.
+ */
+export function httpsUrlOf({ https: [name], httpsPort, advertise }: Config): string | undefined {
+  if (name === undefined) return undefined;
+  // Behind port forwarding, only --advertise knows the port that visitors use.
+  const forwarded = advertise.find((url) =>
+    url.startsWith("https:") && new URL(url).hostname === name
+  );
+  return new URL(forwarded ?? `https://${name}:${httpsPort}`).origin;
 }
 
 /** The help text of all settings. */

@@ -87,6 +87,7 @@ export function rightsOfGateway(args: readonly string[]): string[] {
   return gatewayRights({
     read: [programFolder, ...read, config.dataRoot, ...pathsIn(config.dataRoot).filter(isLink)],
     write: join(config.dataRoot, "gateway"),
+    httpsLan: config.httpsLan,
     chain: config.tlsCert,
   });
 }

@@ -47,6 +47,8 @@ export function nodeRights(paths: {
 export function gatewayRights(paths: {
   readonly read: readonly (string | undefined)[];
   readonly write: string;
+  /** A certificate from the pool CA lists the name and addresses of the machine. */
+  readonly httpsLan?: boolean;
   readonly chain?: string | undefined;
 }): string[] {
   return [
@@ -54,7 +56,7 @@ export function gatewayRights(paths: {
     ...tuned(),
     "--no-prompt",
     "--allow-net",
-    "--allow-sys=homedir",
+    `--allow-sys=homedir${paths.httpsLan ? ",hostname,networkInterfaces" : ""}`,
     "--allow-env=SKYRING_*,JOURNAL_STREAM",
     "--ignore-env",
     `--allow-read=${listOf(paths.read)}`,

@@ -85,6 +85,26 @@ function port(flag: string, help: string): Setting<number | undefined> {
   });
 }
 
+/** A port that all nodes of one command share, so it does not count up with their disks. */
+function publicPort(
+  flag: string,
+  { help, fallback }: { readonly help: string; readonly fallback: number },
+): Setting<number> {
+  return setting<number>(flag, "NUMBER", {
+    allowed: "1 to 65535",
+    help: `${help} (default ${fallback})`,
+    read: (text) => within(readPort(text), 1),
+    fallback,
+  });
+}
+
+/** Accepts a DNS name or a pasted URL, and returns the name in lower-case ASCII. */
+function readPublicName(text: string): string | undefined {
+  const url = `https://${text.replace(/^https?:\/\//i, "")}`;
+  const name = /^https:\/\/((?:[a-z0-9-]{1,63}\.)+[a-z][a-z0-9-]+)\.?\/$/;
+  return URL.canParse(url) ? name.exec(new URL(url).href)?.[1] : undefined;
+}
+
 function host(flag: string, help: string): Setting<string> {
   return setting<string>(flag, "ADDRESS", {
     allowed: "an IP address or a host name",
@@ -405,6 +425,34 @@ export const settingTable = {
     "minimum log level; if set, a terminal shows the log instead of status messages",
   ),
   config: file("config", "settings file (default skyring.json)"),
+  https: {
+    ...list("https", {
+      help: "public host names to serve over HTTPS, with a certificate from Let's Encrypt",
+      allowed:
+        "public host names such as files.example.org, without a port or wildcard; for a local " +
+        "network, use --https-lan",
+      readItem: readPublicName,
+    }),
+    takes: "NAMES",
+  },
+  httpsLan: toggle("https-lan", "also serve HTTPS on --port, with a certificate from the pool CA"),
+  httpsPort: publicPort("https-port", { help: "HTTPS port of --https", fallback: 443 }),
+  redirectPort: publicPort("redirect-port", {
+    help: "port of --https for redirects and ACME challenges",
+    fallback: 80,
+  }),
+  acmeDirectory: setting<string>("acme-directory", "URL", {
+    allowed: "a URL that begins with https://",
+    help: "ACME directory of another CA for --https",
+    read: (text) => /^https:\/\/\S+$/.test(text) && URL.canParse(text) ? text : undefined,
+    fallback: "https://acme-v02.api.letsencrypt.org/directory",
+  }),
+  acmeEmail: setting<string | undefined>("acme-email", "ADDRESS", {
+    allowed: "an email address",
+    help: "contact address for the ACME account",
+    read: (text) => /^[^\s@,]+@[^\s@,]+$/.test(text) ? text : undefined,
+    fallback: undefined,
+  }),
   tlsCert: file("tls-cert", "certificate chain (PEM) for HTTPS"),
   tlsKey: file("tls-key", "private key (PEM) for HTTPS"),
 } as const satisfies Readonly<Record<string, Setting<unknown>>>;

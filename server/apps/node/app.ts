@@ -55,6 +55,7 @@ import { routeSsoLogin } from "../../api/app/sso_login.ts";
 import { routeCallers } from "../../api/app/callers.ts";
 import { appForAll, type Routes } from "./caller_apps.ts";
 import { routeChanges } from "../../api/rest/changes.ts";
+import { routeCertificates } from "../../api/rest/certificates.ts";
 
 /** The whole app over services; call `app.fetch(request, connection)`. @throws never */
 export function createApp(services: Services): App {
@@ -91,6 +92,7 @@ function routesOver(services: Services): ReturnType<Routes> {
   routePeople(app, services);
   routeLoginSecurity(app, services);
   routeCallers(app, services);
+  routeCertificates(app, services);
   routeBuckets(app, services);
   routePolicies(app, services);
   routeRepair(app, services);

@@ -54,6 +54,7 @@ import type { RunningNode } from "./node_process.ts";
 import { makeTokens } from "./node_tokens.ts";
 import { createNodeView } from "./node_view.ts";
 import { auditRoster } from "./node_accounts.ts";
+import { makeCertificates, startHttps } from "./node_https.ts";
 
 type NodeOptions = Pick<NodeNetworkOptions, "config" | "seat" | "log" | "speaks">;
 
@@ -217,7 +218,7 @@ async function makeParts(
     line: () => reach.line,
   });
   const health = makeHealth({ ...shared, engines, view });
-  const faces = { ...shared, engines, view, health, ...await makeVisitorParts(shared) };
+  const faces = { ...shared, engines, view, health, ...await makeVisitorParts(shared, engines) };
   const offered = () => engines.offers.done();
   const control = makeControl({ ...faces, nodes: view.nodes, offered, end: given.end });
   const front = makeApp({ ...faces, control, http: () => reach.http });
@@ -226,8 +227,9 @@ async function makeParts(
 }
 
 /** What only the faces of a node use. */
-async function makeVisitorParts(shared: CommonParts) {
+async function makeVisitorParts(shared: CommonParts, engines: NodeParts["engines"]) {
   return {
+    certificates: makeCertificates({ ...shared, engines }),
     events: createEventHub({ boot: shared.disk.identity.bootId, now: Date.now }),
     codes: new LoginCodes(() => performance.now()),
     history: new PoolHistory(),
@@ -278,7 +280,7 @@ async function startParts(parts: NodeParts, stopping: (() => unknown)[]): Promis
   });
   await startLoops(parts);
   await startLine(parts, stopping);
-  stopping.push(() => parts.control.stop());
+  stopping.push(startHttps(parts), () => parts.control.stop());
   parts.control.start();
   parts.startCommandSweep();
   disk.check.start(() => consensus.wake());

@@ -44,6 +44,7 @@ import { finishInterruptedCommands } from "../../engine/folders/interrupted_comm
 import { Operations } from "../../engine/folders/operations.ts";
 import { unlocksWith } from "../../api/dav/locks.ts";
 import { servicesOf } from "../../api/app/caller_services.ts";
+import type { PoolCertificates } from "../../engine/https/pool_certificates.ts";
 
 export interface NodeFacesOptions extends CommonParts, NodeTokens {
   readonly engines: NodeEngines;
@@ -54,6 +55,7 @@ export interface NodeFacesOptions extends CommonParts, NodeTokens {
   readonly history: PoolHistory;
   readonly thumbnails: Thumbnails;
   readonly codes: LoginCodes;
+  readonly certificates: PoolCertificates;
   readonly http: () => string | null;
 }
 
@@ -122,6 +124,7 @@ function makeServices(options: NodeFacesOptions): Omit<Services, "operations" | 
     changes: engines.changes,
     events,
     codes: options.codes,
+    certificates: options.certificates,
     history: options.history,
     fileIndex: options.engines.catalog.index,
     thumbnails: options.thumbnails,
@@ -184,7 +187,7 @@ function makeServices(options: NodeFacesOptions): Omit<Services, "operations" | 
   };
 }
 
-function httpConfigOf({ config, seat, tokens }: NodeFacesOptions): Services["config"] {
+function httpConfigOf({ config, seat, tokens, network }: NodeFacesOptions): Services["config"] {
   return {
     version,
     port: seat.port,
@@ -200,7 +203,8 @@ function httpConfigOf({ config, seat, tokens }: NodeFacesOptions): Services["con
     allowHosts: config.allowHosts.map((name) => name.toLowerCase()),
     tls: config.tlsCert !== undefined,
     isPublic: config.public,
-    publicUrl: publicUrlOf(config),
+    publicUrl: network.http.https?.publicUrl ?? publicUrlOf(config),
+    poolCaFor: network.http.https?.certificate.poolCaFor,
   };
 }
 

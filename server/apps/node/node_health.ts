@@ -70,8 +70,6 @@ export function makeHealth(parts: HealthParts): NodeHealth {
   report.add(() => ({
     links: linksOf(network.host.peers()),
     noRelay: config.noRelay || undefined,
-    certificateEndsAt: network.http.certificate?.nearEnd(Date.now()),
-    certificateUnusable: network.http.certificate?.isUnusable || undefined,
   }));
   report.add(() => ({ metadataMax: Math.floor(engines.store.use().metadataBytesMax) }));
   report.add(() => notifier.ownReport());

@@ -45,6 +45,7 @@ import { maySocketOpen } from "../../api/http/socket_origins.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import { type HealthFile, openHealthFile } from "../../engine/health/health_file.ts";
 import { voterPathsOf } from "../../engine/membership/voter_paths.ts";
+import { isPrimaryNode, managedHttpsOf } from "../launch/https_setup.ts";
 
 const startingAnswer = (resource: string) =>
   errorAnswer(asS3Error(starting), { resource, requestId: "" });
@@ -217,6 +218,12 @@ function makeHttp({ config, seat, log, disk: { buffers } }: NodeNetworkOptions) 
         answer: (request) => s3?.(request) ?? Promise.resolve(startingAnswer(request.target)),
       },
       tls: tlsOf(config),
+      https: managedHttpsOf(config, {
+        folder: seat.lock.folder,
+        port: seat.port,
+        ownsPublicPorts: isPrimaryNode(),
+        log,
+      }),
     },
   );
   const serve = (served: App, face: S3Handler) => {

@@ -7,7 +7,7 @@ import { type PoolLook, PoolNews } from "../../../shared/health/pool_news.ts";
 import type { NodeSnapshot } from "../../../shared/membership/status.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import type { Log } from "../../platform/work/log.ts";
-import type { Config } from "../launch/config.ts";
+import { type Config, httpsUrlOf } from "../launch/config.ts";
 import { banner, isForPerson, isRelayed, newsMark, tellPerson } from "../launch/process_output.ts";
 import { supervisedVariable } from "../launch/supervisor.ts";
 import type { Seat } from "./seat.ts";
@@ -79,6 +79,8 @@ function nodeBanner(node: NodeFace, { seat, config }: Place): string {
     title: `Skyring ${version}: node ${seat.name} is running.`,
     rows: {
       Data: seat.lock.folder,
+      ...config.https.length > 0 && { HTTPS: `${httpsUrlOf(config)}` },
+      ...config.httpsLan && { HTTPS: 'on the same port; see "Connect a device" in the dashboard' },
       ...token === undefined ? {} : { Token: token },
       ...isLocal ? { "More nodes": local } : {},
     },

@@ -33,6 +33,7 @@ import { founderVariable } from "../launch/supervisor.ts";
 import { diskNumberVariable, siblingVariable } from "../launch/disk_plan.ts";
 import { machineZone } from "../launch/machine.ts";
 import { PortClaims } from "./port_claims.ts";
+import { isPrimaryNode } from "../launch/https_setup.ts";
 
 const defaultPort = 8080;
 const defaultP2pPort = 10_090;
@@ -250,7 +251,11 @@ async function takeSecrets(
   folder: string,
 ): Promise<Pick<Seat, "secrets" | "token" | "tokenMade" | "awaitsToken">> {
   const others = [...config.join, ...config.advertise];
-  const beyond = !isLoopback(config.host) || others.some((address) => !joinsLoopback(address));
+  // Remote browser tabs need a secret, but adding one to an existing pool would break its links.
+  const isNewPublicPool = config.https.length > 0 && config.join.length === 0 && isPrimaryNode() &&
+    (await readSecret(folder, "token") ?? await secretOfNeighbours("token", config)) === undefined;
+  const beyond = isNewPublicPool || !isLoopback(config.host) ||
+    others.some((address) => !joinsLoopback(address));
   const find = async (name: SecretName, given: string | undefined) => {
     const text = given ?? await readSecret(folder, name) ?? await secretOfNeighbours(name, config);
     if (text !== undefined) await keepSecret(folder, name, text);

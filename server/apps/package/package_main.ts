@@ -26,6 +26,7 @@ const entries = [
   "server/platform/disk/direct_worker.ts",
   "server/engine/thumbnails/thumbnail_worker.ts",
   "server/engine/file_index/index_worker.ts",
+  "server/engine/https/issuer_worker.ts",
   "server/api/s3/sum_worker.ts",
   "server/apps/cli/local/leaf_worker.ts",
 ];
@@ -37,6 +38,7 @@ const changes = [
   [/"\.\/direct_worker\.ts"/g, '"./platform/disk/direct_worker.js"'],
   [/"\.\/thumbnail_worker\.ts"/g, '"./engine/thumbnails/thumbnail_worker.js"'],
   [/"\.\/index_worker\.ts"/g, '"./engine/file_index/index_worker.js"'],
+  [/"\.\/issuer_worker\.ts"/g, '"./engine/https/issuer_worker.js"'],
   [/"\.\/sum_worker\.ts"/g, '"./api/s3/sum_worker.js"'],
   [/"\.\/leaf_worker\.ts"/g, '"./apps/cli/local/leaf_worker.js"'],
   [/"\.\.\/\.\.\/\.\.\/built\/tab_bundle\.json"/g, '"./tab_bundle.json"'],

@@ -23,6 +23,8 @@ export interface Service {
   readonly folders: readonly string[];
   /** Files with keys or certificates, which its user must be able to read. */
   readonly keyFiles?: readonly string[];
+  /** It listens on a port below 1024, which Linux reserves for root. */
+  readonly needsLowPorts?: true;
   /** Further paths that it writes to: `blocks/` where that is a link or a disk of its own. */
   readonly innerPaths: readonly string[];
   /** Where all these are mounted, but for the disks of the system and of the user's home. */

@@ -34,7 +34,15 @@ export const nodeServiceName = "skyring";
 
 type Part = Pick<
   Service,
-  "name" | "kind" | "folder" | "folders" | "keyFiles" | "command" | "probe" | "secrets"
+  | "name"
+  | "kind"
+  | "folder"
+  | "folders"
+  | "keyFiles"
+  | "command"
+  | "probe"
+  | "needsLowPorts"
+  | "secrets"
 >;
 
 const settings: readonly Setting<unknown>[] = Object.values(settingTable);
@@ -123,7 +131,12 @@ function planNode(args: readonly string[], sources: PlanSources): Part {
   const folders = [folder, ...config.disks.slice(1)];
   const moreDisks = folders.slice(1).map((disk) => ["data", disk]);
   const command = ["node", ...[...flags, ...moreDisks].map(([flag, text]) => `--${flag}=${text}`)];
-  return { name: nodeServiceName, kind: "node", folder, folders, command, secrets };
+  const ports = [
+    config.port,
+    ...config.https.length > 0 ? [config.httpsPort, config.redirectPort] : [],
+  ];
+  const low = ports.some((port) => port && port < 1024) && { needsLowPorts: true as const };
+  return { name: nodeServiceName, kind: "node", folder, folders, command, secrets, ...low };
 }
 
 function planSync(words: readonly string[], sources: PlanSources): Part {

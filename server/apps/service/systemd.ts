@@ -115,6 +115,7 @@ function unitOf(
     ...kind !== "node" ? ["SuccessExitStatus=130"] : [],
     `LimitNOFILE=${openFilesMax}`,
     "NoNewPrivileges=yes",
+    ...isSystem && service.needsLowPorts ? ["AmbientCapabilities=CAP_NET_BIND_SERVICE"] : [],
     ...isSystem ? sandboxOf([...writable, ...cache === undefined ? [] : [`-${cache}`]]) : [],
     "",
     "[Install]",

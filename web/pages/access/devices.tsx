@@ -7,8 +7,10 @@ import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
 import { CopyField, Notice, Picture, Section } from "../base/picture.tsx";
 import { Computers, SyncSteps, type SyncView } from "./sync_setup.tsx";
+import { type PoolCaView, TrustSteps } from "./trust_steps.tsx";
 
 interface DevicesView extends FormOutcome, SyncView, Pick<ShareLink, "isLocal"> {
+  readonly ca?: PoolCaView;
   /** A key that was made just now. */
   readonly made: { readonly label: string; readonly secret: string } | null;
 }
@@ -31,6 +33,7 @@ export function DevicesPage({ view, frame }: PageProps<DevicesView>) {
         </Notice>
       )}
       {made === null && <Computers {...view} />}
+      {view.ca && made === null && <TrustSteps {...view} ca={view.ca} />}
       {made === null
         ? (
           <form method="post" action="/ui/devices" class="tools">

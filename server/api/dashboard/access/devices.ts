@@ -11,6 +11,9 @@ import { linkTo } from "../base/address.ts";
 import { fieldOf, formPage } from "../base/form_page.ts";
 import type { Ui } from "../base/page_routes.ts";
 import { userNameOf } from "./account.ts";
+import { readWord } from "../../app/gateway_word.ts";
+import { hostName } from "../../http/auth.ts";
+import { poolCaPath } from "../../http/managed_https.ts";
 
 /** Adds the page and its forms. */
 export function routeDevicesPage(app: App, ui: Ui): void {
@@ -25,7 +28,7 @@ export function routeDevicesPage(app: App, ui: Ui): void {
     async render({ frame, outcome, request, secret: made }) {
       const view = {
         ...outcome,
-        ...linkTo("/", request, ui),
+        ...deviceAddress(request, ui),
         name: userNameOf(services),
         made,
         packagePath: packagePath(services),
@@ -45,6 +48,18 @@ export function routeDevicesPage(app: App, ui: Ui): void {
     await setSyncReport(services, { id: fieldOf(asked, "id"), report: undefined });
     return "/ui/devices?done=removed";
   });
+}
+
+/** The URL for other devices. With the pool CA it is HTTPS, even if this visit is not. */
+function deviceAddress(request: Request, ui: Ui) {
+  const [link, { config }] = [linkTo("/", request, ui), ui.services];
+  const { host, hostname, port, protocol } = new URL(link.url);
+  const gateway = readWord(request.headers, config);
+  const fingerprint = gateway ? gateway.poolCa : config.poolCaFor?.(hostName(host));
+  if (fingerprint === undefined) return link;
+  const authority = `${hostname}:${port || (protocol === "https:" ? 443 : 80)}`;
+  const ca = { fingerprint, downloadUrl: `http://${authority}${poolCaPath}` };
+  return { ...link, ca, url: new URL(`https://${authority}`).href };
 }
 
 /** The path at which every node of the pool serves its program. */

@@ -8,7 +8,7 @@ import type { Ui } from "./page_routes.ts";
 export function linkTo(path: string, request: Request, { services }: Ui) {
   const word = readWord(request.headers, services.config);
   const seen = word?.origin ?? request.url;
-  const own = services.status().http;
+  const own = services.config.publicUrl ?? services.status().http;
   const origins = own === null ? [seen] : [seen, own];
   const isLocal = (origin: string) => isLoopback(new URL(origin).hostname);
   const open = origins.find((origin) => !isLocal(origin));

@@ -226,6 +226,7 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
     "certificate_ends",
     "The HTTPS certificate of desk expires in 9 days.",
   ],
+  [reports({ certificateFailure: "no DNS" }), "certificate_failed", "desk cannot obtain or renew"],
   [reports({ certificateUnusable: true }), "certificate_bad", "desk cannot use its new HTTPS"],
   [
     reports({ certificateEndsAt: now - 1 }),

@@ -313,3 +313,13 @@ Deno.test("resolveConfig() tells where each setting comes from, and no secret", 
     ],
   );
 });
+
+Deno.test("--https takes public names, and excludes other sources of a certificate", () => {
+  const { https, allowHosts } = resolve(["--https", "https://Files.Example.org/,müller.example."]);
+  assert.deepEqual(https, ["files.example.org", "xn--mller-kva.example"]);
+  assert.deepEqual(allowHosts, https);
+  for (const name of ["nas", "nas.local", "192.168.1.2", "*.example.org", "example.org:8443"]) {
+    assert.match(refusal(() => resolve(["--https", name])), /use --https-lan/, name);
+  }
+  assert.match(refusal(() => resolve(["--https=a.example", "--https-lan"])), /only one of/);
+});

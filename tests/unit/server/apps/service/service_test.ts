@@ -342,3 +342,8 @@ Deno.test("install without systemd writes nothing, and suggests the foreground c
     assert.ok(message.endsWith(`skyring sync ${folder} 'my files' --token SECRET`), message);
     assert.deepEqual([...Deno.readDirSync(folder)], []);
   }));
+
+Deno.test("planService() asks for low ports only if the node listens on one", () => {
+  assert.equal(plan(["--https=a.example"]).needsLowPorts, true);
+  assert.equal(plan(["--https-lan", "--port=8080"]).needsLowPorts, undefined);
+});

@@ -1,0 +1,85 @@
+// What a server with --https or --https-lan does before routing a request: it answers ACME
+// challenges, offers the pool CA, redirects to HTTPS, and sends HSTS.
+//
+// On --port, only browser navigations are redirected. Programs may not follow a redirect, or may
+// drop their credentials when they do, so they are still served over plain HTTP.
+
+import type { IncomingMessage, ServerResponse } from "node:http";
+import type { ManagedCertificate } from "../../engine/https/managed_certificate.ts";
+import { hostName } from "./auth.ts";
+import { isHost } from "./target.ts";
+
+/** Serves the pool CA in DER format, so that the file's SHA-256 is the CA's fingerprint. */
+export const poolCaPath = "/skyring-ca.crt";
+
+/** The HTTPS setup of a server whose certificate comes from the pool. */
+export interface ManagedHttps {
+  readonly certificate: ManagedCertificate;
+  /** The origin of the first public name; undefined with the pool CA. */
+  readonly publicUrl: string | undefined;
+  /** Additional ports, on which nothing is served without TLS. */
+  readonly publicPorts: readonly number[];
+  /** The address that those ports bind to; undefined for all addresses. */
+  readonly publicHost: string | undefined;
+}
+
+const yearSeconds = 365 * 86_400;
+const challengePath = /^\/\.well-known\/acme-challenge\/([\w-]{1,256})$/;
+/**
+ * Marks a browser that trusts the pool CA, since HSTS does not apply to IP addresses. Such a
+ * browser must be redirected: its Secure session cookie blocks any login over plain HTTP.
+ */
+const trustCookie = "skyring-https=1";
+
+/** Returns a response if the request must not reach the routes. Adds headers to any response. */
+export async function interceptForHttps(
+  { incoming, outgoing }: { readonly incoming: IncomingMessage; readonly outgoing: ServerResponse },
+  { https, encrypted }: { readonly https: ManagedHttps; readonly encrypted: boolean },
+): Promise<Response | undefined> {
+  const { certificate, publicUrl, publicPorts } = https;
+  const { headers, method, url = "", socket } = incoming;
+  const isNavigation = method === "GET" && headers.accept?.includes("text/html") &&
+    headers.authorization === undefined && headers["upgrade-insecure-requests"] === "1";
+  if (encrypted) {
+    // Routes learn the scheme in the same way as behind a proxy that terminates TLS.
+    headers["x-forwarded-proto"] = "https";
+    if (publicUrl) outgoing.setHeader("strict-transport-security", `max-age=${yearSeconds}`);
+    else if (isNavigation) {
+      outgoing.setHeader("set-cookie", `${trustCookie}; Max-Age=${yearSeconds}; Path=/; HttpOnly`);
+    }
+  }
+  const resource = method === "GET" ? await serveResource(url, certificate) : undefined;
+  if (resource !== undefined || encrypted) return resource;
+  const { host = "" } = headers;
+  const isCovered = isHost(host) && URL.canParse(`https://${host}`) &&
+    certificate.covers(hostName(host));
+  const redirect = (status: number) => {
+    const origin = new URL(publicUrl ?? `https://${host}`);
+    if (publicUrl === undefined) origin.port = new URL(`http://${host}`).port || "80";
+    else if (isCovered) origin.hostname = hostName(host);
+    const location = origin.origin + (/^\/[!-~]*$/.test(url) ? url : "/");
+    return new Response(null, { status, headers: { location, "content-length": "0" } });
+  };
+  if (publicPorts.includes(socket.localPort ?? 0)) return redirect(308);
+  const isTrusted = certificate.pair !== undefined &&
+    (publicUrl !== undefined || headers.cookie?.includes(trustCookie));
+  // The signature of a presigned S3 URL covers the port, so a redirect would invalidate it.
+  const mustStay = headers["x-forwarded-proto"] === "https" || url.includes("Signature=");
+  return isNavigation && isCovered && isTrusted && !mustStay ? redirect(307) : undefined;
+}
+
+async function serveResource(
+  path: string,
+  certificate: ManagedCertificate,
+): Promise<Response | undefined> {
+  const respond = (body: BodyInit, type: string) =>
+    new Response(body, { headers: { "content-type": type, "cache-control": "no-store" } });
+  if (path === poolCaPath && certificate.poolCa !== undefined) {
+    return respond(new Uint8Array(certificate.poolCa.raw), "application/x-x509-ca-cert");
+  }
+  // Any token gets a response, because it validates only orders of the pool's own account. So the
+  // CA may reach any server of the name. Source: RFC 8555, 8.1 and 8.3
+  const token = challengePath.exec(path)?.[1];
+  const thumbprint = token && await certificate.thumbprint();
+  return thumbprint ? respond(`${token}.${thumbprint}`, "text/plain") : undefined;
+}

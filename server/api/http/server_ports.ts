@@ -1,0 +1,70 @@
+// Opens and closes the ports of an HTTP server. The public ports of --https hand their connections
+// to the same server, so all ports share its limits, timeouts and WebSocket handling.
+
+import { once } from "node:events";
+import type { Server as HttpServer } from "node:http";
+import { type AddressInfo, createServer, type Server } from "node:net";
+import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
+import { httpStopGraceMs } from "../../../shared/base/limits.ts";
+import type { Log } from "../../platform/work/log.ts";
+import type { ManagedHttps } from "./managed_https.ts";
+import { acceptTls } from "./tls_detection.ts";
+
+interface PortOptions {
+  readonly host: string;
+  readonly port: number;
+  readonly log: Log;
+  readonly https?: ManagedHttps | undefined;
+}
+
+/** Returns start() and stop() for `node`. Call it before adding any `connection` listener. */
+export function managePorts(
+  node: HttpServer,
+  options: PortOptions,
+): { start(): Promise<number>; stop(): Promise<void> } {
+  const { https, log } = options;
+  const closePending = https &&
+    acceptTls(node, { pair: () => https.certificate.pair, timeoutMs: node.headersTimeout });
+  const servers: Server[] = [node];
+  const listenPublicly = async (host: string, port: number) => {
+    const server = createServer({ allowHalfOpen: true, noDelay: true });
+    server.on("connection", (socket) => node.emit("connection", socket));
+    server.maxConnections = node.maxConnections;
+    servers.push(server);
+    await listen(server, { host, port, log });
+  };
+  return {
+    async start() {
+      await https?.certificate.load();
+      const mainPort = await listen(node, options);
+      for (const port of https?.publicPorts ?? []) {
+        if (https?.publicHost !== undefined) await listenPublicly(https.publicHost, port);
+        // "::" also accepts IPv4, but fails on a machine without IPv6.
+        else await listenPublicly("::", port).catch(() => listenPublicly("0.0.0.0", port));
+      }
+      return mainPort;
+    },
+    async stop() {
+      if (!node.listening) return;
+      const timer = setTimeout(() => node.closeAllConnections(), httpStopGraceMs);
+      const closed = servers.map((server) => new Promise((resolve) => server.close(resolve)));
+      closePending?.();
+      node.closeIdleConnections();
+      await Promise.all(closed);
+      clearTimeout(timer);
+    },
+  };
+}
+
+async function listen(server: Server, { host, port, log }: PortOptions): Promise<number> {
+  await once(server.listen(port, host), "listening").catch((cause) => {
+    const reason = cause.code === "EACCES" && port < 1024
+      ? "permission denied. Install the node as a system service, or allow low ports with " +
+        `sudo sysctl net.ipv4.ip_unprivileged_port_start=${Math.min(port, 80)}`
+      : messageOf(cause);
+    const message = `Cannot listen on ${host}:${port}: ${reason}`;
+    throw new SkyringError("conflict", message, { data: { host, port }, cause });
+  });
+  server.on("error", (error) => log.error("http_server_error", { error }));
+  return (server.address() as AddressInfo).port;
+}

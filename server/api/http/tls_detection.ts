@@ -1,0 +1,59 @@
+// Lets one HTTP server accept both plain and TLS connections, by the first byte that a client
+// sends. Existing clients need the plain port, and it must speak TLS too: after HSTS, a browser
+// turns an old link to http://name:8080 into https://name:8080.
+
+import type { Server } from "node:http";
+import type { Socket } from "node:net";
+import { createServer } from "node:tls";
+import type { TlsPair } from "../../engine/https/pem.ts";
+import { endpointsOf } from "./http_sockets.ts";
+
+/** Source: RFC 8446, 5.1. No HTTP method begins with this byte. */
+const handshakeRecord = 22;
+
+/**
+ * Call it before adding any `connection` listener to `server`. A renewed `pair` applies only to new
+ * connections, so running transfers continue.
+ * @returns a function that closes the connections that have not reached the HTTP parser
+ */
+export function acceptTls(
+  server: Server,
+  { pair, timeoutMs }: { readonly pair: () => TlsPair | undefined; readonly timeoutMs: number },
+): () => void {
+  const httpListeners = server.listeners("connection");
+  const pending = new Map<string, Socket>();
+  const serveHttp = (socket: Socket) => {
+    pending.delete(endpointsOf(socket));
+    for (const listener of httpListeners) listener.call(server, socket);
+  };
+  const tls = createServer({ ALPNProtocols: ["http/1.1"] }, (socket) => {
+    server.emit("secureConnection", socket);
+    serveHttp(socket);
+  });
+  tls.on("tlsClientError", (_error, socket) => socket.destroy());
+  let installed: TlsPair | undefined;
+  const serveTls = (socket: Socket) => {
+    const current = pair();
+    if (current === undefined) return void socket.destroy();
+    if (current !== installed) tls.setSecureContext(current);
+    installed = current;
+    tls.emit("connection", socket);
+  };
+  server.removeAllListeners("connection").on("connection", (socket: Socket) => {
+    const key = endpointsOf(socket);
+    const closeIfPending = () => void (pending.get(key) === socket && socket.destroy());
+    const timer = setTimeout(closeIfPending, timeoutMs);
+    pending.set(key, socket);
+    socket.once("end", closeIfPending).once("close", () => {
+      clearTimeout(timer);
+      pending.delete(key);
+    });
+    socket.once("data", (bytes: Uint8Array) => {
+      socket.pause().unshift(bytes);
+      if (bytes[0] === handshakeRecord) return serveTls(socket);
+      serveHttp(socket);
+      socket.resume();
+    });
+  });
+  return () => pending.forEach((socket) => socket.destroy());
+}

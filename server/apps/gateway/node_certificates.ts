@@ -1,0 +1,38 @@
+// Requests a gateway's HTTPS certificate from the first node that can provide it.
+
+import * as v from "valibot";
+import { certificateAnswer } from "../../../shared/api/certificate_answers.ts";
+import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
+import type {
+  CertificateRequest,
+  CertificateStatus,
+} from "../../engine/https/pool_certificates.ts";
+import type { KnownNode, NodeSet } from "./node_set.ts";
+
+const requestMsMax = 30_000;
+
+/** Tries each node once. @throws {SkyringError} not_ready, with the last node's reason */
+export async function requestCertificate(
+  request: CertificateRequest,
+  { nodes, signal }: { readonly nodes: NodeSet; readonly signal: AbortSignal },
+): Promise<CertificateStatus> {
+  const tried = new Set<KnownNode>();
+  let reason = "no node is responding";
+  for (let node; (node = nodes.choose({ spread: false, except: tried })); tried.add(node)) {
+    try {
+      const response = await fetch(`${node.base}/api/certificates`, {
+        method: "POST",
+        headers: { authorization: `Bearer ${nodes.token}`, "content-type": "application/json" },
+        body: JSON.stringify(request),
+        redirect: "error",
+        signal: AbortSignal.any([signal, AbortSignal.timeout(requestMsMax)]),
+      });
+      const body = await response.json();
+      if (response.ok) return v.parse(certificateAnswer, body);
+      reason = response.status === 404 ? `${node.base} needs an upgrade` : String(body.detail);
+    } catch (error) {
+      reason = messageOf(error);
+    }
+  }
+  throw new SkyringError("not_ready", `Cannot request a certificate: ${reason}`);
+}

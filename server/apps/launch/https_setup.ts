@@ -1,0 +1,64 @@
+// Turns --https and --https-lan into the HTTPS setup of a node or gateway.
+
+import { join } from "node:path";
+import { certificateNamesMax } from "../../../shared/api/certificate_answers.ts";
+import { hostName } from "../../api/http/auth.ts";
+import type { ManagedHttps } from "../../api/http/managed_https.ts";
+import { ManagedCertificate } from "../../engine/https/managed_certificate.ts";
+import { isPrivateName } from "../../engine/https/private_names.ts";
+import type { Log } from "../../platform/work/log.ts";
+import { type Config, httpsUrlOf, publicUrlOf } from "./config.ts";
+import { diskNumberVariable } from "./disk_plan.ts";
+import { supervisedVariable } from "./supervisor.ts";
+
+/** Returns undefined unless one of the two flags is set. The certificate is not started. */
+export function managedHttpsOf(config: Config, { folder, port, ownsPublicPorts, log }: {
+  readonly folder: string;
+  /** The server's ordinary HTTP port. */
+  readonly port: number;
+  readonly ownsPublicPorts: boolean;
+  readonly log: Log;
+}): ManagedHttps | undefined {
+  const publicUrl = httpsUrlOf(config);
+  if (publicUrl === undefined && !config.httpsLan) return undefined;
+  const certificate = new ManagedCertificate({
+    acme: publicUrl ? { directory: config.acmeDirectory, email: config.acmeEmail } : undefined,
+    names: () => publicUrl ? config.https : lanNames(config),
+    cachePath: join(folder, "https.json"),
+    log,
+  });
+  const skipped = publicUrl ? [] : configuredNames(config).filter((name) => !isPrivateName(name));
+  if (skipped.length > 0) {
+    const why = "the pool CA signs only private addresses, and names such as nas.local or nas.lan";
+    log.warn("certificate_omits_names", { names: skipped.join(), why });
+  }
+  const ports = new Set(
+    publicUrl && ownsPublicPorts ? [config.httpsPort, config.redirectPort] : [],
+  );
+  ports.delete(port);
+  const isHostSet = config.settings.some(({ flag, origin }) => flag === "host" && origin !== null);
+  const publicHost = isHostSet && config.host !== "0.0.0.0" ? config.host : undefined;
+  return { certificate, publicUrl, publicPorts: [...ports], publicHost };
+}
+
+/** If one command starts several nodes, a cluster's gateway or the first disk has ports 80 and 443. */
+export function isPrimaryNode(): boolean {
+  return Deno.env.get(supervisedVariable) !== "1" &&
+    (Deno.env.get(diskNumberVariable) ?? "1") === "1";
+}
+
+function lanNames(config: Config): readonly string[] {
+  const machine = Deno.hostname().toLowerCase();
+  const names = [
+    ...configuredNames(config),
+    ...["localhost", machine, `${machine.split(".")[0]}.local`],
+    ...Deno.networkInterfaces().map(({ address }) => address).sort(),
+  ];
+  return [...new Set(names)].filter(isPrivateName).slice(0, certificateNamesMax);
+}
+
+function configuredNames(config: Config): readonly string[] {
+  const advertised = publicUrlOf(config);
+  const allowed = config.allowHosts.map((name) => name.toLowerCase());
+  return advertised === undefined ? allowed : [hostName(new URL(advertised).host), ...allowed];
+}

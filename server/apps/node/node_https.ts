@@ -1,0 +1,41 @@
+// Connects a node's HTTPS certificate with the pool's records and the health report.
+
+import { reportedFailureCharactersMax } from "../../../shared/membership/node_report.ts";
+import { httpsFolder } from "../../../shared/names/own_names.ts";
+import { issueInWorker } from "../../engine/https/issuer.ts";
+import { PoolCertificates } from "../../engine/https/pool_certificates.ts";
+import type { CommonParts } from "./engine_parts.ts";
+import type { NodeEngines } from "./node_engines.ts";
+
+type HttpsParts = CommonParts & { readonly engines: NodeEngines };
+
+/** Creates the certificate service. Every node has one, because a gateway may ask any node. */
+export function makeCertificates({ engines: { own }, network, log }: HttpsParts): PoolCertificates {
+  const certificates = new PoolCertificates({ own, log, issue: issueInWorker, now: Date.now });
+  const [fromFiles, managed] = [network.http.certificate, network.http.https?.certificate];
+  network.report.add(() => ({
+    certificateEndsAt: (fromFiles ?? managed)?.nearEnd(Date.now()),
+    certificateUnusable: fromFiles?.isUnusable || undefined,
+    certificateFailure: (managed?.failure ?? certificates.failure())
+      ?.slice(0, reportedFailureCharactersMax),
+  }));
+  return certificates;
+}
+
+/** Starts renewing the node's own certificate. @returns a function that stops it and the service */
+export function startHttps(
+  { engines, network, certificates }: HttpsParts & { readonly certificates: PoolCertificates },
+): () => Promise<void> {
+  const managed = network.http.https?.certificate;
+  if (managed !== undefined) {
+    managed.start((request) => certificates.request(request));
+    // Another node may renew the certificate, and a merge of pools may replace the CA.
+    engines.catalog.onChange((changes) => {
+      if (changes.some(({ entry }) => entry.key.name.startsWith(httpsFolder))) managed.wake();
+    });
+  }
+  return () => {
+    managed?.stop();
+    return certificates.stop();
+  };
+}

@@ -1,0 +1,81 @@
+// Creates the pool CA, and signs server certificates with it. Only issuer_worker.ts loads this file.
+
+import { isIP } from "node:net";
+import { AsnConvert } from "@peculiar/asn1-schema";
+import * as asn from "@peculiar/asn1-x509";
+import * as x509 from "@peculiar/x509";
+import type { TlsPair } from "./pem.ts";
+import { privateDomains, privateRanges } from "./private_names.ts";
+
+const dayMs = 86_400_000;
+/** Replacing the CA means visiting every device. */
+const caDays = 20 * 365;
+const leafDays = 90;
+const algorithm = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
+
+/** Creates a CA that can sign only server certificates for private names. */
+export async function createCa(): Promise<TlsPair> {
+  const keys = await crypto.subtle.generateKey(algorithm, true, ["sign", "verify"]);
+  const permitted = [
+    ...privateDomains.map((dNSName) => ({ dNSName })),
+    ...privateRanges.map((iPAddress) => ({ iPAddress })),
+  ].map((name) => new asn.GeneralSubtree({ base: new asn.GeneralName(name) }));
+  const constraints = new asn.NameConstraints({
+    permittedSubtrees: new asn.GeneralSubtrees(permitted),
+  });
+  const certificate = await x509.X509CertificateGenerator.createSelfSigned({
+    // Trust stores look a CA up by its name, so two pools must not share one.
+    name: `CN=Skyring pool CA ${crypto.randomUUID().slice(0, 8)}`,
+    keys,
+    ...commonFields(caDays),
+    extensions: [
+      new x509.BasicConstraintsExtension(true, 0, true),
+      new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign, true),
+      new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
+      new x509.Extension(asn.id_ce_nameConstraints, true, AsnConvert.serialize(constraints)),
+      await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
+    ],
+  });
+  return { cert: `${certificate}\n`, key: await exportKey(keys.privateKey) };
+}
+
+/** Issues a server certificate with a new key. The returned chain ends with the CA. */
+export async function signLeaf(ca: TlsPair, names: readonly string[]): Promise<TlsPair> {
+  const issuer = new x509.X509Certificate(ca.cert);
+  const caKey = x509.PemConverter.decodeFirst(ca.key);
+  const keys = await crypto.subtle.generateKey(algorithm, true, ["sign", "verify"]);
+  const certificate = await x509.X509CertificateGenerator.create({
+    subject: "O=Skyring",
+    issuer: issuer.subjectName,
+    publicKey: keys.publicKey,
+    signingKey: await crypto.subtle.importKey("pkcs8", caKey, algorithm, false, ["sign"]),
+    ...commonFields(leafDays),
+    extensions: [
+      new x509.BasicConstraintsExtension(false, undefined, true),
+      new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
+      // Apple's systems reject a server certificate without this extension.
+      new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
+      new x509.SubjectAlternativeNameExtension(
+        names.map((value): x509.JsonGeneralName => ({
+          type: isIP(value) === 0 ? "dns" : "ip",
+          value,
+        })),
+      ),
+      await x509.AuthorityKeyIdentifierExtension.create(issuer.publicKey),
+    ],
+  });
+  return { cert: `${certificate}\n${ca.cert}`, key: await exportKey(keys.privateKey) };
+}
+
+function commonFields(days: number) {
+  return {
+    signingAlgorithm: algorithm,
+    // Backdated, so that a device with a slow clock accepts a new certificate.
+    notBefore: new Date(Date.now() - dayMs),
+    notAfter: new Date(Date.now() + days * dayMs),
+  };
+}
+
+async function exportKey(key: CryptoKey): Promise<string> {
+  return x509.PemConverter.encode(await crypto.subtle.exportKey("pkcs8", key), "PRIVATE KEY");
+}

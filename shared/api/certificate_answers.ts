@@ -1,0 +1,36 @@
+// How a gateway asks a node for the HTTPS certificate that it serves.
+
+import * as v from "valibot";
+import { answer, count, text } from "./fields.ts";
+
+/** Let's Encrypt allows no more names in one certificate. */
+export const certificateNamesMax = 100;
+
+/** A certificate chain and its private key, as PEM. */
+export const tlsPairShape = v.object({ cert: text, key: text });
+
+/** A server's request for its certificate. Without `acme`, the pool CA issues it. */
+export const certificateRequestShape = v.object({
+  names: v.pipe(
+    v.array(v.pipe(text, v.regex(/^[a-z0-9.:-]{1,253}$/))),
+    v.minLength(1),
+    v.maxLength(certificateNamesMax),
+  ),
+  acme: v.optional(v.object({
+    directory: v.pipe(text, v.regex(/^https:\/\/\S+$/)),
+    email: v.optional(text),
+  })),
+  current: v.optional(v.pipe(text, v.description("The chain that is in use for these names"))),
+  isRestart: v.optional(v.boolean()),
+});
+
+/** The state of a certificate. `pair` is present only if it should replace the current one. */
+export const certificateAnswer = answer(
+  "Certificate",
+  v.object({
+    pair: v.optional(tlsPairShape),
+    thumbprint: v.optional(v.pipe(text, v.description("Of the pool's ACME account key"))),
+    failure: v.optional(v.pipe(text, v.description("Why the last order failed"))),
+    askAgainMs: count,
+  }),
+);

@@ -1,0 +1,80 @@
+// A member on a lab host logs in with curl, and pastes the commands of "Connect a device".
+
+import assert from "node:assert/strict";
+import { shellWord } from "../../shared/base/shell.ts";
+import { fetchWithToken } from "../http/token_fetch.ts";
+import type { LabHost } from "../lab/lab_host.ts";
+import { until } from "./until.ts";
+
+const password = "seven herons cross the weir";
+
+/** Requests a page as a browser would, posting `form` if given. @returns the final page */
+type Browse = (path: string, form?: Readonly<Record<string, string>>) => Promise<string>;
+
+/** A member's computer, and the addresses at which the member and the test reach the pool. */
+export interface Visit {
+  readonly host: LabHost;
+  readonly origin: string;
+  readonly adminUrl: string;
+  /** Shell commands that make the computer trust the server's CA. */
+  readonly trust: string;
+}
+
+/** Runs a line of shell that must succeed. @returns its output */
+export async function mustRun(host: LabHost, line: string): Promise<string> {
+  const { code, text } = await host.run(line);
+  assert.equal(code, 0, `${line}\n${text}`);
+  return text;
+}
+
+/** A browser whose cookies are stored on the host. */
+export function browserOf({ host, origin, trust }: Visit): Browse {
+  return (path, form = {}) => {
+    const fields = Object.entries(form).flatMap((field) => ["--data-urlencode", field.join("=")]);
+    const words = ["-H", "Accept: text/html", "-e", origin, ...fields, origin + path];
+    return mustRun(host, `${trust}; curl -sSL -b jar -c jar ${words.map(shellWord).join(" ")}`);
+  };
+}
+
+/** Creates the member anna, who accepts her invitation. */
+export async function inviteAnna(visit: Visit): Promise<void> {
+  const post = async (path: string, body: object) => {
+    const init = { headers: { "content-type": "application/json" }, body: JSON.stringify(body) };
+    return await (await fetchWithToken(visit.adminUrl + path, { method: "POST", ...init })).json();
+  };
+  await post("/api/users", { name: "anna" });
+  const { url } = await post("/api/users/anna/invitation", {});
+  await browserOf(visit)(url, { password, again: password });
+}
+
+/** The last text with a Copy button that matches. Linux comes last on the page. */
+export function copied(page: string, pattern: RegExp): string {
+  const entities: Record<string, string> = { amp: "&", quot: '"', "#39": "'", gt: ">", lt: "<" };
+  const text = [...page.matchAll(/data-copy="([^"]*)"/g)]
+    .map(([, html = ""]) => html.replace(/&([#\w]+);/g, (_, name) => entities[name] ?? ""))
+    .findLast((text) => pattern.test(text));
+  assert.ok(text, `${pattern} in ${page}`);
+  return text;
+}
+
+/** Creates a key, follows the steps for Linux, and waits until a file is synced. */
+export async function connectComputer(visit: Visit): Promise<void> {
+  const { host, adminUrl } = visit;
+  const trust = `export SKYRING_HOME=~; ${visit.trust}`;
+  const page = await browserOf(visit)("/ui/devices", { label: "Laptop", password });
+  const key = /id="made".*?data-copy="([^"]+)"/s.exec(page)?.[1];
+  // The lab cannot reach the registry that an installation needs, so npm only downloads.
+  const install = copied(page, /^npm install.* https:/).replace("install", "cache add");
+  await mustRun(host, `${trust}; ${install} --no-update-notifier`);
+  await mustRun(host, "mkdir -p .local Skyring; ln -s ~/bin .local/bin; echo hi > Skyring/a.txt");
+  await mustRun(
+    host,
+    `${trust}; echo ${key} | ${copied(page, /skyring login https:/)} --token-stdin`,
+  );
+  const command = copied(page, /service install sync/).replace("service install ", "");
+  const sync = host.start(`${trust}; ${command}`);
+  const synced = async () =>
+    await (await fetchWithToken(`${adminUrl}/api/files/anna/a.txt`)).text();
+  await until("the synced file", async () => await synced() === "hi\n", { detail: sync.output });
+  await sync.stop();
+}

@@ -1,0 +1,182 @@
+// --https against Pebble, and --https-lan, on lab hosts that have no route to the internet.
+
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { once } from "node:events";
+import type { IncomingMessage } from "node:http";
+import { get } from "node:https";
+import { buffer } from "node:stream/consumers";
+import { connect } from "node:tls";
+import { MiB } from "../../shared/base/limits.ts";
+import { needing } from "../gate/needs.ts";
+import { fetchWithToken, testToken } from "../http/token_fetch.ts";
+import { Lab } from "../lab/lab.ts";
+import type { LabHost } from "../lab/lab_host.ts";
+import { labSecret } from "../lab/lab_pool.ts";
+import { preparePebble, startPebble } from "../lab/pebble.ts";
+import {
+  browserOf,
+  connectComputer,
+  copied,
+  inviteAnna,
+  mustRun,
+  type Visit,
+} from "./device_steps.ts";
+import { until } from "./until.ts";
+
+const name = "files.example";
+const origin = `https://${name}`;
+const common = `--token=${testToken} ${labSecret} --no-mdns`;
+const needs = ["ip", "openssl", "curl", "npm"] as const;
+
+Deno.test(
+  needing([...needs, "pebble"], "--https obtains, renews and shares a certificate"),
+  async (t) => {
+    await using lab = new Lab();
+    const lan = await lab.lan(4);
+    const [laptop, first, second, front] = [lan.host(0), lan.host(1), lan.host(2), lan.host(3)];
+    const variables = await preparePebble(laptop);
+    const start = (host: LabHost, words: string) =>
+      host.start(`SKYRING_HOME=~ ${variables} skyring ${words} ${common} --https ${name}`);
+    let pebble = await startPebble(laptop, { server: first, validSeconds: 9 });
+    const node = start(first, "node --host 0.0.0.0");
+    const [adminUrl, detail] = [`http://${first.address}:8080`, node.output];
+    const health = async () => await (await fetchWithToken(`${adminUrl}/api/health`)).text();
+    const trust = `export CURL_CA_BUNDLE=${pebble.rootFile} NODE_EXTRA_CA_CERTS=${pebble.rootFile}`;
+    const visit = { host: laptop, origin, adminUrl, trust };
+    await until("the first certificate", () => servedBy(first), { detail });
+
+    await t.step("it is renewed during a download", () => renewDuringDownload(first));
+
+    await t.step("a failed renewal keeps it, and shows in health", async () => {
+      await pebble.stop();
+      const problem = /certificate_failed.*files\.example: cannot reach/;
+      await until("the problem", async () => problem.test(await health()), { detail });
+      assert.ok(await servedBy(first));
+    });
+
+    await t.step(
+      "a gateway answers the challenge, and all servers share one certificate",
+      async () => {
+        const expired = await servedBy(first);
+        const gateway = start(front, `gateway --nodes ${adminUrl}`);
+        await until("the gateway", async () => await servedBy(front) === expired, {
+          detail: gateway.output,
+        });
+        pebble = await startPebble(laptop, { server: front, validSeconds: 86_400 });
+        await until("the renewal", async () => !(await health()).includes("certificate_"), {
+          detail,
+        });
+        const other = start(second, `node --join ${adminUrl}`);
+        await until("one new certificate", async () => {
+          const all = await Promise.all([first, second, front].map(servedBy));
+          return all.every((one) => one !== undefined && one !== expired && one === all[0]);
+        }, { detail: other.output });
+        assert.equal(pebble.issued(), 1);
+        await assert.rejects(fetch(`http://${second.address}:8080`), "--port stays on loopback");
+      },
+    );
+
+    await t.step(
+      "HTTP is redirected, and old addresses keep working",
+      () => checkRedirects(visit, first),
+    );
+
+    await t.step("a member with a second factor connects a computer", async () => {
+      await inviteAnna(visit);
+      await connectComputer(visit);
+    });
+  },
+);
+
+Deno.test(needing(needs, "with --https-lan, the commands of Connect a device work"), async () => {
+  await using lab = new Lab();
+  const lan = await lab.lan(2);
+  const [host, server] = [lan.host(0), lan.host(1)];
+  const node = server.node(["--https-lan"]);
+  await node.start();
+  const gateway = server.start(
+    `SKYRING_HOME=~ skyring gateway ${common} --host 0.0.0.0 --https-lan --nodes ${node.url}`,
+  );
+  const entrances = [node.url, `http://${server.address}:8000`];
+  const detail = () => node.output() + gateway.output();
+  for (const url of entrances) {
+    await until(
+      "the CA",
+      async () => (await host.run(`curl -f ${url}/skyring-ca.crt`)).code === 0,
+      { detail },
+    );
+  }
+  const visit = { host, origin: node.url, adminUrl: node.url, trust: "true" };
+  await inviteAnna(visit);
+  for (const origin of entrances) {
+    const page = await browserOf({ ...visit, origin })("/ui/devices");
+    const download = copied(page, /sha256sum/);
+    assert.notEqual((await host.run(download.replace(/\w{64}/, "0".repeat(64)))).code, 0);
+    await mustRun(host, `${download} && ${copied(page, /bashrc/)}`);
+    await mustRun(
+      host,
+      `curl -fsS --cacert skyring-ca.pem ${origin.replace("http", "https")}/health`,
+    );
+  }
+  await connectComputer({ ...visit, trust: ". ~/.bashrc" });
+  assert.equal(await node.stop(), 0);
+});
+
+/** The fingerprint of the certificate on port 443, even if it has expired. */
+async function servedBy({ address: host }: LabHost): Promise<string | undefined> {
+  const socket = connect({ host, port: 443, servername: name, rejectUnauthorized: false });
+  return await once(socket, "secureConnect")
+    .then(() => socket.getPeerCertificate().fingerprint256, () => undefined)
+    .finally(() => socket.destroy());
+}
+
+async function renewDuringDownload(server: LabHost): Promise<void> {
+  // Larger than the socket buffers, so the node is still sending while the client does not read.
+  const [body, path] = [randomBytes(40 * MiB), "/api/files/film"];
+  await (await fetchWithToken(`http://${server.address}:8080${path}`, { method: "PUT", body }))
+    .text();
+  const options = {
+    headers: { authorization: `Bearer ${testToken}` },
+    rejectUnauthorized: false,
+    agent: false,
+  };
+  const response: IncomingMessage =
+    (await once(get(`https://${server.address}${path}`, options), "response"))[0];
+  const before = await servedBy(server);
+  await until(
+    "a new certificate",
+    async () => ![before, undefined].includes(await servedBy(server)),
+  );
+  assert.equal(response.complete, false);
+  assert.ok(body.equals(await buffer(response)));
+}
+
+async function checkRedirects({ host, trust, adminUrl }: Visit, node: LabHost): Promise<void> {
+  const curl = (words: string) =>
+    mustRun(host, `${trust}; curl -isS --resolve ${name}:8080:${node.address} ${words}`);
+  const asBrowser = "-H 'Accept: text/html' -H 'Upgrade-Insecure-Requests: 1'";
+  const asProgram = `-H 'Authorization: Bearer ${testToken}'`;
+  assert.match(
+    await curl(`${asProgram} http://${name}/api/me?a=b`),
+    / 308 .*: https:\/\/files.example\/api\/me\?a=b\r/s,
+  );
+  assert.match(
+    await curl(`-H 'Host: other.example' http://${name}/`),
+    /: https:\/\/files.example\/\r/,
+  );
+  assert.match(
+    await curl(`${asBrowser} http://${name}:8080/s/x`),
+    / 307 .*: https:\/\/files.example\/s\/x\r/s,
+  );
+  for (const base of [origin, `${origin}:8080`, `http://${name}:8080`, adminUrl]) {
+    const response = await curl(`${asProgram} ${base}/api/me`);
+    assert.match(response, /^HTTP\/1.1 200/);
+    assert.equal(
+      /strict-transport-security: max-age=31536000/i.test(response),
+      base.startsWith("https"),
+    );
+  }
+  const link = await mustRun(node, "SKYRING_HOME=~ skyring share film");
+  assert.match(link, /^https:\/\/files.example\/s\//m);
+}

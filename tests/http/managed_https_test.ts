@@ -1,0 +1,103 @@
+// A real HTTP server on loopback that serves plain HTTP and TLS on one port.
+
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { once } from "node:events";
+import { connect } from "node:net";
+import { join } from "node:path";
+import { createHttpServer } from "../../server/api/http/server.ts";
+import { ManagedCertificate } from "../../server/engine/https/managed_certificate.ts";
+import { createCa, signLeaf } from "../../server/engine/https/pool_ca.ts";
+import { until } from "../e2e/until.ts";
+import { needing } from "../gate/needs.ts";
+import { createFixture } from "./app_fixture.ts";
+import { fetchWithToken, testToken } from "./token_fetch.ts";
+
+const ca = await createCa();
+const navigation = { accept: "text/html", "upgrade-insecure-requests": "1" };
+
+async function startServer(names: readonly string[], limits = {}) {
+  const folder = await Deno.makeTempDir();
+  const { app, services: { log } } = createFixture();
+  const options = { names: () => names, cachePath: join(folder, "https.json"), log };
+  const first = new ManagedCertificate(options);
+  first.start(async () => ({ pair: await signLeaf(ca, names), askAgainMs: 3_600_000 }));
+  await until("the cached certificate", () => Deno.stat(options.cachePath).catch(() => undefined));
+  first.stop();
+  assert.equal(Deno.statSync(options.cachePath).mode, 0o100600);
+  // This one cannot reach the pool, as after a restart without a quorum.
+  const certificate = new ManagedCertificate(options);
+  const https = { certificate, publicUrl: undefined, publicPorts: [], publicHost: undefined };
+  const server = createHttpServer(
+    async (request, connection) => await app.fetch(request, connection),
+    { host: "127.0.0.1", port: 0, log, https, limits },
+  );
+  const [port, client] = [await server.start(), Deno.createHttpClient({ caCerts: [ca.cert] })];
+  return {
+    port,
+    plain: `http://127.0.0.1:${port}`,
+    secure: `https://127.0.0.1:${port}`,
+    init: { client, redirect: "manual" } as const,
+    async [Symbol.asyncDispose]() {
+      await server.stop();
+      client.close();
+      await Deno.remove(folder, { recursive: true });
+    },
+  };
+}
+
+async function headersOf(url: string, init: RequestInit): Promise<Headers> {
+  const response = await fetch(url, init);
+  await response.bytes();
+  return response.headers;
+}
+
+Deno.test("one port serves both schemes, and redirects only browsers that trust the CA", async () => {
+  await using server = await startServer(["127.0.0.1", "nas.local", "fd00::1"]);
+  const { plain, secure, init } = server;
+  for (const [from, to] of [[plain, secure], [secure, plain]]) {
+    const body = randomBytes(3_000_000);
+    await (await fetchWithToken(`${from}/api/files/a`, { ...init, method: "PUT", body })).bytes();
+    assert.ok(body.equals(await (await fetchWithToken(`${to}/api/files/a`, init)).bytes()));
+    const session = (await headersOf(`${from}/?token=${testToken}`, init)).get("set-cookie");
+    assert.equal(session?.includes("; Secure"), from === secure);
+  }
+  const visit = await headersOf(`${secure}/login`, { ...init, headers: navigation });
+  assert.equal(visit.get("strict-transport-security"), null);
+  const cookie = visit.get("set-cookie")?.split(";")[0] ?? "";
+  const locationFor = async (headers: HeadersInit) =>
+    (await headersOf(`${plain}/login?a=b`, { ...init, headers })).get("location");
+  assert.equal(await locationFor({ ...navigation, cookie }), `${secure}/login?a=b`);
+  assert.equal(await locationFor(navigation), null);
+  assert.equal(await locationFor({ cookie }), null);
+});
+
+Deno.test("a connection that never completes a handshake or a request is closed", async () => {
+  await using server = await startServer(["127.0.0.1"], { headersMs: 200 });
+  await Promise.all(["", "\x16\x03", "\x16 is not TLS at all", "GET / HT"].map((start) => {
+    const socket = connect(server.port, "127.0.0.1").resume();
+    socket.write(start);
+    return once(socket, "close");
+  }));
+});
+
+Deno.test(
+  needing(["openssl"], "clients reject the pool CA's signature for a public site"),
+  async () => {
+    for (const name of ["bank.example", "11.0.0.1", "2001:db8::1", "nas.local"]) {
+      const env = { CA: ca.cert, LEAF: (await signLeaf(ca, [name])).cert };
+      const script =
+        'openssl verify -x509_strict -purpose sslserver -CAfile <(echo "$CA") <<< "$LEAF" 2>&1';
+      const { stdout } = await new Deno.Command("bash", { args: ["-c", script], env }).output();
+      assert.match(
+        new TextDecoder().decode(stdout),
+        name === "nas.local" ? /OK/ : /subtree violation/,
+      );
+    }
+    await using server = await startServer(["127.0.0.1", "bank.example"]);
+    await assert.rejects(
+      fetch(server.secure, server.init),
+      (error) => /NameConstraint/.test(Deno.inspect(error)),
+    );
+  },
+);

@@ -1,0 +1,123 @@
+// The part of "Connect a device" that makes a device trust the pool CA.
+
+import { shellWord } from "../../../shared/base/shell.ts";
+import { Command, Section } from "../base/picture.tsx";
+
+/** The CA that issued the certificate of the visited server. */
+export interface PoolCaView {
+  /** SHA-256, as hexadecimal pairs with colons. */
+  readonly fingerprint: string;
+  /** A plain HTTP URL, since a new device cannot verify HTTPS yet. */
+  readonly downloadUrl: string;
+}
+
+interface SystemSteps {
+  readonly label: string;
+  readonly agents: RegExp;
+  readonly steps: readonly (readonly [text: string, command?: string])[];
+}
+
+/** Shows the fingerprint, and opens the steps for the visitor's system. */
+export function TrustSteps(
+  { ca, url, userAgent }: {
+    readonly ca: PoolCaView;
+    readonly url: string;
+    readonly userAgent: string;
+  },
+) {
+  const systems = [...phones, ...computers(ca)];
+  const own = systems.find(({ agents }) => agents.test(userAgent));
+  return (
+    <Section id="trust" title="First, trust this pool" small="Once for each device.">
+      <p>
+        This pool has its own certificate authority (CA), which can sign only for private addresses
+        and local names. Before you install it, compare its SHA-256 fingerprint with your admin's:
+      </p>
+      <p class="said">
+        <code>{ca.fingerprint.replaceAll(":", " ")}</code>
+      </p>
+      <p>
+        <a class="btn" href={new URL(ca.downloadUrl).pathname}>Download the certificate</a>
+      </p>
+      {systems.map((system) => (
+        <details open={system === own}>
+          <summary>{system.label}</summary>
+          <ol class="steps">
+            {system.steps.map(([text, command]) => (
+              <li>{text}{command && <Command text={command} />}</li>
+            ))}
+          </ol>
+        </details>
+      ))}
+      <p>
+        Then continue at{" "}
+        <a href={`${url}ui/devices`}>{url}</a>, which should open without a warning.
+      </p>
+    </Section>
+  );
+}
+
+const phones: readonly SystemSteps[] = [{
+  label: "iPhone and iPad",
+  agents: /iPhone|iPad/,
+  steps: [
+    ["Download the certificate in Safari, and allow the profile."],
+    ["In Settings, open Profile Downloaded. Compare the fingerprint under More Details, and tap Install."],
+    ["In Settings > General > About > Certificate Trust Settings, turn on Skyring pool CA."],
+  ],
+}, {
+  label: "Android",
+  agents: /Android/,
+  steps: [
+    ["Download the certificate."],
+    ["In Settings, search for CA certificate, and install the downloaded file."],
+    ["Compare the fingerprint under Trusted credentials > User. If it differs, remove the certificate."],
+  ],
+}];
+
+/** Later steps use only the PEM file, which is written only if the fingerprint matches. */
+function computers({ fingerprint, downloadUrl }: PoolCaView): readonly SystemSteps[] {
+  const hash = fingerprint.replaceAll(":", "").toLowerCase();
+  const verify = "download the certificate and verify its fingerprint:";
+  const forPrograms =
+    "Let npm and Skyring trust it. If you already use this variable, append the " +
+    "certificate to its file instead:";
+  const unix = ({ checker, profile }: Record<"checker" | "profile", string>) =>
+    [[
+      `In a terminal, ${verify}`,
+      `curl -fsSO ${shellWord(downloadUrl)} && echo '${hash} *skyring-ca.crt' | ${checker} -c && ` +
+      "openssl x509 -inform der -in skyring-ca.crt -out ~/skyring-ca.pem",
+    ], [
+      forPrograms,
+      `export NODE_EXTRA_CA_CERTS=~/skyring-ca.pem; ` +
+      `printf '\\nexport NODE_EXTRA_CA_CERTS=~/skyring-ca.pem\\n' >> ${profile}`,
+    ]] as const;
+  const pem = "%USERPROFILE%\\skyring-ca.pem";
+  return [{
+    label: "Windows",
+    agents: /Windows/,
+    steps: [
+      [
+        `In Command Prompt (not PowerShell), ${verify}`,
+        `curl -fsSO "${downloadUrl}" && certutil -hashfile skyring-ca.crt SHA256 | ` +
+        `find "${hash}" && certutil -f -encode skyring-ca.crt "${pem}"`,
+      ],
+      [forPrograms, `setx NODE_EXTRA_CA_CERTS "${pem}" && set "NODE_EXTRA_CA_CERTS=${pem}"`],
+      ["Let browsers and network drives trust it:", `certutil -user -addstore Root "${pem}"`],
+    ],
+  }, {
+    label: "macOS",
+    agents: /Mac OS/,
+    steps: [...unix({ checker: "shasum -a 256", profile: "~/.zshrc" }), [
+      "Let browsers and the Finder trust it:",
+      "security add-trusted-cert -p ssl -k ~/Library/Keychains/login.keychain-db ~/skyring-ca.pem",
+    ]],
+  }, {
+    label: "Linux",
+    agents: /Linux/,
+    steps: [...unix({ checker: "sha256sum", profile: "~/.bashrc" }), [
+      "Let other programs trust it. On Fedora or Arch, use sudo trust anchor ~/skyring-ca.pem instead:",
+      "sudo cp ~/skyring-ca.pem /usr/local/share/ca-certificates/skyring.crt && sudo update-ca-certificates",
+    ], ["In your browser's certificate settings, import skyring-ca.pem as a trusted authority."]],
+  }];
+}
