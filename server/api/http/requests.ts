@@ -228,21 +228,24 @@ function shortened(text: string): string {
   return text.length > issueCharactersMax ? `${text.slice(0, issueCharactersMax)}...` : text;
 }
 
-/** Reads a whole small body and stops at the limit. @throws {SkyringError} too_large */
+/**
+ * Reads a whole small body. One whose Content-Length is over the limit is refused before any of it
+ * arrives. @throws {SkyringError} too_large
+ */
 export async function readSmall(
-  request: { readonly body: AsyncIterable<Uint8Array> | null },
+  request: { readonly body: AsyncIterable<Uint8Array> | null; readonly headers?: Headers },
   bytesMax: number,
 ): Promise<Uint8Array> {
+  const assertFits = (bytes: number) => {
+    if (bytes <= bytesMax) return;
+    const data = { limit: bytesMax };
+    throw new SkyringError("too_large", `Cannot read body: it exceeds ${bytesMax} bytes`, { data });
+  };
+  assertFits(Number(request.headers?.get("content-length")) || 0);
   const chunks: Uint8Array[] = [];
   let length = 0;
   for await (const chunk of chunksOf(request)) {
-    length += chunk.length;
-    if (length > bytesMax) {
-      const data = { limit: bytesMax };
-      throw new SkyringError("too_large", `Cannot read body: it exceeds ${bytesMax} bytes`, {
-        data,
-      });
-    }
+    assertFits(length += chunk.length);
     chunks.push(chunk);
   }
   return joined(chunks); // a copy, since a push would free a piece from a socket

@@ -4,6 +4,7 @@ import { type Element, parseXml, textOf, unreadXmlReason } from "../http/xml.ts"
 import { checkedBody } from "./checked_body.ts";
 import { S3Error } from "./s3_error.ts";
 import type { S3Ports, S3Request } from "./s3_request.ts";
+import { headerOf } from "./signature.ts";
 
 /** Documents that clients send: a list of 10,000 parts fits. */
 const xmlBytesMax = 4 * 1024 * 1024;
@@ -40,14 +41,16 @@ export function wholeIn(parent: Element, name: string): number | undefined {
 
 /** A small document that a client sent, with its sums checked. @throws {S3Error} */
 export async function smallBody(request: S3Request, { held }: S3Ports): Promise<string> {
+  const tooLong = () => new S3Error("EntityTooLarge", "Cannot read the document: it is too long");
+  const declared = headerOf(request, "x-amz-decoded-content-length") ??
+    headerOf(request, "content-length");
+  if (Number(declared) > xmlBytesMax) throw tooLong();
   const { bytes } = checkedBody(request, { ...request, held });
   const decoder = new TextDecoder();
   let [document, length] = ["", 0];
   for await (const piece of bytes) {
     length += piece.length;
-    if (length > xmlBytesMax) {
-      throw new S3Error("EntityTooLarge", "Cannot read the document: it is too long");
-    }
+    if (length > xmlBytesMax) throw tooLong();
     document += decoder.decode(piece, { stream: true });
   }
   return document + decoder.decode();
