@@ -36,6 +36,7 @@ Deno.test({
     await step("the first visitor downloads from the node", async () => {
       assert.equal((await first.download()).sha256, file.sha256);
       await first.shows("node", /^4\.2\d? MB$/);
+      await first.shows("status", /^Received. If your browser blocks the file, choose “Keep”/);
       const completed = () => room.metric("skyring_crowd_downloads_total");
       await until("the report of the download", async () => await completed() === 1);
     });

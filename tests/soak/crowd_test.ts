@@ -58,7 +58,7 @@ Deno.test({
       await root.click();
       await root.shows("status", /from the server/);
       await assertSaves(child, file);
-      assert.doesNotMatch(await root.text("status"), /complete/);
+      assert.doesNotMatch(await root.text("status"), /complete|Received/);
       await root.page.close();
       await room.desk(0).shape({ upMbit: 1_000, downMbit: 1_000 });
     });
@@ -141,7 +141,7 @@ Deno.test({
     const { output } = desk.start(`${main} '${file.url}' '${desk.home}'`);
     const shows = (pattern: RegExp) =>
       until(`${pattern} in Firefox`, () => pattern.test(output()), { detail: output });
-    await shows(/complete.*From neighbours [78]\.\d+ MB/);
+    await shows(/Received.*From neighbours [78]\.\d+ MB/);
     const path = join(desk.home, file.url.split("/").at(-1) ?? "");
     const isSaved = async () => await sha256OfFile(path).catch(() => "") === file.sha256;
     await until("the saved file", isSaved);

@@ -158,7 +158,15 @@ function defined(ask: Ask): Ask {
 
 /** A signal that aborts with either. */
 export function bothOf(one?: AbortSignal, other?: AbortSignal): AbortSignal | undefined {
-  return one && other ? AbortSignal.any([one, other]) : one ?? other;
+  if (one === undefined || other === undefined) return one ?? other;
+  if (typeof AbortSignal.any === "function") return AbortSignal.any([one, other]);
+  // Safari before 17.4 lacks any(), and some iPhones cannot be updated beyond 16.
+  const either = new AbortController();
+  for (const source of [one, other]) {
+    if (source.aborted) return source;
+    source.addEventListener("abort", () => either.abort(source.reason), { signal: either.signal });
+  }
+  return either.signal;
 }
 
 async function askAny(nodes: Nodes, given: Request): Promise<WholeAnswer> {
@@ -313,8 +321,12 @@ function waitOf(retryAfter: string): number {
 
 function baseOf(url: string): string {
   const whole = /^https?:\/\//.test(url) ? url : `http://${url}`;
-  if (URL.canParse(whole)) return whole.replace(/\/+$/, "");
-  throw new SkyringError("bad_setting", `Cannot use URL ${url}: expected http://host:port`);
+  try {
+    new URL(whole); // Safari 16 lacks URL.canParse().
+  } catch {
+    throw new SkyringError("bad_setting", `Cannot use URL ${url}: expected http://host:port`);
+  }
+  return whole.replace(/\/+$/, "");
 }
 
 function objectOf(text: string, url: string): Readonly<Record<string, unknown>> {

@@ -8,6 +8,7 @@
 import { joined } from "../../shared/base/bytes.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { isBrowser, uploadBlob } from "./browser_upload.ts";
+import { blobStream } from "./blob_stream.ts";
 
 /** Anything with bytes: a text, bytes, a Blob or File, a stream, or an object like a Blob. */
 export type Content = string | Uint8Array | AsyncIterable<Uint8Array> | BlobLike;
@@ -52,7 +53,8 @@ export function bodyOf(content: Content, size?: number): SentBody {
   }
   if ("stream" in content) {
     const blob = content instanceof Blob && { blob: content };
-    return { ...whole, ...blob, size: content.size, open: () => content.stream() };
+    const open = () => isBrowser && blob ? blobStream(blob.blob) : content.stream();
+    return { ...whole, ...blob, size: content.size, open };
   }
   return new StreamBody(content, size);
 }

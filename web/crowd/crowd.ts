@@ -10,6 +10,7 @@ import { createTabHash } from "../tab/tab_hash.ts";
 import { CrowdDownload, type CrowdProgress } from "./crowd_download.ts";
 import { abandonedMs, deleteFiles, LeafStore, StorageFailure, sweep } from "./leaf_store.ts";
 import { LinkApi, Refusal } from "./link_api.ts";
+import { knownQuota } from "../tab/storage_quota.ts";
 
 const drawEveryMs = 1_000;
 /** Some browsers never answer a request to open a database. */
@@ -22,7 +23,7 @@ const stateTexts = {
   starting: "Starting the download…",
   loading: "",
   saved: "",
-  direct: "The browser is downloading the file directly. See its list of downloads.",
+  direct: "The browser was asked to download the file directly. See its list of downloads.",
   stopped: "Stopped. The temporary copy in this browser was deleted.",
   ended: "The link has expired or was revoked, so the download has stopped.",
   interrupted: "The download was interrupted. Check your connection, then continue the download.",
@@ -172,9 +173,13 @@ class CrowdPage {
 
   #statusOf({ source, isInRoom }: CrowdProgress): string {
     if (this.#state === "saved") {
+      // A page cannot tell whether the browser has blocked saving the file.
+      const outcome = isSecureContext
+        ? "Download complete."
+        : "Received. If your browser blocks the file, choose “Keep” in its list of downloads.";
       return isInRoom
-        ? "Download complete. Leave this page open to pass the file on."
-        : "Download complete. This browser no longer passes the file on.";
+        ? `${outcome} Leave this page open to pass the file on.`
+        : `${outcome} This browser no longer passes the file on.`;
     }
     if (this.#state !== "loading") return "";
     return this.#store?.isComplete ? "Saving…" : `${sourceTexts[source]}. Keep this page open.`;
@@ -193,8 +198,9 @@ async function openDatabase(): Promise<KeyValues | undefined> {
 
 /** Fails before the download instead of during it. Browsers report their quota only over HTTPS. */
 async function requireSpace(bytes: number): Promise<void> {
-  const { quota = Infinity, usage = 0 } = await navigator.storage?.estimate?.() ?? {};
-  if (quota - usage < bytes) throw new StorageFailure("Cannot store the file: it is too large");
+  const estimate = await navigator.storage?.estimate?.() ?? {};
+  const freeBytes = (knownQuota(estimate) ?? Infinity) - (estimate.usage ?? 0);
+  if (freeBytes < bytes) throw new StorageFailure("Cannot store the file: it is too large");
 }
 
 /** Deletes unused copies, and later again, since that of a page just closed still seems in use. */

@@ -161,6 +161,14 @@
     if (from instanceof HTMLDialogElement) from.close();
   });
 
+  // ---- over plain HTTP, the browser may block a download without telling the page
+  const downloads = "a[download], a[href*='download=1'], [formaction^='/ui/files/archive']";
+  document.addEventListener("click", ({ target }) => {
+    const notice = document.getElementById("plain-download");
+    if (isSecureContext || notice === null || !(target instanceof Element)) return;
+    notice.textContent = target.closest(downloads) ? notice.dataset["text"] ?? "" : "";
+  }, true);
+
   // ---- a script that few people need comes when its box is opened
   document.addEventListener("toggle", ({ target: box }) => {
     const source = box instanceof HTMLDetailsElement && box.open && box.dataset["script"];
@@ -185,11 +193,11 @@
       await navigator.clipboard.writeText(text);
       button.textContent = "Copied";
     } catch {
-      // Without permission, or over plain HTTP, the text is selected so that the user can copy it.
+      // Without permission, or over plain HTTP, only selected text can be copied.
       const place = button.parentElement?.querySelector("input, code");
       if (place instanceof HTMLInputElement) place.select();
       else if (place) getSelection()?.selectAllChildren(place);
-      button.textContent = "Selected";
+      button.textContent = document.execCommand("copy") ? "Copied" : "Selected";
     }
     setTimeout(() => button.textContent = said, 1500);
   }

@@ -14,6 +14,7 @@ import { type FileEntry, toTake } from "./file_list.ts";
 import type { KeepPorts } from "./keep_file.ts";
 import type { TabHash } from "./tab_hash.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
+import { blobStream } from "../client/blob_stream.ts";
 
 /** Size of the inner blocks relative to the file: 10 KiB for 44 MiB. */
 const innerShare = 0.001;
@@ -124,7 +125,7 @@ async function cut(
     ports.onChange();
   };
 
-  const reader = file.stream().getReader();
+  const reader = blobStream(file).getReader();
   for (;;) {
     const { done, value } = await reader.read();
     signal.throwIfAborted();

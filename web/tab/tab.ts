@@ -33,6 +33,7 @@ import { lookUpOnRing } from "./ring_lookup.ts";
 import { openTabStore, type TabStore } from "./tab_store.ts";
 import { tellBlocks } from "./tell_blocks.ts";
 import { Taker } from "./taker.ts";
+import { knownQuota } from "./storage_quota.ts";
 
 export interface TabOptions {
   /** Identity, settings and file records; `blocks` has the blocks. */
@@ -205,7 +206,7 @@ export class Tab {
   async look(storage: StorageManager | undefined): Promise<void> {
     if (storage === undefined || this.#options.blocks.kept === "memory") return;
     try {
-      const { quota = null } = await storage.estimate();
+      const quota = knownQuota(await storage.estimate());
       this.#storage = { persisted: await storage.persisted(), allowed: quota };
     } catch {
       this.#storage = { persisted: null, allowed: null }; // the browser does not tell

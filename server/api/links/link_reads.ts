@@ -26,7 +26,7 @@ import { archiveOf } from "../rest/archive.ts";
 import { sendFile } from "../rest/file_pull.ts";
 import { isFinderFile } from "../../../shared/files/file_kind.ts";
 import { thumbnailResponse } from "../rest/thumbnail.ts";
-import { type LinkVisit, visitorPage } from "./link_visit.ts";
+import { type LinkVisit, usesPlainHttp, visitorPage } from "./link_visit.ts";
 import { styleSheet, viewerScript } from "../app/static_files.ts";
 import { canSeed } from "../app/tab_bundle.ts";
 
@@ -79,7 +79,8 @@ async function answerFile(visit: LinkVisit, file: OpenFile): Promise<Response> {
     seeds: await nameToSeed(visit, cid),
   };
   const script = crowdScript(visit, file.info);
-  const html = SharePage({ style: styleSheet.text, view, crowdScript: script });
+  const isPlainHttp = usesPlainHttp(visit);
+  const html = SharePage({ style: styleSheet.text, view, crowdScript: script, isPlainHttp });
   return visitorPage(html, { request, ...(script && { script, usesWasm: true }) });
 }
 
@@ -147,18 +148,20 @@ function answerArchive(
 }
 
 function listPage(
-  { request, link }: LinkVisit,
+  visit: LinkVisit,
   view: Pick<
     Parameters<typeof SharedListPage>[0],
     "title" | "links" | "above" | "next" | "isWhole"
   >,
 ): Response {
+  const { request, link } = visit;
   const isFile = ({ size }: SharedRow) => Number(size !== null);
   const links = view.links.filter((row) => !isFinderFile(row));
   const files = links.filter(isFile);
   const look = lookOf(new URL(request.url).searchParams.get("look"));
   const isGrid = look === "" ? isAlbum(files, links.length - files.length) : look === "grid";
   const html = SharedListPage({
+    isPlainHttp: usesPlainHttp(visit),
     ...view,
     // The next page continues this one, whatever it holds.
     next: view.next && `${view.next}&look=${isGrid ? "grid" : "list"}`,

@@ -7,6 +7,8 @@ import { bytesResponse } from "../http/responses.ts";
 import type { Services } from "../app/services.ts";
 import { styleSheet, timesScript } from "../app/static_files.ts";
 import { compressed } from "../app/page_answer.ts";
+import { visitedOrigin } from "../app/gateway_word.ts";
+import { isLoopback } from "../../platform/net/loopback.ts";
 
 export interface LinkVisit {
   readonly request: Request;
@@ -21,6 +23,12 @@ export interface LinkVisit {
   readonly root: string;
   /** The rest of the path, decoded. */
   readonly name: string;
+}
+
+/** Whether the visitor's browser treats the connection as insecure. Loopback counts as secure. */
+export function usesPlainHttp({ request, services }: LinkVisit): boolean {
+  const { protocol, hostname } = new URL(visitedOrigin(request, services.config));
+  return protocol === "http:" && !isLoopback(hostname);
 }
 
 /** A page for somebody without a login. It contains its style, and its `script` if it has one. */

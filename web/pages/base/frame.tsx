@@ -6,7 +6,7 @@ import { groupDefault } from "../../../shared/base/limits.ts";
 import { type Sign, toneOf } from "../../charts/glyph.ts";
 import { FindBox } from "./find.tsx";
 import { Glyph } from "./picture.tsx";
-import { capital } from "./words.ts";
+import { capital, plainDownloadAdvice } from "./words.ts";
 
 /** All pages. The navigation has one entry for each group, and the group's pages stand below it. */
 const pages = [
@@ -143,6 +143,7 @@ export function Frame({ view, title, page, scripts = [], children }: FrameProps)
           {children}
           <Foot view={view} />
           <FindBox />
+          <p id="plain-download" role="status" data-text={plainDownloadAdvice}></p>
           <section
             id="uploads"
             class="ups"

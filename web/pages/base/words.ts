@@ -89,3 +89,7 @@ export const indexingWords = "This node is still indexing its files, so some may
 export function changesHref(by: string, at?: number): string {
   return `/ui/undo?${new URLSearchParams({ by, ...at !== undefined && { at: String(at) } })}`;
 }
+
+/** Over plain HTTP, Chromium blocks most file types, such as PDF and ZIP, until the user agrees. */
+export const plainDownloadAdvice = "This connection is not encrypted, so your browser may block " +
+  "downloads. To save a blocked file, choose “Keep” in the browser's list of downloads.";

@@ -55,6 +55,10 @@ export function CrowdBox(
         copy until you delete it here or use a similar link later. A direct download connects to
         nobody else.
       </p>
+      <p>
+        Your browser or system may ask for access to the local network. Without it, the file comes
+        from the server.
+      </p>
       {size >= warnedBytesMin && (
         <p>
           The temporary copy needs as much space as the file itself. If the browser runs out of

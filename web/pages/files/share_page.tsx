@@ -11,7 +11,7 @@ import { iconOf } from "../../../shared/files/file_kind.ts";
 import { Icon, PhotoGrid, Tile } from "./photo_grid.tsx";
 import { MediaPreview } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
-import { counted, exactTime } from "../base/words.ts";
+import { counted, exactTime, plainDownloadAdvice } from "../base/words.ts";
 
 /** A file in a list, or a folder, which has no size. */
 export interface SharedRow {
@@ -39,8 +39,9 @@ export interface SharePageView {
 
 /** The whole document. */
 export function SharePage(
-  { style, view, crowdScript }: {
+  { style, view, crowdScript, isPlainHttp }: {
     readonly style: string;
+    readonly isPlainHttp: boolean;
     readonly view: SharePageView;
     /** With it, visitors can download the file from each other. */
     readonly crowdScript?: string | undefined;
@@ -76,6 +77,7 @@ export function SharePage(
             )}
           </div>
         </Head>
+        {isPlainHttp && <p class="caption">{plainDownloadAdvice}</p>}
         {crowdScript && <CrowdBox name={name} cid={cid} size={size} />}
         <MediaPreview kind={view.preview} name={name} source={view.bytes} preload={preload} />
         <p class="caption">
@@ -91,6 +93,7 @@ export function SharePage(
 /** The same for a link to several files, or to a folder. */
 export function SharedListPage({ style, title, links, expiresAt, download, ...place }: {
   readonly style: string;
+  readonly isPlainHttp: boolean;
   readonly title: string;
   readonly links: readonly SharedRow[];
   readonly expiresAt: number;
@@ -116,6 +119,7 @@ export function SharedListPage({ style, title, links, expiresAt, download, ...pl
         >
           {links.length > 0 && <a class="btn btn-main" href={download}>Download all</a>}
         </Head>
+        {place.isPlainHttp && <p class="caption">{plainDownloadAdvice}</p>}
         {hasPictures && (
           <nav class="list-tools" aria-label="View">
             <span class="choice">
