@@ -1,6 +1,7 @@
 // A member on a lab host logs in with curl, and pastes the commands of "Connect a device".
 
 import assert from "node:assert/strict";
+import { TOTP } from "otpauth";
 import { shellWord } from "../../shared/base/shell.ts";
 import { fetchWithToken } from "../http/token_fetch.ts";
 import type { LabHost } from "../lab/lab_host.ts";
@@ -47,6 +48,22 @@ export async function inviteAnna(visit: Visit): Promise<void> {
   await browserOf(visit)(url, { password, again: password });
 }
 
+/** Anna sets up a second factor, and then logs in with it in a new browser. */
+export async function logInWithSecondFactor(visit: Visit): Promise<void> {
+  const browse = browserOf(visit);
+  const challengeIn = (page: string) => /name="challenge" value="([^"]+)"/.exec(page)?.[1] ?? "";
+  const setup = await browse("/ui/account/second-factor/setup", { old: password });
+  const app = new TOTP({ secret: /secret=(\w+)/.exec(setup)?.[1] ?? "" });
+  const enabled = await browse("/login", { challenge: challengeIn(setup), code: app.generate() });
+  assert.match(enabled, /Save your recovery codes/);
+  await mustRun(visit.host, "rm jar");
+  const prompt = await browse("/login", { name: "anna", password });
+  assert.doesNotMatch(await browse("/ui/devices"), /Create its key/);
+  // The current code is used up, but that of the next period is already accepted.
+  const code = app.generate({ timestamp: Date.now() + 30_000 });
+  await browse("/login", { challenge: challengeIn(prompt), code });
+}
+
 /** The last text with a Copy button that matches. Linux comes last on the page. */
 export function copied(page: string, pattern: RegExp): string {
   const entities: Record<string, string> = { amp: "&", quot: '"', "#39": "'", gt: ">", lt: "<" };
@@ -61,7 +78,7 @@ export function copied(page: string, pattern: RegExp): string {
 export async function connectComputer(visit: Visit): Promise<void> {
   const { host, adminUrl } = visit;
   const trust = `export SKYRING_HOME=~; ${visit.trust}`;
-  const page = await browserOf(visit)("/ui/devices", { label: "Laptop", password });
+  const page = await browserOf(visit)("/ui/devices", { label: "Laptop" });
   const key = /id="made".*?data-copy="([^"]+)"/s.exec(page)?.[1];
   // The lab cannot reach the registry that an installation needs, so npm only downloads.
   const install = copied(page, /^npm install.* https:/).replace("install", "cache add");

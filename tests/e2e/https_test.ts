@@ -19,6 +19,7 @@ import {
   connectComputer,
   copied,
   inviteAnna,
+  logInWithSecondFactor,
   mustRun,
   type Visit,
 } from "./device_steps.ts";
@@ -84,6 +85,7 @@ Deno.test(
 
     await t.step("a member with a second factor connects a computer", async () => {
       await inviteAnna(visit);
+      await logInWithSecondFactor(visit);
       await connectComputer(visit);
     });
   },
