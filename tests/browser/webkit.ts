@@ -68,7 +68,6 @@ export class WebKit implements AsyncDisposable {
       Number(/VmHWM:\s+(\d+)/.exec(Deno.readTextFileSync(`/proc/${pid}/status`))?.[1]) * 1_024
     );
     assert.ok(peaks.length >= 2, list);
-    console.log(list, peaks.map((p) => p >> 20)); // DEBUG
     return peaks.reduce((sum, peak) => sum + peak);
   }
 

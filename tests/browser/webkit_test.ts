@@ -54,8 +54,7 @@ Deno.test(
       });
 
       await t.step("a tab seeds, and gives the node a file", async () => {
-        await browser.shows(/This tab can seed/);
-        await browser.click("#tab-start");
+        await browser.click("#tab-start:not([hidden])");
         await browser.shows(/seeds (it|them) to 1 node/);
         await browser.run(`${drop}([{ name: "b.bin", bytes: 3e6 }])`);
         await browser.shows(/stored in the pool/);
@@ -77,7 +76,7 @@ async function createLink(node: NodeChild, link: object): Promise<string> {
 }
 
 async function uploadLargeFile(browser: WebKit, node: NodeChild): Promise<void> {
-  const [path, bytes] = [join(node.options.folder, "film.mov"), 900 * MiB];
+  const [path, bytes] = [join(node.options.folder, "film.mov"), 400 * MiB];
   await Deno.writeTextFile(path, "");
   await Deno.truncate(path, bytes);
   await browser.goto(
@@ -91,5 +90,5 @@ async function uploadLargeFile(browser: WebKit, node: NodeChild): Promise<void> 
     async () => (await node.json("/api/files/Inbox/film.mov?view=info")).size === bytes,
   );
   const grown = await browser.peakBytes() - before;
-  assert.ok(grown < bytes / 2, `the browser grew by ${grown / MiB} MiB`);
+  assert.ok(grown < bytes / 4, `the browser grew by ${grown / MiB} MiB`);
 }

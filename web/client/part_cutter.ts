@@ -18,6 +18,8 @@ const pieceBytes = 256 * KiB;
 /** Some bytes of a body. */
 export interface CutPart {
   readonly pieces: readonly Uint8Array[];
+  /** Replaces `pieces` for a part of a browser's file, which stays on disk. */
+  readonly blob?: Blob;
   readonly size: number;
   readonly isLast: boolean;
   /** Gives its buffers to later parts. Nobody may read them afterwards. */
@@ -65,6 +67,15 @@ export async function* partsOf(body: SentBody, partBytes: number): AsyncGenerato
   yield cut(true);
 }
 
+/** Splits a file without reading it. The browser sends each slice straight from disk. */
+export async function* blobPartsOf(file: Blob, partBytes: number): AsyncGenerator<CutPart> {
+  for (let start = 0, isLast = false; !isLast; start += partBytes) {
+    const blob = file.slice(start, start + partBytes);
+    isLast = start + partBytes >= file.size;
+    yield { pieces: [], blob, size: blob.size, isLast, release: () => undefined };
+  }
+}
+
 /** The bytes [start, end) of a part. They share its buffers. */
 export function sliceOf(part: CutPart, start: number, end: number): CutPart {
   const pieces = part.pieces
@@ -73,7 +84,8 @@ export function sliceOf(part: CutPart, start: number, end: number): CutPart {
       return piece.subarray(Math.max(0, start - offset), Math.max(0, end - offset));
     })
     .filter(({ length }) => length > 0);
-  return { ...part, pieces, size: Math.min(end, part.size) - start };
+  const blob = part.blob && { blob: part.blob.slice(start, end) };
+  return { ...part, ...blob, pieces, size: Math.min(end, part.size) - start };
 }
 
 /** One request for a part. It covers the bytes up to `end`, and leaves out the `kept` ones. */
@@ -92,6 +104,10 @@ export function nextRequest(
     readonly kept: readonly ByteRange[];
   },
 ): PartRequest {
+  if (part.blob !== undefined) {
+    const end = Math.min(part.size, start + bytes);
+    return { body: sliceOf(part, start, end), kept: [], end };
+  }
   const [pieces, kept]: [Uint8Array[], ByteRange[]] = [[], []];
   let [end, size] = [start, 0];
   const sendUntil = (offset: number) => {
@@ -112,7 +128,8 @@ export function nextRequest(
 }
 
 /** A part as the body of a request, which can be sent again. */
-export function bodyOfPart({ pieces, size }: CutPart): SentBody {
+export function bodyOfPart({ pieces, size, blob }: CutPart): SentBody {
+  if (blob !== undefined) return bodyOf(blob);
   const stream = () => {
     const rest = pieces.values();
     return new ReadableStream<Uint8Array>({

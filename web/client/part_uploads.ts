@@ -32,6 +32,7 @@ import {
 } from "./connection.ts";
 import { doubtsOf, type FileInfo, readFileInfo } from "./file_info.ts";
 import {
+  blobPartsOf,
   bodyOfPart,
   cidOfBody,
   cidOfPart,
@@ -42,6 +43,7 @@ import {
 } from "./part_cutter.ts";
 import { bodyOf, type Progress, type SentBody } from "./sent_body.ts";
 import { isCutOff, requestBytesMin, UploadWindow } from "./upload_window.ts";
+import { isBrowser } from "./browser_upload.ts";
 
 /** Of all files together, but each file has one. While a part waits for disks, others travel. */
 const partsAtOnce = 3;
@@ -139,7 +141,9 @@ export class PartUploads {
 
   async #attempt(upload: LargeUpload & { readonly partBytes: number }): Promise<unknown> {
     const { body, partBytes, sendWhole } = upload;
-    let parts = partsOf(body, partBytes);
+    // Only a comparison with the replaced version needs the bytes of a browser's file.
+    const file = isBrowser && !upload.usesBase ? body.blob : undefined;
+    let parts = file ? blobPartsOf(file, partBytes) : partsOf(body, partBytes);
     if (body.size === undefined) {
       // Only its end tells whether a stream is large.
       const { value: first } = await untilAborted(parts.next(), this.#signalOf(upload));
