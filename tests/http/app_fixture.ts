@@ -243,7 +243,6 @@ export function createFixture(
     nodeActions: withRealJobs(createFakeActions(), { jobs, catalog: ports.catalog }),
     policies: createFakePolicies(),
     voters: createFakeVoters(),
-    certificates: { request: () => Promise.resolve({ askAgainMs: 1_000 }) },
     lookup,
     heal: healLines,
     thumbnails: { of: () => Promise.resolve(undefined) },
@@ -268,10 +267,11 @@ export function createFixture(
 /** The services that a node builds on the pool that reaches every name. */
 function wholePoolServices(
   ports: FixturePool["ports"],
-): Pick<Services, "links" | "changes"> {
+): Pick<Services, "links" | "changes" | "certificates"> {
   const pool = createPool({ ...ports, isOwn: true });
   const findContents = createFindContents({ ...ports, kept: pool.kept });
   return {
+    certificates: { request: () => Promise.resolve({ askAgainMs: 1_000 }) },
     changes: new ChangeFeed({
       ...ports,
       self: asNodeId(node.id),

@@ -3,7 +3,8 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { connect } from "node:net";
+import { connect, type Socket } from "node:net";
+import { connect as connectTls } from "node:tls";
 import { join } from "node:path";
 import { createHttpServer } from "../../server/api/http/server.ts";
 import { ManagedCertificate } from "../../server/engine/https/managed_certificate.ts";
@@ -12,6 +13,7 @@ import { until } from "../e2e/until.ts";
 import { needing } from "../gate/needs.ts";
 import { createFixture } from "./app_fixture.ts";
 import { fetchWithToken, testToken } from "./token_fetch.ts";
+import { freePort } from "../e2e/free_port.ts";
 
 const ca = await createCa();
 const navigation = { accept: "text/html", "upgrade-insecure-requests": "1" };
@@ -27,7 +29,13 @@ async function startServer(names: readonly string[], limits = {}) {
   assert.equal(Deno.statSync(options.cachePath).mode, 0o100600);
   // This one cannot reach the pool, as after a restart without a quorum.
   const certificate = new ManagedCertificate(options);
-  const https = { certificate, publicUrl: undefined, publicPorts: [], publicHost: undefined };
+  const publicPort = freePort();
+  const https = {
+    certificate,
+    publicUrl: undefined,
+    publicPorts: [publicPort],
+    publicHost: "127.0.0.1",
+  };
   const server = createHttpServer(
     async (request, connection) => await app.fetch(request, connection),
     { host: "127.0.0.1", port: 0, log, https, limits },
@@ -35,6 +43,8 @@ async function startServer(names: readonly string[], limits = {}) {
   const [port, client] = [await server.start(), Deno.createHttpClient({ caCerts: [ca.cert] })];
   return {
     port,
+    publicPort,
+    http: server,
     plain: `http://127.0.0.1:${port}`,
     secure: `https://127.0.0.1:${port}`,
     init: { client, redirect: "manual" } as const,
@@ -101,3 +111,26 @@ Deno.test(
     );
   },
 );
+
+Deno.test("a public port upgrades only over TLS, and a stop closes its connections", async () => {
+  await using server = await startServer(["127.0.0.1"]);
+  server.http.node.on("upgrade", (_request, socket) => socket.end("HTTP/1.1 101 OK\r\n\r\n"));
+  const target = { host: "127.0.0.1", port: server.publicPort, ca: ca.cert };
+  const statusOf = async (socket: Socket, headers: string) => {
+    socket.write(`GET /health HTTP/1.1\r\nHost: 127.0.0.1\r\n${headers}\r\n`);
+    return String(await once(socket, "data")).split(" ")[1];
+  };
+  const sockets = [
+    connect(target),
+    connectTls(target),
+    connectTls(target),
+    connect(target),
+  ] as const;
+  const closed = sockets.map((socket) => once(socket.resume(), "close"));
+  const upgrade = "Connection: Upgrade\r\nUpgrade: websocket\r\n";
+  assert.equal(await statusOf(sockets[0], upgrade), "308");
+  assert.equal(await statusOf(sockets[1], upgrade), "101");
+  assert.equal(await statusOf(sockets[2], ""), "200");
+  await server.http.stop();
+  await Promise.all(closed);
+});

@@ -1,4 +1,4 @@
-// /api/certificates: gives a gateway its HTTPS certificate, since it cannot read the pool's records.
+// /api/certificates: gives a gateway its HTTPS certificate, since it cannot read pool records.
 
 import {
   certificateAnswer,

@@ -41,7 +41,7 @@ export function managedHttpsOf(config: Config, { folder, port, ownsPublicPorts, 
   return { certificate, publicUrl, publicPorts: [...ports], publicHost };
 }
 
-/** If one command starts several nodes, a cluster's gateway or the first disk has ports 80 and 443. */
+/** False for a node whose cluster's gateway, or whose first disk's node, has ports 80 and 443. */
 export function isPrimaryNode(): boolean {
   return Deno.env.get(supervisedVariable) !== "1" &&
     (Deno.env.get(diskNumberVariable) ?? "1") === "1";
@@ -51,7 +51,9 @@ function lanNames(config: Config): readonly string[] {
   const machine = Deno.hostname().toLowerCase();
   const names = [
     ...configuredNames(config),
-    ...["localhost", machine, `${machine.split(".")[0]}.local`],
+    "localhost",
+    machine,
+    `${machine.split(".")[0]}.local`,
     ...Deno.networkInterfaces().map(({ address }) => address).sort(),
   ];
   return [...new Set(names)].filter(isPrivateName).slice(0, certificateNamesMax);

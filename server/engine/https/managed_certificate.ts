@@ -2,7 +2,7 @@
 // or the server's names change. A copy on disk lets the server start with HTTPS while the pool has
 // no quorum. No failure discards the certificate that is in use.
 
-import type { X509Certificate } from "node:crypto";
+import { createPrivateKey, type X509Certificate } from "node:crypto";
 import * as v from "valibot";
 import { tlsPairShape } from "../../../shared/api/certificate_answers.ts";
 import { utf8Of } from "../../../shared/base/bytes.ts";
@@ -157,6 +157,9 @@ export class ManagedCertificate {
 
   #use({ pair, names }: { readonly pair: TlsPair; readonly names: string }): void {
     const chain = parseChain(pair.cert);
+    if (!chain[0].checkPrivateKey(createPrivateKey(pair.key))) {
+      throw new Error("Cannot use the certificate: its key does not match");
+    }
     this.#current = { pair, names, validity: validityOf(chain[0]), root: chain.at(-1) };
   }
 

@@ -1,4 +1,4 @@
-// Creates the pool CA, and signs server certificates with it. Only issuer_worker.ts loads this file.
+// Creates the pool CA, and signs server certificates. Only issuer_worker.ts loads this file.
 
 import { isIP } from "node:net";
 import { AsnConvert } from "@peculiar/asn1-schema";
