@@ -14,6 +14,7 @@ import type { ErrorCode } from "../base/errors.ts";
 import { controlJobsMax } from "../base/limits.ts";
 import { whole } from "../consensus/register_value.ts";
 import { jobId, jobShape, planShape, text } from "./job.ts";
+import { type CallName, nodeCalls } from "./node_calls.ts";
 
 export const controlVersion = 1;
 
@@ -101,6 +102,12 @@ const request = v.variant("kind", [
   v.strictObject({ kind: v.literal("collect"), tellsKept: v.exactOptional(v.literal(true)) }),
   /** Give up blocks that have lost their names. */
   v.strictObject({ kind: v.literal("release") }),
+  /** A call of node_calls.ts. Nodes of 0.6.0 refuse it. */
+  v.strictObject({
+    kind: v.literal("call"),
+    name: v.picklist(Object.keys(nodeCalls) as CallName[]),
+    json: v.string(),
+  }),
 ]);
 
 /** What a member asks of another. */
@@ -125,6 +132,7 @@ const reply = v.variant("kind", [
   }),
   v.strictObject({ kind: v.literal("time"), at: whole }),
   v.strictObject({ kind: v.literal("done") }),
+  v.strictObject({ kind: v.literal("result"), json: v.string() }),
   v.strictObject({ kind: v.literal("looked"), look }),
   v.strictObject({
     kind: v.literal("settings"),

@@ -47,6 +47,8 @@ export const backupNewsShape = v.object({
 
 const reportShape = v.object({
   ...planFields,
+  /** The ID of the node that runs this backup, if it was set up in the dashboard. */
+  node: v.optional(text),
   /** The end of the last complete run, or else the first news. */
   since: time,
   hasSucceeded: v.boolean(),

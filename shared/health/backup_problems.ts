@@ -10,6 +10,7 @@ const forget = "If you no longer use this backup, run `skyring backup --forget T
 export function backupProblems(reports: readonly BackupReport[], now: number): Problem[] {
   return reports.flatMap((report) => {
     const { target, since, hasSucceeded, everyMs = 0 } = report;
+    const inDashboard = report.node && "Open the dashboard's Backup page to see what to fix.";
     const fault = lastFault(report, now);
     if (fault !== undefined) {
       const what = fault.state === "done" ? "completed, but a later step failed" : "has failed";
@@ -17,7 +18,7 @@ export function backupProblems(reports: readonly BackupReport[], now: number): P
         message: `The last backup to ${target} ${what}. ${
           fault.error ?? "No reason was reported"
         }.`,
-        action: `Fix the cause, and run the backup again. ${forget}`,
+        action: inDashboard ?? `Fix the cause, and run the backup again. ${forget}`,
       });
     }
     if (conditionOf(report, now) !== "overdue") return [];
@@ -26,7 +27,8 @@ export function backupProblems(reports: readonly BackupReport[], now: number): P
       : "None has completed";
     return problem("backup_overdue", {
       message: `A backup to ${target} is due every ${sinceText(everyMs)}. ${last}.`,
-      action: `Check \`skyring service status\` on the computer that runs the backup. ${forget}`,
+      action: inDashboard ??
+        `Check \`skyring service status\` on the computer that runs the backup. ${forget}`,
     });
   });
 }

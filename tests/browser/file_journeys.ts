@@ -111,10 +111,10 @@ export async function previews(browser: Browser, base: string): Promise<void> {
 
 export async function sheets(browser: Browser, base: string): Promise<void> {
   await withPage(browser, {}, async ({ page, errors }) => {
-    await put(base, "to rename.txt", new TextEncoder().encode("mine"));
-    await page.goto(`${base}/ui/file?name=to%20rename.txt`);
+    await put(base, "moved/to rename.txt", new TextEncoder().encode("mine"));
+    await page.goto(`${base}/ui/file?name=moved/to%20rename.txt`);
     await page.getByRole("link", { name: "Rename…" }).click();
-    await page.getByLabel("New name").fill("moved/renamed.txt");
+    await page.getByLabel("New name").fill("renamed.txt");
     assert.deepEqual(await faults(page), [], "a sheet");
     await shoot(page, "journey-rename");
     await page.getByRole("button", { name: "Rename", exact: true }).click();

@@ -245,8 +245,7 @@ export function createFixture(
     voters: createFakeVoters(),
     lookup,
     heal: healLines,
-    thumbnails: { of: () => Promise.resolve(undefined) },
-    fingers: () => Promise.resolve(null),
+    ...absentServices,
     fileCount: () => 0,
     metrics: () => [],
     ...services,
@@ -308,3 +307,10 @@ function tokenServices({ token }: Partial<HttpConfig>): Pick<Services, "prove" |
   const prove = token === undefined ? fixtureProve : createProver(() => [token]);
   return { prove, changeToken: () => Promise.resolve([]) };
 }
+
+/** Services that only a real node has. */
+const absentServices: Pick<Services, "callNode" | "thumbnails" | "fingers"> = {
+  callNode: () => Promise.reject(new SkyringError("not_found", "Cannot find that node")),
+  thumbnails: { of: () => Promise.resolve(undefined) },
+  fingers: () => Promise.resolve(null),
+};

@@ -101,13 +101,15 @@ function settingsPage(): string {
   });
   return `# Settings
 
-All settings are optional. \`skyring node --help\` lists them. A node reads them from three sources,
+All settings are optional. \`skyring node --help\` lists them. A node reads them from four sources,
 in this order of precedence:
 
 | source | example |
 | --- | --- |
 | a flag | \`skyring node --keep-versions 90d\` |
 | an environment variable | \`SKYRING_KEEP_VERSIONS=90d\` |
+| the dashboard, for retention, copies, timeouts, repair rate and log level | \
+"Edit settings" on the node's page |
 | a key in \`skyring.json\` in [Skyring's home](install.md#file-locations), or in the file \
 given with \`--config\` | \`{ "keep-versions": "90d" }\` |
 

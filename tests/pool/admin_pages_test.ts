@@ -15,7 +15,7 @@ Deno.test({
     await using pool = await LocalPool.start({ nodes: 1 });
     await pool.add(["--capacity=2GiB", `--read-token=${readToken}`]);
     await pool.formed();
-    for (const step of [settings, maintenance, notifications, newToken]) {
+    for (const step of [settings, savedSettings, maintenance, notifications, newToken]) {
       await test.step(step.name, () => step(pool));
     }
   },
@@ -36,6 +36,38 @@ async function settings(pool: LocalPool): Promise<void> {
   assert.match(words, /read-token secret, not shown the command line/);
   assert.match(words, /settings have the default.* keep Time until unused blocks/);
   for (const secret of [testToken, readToken]) assert.ok(!text.includes(secret));
+}
+
+async function savedSettings(pool: LocalPool): Promise<void> {
+  const [admin, other] = [at(pool.node(0)), pool.node(1)];
+  const node = other.running.id;
+  const save = async (flag: string, value: string) =>
+    (await post(admin, "/ui/node/settings", { node, flag, value })).text;
+  const page = async (name: string) =>
+    (await admin(`GET /ui/node/${name}?node=${node}&level=debug`)).text;
+  const restart = async (flags: readonly string[]) => {
+    await other.stop();
+    await other.start(flags);
+    await pool.formed();
+  };
+  for (const flag of ["host", "token", "data", "backup-folder", "notify", "lock-max", "control"]) {
+    assert.match(await save(flag, "1"), /Cannot change .* here/);
+  }
+  assert.match(await save("away", "soon"), /expected a duration/);
+  assert.match(await page("log"), /Turn on debug lines/);
+  for (const [flag, value] of Object.entries({ "log-level": "debug", away: "9d", keep: "2d" })) {
+    assert.equal(await save(flag, value), "");
+  }
+  assert.doesNotMatch(await page("log"), /Turn on debug lines/);
+  assert.match(await page("settings"), /Restart n1 to apply away and keep\./);
+  await restart(["--away=8d", "--control=self"]);
+  assert.match(await page("settings"), /2d<\/b> is in effect, from the dashboard/);
+  assert.match(await page("settings"), /8d<\/b> is in effect, from the command line/);
+  assert.match(await save("keep", ""), /--control self/);
+  assert.match((await post(admin, "/ui/node/restart", { node: "all" })).text, /--control self/);
+  await Deno.writeTextFile(`${other.folder}/settings.json`, '{"away": "soon"}');
+  await restart([]);
+  assert.match(await page("log"), /saved_settings_ignored/);
 }
 
 async function maintenance(pool: LocalPool): Promise<void> {

@@ -133,6 +133,7 @@ const job = {
   endedAt: at + 2,
 };
 const controlRequests = [
+  { kind: "call", name: "restart.state", json: "{}" },
   { kind: "leave", dryRun: true, force: false },
   { kind: "stop", dryRun: true },
   { kind: "resize", bytes: 9, dryRun: false, force: true },
@@ -151,6 +152,7 @@ const look = {
   workers: [{ name: "scrub", state: "idle", progress: "done", lastError: null }],
 };
 const controlReplies = [
+  { kind: "result", json: "{}" },
   { kind: "plan", plan },
   { kind: "job", job },
   { kind: "jobs", jobs: [job] },

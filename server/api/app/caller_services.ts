@@ -59,6 +59,7 @@ export function servicesOf(node: Services, caller: Caller): Services {
     policies: { ...node.policies, change: () => Promise.reject(forAdmins("change a policy")) },
     voters: { ...node.voters, change: () => Promise.reject(forAdmins("change the voters")) },
     certificates: { request: () => Promise.reject(forAdmins("request a certificate")) },
+    callNode: () => Promise.reject(forAdmins("manage nodes")),
     invite: () => Promise.reject(forAdmins("invite a node")),
     changeToken: () => Promise.reject(forAdmins("change the token")),
   };

@@ -1,9 +1,11 @@
 // Reads the fields of the dashboard's forms.
 
-import { SkyringError } from "../../../shared/base/errors.ts";
+import { Buffer } from "node:buffer";
+import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { httpJsonBytesMax } from "../../../shared/base/limits.ts";
 import { allowed, checkName, checkOldName } from "../../../shared/base/name.ts";
 import { readSmall } from "../http/requests.ts";
+import { decodeText } from "../../platform/disk/text_file.ts";
 
 /** Fields of a form. @throws {SkyringError} bad_request, too_large */
 export async function readForm(
@@ -25,4 +27,18 @@ export function nameIn(fields: URLSearchParams, field: string): string {
 /** The new name for a file. @throws {SkyringError} bad_name */
 export function newNameIn(fields: URLSearchParams, field: string): string {
   return allowed(checkName(fields.get(field) ?? ""));
+}
+
+/**
+ * The text of a PasteOrUpload field. An uploaded file replaces the pasted text in `fields`, so a
+ * refused form shows what was read. @throws {SkyringError} bad_setting
+ */
+export function pastedOrUploaded(fields: URLSearchParams, name: string): string {
+  const file = fields.get(`${name}File`);
+  try {
+    if (file) fields.set(name, decodeText(Buffer.from(file, "base64")));
+  } catch (error) {
+    throw new SkyringError("bad_setting", `Cannot read the chosen file: ${messageOf(error)}`);
+  }
+  return fields.get(name)?.trim() ?? "";
 }

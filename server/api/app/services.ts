@@ -43,6 +43,7 @@ import type { UndoFor } from "../../engine/undo/undo.ts";
 import type { ChangeFeed } from "../../engine/changes/change_feed.ts";
 import type { FileIndex } from "../../engine/file_index/file_index.ts";
 import type { PoolCertificates } from "../../engine/https/pool_certificates.ts";
+import type { CallNode } from "../../../shared/admin/node_calls.ts";
 
 /** One page of a list whose cursor is the last item's own key. */
 export interface Page<Item> {
@@ -195,6 +196,8 @@ export interface Services {
   readonly hasSecret: boolean;
   /** What operators do to nodes; and jobs. */
   readonly nodeActions: NodeActions;
+  /** Reaches the log, settings and backups of any node. */
+  readonly callNode: CallNode;
   readonly policies: Policies;
   readonly voters: Voters;
   readonly certificates: Pick<PoolCertificates, "request">;

@@ -4,6 +4,7 @@
 import { createHash } from "node:crypto";
 import htmx from "htmx.org/dist/htmx.min.js" with { type: "text" };
 import eventStream from "htmx.org/dist/ext/hx-sse.min.js" with { type: "text" };
+import fileField from "../../../web/static/file_field.js" with { type: "text" };
 import find from "../../../web/static/find.js" with { type: "text" };
 import icon from "../../../web/static/icon.svg" with { type: "text" };
 import list from "../../../web/static/list.js" with { type: "text" };
@@ -40,7 +41,8 @@ const assets: ReadonlyMap<string, Asset> = new Map([
   [
     "files.js",
     asset(
-      [find, list, rowMenu, senderScript(), upload, photos, seed, slider, times, visit].join("\n"),
+      [fileField, find, list, rowMenu, senderScript(), upload, photos, seed, slider, times, visit]
+        .join("\n"),
       script,
     ),
   ],

@@ -1,22 +1,19 @@
-// Forms of the dashboard: rename, copy, copies, delete, share, invite, pause, theme. Each does the
+// Forms of the dashboard: rename, copy, copies, delete, share, pause, theme. Each does the
 // same as one call of the API, works without script, and answers with the next page. auth.ts has
 // refused cross-site requests before, and GET changes nothing.
 
 import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
-import type { StatusSnapshot } from "../../../shared/membership/status.ts";
 import { newOperationId } from "../../engine/bulk/job_ids.ts";
-import { isLoopback } from "../../platform/net/loopback.ts";
 import { type Cid } from "../../../shared/base/ids.ts";
 import { parseForm } from "../../../shared/policies/form.ts";
 import { FilePage } from "../../../web/pages/files/file.tsx";
-import { NodesPage } from "../../../web/pages/pool/nodes.tsx";
 import { fileHref, folderOf } from "../../../web/pages/base/words.ts";
 import { ShareBox } from "../../../web/pages/files/share_box.tsx";
 import { transferFile } from "../../engine/bulk/file_transfer.ts";
 import { parseCid } from "../http/requests.ts";
 import { type App, openTo } from "../app/routes.ts";
 import { isSecure } from "../http/auth.ts";
-import { seeOther, uiResponse } from "../app/page_answer.ts";
+import { seeOther } from "../app/page_answer.ts";
 import { nameIn, newNameIn, readForm } from "../app/form_fields.ts";
 import { linkByForm } from "./access/links.ts";
 import { page, part, type Ui } from "./base/page_routes.ts";
@@ -41,18 +38,7 @@ export function routeActions(app: App, ui: Ui): void {
   });
   routeFileForms(app, ui);
   routeShareForm(app, ui);
-  const { invite, workers } = services;
-  app.post("/ui/invite", async ({ req }) => {
-    const token = await invite();
-    const view = ui.views.pool(req.raw);
-    const frame = ui.views.frame(req.raw);
-    const html = NodesPage({
-      view,
-      frame: { ...frame, here: "/ui/nodes" },
-      invite: { token, isLocal: isOnlyLocal(ui.services.status()) },
-    });
-    return uiResponse(String(html), { request: req.raw });
-  });
+  const { workers } = services;
   app.post("/ui/workers/:verb{pause|resume}", async ({ req }) => {
     const name = (await readForm(req.raw)).get("worker") ?? "";
     const known = req.param("verb") === "pause" ? workers.pause(name) : workers.resume(name);
@@ -124,13 +110,6 @@ async function refused(
   return await page(ui, request, async () => (
     FilePage({ view: await ui.files.one(name, { from: 0, refusal: `${error.message}.` }), frame })
   ));
-}
-
-/** Whether only this machine reaches the node. */
-function isOnlyLocal({ addresses, http }: StatusSnapshot): boolean {
-  const hosts = addresses.map((address) => address.split("/")[2] ?? "");
-  if (http !== null) hosts.push(new URL(http).hostname);
-  return hosts.every(isLoopback);
 }
 
 function routeShareForm(app: App, ui: Ui): void {

@@ -46,6 +46,8 @@ import { routeTrashPages } from "./files/trash.ts";
 import { routeUndoPages } from "./files/undo.ts";
 import { routeVersionPages } from "./files/versions.ts";
 import { createViews } from "./views/pool_views.ts";
+import { routeAddMachine } from "./pool/add_machine.ts";
+import { routeNodeUpkeep } from "./pool/node_upkeep.ts";
 
 /**
  * Adds all routes of the dashboard.
@@ -72,6 +74,8 @@ export function routeUi(
   routeSharingPages(pages, ui);
   routeRingPage(pages, ui);
   routeNodePages(pages, ui);
+  routeNodeUpkeep(pages, ui);
+  routeAddMachine(pages, ui);
   routeSetPages(pages, ui);
   routeKeyPages(pages, ui);
   routeLinkPage(pages, ui);

@@ -33,7 +33,9 @@ const founderPollMs = 100;
 export interface ClusterOptions {
   readonly plan: ClusterPlan;
   /** The settings of all nodes that the cluster itself needs. */
-  readonly config: Pick<Config, "host" | "tlsCert" | "tlsKey">;
+  readonly config:
+    & Pick<Config, "host" | "tlsCert" | "tlsKey">
+    & Partial<Pick<Config, "backupFolder">>;
   /** Folder that holds the nodes' folders. */
   readonly dataRoot: string;
   /** Another folder that nodes may read: the user's folder. */
@@ -265,8 +267,8 @@ function supervise(
   const { plan, config, entry, userFolder, slots, onProcess } = options;
   const settings = [join(homeFolder(), "skyring.json"), config.tlsCert, config.tlsKey];
   const rights = nodeRights({
-    read: [programFolder, dirname(node.folder), userFolder, ...settings],
-    write: [dirname(node.folder)],
+    read: [programFolder, dirname(node.folder), userFolder, config.backupFolder, ...settings],
+    write: [dirname(node.folder), config.backupFolder],
     chain: config.tlsCert,
   });
   // deno-fmt-ignore

@@ -38,6 +38,8 @@ export interface Config extends Omit<Values, "secretFile" | "tokenFile" | "group
   readonly isLogChosen: boolean;
   /** Each setting as it was given, for people. It has no secret. */
   readonly settings: readonly NodeSetting[];
+  /** The settings that a flag or an environment variable sets. */
+  readonly pinned: readonly SettingKey[];
   /** The names that a bulk job handles between checkpoints. No setting changes it; tests do. */
   readonly bulkPageSize?: number;
 }
@@ -92,6 +94,7 @@ export function resolveConfig(sources: ConfigSources): Config {
     rootKey: rootKeyOf(values),
     dataRoot: join(sources.home, "data"),
     isLogChosen: given.log !== undefined || given.logLevel !== undefined,
+    pinned: keys.filter((key) => key in flags || key in environment),
     settings: keys.map((key) => shownSetting(settingTable[key], shown[key])),
   };
   checkTogether(config);
@@ -206,7 +209,8 @@ function readSettingsFile(given: GivenSettings, sources: ConfigSources): GivenSe
   return found;
 }
 
-function readValue<Key extends SettingKey>(
+/** Parses and checks one setting. @throws {SkyringError} bad_setting */
+export function readValue<Key extends SettingKey>(
   key: Key,
   given: Given | undefined,
   places: PathPlaces,

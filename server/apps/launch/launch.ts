@@ -73,7 +73,7 @@ export function rightsOfNode(args: readonly string[]): string[] {
     ? [join(dataRoot, name)]
     : pathsIn(dataRoot);
   const links = folders.flatMap((folder) => [folder, join(folder, "blocks")]).filter(isLink);
-  const write = [dataRoot, ...(data === undefined ? [] : [data]), ...links];
+  const write = [dataRoot, data, config.backupFolder, ...links];
   return nodeRights({
     read: [programFolder, ...read, ...write, ...pathsIn(dataRoot).filter(isLink)],
     write,

@@ -27,7 +27,7 @@ const compilerFlag = "--invocation-count-for-turbofan=10000";
 /** Flags of `deno run` for a node that uses these folders and files. Unset ones are left out. */
 export function nodeRights(paths: {
   readonly read: readonly (string | undefined)[];
-  readonly write: readonly string[];
+  readonly write: readonly (string | undefined)[];
   readonly chain?: string | undefined;
 }): string[] {
   return [

@@ -303,6 +303,10 @@ export const settingTable = {
     ),
     takes: "DIR",
   },
+  backupFolder: {
+    ...file("backup-folder", "folder in which the dashboard may create backups (default none)"),
+    takes: "DIR",
+  },
   capacity: size(
     "capacity",
     "space for blocks in use; the data folder can grow larger (default 10GiB)",
@@ -402,7 +406,11 @@ export const settingTable = {
   }),
   s3Domains: domains("s3-domain", "domain for virtual-hosted S3 requests: BUCKET.DOMAIN"),
   siteDomains: domains("site-domain", "domain under which buckets are served as websites"),
-  control: oneOf("control", ["any", "self"], "who may stop, resize or remove this node"),
+  control: oneOf(
+    "control",
+    ["any", "self"],
+    "who may stop, restart, configure or remove this node",
+  ),
   noMdns: toggle("no-mdns", "do not look for nodes on the local network"),
   noRelay: toggle("no-relay", "do not relay traffic between nodes, e.g. on a metered link"),
   renew: toggle(

@@ -55,12 +55,19 @@ import { makeTokens } from "./node_tokens.ts";
 import { createNodeView } from "./node_view.ts";
 import { auditRoster } from "./node_accounts.ts";
 import { makeCertificates, startHttps } from "./node_https.ts";
+import { makeAdmin } from "./node_admin.ts";
+import { SavedSettings } from "./saved_settings.ts";
+import { RecentLog } from "../../platform/work/recent_log.ts";
+import type { NodeBackups } from "../backup/node_backups.ts";
 
 type NodeOptions = Pick<NodeNetworkOptions, "config" | "seat" | "log" | "speaks">;
+
+type StartOptions = NodeOptions & { readonly log: RecentLog; readonly settings: SavedSettings };
 
 /** All parts, made and not started. */
 interface NodeParts extends Omit<NodeFacesOptions, "http"> {
   readonly app: App;
+  readonly backups: NodeBackups;
   readonly startCommandSweep: () => void;
   /** HTTP base URLs for others and for this machine, once it listens. */
   readonly reach: { http: string | null; local: string; line: string | null };
@@ -80,8 +87,9 @@ const endMsMax = 10_000;
 
 /** Opens and starts a node. @throws {SkyringError} corrupt, disk_failed, bad_setting, conflict */
 export async function startNode(
-  options: NodeOptions,
+  given: NodeOptions,
 ): Promise<RunningNode & { readonly features: Features }> {
+  const options = withSavedSettings(given);
   const exit = Promise.withResolvers<number | "again">();
   const fail = (error: unknown) => {
     options.log.error("node_failed", { error: withDiskAdvice(error, options.seat.lock.folder) });
@@ -110,10 +118,13 @@ export async function startNode(
     });
     disownDatabase(options.seat.lock.folder).then(() => exit.resolve("again"), fail);
   };
-  const parts = await makeParts(options, { disk, fail, end, again }).catch(async (error) => {
-    await disk.stop();
-    throw error;
-  });
+  const restart = () => exit.resolve("again");
+  const parts = await makeParts(options, { disk, fail, end, again, restart }).catch(
+    async (error) => {
+      await disk.stop();
+      throw error;
+    },
+  );
   const stopping: (() => unknown)[] = [() => disk.stop()];
   const stop = async () => {
     for (const stopPart of stopping.splice(0).reverse()) await stopPart();
@@ -121,7 +132,7 @@ export async function startNode(
   };
   try {
     await startParts(parts, stopping);
-    stopping.push(watchSetBack(options.log, () => exit.resolve("again")));
+    stopping.push(watchSetBack(options.log, restart));
   } catch (error) {
     await stop();
     throw error;
@@ -143,6 +154,14 @@ export async function startNode(
   return { ...running, features, certificate, exited: exit.promise };
 }
 
+function withSavedSettings(given: NodeOptions): StartOptions {
+  const log = given.log instanceof RecentLog
+    ? given.log
+    : new RecentLog(() => given.log, given.config.logLevel);
+  const settings = new SavedSettings(given.config, { folder: given.seat.lock.folder, log });
+  return { ...given, log, settings, config: settings.config() };
+}
+
 /**
  * Many loops and caches remember times of the wall clock. After it was set back, each of them would
  * wait until that time comes again. A new start forgets them all. @returns its stop function
@@ -158,12 +177,13 @@ function watchSetBack(log: NodeOptions["log"], startAgain: () => void): () => vo
 }
 
 async function makeParts(
-  options: NodeOptions,
+  options: StartOptions,
   given: {
     readonly disk: NodeDisk;
     readonly fail: (error: unknown) => void;
     readonly end: () => void;
     readonly again: () => void;
+    readonly restart: () => void;
   },
 ): Promise<NodeParts> {
   const { config, seat, log } = options;
@@ -221,9 +241,11 @@ async function makeParts(
   const faces = { ...shared, engines, view, health, ...await makeVisitorParts(shared, engines) };
   const offered = () => engines.offers.done();
   const control = makeControl({ ...faces, nodes: view.nodes, offered, end: given.end });
-  const front = makeApp({ ...faces, control, http: () => reach.http });
+  const fetch = async (request: Request): Promise<Response> => await front.app.fetch(request);
+  const admin = makeAdmin({ ...faces, control, fetch, restart: given.restart });
+  const front = makeApp({ ...faces, ...admin, control, http: () => reach.http });
   network.serve(front.app, makeS3Face(faces));
-  return { ...faces, ...front, control, reach, sweeping, restored, fail, again: given.again };
+  return { ...faces, ...front, ...admin, ...given, control, reach, sweeping, restored };
 }
 
 /** What only the faces of a node use. */
@@ -283,6 +305,8 @@ async function startParts(parts: NodeParts, stopping: (() => unknown)[]): Promis
   stopping.push(startHttps(parts), () => parts.control.stop());
   parts.control.start();
   parts.startCommandSweep();
+  stopping.push(() => parts.backups.stop());
+  await parts.backups.start();
   disk.check.start(() => consensus.wake());
   stopping.push(every(viewEveryMs, () => refresh(parts)), () => parts.events.stop());
   stopping.push(() => engines.changes.stop());

@@ -53,6 +53,8 @@ export interface NodeControlOptions extends CommonParts {
 }
 
 export interface NodeControl {
+  readonly channel: Control;
+  readonly jobs: Jobs;
   readonly actions: NodeActions;
   readonly policies: Policies;
   readonly bulkJobs: BulkJobs;
@@ -139,6 +141,8 @@ export function makeControl(options: NodeControlOptions): NodeControl {
   const clock = makeClock(options, control);
   reportFacts(options, clock);
   return {
+    channel: control,
+    jobs,
     actions,
     policies,
     bulkJobs,

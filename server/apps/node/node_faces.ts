@@ -56,6 +56,7 @@ export interface NodeFacesOptions extends CommonParts, NodeTokens {
   readonly thumbnails: Thumbnails;
   readonly codes: LoginCodes;
   readonly certificates: PoolCertificates;
+  readonly callNode: Services["callNode"];
   readonly http: () => string | null;
 }
 
@@ -177,6 +178,7 @@ function makeServices(options: NodeFacesOptions): Omit<Services, "operations" | 
     accessKeys: () => network.accessKeys(),
     hasSecret: options.seat.secrets?.[0] !== undefined,
     rootKey: config.rootKey,
+    callNode: options.callNode,
     nodeActions: options.control.actions,
     policies: options.control.policies,
     voters: network.voters,

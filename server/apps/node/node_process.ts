@@ -22,6 +22,7 @@ import { within } from "../../platform/work/until_aborted.ts";
 import { onStopSignals } from "../../platform/work/system.ts";
 import { isSupervised, supervisorGone } from "../launch/supervisor.ts";
 import { hasDeparted } from "../../engine/membership/departed.ts";
+import { RecentLog } from "../../platform/work/recent_log.ts";
 
 /** A node that runs. */
 export interface RunningNode extends NodeFace {
@@ -29,7 +30,7 @@ export interface RunningNode extends NodeFace {
   readonly certificate?: ServedCertificate | undefined;
   /**
    * Resolves with the exit code once the node ended by itself: 0 left or told to stop. "again": it
-   * is to be stopped and started once more, as another node in the same folder.
+   * is to be stopped and started once more in the same process.
    */
   readonly exited: Promise<number | "again">;
   /** Stops cleanly; `exited` then resolves with 0. */
@@ -46,6 +47,8 @@ const refusedCode = 2;
 const refusals: readonly ErrorCode[] = ["bad_setting", "locked", "corrupt"];
 /** A clean stop that takes longer is not one. Docker kills a process after 10 seconds. */
 const stopMsMax = 8_000;
+/** A restart reuses the ports and the database, so it waits much longer for them to close. */
+const restartMsMax = 300_000;
 /** `deno task` forwards a Ctrl-C that the terminal sent already: not an impatient second one. */
 const echoMs = 700;
 
@@ -67,7 +70,10 @@ export async function runNodeProcess(start: StartNode, args: readonly string[]):
   }
   let running: RunningNode | undefined;
   const nameOf = (id: string) => running?.look().nodes.find((node) => node.id === id)?.name;
-  const log = createProcessLog(config, nameOf);
+  const log = new RecentLog(
+    (logLevel) => createProcessLog({ ...config, logLevel }, nameOf),
+    config.logLevel,
+  );
   logUncaught(log);
   try {
     const code = await runSeated(async (options) => running = await start(options), config, log);
@@ -113,7 +119,7 @@ async function runSeated(start: StartNode, config: Config, log: Log): Promise<nu
       await note();
       if (code === 0 && config.stayDown) return await stayDown(seat, log);
       if (code !== "again") return code === "told" ? 0 : code;
-      await stopInTime(node, log);
+      await stopInTime(node, log, restartMsMax);
     }
   } finally {
     await seat.lock.release();
@@ -165,7 +171,7 @@ async function untilTold(node: RunningNode, log: Log): Promise<number | "again" 
   return byItself ? ended : "told";
 }
 
-async function stopInTime(node: RunningNode, log: Log): Promise<void> {
-  const stopped = await within(node.stop().then(() => true), stopMsMax);
-  if (!stopped) log.error("stop_late", { afterMs: stopMsMax });
+async function stopInTime(node: RunningNode, log: Log, msMax = stopMsMax): Promise<void> {
+  const stopped = await within(node.stop().then(() => true), msMax);
+  if (!stopped) log.error("stop_late", { afterMs: msMax });
 }

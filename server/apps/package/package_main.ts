@@ -28,6 +28,7 @@ const entries = [
   "server/engine/file_index/index_worker.ts",
   "server/engine/https/issuer_worker.ts",
   "server/api/s3/sum_worker.ts",
+  "server/apps/backup/backup_worker.ts",
   "server/apps/cli/local/leaf_worker.ts",
 ];
 /** Files that the program opens, and the commands that it advises. */
@@ -40,6 +41,7 @@ const changes = [
   [/"\.\/index_worker\.ts"/g, '"./engine/file_index/index_worker.js"'],
   [/"\.\/issuer_worker\.ts"/g, '"./engine/https/issuer_worker.js"'],
   [/"\.\/sum_worker\.ts"/g, '"./api/s3/sum_worker.js"'],
+  [/"\.\/backup_worker\.ts"/g, '"./apps/backup/backup_worker.js"'],
   [/"\.\/leaf_worker\.ts"/g, '"./apps/cli/local/leaf_worker.js"'],
   [/"\.\.\/\.\.\/\.\.\/built\/tab_bundle\.json"/g, '"./tab_bundle.json"'],
   [/deno task cli\b/g, "skyring"],

@@ -21,6 +21,8 @@ export interface Service {
   readonly folder: string;
   /** All such folders. With several, it runs without those that are missing. */
   readonly folders: readonly string[];
+  /** A node may also write here, but does not depend on this folder. */
+  readonly backupFolder?: string | undefined;
   /** Files with keys or certificates, which its user must be able to read. */
   readonly keyFiles?: readonly string[];
   /** It listens on a port below 1024, which Linux reserves for root. */

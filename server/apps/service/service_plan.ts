@@ -8,11 +8,10 @@ import { controlCharacter } from "../../../shared/base/visible.ts";
 import { trimmed } from "../../../shared/base/pasted.ts";
 import { blocksFolder } from "../../platform/disk/disk_space.ts";
 import { readBackupWish } from "../cli/backup/backup_flags.ts";
-import { targetOf } from "../cli/backup/backup_target.ts";
+import { loadKey, targetOf } from "../cli/backup/backup_target.ts";
 import { backupVerb } from "../cli/backup/backup_verb.ts";
 import { commonFlags, parseCliArguments } from "../cli/base/cli_arguments.ts";
 import { misuse } from "../cli/base/cli_failure.ts";
-import { BackupKey } from "../cli/packs/backup_key.ts";
 import { keyPathOf } from "../cli/s3/store_login.ts";
 import { syncVerb } from "../cli/sync/sync_verb.ts";
 import { type ConfigSources, minioNames, resolveConfig, takeFlags } from "../launch/config.ts";
@@ -38,6 +37,7 @@ type Part = Pick<
   | "kind"
   | "folder"
   | "folders"
+  | "backupFolder"
   | "keyFiles"
   | "command"
   | "probe"
@@ -136,7 +136,16 @@ function planNode(args: readonly string[], sources: PlanSources): Part {
     ...config.https.length > 0 ? [config.httpsPort, config.redirectPort] : [],
   ];
   const low = ports.some((port) => port && port < 1024) && { needsLowPorts: true as const };
-  return { name: nodeServiceName, kind: "node", folder, folders, command, secrets, ...low };
+  return {
+    name: nodeServiceName,
+    kind: "node",
+    folder,
+    folders,
+    backupFolder: config.backupFolder,
+    command,
+    secrets,
+    ...low,
+  };
 }
 
 function planSync(words: readonly string[], sources: PlanSources): Part {
@@ -179,7 +188,7 @@ function planBackup(words: readonly string[], sources: PlanSources): Part {
     throw misuse("Cannot use --id: a service must read the key's secret from --secret-file");
   }
   const { name, inBucket, encrypted } = targetOf({ args, userFolder, signal: AbortSignal.abort() });
-  if (encrypted !== undefined) BackupKey.read(encrypted.keyPath);
+  if (encrypted !== undefined) loadKey(encrypted.key);
   const keyFiles = ["key-file", "secret-file"].filter((flag) => flags.has(flag)).map((flag) => {
     const path = keyPathOf(flags.get(flag) ?? "", userFolder);
     flags.set(flag, path);

@@ -75,6 +75,7 @@ function unitOf(
   const needed = [...new Set([home, ...isSingle ? places : []])];
   const awaited = ["network-online.target", ...mountPoints.map(mountUnitOf)];
   const writable = [...needed, ...isSingle ? [] : places.map((path) => `-${path}`)];
+  if (service.backupFolder !== undefined) writable.push(`-${service.backupFolder}`);
   const shown = (folders.join(", ") || service.folder).replaceAll("%", "%%").replaceAll("\\", "/");
   const environment = { ...service.environment, ...isSystem && cache && { DENO_DIR: cache } };
   // "+" runs a command as root, and outside the sandbox.

@@ -23,6 +23,7 @@ import {
   type NodeSetting,
 } from "../../../shared/admin/control_message.ts";
 import type { Channel, ChannelLimits } from "../../platform/net/network.ts";
+import { type CallName, nodeCalls } from "../../../shared/admin/node_calls.ts";
 
 /** The limits of the channel "control": messages are rare and small, but some answers take long. */
 export const controlChannelLimits: ChannelLimits = {
@@ -57,6 +58,8 @@ export interface ControlOptions {
   readonly onTold: (job: JobSnapshot) => void;
 }
 
+type CallHandler = (name: CallName, input: unknown) => Promise<unknown>;
+
 export interface AskOptions {
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
@@ -66,6 +69,7 @@ export interface AskOptions {
 export class Control {
   readonly #options: ControlOptions;
   readonly #told = new Map<string, JobSnapshot>();
+  #handleCall: CallHandler | undefined;
 
   constructor(options: ControlOptions) {
     this.#options = options;
@@ -96,6 +100,11 @@ export class Control {
       throw new SkyringError(reply.code, reply.message, { data: { ...reply.data, node: to } });
     }
     return reply;
+  }
+
+  /** Sets the handler for the calls of other members. */
+  serveCalls(handler: CallHandler): void {
+    this.#handleCall = handler;
   }
 
   /** Tells members about a job without waiting for answers. @throws never */
@@ -141,6 +150,16 @@ export class Control {
     }
   }
 
+  async #call({ name, json }: Extract<ControlRequest, { kind: "call" }>): Promise<ControlReply> {
+    if (!this.#options.open && !("isRead" in nodeCalls[name])) {
+      const text = `Cannot change ${this.#options.name} from another node: it was started with ` +
+        "--control self. Use its own dashboard";
+      throw new SkyringError("forbidden", text);
+    }
+    const output = await this.#handleCall?.(name, JSON.parse(json));
+    return { kind: "result", json: JSON.stringify(output) };
+  }
+
   #follow(from: NodeId, request: ControlRequest): Promise<ControlReply> | ControlReply {
     const { open, name, obey, jobs, now } = this.#options;
     switch (request.kind) {
@@ -165,6 +184,8 @@ export class Control {
       case "told":
         if (request.job.node === from) this.note(request.job);
         return { kind: "done" };
+      case "call":
+        return this.#call(request);
       case "leave":
       case "stop":
       case "resize":

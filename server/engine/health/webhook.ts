@@ -50,6 +50,16 @@ export function postTest(
   return post(address, { body, isUrgent: false, tag: "bell", signal });
 }
 
+/** Posts that a backup was set up, changed or turned off. @throws as postNotice() */
+export function postBackupChange(
+  address: string,
+  { detail, sender, signal }: { detail: string; sender: Sender; signal: AbortSignal },
+): Promise<void> {
+  const fields = commonFields({ title: "Backup settings changed", detail }, sender);
+  const body = { ...fields, event: "backup_changed" };
+  return post(address, { body, isUrgent: false, tag: "warning", signal });
+}
+
 async function post(
   address: string,
   { body, signal, ...look }: Look & { body: object; signal: AbortSignal },

@@ -1,15 +1,28 @@
 // The reports that `backup` sends, as records of the pool. So every node can warn of a backup that
 // has stopped, also when the computer that ran it is gone.
 
+import * as v from "valibot";
 import {
   backupIdOf,
   type BackupNews,
   backupRecords,
   type BackupReport,
+  reportTextMax,
   withNews,
 } from "../../../shared/backup/backup_report.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { OwnRecords } from "./own_records.ts";
+import { ownFolders } from "../../../shared/names/own_names.ts";
+
+/** For changes that the next page must show, even if another node serves it. */
+const urgentRecords = { ...backupRecords, isUrgent: true } as const;
+
+/** Advice that an admin has dismissed for the whole pool. */
+const dismissals = {
+  folder: `${ownFolders.records}dismissed/`,
+  shape: v.object({}),
+  isUrgent: true,
+} as const;
 
 /** Adds news to the report of its target. @throws as OwnRecords.change() */
 export async function noteBackup(
@@ -32,7 +45,60 @@ export async function listBackups(own: OwnRecords): Promise<(BackupReport & { id
 /** Removes a report. @throws {SkyringError} not_found, and as OwnRecords.remove() */
 export async function removeBackupReport(own: OwnRecords, id: string): Promise<void> {
   if (/^[0-9a-f]+$/.test(id) && await own.get(backupRecords, id)) {
-    return await own.remove(backupRecords, id);
+    return await own.remove(urgentRecords, id);
   }
   throw new SkyringError("not_found", "Cannot find that backup: it has never reported to the pool");
+}
+
+/**
+ * Records which node runs a backup, and how often. This recreates a deleted report, so a plan
+ * cannot be hidden. Only a `claim` takes the report from another node; `new` also clears its runs.
+ */
+export async function announcePlan(own: OwnRecords, { name, node, everyMs, now, claim }: {
+  readonly name: string;
+  readonly node: string;
+  readonly everyMs: number;
+  readonly now: number;
+  readonly claim?: "new" | "existing";
+}): Promise<void> {
+  const id = backupIdOf(name);
+  const known = own.localIndex(backupRecords).all().find((one) => one.id === id)?.value;
+  if (!claim && known?.node !== undefined && (known.node !== node || known.everyMs === everyMs)) {
+    return;
+  }
+  const heard = { news: { target: name, everyMs }, now };
+  await own.change(urgentRecords, {
+    id,
+    edit: (before) => ({ ...withNews(claim === "new" ? undefined : before, heard), node }),
+  });
+}
+
+/** Records the failure of a run that may have been stopped before it could report that itself. */
+export async function noteFailedRun(
+  own: OwnRecords,
+  { id, error, startedAt, now }: { id: string; error: string; startedAt: number; now: number },
+): Promise<void> {
+  await own.changeIfThere(backupRecords, {
+    id,
+    edit(report) {
+      const [last] = report.runs;
+      const run = {
+        id: last && last.state !== "done" && last.seenAt >= startedAt ? last.id : String(startedAt),
+        state: "failed",
+        error: error.slice(0, reportTextMax),
+      } as const;
+      return withNews(report, { news: { target: report.target, run }, now });
+    },
+  });
+}
+
+/** Whether the pool has no backup, and no admin has dismissed the reminder. */
+export function needsBackupReminder(own: OwnRecords): boolean {
+  return [...own.localIndex(backupRecords).all()].length === 0 &&
+    !own.localIndex(dismissals).all().some(({ id }) => id === "backup");
+}
+
+/** Hides the reminder on every node. */
+export async function dismissBackupReminder(own: OwnRecords): Promise<void> {
+  await own.change(dismissals, { id: "backup", edit: () => ({}) });
 }

@@ -10,6 +10,7 @@ import { mayBeHeld } from "./model_past.ts";
 import { type Act, byQuota, type Step, Violation } from "./step.ts";
 import { contentsIn, surveyFiles } from "./survey.ts";
 import { textOf, Visitor } from "./visitor.ts";
+import { until } from "../../e2e/until.ts";
 
 const byOperator = { who: token, way: "cli", names: [], outcome: "done" } as const;
 
@@ -53,6 +54,53 @@ const backUp: Step = {
         model.backup = copyOf(model);
         model.backupRuns = { target, files };
       },
+    };
+  },
+};
+
+/** The backup is turned off again, so that its schedule does not run during later steps. */
+const backUpInDashboard: Step = {
+  name: "back up in the dashboard",
+  weight: 0.3,
+  plan(model) {
+    const [target, files] = [`dashboard-${model.step}`, filesBelow(model)];
+    if (model.stoppedNode !== undefined || files.size === 0) return;
+    return {
+      ...byOperator,
+      says: "sets up a backup in the dashboard, and turns it off after one run",
+      async perform(visitor) {
+        const node = visitor.stage.pool.node(0).running.id;
+        const headers = { "content-type": "application/x-www-form-urlencoded" };
+        const post = (form: string, fields: Record<string, string>) =>
+          visitor.api("POST", `/ui/backup/${form}`, {
+            headers,
+            body: String(new URLSearchParams({ node, ...fields })),
+          });
+        const { text } = await post("new", {
+          kind: "disk",
+          target,
+          everyMs: "86400000",
+          keep: "all",
+        });
+        const [, draft = "", key = ""] =
+          /name="draft" value="(.*?)".*?recovery-key">(\S+)/s.exec(text) ?? [];
+        if ((await post("create", { draft, key })).status !== 303) return { ok: false };
+        const { id } = await until(
+          "the first run",
+          async () =>
+            (await visitor.get("/api/backups")).items.find((one: Record<string, string>) =>
+              one["node"] === node && /ok|failed/.test(one["condition"] ?? "")
+            ),
+        );
+        const { status } = await post("remove", { id });
+        Deno.writeTextFileSync(join(visitor.stage.folder, `${target}.key`), key);
+        await checkRuns(visitor, {
+          target: [target, "--key-file", `${target}.key`],
+          files: [files],
+        });
+        return { ok: status === 303 };
+      },
+      apply() {},
     };
   },
 };
@@ -173,4 +221,4 @@ const restoreElsewhere: Step = {
   },
 };
 
-export const backupSteps = [backUp, restore, restoreElsewhere];
+export const backupSteps = [backUp, backUpInDashboard, restore, restoreElsewhere];

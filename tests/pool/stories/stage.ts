@@ -48,7 +48,7 @@ export class Stage {
     const flags = `--nodes ${pool.nodes.length} --capacity ${capacity}`;
     this.script.push(`# skyring cluster ${flags} --token "$TOKEN"`);
     // Stories have few files, and a job must still need several pages.
-    for (const node of pool.nodes) node.overrides = { bulkPageSize: 2 };
+    for (const node of pool.nodes) node.overrides = { bulkPageSize: 2, backupFolder: this.folder };
     for (const [index, node] of pool.nodes.entries()) {
       const skewMs = skewsMs[index] ?? 0;
       node.aroundStart = (start) => this.clock.withSkew(skewMs, start);

@@ -10,7 +10,7 @@ import { Computers, SyncSteps, type SyncView } from "./sync_setup.tsx";
 import { type PoolCaView, TrustSteps } from "./trust_steps.tsx";
 
 interface DevicesView extends FormOutcome, SyncView, Pick<ShareLink, "isLocal"> {
-  readonly ca?: PoolCaView;
+  readonly ca?: PoolCaView | undefined;
   /** A key that was made just now. */
   readonly made: { readonly label: string; readonly secret: string } | null;
 }

@@ -75,6 +75,11 @@ const phones: readonly SystemSteps[] = [{
   ],
 }];
 
+/** The command that verifies the CA and saves it as skyring-ca.pem in the user's home folder. */
+export function caDownloadCommand(ca: PoolCaView, system: string): string {
+  return computers(ca).find(({ label }) => label.toLowerCase() === system)?.steps[0]?.[1] ?? "";
+}
+
 /** Later steps use only the PEM file, which is written only if the fingerprint matches. */
 function computers({ fingerprint, downloadUrl }: PoolCaView): readonly SystemSteps[] {
   const hash = fingerprint.replaceAll(":", "").toLowerCase();

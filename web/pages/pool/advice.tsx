@@ -8,7 +8,7 @@ const places: readonly (readonly [command: RegExp, name: string, href: string])[
   [/^heal\b/, "Heal", "/ui/maintenance#heal"],
   [/^collect\b/, "Delete unused blocks", "/ui/maintenance#collect"],
   [/^policy\b/, "Storage policies", "/ui/policies"],
-  [/^invite\b/, "Invite a node", "/ui/nodes"],
+  [/^invite\b/, "Add a machine", "/ui/node/add"],
   [/^resize\b/, "Resize", "/ui/nodes"],
   [/^forget\b/, "Forget", "/ui/nodes"],
   [/^trash --empty\b/, "Empty the trash", "/ui/trash"],

@@ -1,5 +1,4 @@
-// The backups that have reported to the pool, their runs, and the commands that set one up. There
-// is no form for that, because the pool must never get the keys of a backup.
+// The pool's backups with their runs, whether a node or the command line makes them.
 
 import {
   type BackupCondition,
@@ -12,14 +11,27 @@ import {
 import { formatDuration, formatSize } from "../../../shared/base/units.ts";
 import type { Sign, Tone } from "../../charts/glyph.ts";
 import { Head, Live, Page, type PageProps } from "../base/frame.tsx";
-import { Ago, Command, Glyph, Notice, Section } from "../base/picture.tsx";
+import { Ago, Glyph, Notice, Refusal, Section } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
 import { asInstalled, sinceText, whole } from "../base/words.ts";
+import { type FormOutcome, Outcome } from "../base/outcome.tsx";
+import { targetKinds } from "./backup_forms.tsx";
+import { PlanPanel, type PlanStatus } from "./backup_status.tsx";
 
 /** All reports. */
 export interface BackupView {
   readonly now: number;
-  readonly items: readonly (BackupReport & { readonly id: string })[];
+  readonly items: readonly ListedBackup[];
+  /** Whether an address for notifications is set. */
+  readonly notifies: boolean;
+}
+
+/** If a member runs the backup, either its `plan` is known or `error` says why not. */
+interface ListedBackup extends BackupReport {
+  readonly id: string;
+  readonly nodeName?: string;
+  readonly plan?: PlanStatus | undefined;
+  readonly error?: string;
 }
 
 /** The worst first. */
@@ -36,39 +48,58 @@ const marks: Readonly<Record<ReportedRun["state"], readonly [Sign, Tone]>> = {
   incomplete: ["suspect", "risk"],
   failed: ["dead", "risk"],
 };
-const access = "--key-file key --id ID --secret-file secret https://HOST/BUCKET/PREFIX";
 
 /** The whole page. */
-export function BackupPage({ view, frame }: PageProps<BackupView>) {
+export function BackupPage(
+  { view, frame, outcome }: PageProps<BackupView> & { readonly outcome: FormOutcome },
+) {
   return (
     <Page view={frame} title="Backup" page="backup">
+      <Outcome {...outcome} />
       <Live part="/ui/part/backup">
         <BackupPart view={view} />
       </Live>
       <Section
         look="block backup"
         id="setup"
-        title="Set up a backup"
-        small="on any computer that can reach this pool"
+        title={`Set up ${view.items.length > 0 ? "another" : "a"} backup`}
       >
+        <div class="acts">
+          {Object.entries(targetKinds).map(([kind, name]) => (
+            <a class="btn" href={`/ui/backup/new?kind=${kind}`}>To {name}…</a>
+          ))}
+        </div>
         <p class="caption">
-          The target is a bucket in any S3 store, such as a friend's Skyring. For a disk, specify a
-          folder and omit the ID and secret. The first run creates the encryption key. Keep a copy
-          of it elsewhere: nobody can read the backup without it.
+          Backups made with <code>{asInstalled("skyring backup")}</code>{" "}
+          on any computer also appear on this page.
         </p>
-        <Command text={asInstalled(`skyring backup --new-key ${access}`)} />
-        <p class="caption">Then schedule it daily, and prune old runs:</p>
-        <Command text={`skyring service install backup --every 1d --keep 7d,4w,12mo ${access}`} />
-        <p class="caption">To recover the files, even without a pool:</p>
-        <Command text={asInstalled(`skyring rescue ${access} --to saved`)} />
       </Section>
     </Page>
   );
 }
 
+/** The overview's notice about a pool that has files but no backup. */
+export function BackupReminder() {
+  return (
+    <form method="post" action="/ui/backup/dismiss" class="outcome">
+      <Notice sign="looking">
+        <p>
+          <b>This pool has no backup.</b>{" "}
+          Copies do not protect against fire, theft or a stolen admin token.{" "}
+          <a href="/ui/backup">Set up a backup</a>
+        </p>
+        <button type="submit" class="btn">Dismiss</button>
+      </Notice>
+    </form>
+  );
+}
+
 /** The part that a poll replaces. */
-export function BackupPart({ view: { items, now } }: { readonly view: BackupView }) {
-  const conditions: readonly string[] = items.map((report) => conditionOf(report, now));
+export function BackupPart({ view: { items, now, notifies } }: { readonly view: BackupView }) {
+  const conditions: readonly string[] = items.map((report) => {
+    const condition = conditionOf(report, now);
+    return condition === "waiting" && report.plan?.task ? "running" : condition;
+  });
   const [, title] = Object.entries(titles).find(([one]) => conditions.includes(one)) ?? [];
   return (
     <>
@@ -76,20 +107,30 @@ export function BackupPart({ view: { items, now } }: { readonly view: BackupView
         title={title ?? "This pool has no backup."}
         says="Copies protect against a failed disk. Only a backup in another place protects against fire, theft or a stolen admin token."
       />
+      {!notifies && items.length > 0 && (
+        <Notice sign="looking">
+          <p>
+            To be alerted when a backup fails or is changed,{" "}
+            <a href="/ui/settings#notifications">set up notifications</a>.
+          </p>
+        </Notice>
+      )}
       {items.map((report) => <Backup report={report} now={now} />)}
     </>
   );
 }
 
-function Backup({ report, now }: { report: BackupView["items"][number]; now: number }) {
-  const { id, target, everyMs, keep, since, hasSucceeded } = report;
+function Backup({ report, now }: { report: ListedBackup; now: number }) {
+  const { id, target, everyMs, keep, since, hasSucceeded, node, nodeName = "", plan, error } =
+    report;
   const [runs, fault] = [runsAt(report, now), lastFault(report, now)];
-  const plan = everyMs === undefined ? "Runs manually" : `Runs every ${sinceText(everyMs)}`;
+  const schedule = everyMs === undefined ? "Runs manually" : `Runs every ${sinceText(everyMs)}`;
+  const orphaned = "No node runs this backup any more. Set it up again with its recovery key.";
   return (
     <Section look="block backup" id={`backup-${id}`} title={<span class="said">{target}</span>}>
       <p>
-        {plan}
-        {keep !== undefined && `, and keeps ${keep}`}. {hasSucceeded
+        {!node && `${schedule}${keep ? `, and keeps ${keep}` : ""}. `}
+        {hasSucceeded
           ? (
             <>
               The last complete run ended <Ago at={since} now={now} />.
@@ -102,7 +143,10 @@ function Backup({ report, now }: { report: BackupView["items"][number]; now: num
           <p class="said">{fault.error ?? "The last run failed"}.</p>
         </Notice>
       )}
-      {conditionOf(report, now) === "overdue" && (
+      {plan
+        ? <PlanPanel plan={plan} now={now} nodeName={nodeName} fault={fault?.error} />
+        : node && <Refusal text={error ?? orphaned} />}
+      {!node && conditionOf(report, now) === "overdue" && (
         <Notice sign="suspect" tone="risk">
           <p>
             It is overdue. Check <code>skyring service status</code> on the computer that runs it.
@@ -112,21 +156,23 @@ function Backup({ report, now }: { report: BackupView["items"][number]; now: num
       {runs.length > 0 && (
         <Table
           label={`Runs to ${target}`}
-          columns={["Begun", "Result", ["Files", "num"], ["Size", "num"], ["New", "num"], [
+          columns={["Started", "Result", ["Files", "num"], ["Size", "num"], ["New", "num"], [
             "Took",
-            "num",
+            "num hide-s",
           ]]}
         >
           {runs.map((run) => <Run run={run} now={now} />)}
         </Table>
       )}
-      <form method="post" action="/ui/backup/forget">
-        <input type="hidden" name="id" value={id} />
-        <button type="submit" class="btn">Forget this backup</button>{" "}
-        <span class="caption">
-          The backup's data is not deleted, and it is listed again after its next run.
-        </span>
-      </form>
+      {!plan && (
+        <form method="post" action="/ui/backup/forget">
+          <input type="hidden" name="id" value={id} />
+          <button type="submit" class="btn">Forget this backup</button>{" "}
+          <span class="caption">
+            The backup's data is not deleted, and it is listed again after its next run.
+          </span>
+        </form>
+      )}
     </Section>
   );
 }
@@ -147,7 +193,9 @@ function Run({ run, now }: { readonly run: ReportedRun; readonly now: number }) 
       <td class="num">{files !== undefined && whole(files)}</td>
       <td class="num">{bytes !== undefined && formatSize(bytes)}</td>
       <td class="num">{newBytes !== undefined && formatSize(newBytes)}</td>
-      <td class="num">{state !== "running" && formatDuration(Math.max(0, seenAt - startedAt))}</td>
+      <td class="num hide-s">
+        {state !== "running" && formatDuration(Math.max(0, seenAt - startedAt))}
+      </td>
     </tr>
   );
 }

@@ -98,8 +98,10 @@ function ordersFor({ node, view }: NodeView): readonly [OrderLink[], OrderLink[]
     // A cluster has its own stop, which also tells the supervisor not to start the node again.
     const [stop] = takes(["stop"]);
     first.push(order("Resize…", "resize"));
+    first.push({ label: "Restart…", href: `/ui/node/restart?node=${node.id}` });
     first.push(stop ?? order("Stop…", "stop"));
   }
+  if (!isGone) rest.push({ label: "Log", href: `/ui/node/log?node=${node.id}` });
   const hrefs = first.map(({ href }) => href);
   rest.push(...ofProcess.filter(({ href }) => !hrefs.includes(href)));
   return [first, rest];

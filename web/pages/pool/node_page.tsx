@@ -54,7 +54,7 @@ export function NodePage(
       <Live part={nodeHref(node, view.nodes).replace("/ui/", "/ui/part/")}>
         <NodePart {...looked} />
       </Live>
-      <NodeSettings settings={settings} />
+      <NodeSettings id={node.id} settings={settings} />
     </Page>
   );
 }

@@ -1,16 +1,27 @@
-// The settings with which a node was started, and where each comes from.
+// A node's settings with the source of each, and the page that edits some of them.
 
 import type { NodeSetting } from "../../../shared/admin/control_message.ts";
-import { Section } from "../base/picture.tsx";
+import { Notice, Section } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
-import { capital, counted } from "../base/words.ts";
+import { capital, counted, listed } from "../base/words.ts";
+import type { CallOutput } from "../../../shared/admin/node_calls.ts";
+import { Hidden, TextField } from "../base/fields.tsx";
+import { Crumbs, Head, Page, type PageProps } from "../base/frame.tsx";
+import { type FormOutcome, Outcome } from "../base/outcome.tsx";
 
 /** The section on a node's page. `settings` is null if the node does not tell them. */
-export function NodeSettings({ settings }: { readonly settings: readonly NodeSetting[] | null }) {
+export function NodeSettings(
+  { id, settings }: { readonly id: string; readonly settings: readonly NodeSetting[] | null },
+) {
   const given = settings?.filter(({ origin }) => origin !== null) ?? [];
   const others = settings?.filter(({ origin }) => origin === null) ?? [];
   return (
-    <Section id="settings" title="Settings" small="set at startup">
+    <Section id="settings" title="Settings" small="as of its last start">
+      {settings !== null && (
+        <p class="block-end">
+          <a class="btn" href={`/ui/node/settings?node=${id}`}>Edit settings…</a>
+        </p>
+      )}
       {settings === null && (
         <p class="soft">
           This node's settings are unavailable: it is offline or runs an earlier release.
@@ -49,5 +60,63 @@ export function NodeSettings({ settings }: { readonly settings: readonly NodeSet
         </details>
       )}
     </Section>
+  );
+}
+
+interface EditView extends FormOutcome {
+  readonly node: { readonly id: string; readonly name: string };
+  readonly settings: CallOutput<"settings.read">;
+}
+
+/** One form for each editable setting. */
+export function EditSettingsPage({ view, frame }: PageProps<EditView>) {
+  const { node: { id, name }, settings } = view;
+  const pending = settings.filter(({ isPending }) => isPending).map(({ flag }) => flag);
+  return (
+    <Page view={frame} title={`Settings of ${name}`} page="nodes" look="narrow">
+      <Head
+        above={<Crumbs href={`/ui/nodes/${id}`} group={name} here="Settings" />}
+        title={`Settings of ${name}.`}
+        says="Leave a field empty to use skyring.json or the default. Addresses, credentials and paths can only be set on the node's machine."
+      />
+      <Outcome {...view} />
+      {pending.length > 0 && (
+        <Notice sign="suspect" tone="wanted">
+          <p>Restart {name} to apply {listed(pending)}.</p>
+          <a class="btn" href={`/ui/node/restart?node=${id}`}>Restart…</a>
+        </Notice>
+      )}
+      {settings.map(({ flag, help, value, origin, saved, isFixed, needsRestart }) => (
+        <form method="post" action="/ui/node/settings" class="setting" id={flag}>
+          <Hidden node={id} flag={flag} />
+          <div>
+            <p>{capital(help)}</p>
+            <p class="caption said">
+              {value === null ? "The default is in effect." : (
+                <>
+                  <b>{value}</b> is in effect, from {origin}.
+                </>
+              )} {isFixed
+                ? "Remove it there to edit it here."
+                : needsRestart
+                ? "A change needs a restart."
+                : "A change applies at once."}
+            </p>
+          </div>
+          {isFixed ? <code>{flag}</code> : (
+            <>
+              <TextField label={flag} name="value" value={saved} />
+              <button type="submit" class="btn">
+                Save<span class="sr">: {flag}</span>
+              </button>
+            </>
+          )}
+        </form>
+      ))}
+      <p class="caption">
+        All nodes should have the same retention, number of copies and timeouts. To change the
+        capacity, <a href={`/ui/node?node=${id}&order=resize`}>resize the node</a>.
+      </p>
+    </Page>
   );
 }

@@ -1,4 +1,4 @@
-// The nodes: a card for each, or a table when they are many (busy ones first), and the invite.
+// The nodes: a card for each, or a table when they are many (busy ones first).
 
 import { bar } from "../../charts/bar.ts";
 import { toneOf } from "../../charts/glyph.ts";
@@ -8,7 +8,7 @@ import { Head, Live, Page, type PageProps } from "../base/frame.tsx";
 import { HealButton } from "./maintenance.tsx";
 import { barOf, NodeCard, OrderLinks } from "./node_card.tsx";
 import { answers, isPaused, nodeHref, phaseWord, signIn } from "./node_sign.ts";
-import { Command, Glyph, Legend, OnlyHere, Picture } from "../base/picture.tsx";
+import { Glyph, Legend, Picture } from "../base/picture.tsx";
 import type { PoolView } from "../base/pool_view.ts";
 import {
   agreeing,
@@ -26,16 +26,9 @@ import { ProblemNotice } from "./problem_list.tsx";
 /** With more nodes than this, the page has a table. */
 export const cardsMax = 24;
 
-/** A new invite, and whether it has only addresses of this machine. */
-export interface InviteView {
-  readonly token: string;
-  readonly isLocal: boolean;
-}
-
-/** The whole page. `invite` is a new token, and `told` an order that a process just got. */
+/** The whole page. `told` is the command that a cluster's process has just received. */
 export function NodesPage(
-  { view, frame, invite = null, told = null }: PageProps<PoolView> & {
-    readonly invite?: InviteView | null;
+  { view, frame, told = null }: PageProps<PoolView> & {
     readonly told?: { readonly order: ClusterOrder; readonly name: string } | null;
   },
 ) {
@@ -43,7 +36,8 @@ export function NodesPage(
     <Page view={frame} title="Nodes" page="nodes">
       <div class="asides">
         {view.cluster !== null && <a class="btn" href="/ui/cluster?order=add">Add a node…</a>}
-        <Invite invite={invite} start={view.cluster === null ? "node" : "cluster"} />
+        <a class="btn" href="/ui/node/add">Add a machine…</a>
+        <a class="btn" href="/ui/node/restart?node=all">Restart all…</a>
         <Heal />
       </div>
       {told !== null && <Told {...told} />}
@@ -201,35 +195,6 @@ function Heal() {
           <HealButton />
           <span role="status" data-heal-says></span>
         </div>
-      </div>
-    </details>
-  );
-}
-
-function Invite(
-  { invite, start }: { readonly invite: InviteView | null; readonly start: "node" | "cluster" },
-) {
-  return (
-    <details class="invite" open={invite !== null}>
-      <summary class="btn">Invite a node…</summary>
-      <div class="invite-box">
-        <p>
-          Another machine joins with an invite, which contains the addresses and the secret of this
-          pool. Anyone who has it can join, so keep it private.
-        </p>
-        {invite === null
-          ? (
-            <form method="post" action="/ui/invite" class="acts">
-              <button type="submit" class="btn btn-main">Create an invite</button>
-            </form>
-          )
-          : (
-            <>
-              <p>On the other machine:</p>
-              <Command text={`deno task node --join ${invite.token}`} />
-              {invite.isLocal && <OnlyHere start={start} />}
-            </>
-          )}
       </div>
     </details>
   );

@@ -25,11 +25,13 @@ import type { CopiesView, PoolView, RingSummary } from "../base/pool_view.ts";
 import { agreeing, counted, sinceText, sizeOf, whole } from "../base/words.ts";
 import { Advice } from "./advice.tsx";
 import { ProblemList, Remedies } from "./problem_list.tsx";
+import { BackupReminder } from "./backup.tsx";
 
 /** The pool, and the headline about it. */
 interface Overview {
   readonly view: PoolView;
   readonly headline: Headline;
+  readonly lacksBackup?: boolean;
   /** The ring some minutes ago, which stands in the place of the present one. */
   readonly past: { readonly ago: number; readonly ring: RingSummary } | null;
   /** What tabs have told about themselves. Some of them may have gone. */
@@ -71,7 +73,7 @@ function FirstSteps({ view }: Pick<Overview, "view">) {
 
 /** The part that a poll replaces. */
 export function OverviewPart(
-  { view, headline, past, gain, namedTabs = [], crowds = [] }: Overview,
+  { view, headline, past, gain, lacksBackup, namedTabs = [], crowds = [] }: Overview,
 ) {
   const stars = [
     ...crowds.map((visitors) => ({ name: "Crowd", visitors })),
@@ -99,6 +101,7 @@ export function OverviewPart(
       </section>
       <div class="main">
         {view.files === 0 && <FirstSteps view={view} />}
+        {lacksBackup && <BackupReminder />}
         <ProblemList
           problems={headline.others}
           accepted={view.health.accepted}

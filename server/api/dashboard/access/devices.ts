@@ -51,12 +51,12 @@ export function routeDevicesPage(app: App, ui: Ui): void {
 }
 
 /** The URL for other devices. With the pool CA it is HTTPS, even if this visit is not. */
-function deviceAddress(request: Request, ui: Ui) {
+export function deviceAddress(request: Request, ui: Ui) {
   const [link, { config }] = [linkTo("/", request, ui), ui.services];
   const { host, hostname, port, protocol } = new URL(link.url);
   const gateway = readWord(request.headers, config);
   const fingerprint = gateway ? gateway.poolCa : config.poolCaFor?.(hostName(host));
-  if (fingerprint === undefined) return link;
+  if (fingerprint === undefined) return { ...link, ca: undefined };
   const authority = `${hostname}:${port || (protocol === "https:" ? 443 : 80)}`;
   const ca = { fingerprint, downloadUrl: `http://${authority}${poolCaPath}` };
   return { ...link, ca, url: new URL(`https://${authority}`).href };

@@ -1,6 +1,6 @@
 // How a route of the dashboard answers: with a whole page, a live part of it, or an error page.
 
-import { SkyringError } from "../../../../shared/base/errors.ts";
+import { isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
 import { FailurePage } from "../../../../web/pages/base/failure.tsx";
 import type { FrameView, PageProps } from "../../../../web/pages/base/frame.tsx";
 import { countUnseenUploads, unseenShares } from "../../../engine/people/user_activity.ts";
@@ -71,6 +71,12 @@ export async function unlessRefused<Result>(work: Promise<Result>): Promise<Resu
     if (error instanceof SkyringError) return undefined;
     throw error;
   }
+}
+
+/** The message of an expected error, for a page that shows it in place. Rethrows other errors. */
+export function refusalText(error: unknown): string {
+  if (!isRefusal(error)) throw error;
+  return `${error.message}.`;
 }
 
 /** The page that explains an error, with the error's own status. */

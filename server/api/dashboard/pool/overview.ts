@@ -15,6 +15,7 @@ import { wordsOf } from "../../rest/file_views.ts";
 import { text } from "../../../../shared/api/fields.ts";
 import { page, part, routeLive, type Ui } from "../base/page_routes.ts";
 import { filesHref } from "../../../../web/pages/files/file_list.tsx";
+import { needsBackupReminder } from "../../../engine/own/backup_reports.ts";
 
 const foundFilesMax = 12;
 const foundFoldersMax = 5;
@@ -32,7 +33,16 @@ export function routeOverview(app: App, ui: Ui): void {
     const past = ring === undefined ? null : { ago, ring };
     const namedTabs = services.tabs.named();
     const crowds = services.crowds.inPool().map(({ visitors }) => visitors).filter(Boolean);
-    return { view, headline: steady(headlineOf(view), view.now), past, gain, namedTabs, crowds };
+    const lacksBackup = (view.files ?? 0) > 0 && needsBackupReminder(services.own);
+    return {
+      view,
+      lacksBackup,
+      headline: steady(headlineOf(view), view.now),
+      past,
+      gain,
+      namedTabs,
+      crowds,
+    };
   };
   route(app, "GET /", {
     summary: "The dashboard",

@@ -32,6 +32,8 @@ import { futureRunsText } from "./chosen_run.ts";
 /** What to do, and where. */
 export interface JobOrder extends BackupWish {
   readonly target: Target;
+  /** Runs younger than this are never pruned. */
+  readonly keptAgeMs?: number;
 }
 
 /** What a run needs to know of its pool. */
@@ -105,7 +107,10 @@ export async function backUp(command: Command, order: JobOrder): Promise<ExitCod
 }
 
 /** An error of a target, in words that say what to do. */
-export function failureAt({ name, inBucket, encrypted }: Target, error: unknown): CliFailure {
+export function failureAt(
+  { name, inBucket, encrypted }: Omit<Target, "pace">,
+  error: unknown,
+): CliFailure {
   const cause = error instanceof Error ? error.cause : undefined;
   const refusal = refusalCauseOf(error);
   if (refusal !== undefined && refusal !== "full" && error instanceof SkyringError) {
@@ -199,9 +204,9 @@ async function toEncrypted(job: Job, encrypted: Required<Target>["encrypted"]): 
   if (keep === undefined) return written;
   if (written.totals.failed > 0) terminal.warn("skipped pruning because this run is incomplete");
   else {
-    const pruning = pruneBackup(job, { backup, lock, keep, now }).then((one) =>
-      written.pruned = one
-    );
+    const pruning = pruneBackup(job, { backup, lock, keep, now, keptAgeMs: job.keptAgeMs }).then((
+      one,
+    ) => written.pruned = one);
     written.pruneFault = await attempt(pruning);
   }
   return written;

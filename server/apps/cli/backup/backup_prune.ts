@@ -25,6 +25,7 @@ const healthShape = v.object({ problems: v.array(v.object({ code: v.string() }))
 
 interface PruneRequest extends Pick<LockedBackup, "backup" | "lock"> {
   readonly keep: KeepRule;
+  readonly keptAgeMs?: number | undefined;
   /** The latest of all known clocks. */
   readonly now: number;
 }
@@ -32,7 +33,7 @@ interface PruneRequest extends Pick<LockedBackup, "backup" | "lock"> {
 /** Prunes by a rule, and says so. @throws {CliFailure} with the reason if it may not, or cannot */
 export async function pruneBackup(
   command: Command,
-  { backup, lock, keep, now }: PruneRequest,
+  { backup, lock, keep, now, keptAgeMs = -Infinity }: PruneRequest,
 ): Promise<Pruned> {
   const { args, client, terminal, signal } = command;
   const isForced = args.flags.has("force");
@@ -54,7 +55,8 @@ export async function pruneBackup(
   if (doubt !== undefined && !isForced) {
     throw refusal(`${doubt}. Use --prune --force to prune anyway`);
   }
-  const order = { dropped: droppedRuns(runs, keep), lock, isForced, signal };
+  const dropped = droppedRuns(runs, keep).filter((at) => now - at >= keptAgeMs);
+  const order = { dropped, lock, isForced, signal };
   const pruned = await prunePacks(backup, order).catch((error) => {
     if (hasCode(error, "corrupt")) throw refusal(error.message);
     if (refusalCauseOf(error) !== "denied") throw error;

@@ -102,6 +102,8 @@ export async function forgetBackup(command: Command): Promise<void> {
   });
 }
 
-function reportedName({ name, inBucket }: Place): string {
-  return (inBucket === undefined ? `${hostname()}:${name}` : name).slice(0, reportTextMax);
+/** The name of a target in the pool's reports: its URL, or HOST:PATH. */
+export function reportedName({ name, inBucket, reportedAs }: Place): string {
+  return reportedAs ??
+    (inBucket === undefined ? `${hostname()}:${name}` : name).slice(0, reportTextMax);
 }

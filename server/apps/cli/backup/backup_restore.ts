@@ -35,7 +35,14 @@ import { chooseRun, type ChosenRun } from "./chosen_run.ts";
 import { RecordCounts } from "./record_counts.ts";
 import { BlockSender, type SenderPorts } from "./restored_blocks.ts";
 
-interface Run extends Command, SenderPorts {
+interface RestoreOptions {
+  /** With `--replace`, restores deleted files but leaves changed ones as they are. */
+  readonly keepsChanged?: boolean;
+  /** Words the summary for readers other than a terminal. */
+  readonly summarize?: (counts: Record<"files" | "equal" | "changed", number>) => string;
+}
+
+interface Run extends Command, SenderPorts, RestoreOptions {
   readonly counts: RecordCounts;
   /** The keys, users and settings that it has added, and those that the pool had deleted. */
   readonly subjects: Record<"added" | "deleted", string[]>;
@@ -62,7 +69,7 @@ const restoreQuietMs = 3_600_000;
 /** Runs `backup --restore`, for the whole pool or one folder. @throws {CliFailure} */
 export async function restoreBackup(
   command: Command,
-  { backup, folder, now }: {
+  { backup, folder, now, ...options }: RestoreOptions & {
     readonly backup: Backup;
     readonly folder: string | undefined;
     readonly now: number;
@@ -73,6 +80,7 @@ export async function restoreBackup(
   const saved = await chooseRun(command, { backup, folder, onDamage, now });
   const run: Run = {
     ...command,
+    ...options,
     blocks: saved.blocks,
     progress: startProgress({ ...command, label: "restoring", total: undefined }),
     room: new Semaphore(() => readAheadBytes),
@@ -124,7 +132,9 @@ function tell(run: Run, at: number): ExitCode {
   const compared = Object.values(states).every((count) => count === 0)
     ? ""
     : `; in the pool, ${states.equal} equal, ${states.changed} changed, ${states.deleted} deleted`;
-  terminal.report(`restored ${counts.text()} from the backup of ${timeText(at)}${compared}`, {
+  const summary = run.summarize?.({ ...states, files: Number(counts.json()["files"]) }) ??
+    `restored ${counts.text()} from the backup of ${timeText(at)}${compared}`;
+  terminal.report(summary, {
     ...counts.json(),
     ...states,
     present,
@@ -260,6 +270,7 @@ async function post(
     if (outcome === "failed") run.counts.fail(key.name, reason);
     if (dryRun && state !== undefined) {
       run.states[state]++;
+      if (state === "changed" && run.keepsChanged) return false;
       if (state !== "equal" && (!replaces || outcome === "present")) run.left++;
     }
     return outcome === "restored";

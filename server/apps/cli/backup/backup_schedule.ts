@@ -1,7 +1,7 @@
 // `backup --every`: runs a backup whenever one is due, until it is stopped. The time of the last
 // run comes from the target, so a restart neither skips a run nor repeats one.
 
-import { runsUpTo } from "../../../../shared/backup/run_times.ts";
+import { retryDelayMs, runsUpTo } from "../../../../shared/backup/run_times.ts";
 import { hasCode } from "../../../../shared/base/errors.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import { CliFailure, failureOf } from "../base/cli_failure.ts";
@@ -11,8 +11,6 @@ import { backUp, type JobOrder } from "./backup_job.ts";
 import { Reporter } from "./backup_reporter.ts";
 import { readBackup } from "./backup_target.ts";
 
-/** After a failure, each pause is twice as long as the one before. */
-const [retryMsMin, retryMsMax] = [60_000, 3_600_000];
 /** A timer stands still while the computer sleeps, so the wall clock is read this often. */
 const lookMs = 30_000;
 
@@ -30,7 +28,7 @@ export async function backUpRegularly(
   });
   await new Reporter(command, { place: target, everyMs }).announce();
   let dueAt = Math.min(Date.now(), await lastRunAt(order)) + everyMs;
-  for (let [retryMs, isFirst] = [retryMsMin, true];; isFirst = false) {
+  for (let [failures, isFirst] = [0, true];; isFirst = false) {
     if (dueAt > Date.now()) terminal.remark(`the next run is at ${timeText(dueAt)}`);
     // A clock that was put back must not delay a run.
     while (dueAt > Date.now() && dueAt <= Date.now() + everyMs) {
@@ -40,18 +38,17 @@ export async function backUpRegularly(
     dueAt = Date.now() + everyMs;
     try {
       // The node may have moved, or have another token.
-      if (retryMs > retryMsMin) {
+      if (failures > 0) {
         command = { ...given, client: await given.reconnect?.() ?? given.client };
       }
       await backUp(command, order);
-      retryMs = retryMsMin;
+      failures = 0;
     } catch (error) {
       signal.throwIfAborted();
       const cause = error instanceof CliFailure ? error.cause : error;
       if (isFirst && hasCode(cause, "bad_setting", "cannot_decrypt")) throw error;
       terminal.warn(failureOf(error).message);
-      dueAt = Date.now() + Math.min(retryMs, everyMs);
-      retryMs = Math.min(2 * retryMs, retryMsMax);
+      dueAt = Date.now() + Math.min(retryDelayMs(++failures), everyMs);
     }
   }
 }

@@ -17,19 +17,22 @@ import { type ObjectStore, type Pace, paceOf, type StoreLock } from "../packs/ob
 import { markName, PackBackup } from "../packs/pack_backup.ts";
 import { readRate } from "./backup_flags.ts";
 import { isPlainBackup, readPlainBackup } from "./backup_folder.ts";
+import type { S3Login } from "../s3/signed_headers.ts";
 
 /** Where a backup is. */
 export interface Place {
   /** Its absolute path, or its URL. */
   readonly name: string;
+  /** A fixed name for the pool's reports, since a container's host name can change. */
+  readonly reportedAs?: string;
   readonly inBucket?: { readonly url: URL; readonly bucket: string; readonly prefix: string };
 }
 
 /** A place with the means to use it. */
 export interface Target extends Place {
   readonly pace: Pace | undefined;
-  /** Absent without encryption. */
-  readonly encrypted?: { readonly keyPath: string; readonly store: () => ObjectStore };
+  /** Absent without encryption. `key` is the key itself, or the path of its file. */
+  readonly encrypted?: { readonly key: BackupKey | string; readonly store: () => ObjectStore };
 }
 
 /** An encrypted backup that nobody else changes. */
@@ -99,11 +102,25 @@ export function targetOf(command: Pick<Command, "args" | "userFolder" | "signal"
   const loginOf = ({ login, url }: NonNullable<typeof bucket>) =>
     login.token !== undefined && flags.has("every") ? storeLoginOf(command, url) : login;
   // A store remembers the settings of its bucket, so each run gets a new one.
-  const store = () =>
-    bucket === undefined
-      ? folderStore(name, pace)
-      : new BucketStore(new S3Store(loginOf(bucket), signal), { ...bucket, name, pace });
-  return { ...place, pace, encrypted: { keyPath: keyPathOf(keyFile, userFolder), store } };
+  const store = () => storeAt(place, { login: bucket && loginOf(bucket), pace, signal });
+  return { ...place, pace, encrypted: { key: keyPathOf(keyFile, userFolder), store } };
+}
+
+/** Opens the folder or bucket of an encrypted backup. A bucket requires `login`. */
+export function storeAt({ name, inBucket }: Place, { login, signal, ...options }: {
+  readonly login: S3Login | undefined;
+  readonly signal: AbortSignal;
+  readonly pace: Pace | undefined;
+  readonly lockFolder?: string;
+}): ObjectStore {
+  return inBucket && login
+    ? new BucketStore(new S3Store(login, signal), { ...inBucket, ...options, name })
+    : folderStore(name, options.pace);
+}
+
+/** Returns a target's key, from its file if necessary. @throws {SkyringError} bad_setting */
+export function loadKey(key: BackupKey | string): BackupKey {
+  return typeof key === "string" ? BackupKey.read(key) : key;
 }
 
 /** Whether a folder has an encrypted backup. */
@@ -114,7 +131,7 @@ export function isEncryptedFolder(folder: string): boolean {
 /** Opens a backup to read it. An empty place has no runs. @throws as PackBackup.find() */
 export async function readBackup({ name, encrypted }: Target, now = Date.now()): Promise<Backup> {
   if (encrypted === undefined) return readPlainBackup(name, now);
-  const backup = new PackBackup(encrypted.store(), BackupKey.read(encrypted.keyPath));
+  const backup = new PackBackup(encrypted.store(), loadKey(encrypted.key));
   await backup.find(now);
   return backup;
 }
@@ -125,16 +142,19 @@ export async function readBackup({ name, encrypted }: Target, now = Date.now()):
  */
 export async function lockBackup(
   { args: { flags }, terminal }: Command,
-  { keyPath, store: storeOf, isForPrune, now }: Required<Target>["encrypted"] & {
+  { key: source, store: storeOf, isForPrune, now }: Required<Target>["encrypted"] & {
     isForPrune: boolean;
     now: number;
   },
 ): Promise<LockedBackup> {
-  const isNewKey = flags.has("new-key") && await statIfThere(keyPath) === undefined;
+  const keyPath = typeof source === "string" ? source : undefined;
+  const isNewKey = keyPath !== undefined && flags.has("new-key") &&
+    await statIfThere(keyPath) === undefined;
   // This marker exists while a new key has no backup yet, so that --new-key can be repeated.
   const unusedMarker = `${keyPath}.unused`;
-  const isUnusedKey = isNewKey || await statIfThere(unusedMarker) !== undefined;
-  const [store, key] = [storeOf(), isNewKey ? new BackupKey() : BackupKey.read(keyPath)];
+  const isUnusedKey = isNewKey ||
+    keyPath !== undefined && await statIfThere(unusedMarker) !== undefined;
+  const [store, key] = [storeOf(), isNewKey ? new BackupKey() : loadKey(source)];
   const backup = new PackBackup(store, key);
   await using undo = new AsyncDisposableStack();
   undo.use(backup);

@@ -27,7 +27,16 @@ export interface Progress {
   end(): void;
 }
 
+/** How far a transfer is, in bytes. */
+export interface ProgressState {
+  readonly label: string;
+  readonly done: number;
+  readonly total: number | undefined;
+}
+
 export interface ProgressOptions {
+  /** Receives the progress as data, in place of the terminal. */
+  readonly onProgress?: (state: ProgressState) => void;
   readonly label: string;
   /** All bytes; undefined when unknown (standard input). */
   readonly total: number | undefined;
@@ -44,12 +53,14 @@ export function startProgress(options: ProgressOptions): Progress {
   let { label } = options;
   let waiting: string | undefined;
   let ended = false;
-  let shownAt = terminal.errorIsTerminal ? -Infinity : now();
+  const isLive = terminal.errorIsTerminal || options.onProgress !== undefined;
+  let shownAt = isLive ? -Infinity : now();
   const show = (force: boolean) => {
-    const every = terminal.errorIsTerminal ? redrawMs : plainLineMs;
+    const every = isLive ? redrawMs : plainLineMs;
     if (hidden || ended || (!force && now() - shownAt < every)) return;
     shownAt = now();
     const reading = { ...meter.read(), donePerSecond: pace.read().bytesPerSecond };
+    if (options.onProgress) return options.onProgress({ label, total, done: reading.done });
     const line = progressLine({ label: waiting ?? label, total, ...reading }, terminal);
     terminal.complain(terminal.errorIsTerminal ? `\r\x1b[K${line}` : `${line}\n`);
   };

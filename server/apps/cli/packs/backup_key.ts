@@ -11,6 +11,7 @@ import { messageOf, SkyringError } from "../../../../shared/base/errors.ts";
 import { readTextFile } from "../../../platform/disk/text_file.ts";
 import { misuse } from "../base/cli_failure.ts";
 import { createFile } from "../local/new_file.ts";
+import { keyDigitsIn } from "../../../../shared/backup/recovery_key.ts";
 
 const cipher = "chacha20-poly1305";
 const nonceBytes = 12;
@@ -33,11 +34,22 @@ export class BackupKey {
       const advice = "Check the path. Use --new-key only to start a new backup";
       throw misuse(`Cannot read the key file ${path}: no such file. ${advice}`);
     }
-    const digits = digitsIn(text);
-    if (digits !== undefined) return new BackupKey(Buffer.from(digits, "hex"));
+    const digits = keyDigitsIn(text);
+    if (digits !== undefined) return BackupKey.parse(digits);
     throw misuse(
       `Cannot read the key file ${path}: expected 64 hex digits, as written by --new-key`,
     );
+  }
+
+  /** The key in pasted text. @throws {SkyringError} bad_setting */
+  static parse(text: string): BackupKey {
+    const digits = keyDigitsIn(text);
+    if (digits === undefined) throw misuse("Cannot read the recovery key: expected 64 hex digits");
+    return new BackupKey(Buffer.from(digits, "hex"));
+  }
+
+  get hex(): string {
+    return Buffer.from(this.#secret).toString("hex");
   }
 
   /**
@@ -45,7 +57,7 @@ export class BackupKey {
    * create first. @throws {SkyringError} bad_setting
    */
   async save(path: string, { marker }: { readonly marker?: string } = {}): Promise<void> {
-    const text = `${fileHead}${Buffer.from(this.#secret).toString("hex")}\n`;
+    const text = `${fileHead}${this.hex}\n`;
     try {
       if (marker !== undefined) await Deno.writeTextFile(marker, "");
       await createFile(path, { pieces: [Buffer.from(text)], mode: 0o600 });
@@ -74,16 +86,6 @@ export class BackupKey {
     if (read?.success) return read.output;
     throw new SkyringError("corrupt", `${name} was modified, or belongs to a different backup`);
   }
-}
-
-/** The digits of a key as people keep it: printed and typed again, or pasted into other text. */
-function digitsIn(text: string): string | undefined {
-  const typed = text.replace(/#.*/g, "").replace(/[\s\p{Cf}\p{Pd}:"'“”‘’]/gu, "")
-    .replace(/o/gi, "0").replace(/[il]/gi, "1");
-  if (/^[0-9a-f]{64}$/i.test(typed)) return typed;
-  // A password manager joins the comments and the key in one line, and TextEdit saves RTF.
-  const found = new Set(text.toLowerCase().match(/(?<![0-9a-f])[0-9a-f]{64}(?![0-9a-f])/g));
-  return found.size === 1 ? [...found][0] : undefined;
 }
 
 interface Sealing {

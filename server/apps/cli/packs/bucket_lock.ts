@@ -28,12 +28,12 @@ const holderShape = v.object({ host: v.string(), pid: v.number(), file: v.string
 /** Takes the lock. @throws {SkyringError} locked, and as the store */
 export async function lockBucket(
   store: ObjectStore,
-  { key, isForPrune }: LockWish,
+  { key, isForPrune, folder }: LockWish & { readonly folder?: string | undefined },
 ): Promise<StoreLock> {
   const id = randomBytes(16).toString("hex");
   const written: StoredObject[] = [];
   let [count, renewedAt] = [0, Date.now()];
-  const path = await Deno.makeTempFile({ prefix: filePrefix });
+  const path = await Deno.makeTempFile({ prefix: filePrefix, ...folder && { dir: folder } });
   const file = await Deno.open(path, { write: true });
   await file.lock(true);
   const holder = { host: hostname(), pid: Deno.pid, file: path };

@@ -28,6 +28,8 @@ export interface BucketPlace {
   readonly bucket: string;
   readonly prefix: string;
   readonly pace: Pace | undefined;
+  /** Holds the local lock file, for a process that may not use the system's temporary folder. */
+  readonly lockFolder?: string | undefined;
 }
 
 const dayMs = 86_400_000;
@@ -169,7 +171,7 @@ export class BucketStore implements ObjectStore {
   }
 
   lock(wish: LockWish): Promise<StoreLock> {
-    return lockBucket(this, wish);
+    return lockBucket(this, { ...wish, folder: this.#place.lockFolder });
   }
 
   #noteVersion(name: string, headers: Readonly<Record<string, unknown>>): void {

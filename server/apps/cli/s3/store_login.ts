@@ -9,6 +9,7 @@ import { misuse } from "../base/cli_failure.ts";
 import type { Command } from "../base/command.ts";
 import { askHidden } from "../base/secrets.ts";
 import type { S3Login } from "./signed_headers.ts";
+import { credentialsIn } from "./credentials.ts";
 
 /** The endpoints of providers whose consoles show URLs of the form https://BUCKET.ENDPOINT. */
 const endpoints = [
@@ -20,13 +21,6 @@ const endpoints = [
   /[a-z]{3}\d\.(digitaloceanspaces|your-objectstorage)\.com/,
 ];
 const bucketInHost = new RegExp(`^(.+?)\\.(${endpoints.map(({ source }) => source).join("|")})$`);
-
-/** How files of providers and their tools name the fields of a key, without case and separators. */
-const fieldNames = {
-  id: /^(aws)?accesskey(id)?$|^keyid$|^id$/,
-  secret: /^(aws)?secret(access)?(key)?$|^applicationkey$/,
-  token: /^(aws)?sessiontoken$/,
-};
 
 /** Whether an operand names an S3 store. */
 export function isStoreUrl(operand: string): boolean {
@@ -63,42 +57,40 @@ export function storeLoginOf(
   const text = isAsked
     ? askHidden(`Secret key for ${given}: `)
     : file && readTextFile(keyPathOf(flags.get("secret-file") ?? file, userFolder));
-  const key = credentialsIn(text ?? "");
-  const id = key.id ?? given;
-  if (id === undefined || (file === undefined && !isAsked)) {
+  if (file === undefined && !isAsked) {
     throw misuse(`Cannot read ${origin}: specify an access key with --id and --secret-file`);
   }
-  if (/[^ -~]/.test(id)) {
-    const source = key.id === undefined ? "--id" : `the key ID in ${file}`;
-    throw misuse(`Cannot use ${source}: it contains characters other than printable ASCII`);
-  }
-  if (!key.secret) throw misuse(`Cannot read the secret of ${id}: it is missing or empty`);
-  // Temporary credentials get a new ID each time.
-  if (id !== (given ?? id) && key.token === undefined) {
-    throw misuse(`Cannot use --id ${given}: ${file} contains the key ${id}`);
-  }
-  return { origin, id, secret: key.secret, token: key.token, region: region ?? "us-east-1" };
+  return loginFrom(text ?? "", {
+    origin,
+    id: given,
+    region,
+    source: file ?? "the secret",
+    idName: "--id",
+  });
 }
 
-/**
- * The key in a file: a bare secret, or JSON, CSV or `name = value` lines as providers export them.
- * @throws {SkyringError} bad_setting if it has several keys
- */
-export function credentialsIn(
+/** Combines the text of a credentials file with a key ID. @throws {SkyringError} bad_setting */
+export function loginFrom(
   text: string,
-): Partial<Record<keyof typeof fieldNames, string | undefined>> {
-  const [head = [], ...rows] = text.trim().split("\n").map((line) => line.split(/[,;]/));
-  const columns = rows.flatMap((row) => head.map((name, at) => [name, row[at] ?? ""]));
-  const lines = [...text.matchAll(/([\w ]+?)"?\s*[=:][ \t]*(["'][^"'\n]*|[^\s"',{]+)/g)];
-  const fields = [...head.length > 1 ? columns : [], ...lines.map((match) => match.slice(1))];
-  const valuesOf = (pattern: RegExp) =>
-    fields.filter(([name = ""]) => pattern.test(name.toLowerCase().replace(/^export |[\W_]/g, "")))
-      .map(([, value = ""]) => unquoted(value).replace(/^["']|"$/g, "").replaceAll("\\/", "/"));
-  const [secret, other] = valuesOf(fieldNames.secret);
-  const [id] = valuesOf(fieldNames.id);
-  // A bare secret may itself look like one field.
-  const isBare = id === undefined && !/secret.?(access)?.?key/i.test(text);
-  if (secret === undefined || isBare) return { secret: unquoted(text) };
-  if (other !== undefined) throw misuse("Cannot use --secret-file: it contains several keys");
-  return { id, secret, token: valuesOf(fieldNames.token)[0] };
+  { origin, id: given, region = "us-east-1", source, idName = "the access key ID" }: {
+    readonly origin: string;
+    readonly id: string | undefined;
+    readonly region: string | undefined;
+    /** How errors name the text and the ID. */
+    readonly source: string;
+    readonly idName?: string;
+  },
+): S3Login {
+  const { id = given, secret, token } = credentialsIn(text, source);
+  if (!secret) throw misuse(`Cannot read the secret of ${id ?? source}: it is missing or empty`);
+  if (id === undefined) throw misuse(`Cannot use ${source}: found only a secret; add ${idName}`);
+  if (/[^ -~]/.test(id)) {
+    const name = id === given ? idName : `the key ID in ${source}`;
+    throw misuse(`Cannot use ${name}: it contains characters other than printable ASCII`);
+  }
+  // Temporary credentials get a new ID each time.
+  if (id !== (given ?? id) && token === undefined) {
+    throw misuse(`Cannot use ${idName} ${given}: ${source} contains the key ${id}`);
+  }
+  return { origin, id, secret, token, region };
 }

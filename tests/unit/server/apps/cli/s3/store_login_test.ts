@@ -2,8 +2,9 @@
 
 import assert from "node:assert/strict";
 import { refusalCauseOf, refusalError } from "../../../../../../server/apps/cli/s3/store_errors.ts";
-import { credentialsIn, storeUrlOf } from "../../../../../../server/apps/cli/s3/store_login.ts";
+import { storeUrlOf } from "../../../../../../server/apps/cli/s3/store_login.ts";
 import { proxyFor, proxyWarning } from "../../../../../../server/apps/cli/s3/store_proxy.ts";
+import { credentialsIn } from "../../../../../../server/apps/cli/s3/credentials.ts";
 
 Deno.test("storeUrlOf() moves a bucket from the host of a known provider into the path", () => {
   const hosts = [
@@ -31,16 +32,38 @@ Deno.test("credentialsIn() reads the files that providers and their tools write"
     `keyID: ${id}\nkeyName: pool\napplicationKey: ${secret}`,
     JSON.stringify({ url: "http://minio", accessKey: id, secretKey: secret }),
     JSON.stringify({ id, secret }, null, 2),
+    `# aws_access_key_id = OLD\n; aws_secret_access_key = old\naccess_key = ${id}\nsecret_key = ${secret} # secret_key = older`,
+    `REM set AWS_ACCESS_KEY_ID=OLD\r\nSET AWS_ACCESS_KEY_ID=${id}\r\nset "AWS_SECRET_ACCESS_KEY=${secret}"`,
+    `setx AWS_ACCESS_KEY_ID ${id}\nsetx AWS_SECRET_ACCESS_KEY "${secret}" /M`,
+    `<#\n$Env:AWS_ACCESS_KEY_ID="OLD"\n#>\n` +
+    `$Env:AWS_ACCESS_KEY_ID="${id}"; $env:AWS_SECRET_ACCESS_KEY = “${secret}”`,
+    `set -gx AWS_ACCESS_KEY_ID ${id}\nset -gx AWS_SECRET_ACCESS_KEY ${secret}`,
+    `Access key ID\tSecret access key\n${id}\t${secret}\n\t`,
+    `sep=;\nMy keys\n"Note";"Access key ID";"Secret access key"\n"a;b";"${id}";"${secret}"`,
+    `Access key ID\t${id}\nSecret access key\t${secret}`,
+    `keyID:\n${id}\nkeyName:\npool\napplicationKey:\n${secret}`,
+    `{\n// "secretKey": "old",\n"id": "7", "accessKey": "${id}", "secretKey": "${secret}",}`,
+    `id      ${id}\nsecret  ${secret}\nexport AWS_ACCESS_KEY_ID=${id} AWS_SECRET_ACCESS_KEY=${secret}`,
   ];
   for (const text of files) {
     assert.deepEqual(credentialsIn(text), { id, secret, token: undefined }, text);
   }
   const session = { Credentials: { AccessKeyId: id, SecretAccessKey: secret, SessionToken: "t" } };
   assert.deepEqual(credentialsIn(JSON.stringify(session, null, 2)), { id, secret, token: "t" });
-  for (const bare of [secret, "a,b", "secret=1", "secret: two words"]) {
+  for (const bare of [secret, "a,b", "secret=1", "secret: two words", "#1", "my-secret-key-1"]) {
     assert.deepEqual(credentialsIn(` ${bare}\n`), { secret: bare });
   }
-  assert.throws(() => credentialsIn(`${files[2]}${files[2]}`), /several keys/);
+  assert.deepEqual(credentialsIn(`# the new one\n${secret}\n`), { secret });
+  const refused = [
+    [`${files[2]}${files[2]?.replace(secret, "other")}`, /several keys/],
+    [`${files[0]}AKIA2,other`, /several keys/],
+    [`aws_access_key_id = ${id}\n#aws_secret_access_key = ${secret}`, /commented out/],
+    [`# aws_secret_access_key = ${secret}`, /commented out/],
+    [`aws_secret_access_key =\naws_access_key_id = ${id}`, /has no value/],
+    [`${id}\n${secret}`, /found no secret key/],
+    [`{\\rtf1 ${secret}}`, /rich text/],
+  ] as const;
+  for (const [text, why] of refused) assert.throws(() => credentialsIn(text), why, text);
 });
 
 Deno.test("proxyFor() follows the variables, and leaves out loopback and NO_PROXY", () => {

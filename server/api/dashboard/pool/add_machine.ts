@@ -1,0 +1,68 @@
+// The routes of "Add a machine".
+
+import { SkyringError } from "../../../../shared/base/errors.ts";
+import { idEnding } from "../../../../shared/base/ids.ts";
+import { parseSize, sizeAdvice } from "../../../../shared/base/units.ts";
+import {
+  AddMachinePage,
+  Arrivals,
+  type Invitation,
+} from "../../../../web/pages/pool/add_machine.tsx";
+import { isLoopback } from "../../../platform/net/loopback.ts";
+import type { App } from "../../app/routes.ts";
+import { deviceAddress, packagePath } from "../access/devices.ts";
+import { fieldOf, formPage } from "../base/form_page.ts";
+import { part, type Ui } from "../base/page_routes.ts";
+
+/** Adds the page, its form, and the part that shows new nodes. */
+export function routeAddMachine(app: App, ui: Ui): void {
+  const { services, views } = ui;
+  const { form, show } = formPage<Invitation>(app, {
+    ui,
+    path: "/ui/node/add",
+    done: {},
+    render({ frame, outcome, fields, secret: invitation }) {
+      const [system = "", data = "", capacity = ""] = ["system", "data", "capacity"].map((name) =>
+        fieldOf({ fields }, name)
+      );
+      return Promise.resolve(
+        AddMachinePage({ frame, view: { ...outcome, system, data, capacity, invitation } }),
+      );
+    },
+  });
+  form("/ui/invite", async (asked) => {
+    const capacity = fieldOf(asked, "capacity");
+    // A number without a unit is read as bytes, which nobody means here.
+    if (capacity !== "" && (parseSize(capacity) ?? 0) < 2 ** 20) {
+      throw new SkyringError(
+        "bad_setting",
+        `Cannot use the size ${capacity}: ${sizeAdvice(capacity)}, at least 1MiB`,
+      );
+    }
+    const link = deviceAddress(asked.request, ui);
+    // The admin may be browsing on localhost while the node also listens on the LAN.
+    const host = services.status().addresses.map((address) => address.split("/")[2] ?? "")
+      .find((one) => !isLoopback(one));
+    const url = new URL(packagePath(services), link.url);
+    if (link.isLocal && host) {
+      url.host = `${host.includes(":") ? `[${host}]` : host}:${services.config.port}`;
+    }
+    return await show(asked, {
+      token: await services.invite(),
+      packageUrl: url.href,
+      known: services.nodes().map(({ id }) => idEnding(id)).join(),
+      isLocal: host === undefined && services.config.publicUrl === undefined,
+      start: link.start,
+      ca: link.ca &&
+        {
+          ...link.ca,
+          downloadUrl: Object.assign(new URL(link.ca.downloadUrl), { hostname: url.hostname }).href,
+        },
+    });
+  });
+  app.get("/ui/part/node/arrivals", ({ req }) => {
+    const [view, known] = [views.pool(req.raw), req.query("known")?.split(",") ?? []];
+    const nodes = view.nodes.filter(({ id }) => !known.includes(idEnding(id)));
+    return part(req.raw, Arrivals({ view, nodes }));
+  });
+}

@@ -1,0 +1,151 @@
+// Stores a node's backup plans, with their keys and credentials, in backups/plans.json in its data
+// folder. They are not pool records, because the admin token can export those.
+//
+// Invariant: a change and its notification are saved in one write.
+
+import { join } from "node:path";
+import * as v from "valibot";
+import { publicPlanShape, retentionDelayMs } from "../../../shared/backup/backup_plan.ts";
+import { SkyringError } from "../../../shared/base/errors.ts";
+import { postBackupChange, type Sender } from "../../engine/health/webhook.ts";
+import { readIfThere, writeDurably } from "../../platform/disk/durable_file.ts";
+import { flushNames } from "../../platform/disk/flush.ts";
+import type { Log } from "../../platform/work/log.ts";
+import { Semaphore } from "../../platform/work/semaphore.ts";
+
+const [text, time] = [v.string(), v.number()];
+const planShape = v.object({
+  ...publicPlanShape.entries,
+  /** An absolute path or a URL. */
+  target: text,
+  /** The encryption key in hex. */
+  key: text,
+  login: v.optional(
+    v.object({ origin: text, id: text, secret: text, token: v.optional(text), region: text }),
+  ),
+  /** The next run is due one interval after this time. */
+  lastRunAt: time,
+});
+const stateShape = v.object({
+  plans: v.record(text, planShape),
+  /** The notification address, and earlier ones that are still notified `until` a time. */
+  receivers: v.array(v.object({ url: text, until: v.optional(time) })),
+  outbox: v.array(v.object({ url: text, detail: text, at: time })),
+});
+
+/** A backup that this node runs. */
+export type Plan = v.InferOutput<typeof planShape>;
+type State = v.InferOutput<typeof stateShape>;
+
+/** What the file needs from its node. */
+export interface PlanFilePorts {
+  readonly dataFolder: string;
+  readonly log: Log;
+  readonly sender: Omit<Sender, "now">;
+  readonly notifyUrl: () => Promise<string | undefined>;
+}
+
+/** The plans of one node, and their undelivered notifications. */
+export class PlanFile {
+  readonly folder: string;
+  readonly #ports: PlanFilePorts;
+  readonly #turn = new Semaphore(() => 1);
+  #state: State = { plans: {}, receivers: [], outbox: [] };
+  #fault: SkyringError | undefined = new SkyringError("not_ready", "The node is still starting");
+
+  constructor(ports: PlanFilePorts) {
+    this.#ports = ports;
+    this.folder = join(ports.dataFolder, "backups");
+  }
+
+  /** A damaged file disables backups but not the node. It may hold keys, so it is left as it is. */
+  async load(): Promise<void> {
+    const path = join(this.folder, "plans.json");
+    try {
+      const bytes = await readIfThere(path);
+      if (bytes) this.#state = v.parse(stateShape, JSON.parse(new TextDecoder().decode(bytes)));
+      this.#fault = undefined;
+    } catch {
+      const advice = "move it away, restart the node, and set up the backup with its recovery key";
+      this.#fault = new SkyringError("conflict", `Cannot read ${path}: ${advice}`);
+      this.#ports.log.error("backup_plans_unreadable", { error: this.#fault });
+    }
+  }
+
+  get isEmpty(): boolean {
+    return Object.keys(this.#state.plans).length + this.#state.outbox.length === 0;
+  }
+
+  /** @throws {SkyringError} if the file could not be read */
+  all(): Plan[] {
+    if (this.#fault) throw this.#fault;
+    return Object.values(this.#state.plans);
+  }
+
+  /** @throws {SkyringError} not_found */
+  get(id: string): Plan {
+    const plan = this.all().find((one) => one.id === id);
+    if (plan === undefined) throw new SkyringError("not_found", "Cannot find that backup");
+    return plan;
+  }
+
+  /** Saves the result of `edit`, or removes the plan. `describe` returns a notification's text. */
+  async update<Next extends Plan | undefined>(
+    id: string,
+    { edit, describe }: { readonly edit: () => Next; readonly describe?: (plan: Next) => string },
+  ): Promise<void> {
+    if (describe) await this.#trackReceivers();
+    await this.#save(({ plans: { [id]: _, ...others }, receivers, outbox }) => {
+      const plan = edit();
+      const [detail, at] = [describe?.(plan), Date.now()];
+      if (detail) this.#ports.log.info("backup_changed", { detail });
+      const notices = detail ? receivers.map(({ url }) => ({ url, detail, at })) : [];
+      return { plans: plan ? { ...others, [id]: plan } : others, outbox: [...outbox, ...notices] };
+    });
+  }
+
+  /** Posts the outbox in order. A failed notification stays in it for a week. */
+  async deliver(signal: AbortSignal): Promise<void> {
+    await this.#trackReceivers();
+    const failing = new Set<string>();
+    for (const notice of this.#state.outbox) {
+      const { url, detail, at } = notice;
+      const sender = { ...this.#ports.sender, now: at };
+      if (!failing.has(url)) {
+        await postBackupChange(url, { detail, sender, signal }).catch((error) => {
+          failing.add(url);
+          this.#ports.log.warn("notify_failed", { error });
+        });
+      }
+      if (failing.has(url) && Date.now() < at + retentionDelayMs) continue;
+      await this.#save(({ outbox }) => ({ outbox: outbox.filter((one) => one !== notice) }));
+    }
+  }
+
+  /** A replaced address is notified for another week, since an attacker would replace it first. */
+  async #trackReceivers(): Promise<void> {
+    const [url, now] = [await this.#ports.notifyUrl(), Date.now()];
+    await this.#save(({ receivers }) => {
+      const earlier = receivers.filter((one) => one.url !== url && now < (one.until ?? Infinity))
+        .map((one) => ({ url: one.url, until: one.until ?? now + retentionDelayMs }));
+      return { receivers: url === undefined ? earlier : [...earlier, { url }] };
+    });
+  }
+
+  async #save(edit: (state: State) => Partial<State>): Promise<void> {
+    if (this.#fault) throw this.#fault;
+    const release = await this.#turn.take();
+    try {
+      const state = { ...this.#state, ...edit(this.#state) };
+      const json = JSON.stringify(state);
+      if (json === JSON.stringify(this.#state)) return;
+      await Deno.mkdir(this.folder, { recursive: true, mode: 0o700 });
+      const path = join(this.folder, "plans.json");
+      await writeDurably(path, new TextEncoder().encode(json), { mode: 0o600 });
+      await flushNames([this.folder]);
+      this.#state = state;
+    } finally {
+      release();
+    }
+  }
+}

@@ -1,0 +1,70 @@
+// Tests a backup target before it is saved, and explains what is wrong with it.
+
+import { randomBytes } from "node:crypto";
+import { basename, dirname, join, resolve, sep } from "node:path";
+import { hasCode } from "../../../shared/base/errors.ts";
+import { sinceText } from "../../../shared/base/words.ts";
+import { statIfThere } from "../../platform/disk/durable_file.ts";
+import { misuse } from "../cli/base/cli_failure.ts";
+import type { PackBackup } from "../cli/packs/pack_backup.ts";
+
+/** Resolves a path against `--backup-folder`. @throws {SkyringError} if it leads outside */
+export async function allowedPath(path: string, allowed: string | undefined): Promise<string> {
+  if (allowed === undefined) {
+    throw misuse("Cannot back up to a disk: this node was started without --backup-folder");
+  }
+  if (!(await statIfThere(allowed))?.isDirectory) {
+    throw misuse(`Cannot find the folder ${allowed}: check that its disk is mounted`);
+  }
+  const target = resolve(allowed, path);
+  const isInside = (inner: string, outer: string): boolean =>
+    join(inner, sep).startsWith(join(outer, sep));
+  const real = isInside(target, allowed) && await realPathOf(target).catch(() => undefined);
+  if (real && isInside(real, await Deno.realPath(allowed))) return target;
+  throw misuse(`Cannot back up to ${target}: this node may only use folders inside ${allowed}`);
+}
+
+/** Follows the links in a path whose last parts may not exist yet. */
+async function realPathOf(path: string): Promise<string> {
+  if (await statIfThere(path)) return await Deno.realPath(path);
+  return join(await realPathOf(dirname(path)), basename(path));
+}
+
+/** Checks that a folder is writable. @returns warnings for the admin */
+export async function probeFolder(
+  { store, key, name }: PackBackup,
+  dataFolder: string,
+): Promise<string[]> {
+  await (await store.lock({ key, isForPrune: false })).release();
+  const [target, data] = await Promise.all([Deno.stat(name), Deno.stat(dataFolder)]);
+  return target.dev === data.dev
+    ? ["This folder is on the same disk as the node's data. If that disk fails, you lose both."]
+    : [];
+}
+
+/** Writes, reads and deletes an object. @returns notes for the admin */
+export async function probeBucket(
+  { store, name }: PackBackup,
+  { mustDelete }: { readonly mustDelete: boolean },
+): Promise<string[]> {
+  // Runs ignore a released lock, so this object is harmless if it cannot be deleted.
+  const object = await store.write(`locks/${randomBytes(16).toString("hex")}-end`, randomBytes(16));
+  await store.read(object);
+  const { versions, objectLock } = await store.blindSpots();
+  if (versions && mustDelete) {
+    throw misuse(
+      `Cannot prune ${name}: its bucket has versioning, so the key needs s3:ListBucketVersions`,
+    );
+  }
+  await store.remove(object).catch((error) => {
+    if (!hasCode(error, "forbidden")) throw error;
+    if (!mustDelete) return;
+    const advice = "Choose to keep all runs, or use a key with delete permission";
+    throw misuse(`Cannot prune old runs in ${name}: this key may not delete. ${advice}`);
+  });
+  if (objectLock) {
+    return ["The key lacks s3:GetBucketObjectLockConfiguration, so locks cannot be extended."];
+  }
+  const lockMs = await store.retentionMs();
+  return lockMs > 0 ? [`Object lock protects each run for ${sinceText(lockMs)}.`] : [];
+}

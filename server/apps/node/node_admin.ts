@@ -1,0 +1,133 @@
+// Connects the dashboard's calls for logs, settings, restarts and backups to the parts of a node.
+
+import type { CallNode } from "../../../shared/admin/node_calls.ts";
+import { SkyringError } from "../../../shared/base/errors.ts";
+import { routeCalls } from "../../engine/admin/call_router.ts";
+import { runRestart } from "../../engine/admin/restart_job.ts";
+import { assertNoLock } from "../../engine/buckets/lock_guard.ts";
+import { poolNotifyUrl } from "../../engine/health/notify_address.ts";
+import { systemClock } from "../../platform/work/clock.ts";
+import type { RecentLog } from "../../platform/work/recent_log.ts";
+import { BackupSetup } from "../backup/backup_setup.ts";
+import { NodeBackups } from "../backup/node_backups.ts";
+import type { NodeFacesOptions } from "./node_faces.ts";
+import type { SavedSettings } from "./saved_settings.ts";
+
+interface AdminParts extends Omit<NodeFacesOptions, "http" | "callNode"> {
+  readonly log: RecentLog;
+  readonly settings: SavedSettings;
+  readonly restart: () => void;
+  /** Sends a request to this node's HTTP app, without a socket. */
+  readonly fetch: (request: Request) => Promise<Response> | Response;
+}
+
+/** Lets the reply, and the page that follows it, leave the node before it stops. */
+const restartDelayMs = 1_000;
+/** Extreme values of these could make the pool drop the copies of locked versions. */
+const lockSensitive = ["replicas", "grace", "away", "keep"];
+
+/** The caller starts and stops `backups`. */
+export function makeAdmin(
+  parts: AdminParts,
+): { readonly callNode: CallNode; readonly backups: NodeBackups } {
+  const { config, seat, log, settings, tokens, view, control, engines } = parts;
+  const { bootId } = parts.disk.identity;
+  const backups = makeBackups(parts);
+  const setup = new BackupSetup(backups);
+  log.secrets = () => [
+    tokens.own,
+    ...tokens.others,
+    ...seat.secrets ?? [],
+    config.readToken,
+    config.secretKey,
+    config.notify,
+  ];
+  const callNode: CallNode = routeCalls({
+    self: parts.network.self,
+    control: control.channel,
+    nodes: view.nodes,
+    handlers: {
+      "log.read": (filter) => log.read(filter),
+      "settings.read": () => settings.list(),
+      async "settings.save"(change) {
+        if (lockSensitive.includes(change.flag) && !config.allowDespiteLock) {
+          await assertNoLock(engines.own, `change ${change.flag}`);
+        }
+        await settings.save(change);
+      },
+      "restart.state": () => ({
+        bootId,
+        isReady: view.ready().ready,
+        hasJob: control.jobs.unfinished("restart").length > 0,
+        seesAll: view.nodes().every(({ state }) => state === "alive"),
+      }),
+      "restart.now"(start) {
+        if (start.bootId === bootId) setTimeout(parts.restart, restartDelayMs);
+      },
+      "restart.job": ({ node }) => startRestart({ ...parts, callNode }, node),
+      "backup.status": () => ({ allowedFolder: config.backupFolder, plans: backups.status() }),
+      "backup.test": (form) => setup.test(form),
+      "backup.draft": ({ draft }) => setup.draft(draft),
+      "backup.create": (proof) => setup.create(proof),
+      "backup.change": (change) => setup.change(change),
+      "backup.remove": ({ id }) => backups.remove(id),
+      "backup.start": ({ id, task }) => backups.begin(id, task),
+      "backup.cancel": ({ id }) => backups.cancel(id),
+      "backup.browse": (place) => backups.browse(place),
+    },
+  });
+  const ports = { call: callNode, nodes: view.nodes, clock: systemClock };
+  control.jobs.register("restart", (run) => runRestart(ports, run), {
+    runningMax: 1,
+    mayBeLost: true,
+  });
+  return { callNode, backups };
+}
+
+function makeBackups(parts: AdminParts): NodeBackups {
+  const { config, seat, log, tokens, view, network, engines: { own } } = parts;
+  return new NodeBackups({
+    log,
+    own,
+    self: network.self,
+    nodes: view.nodes,
+    allowedFolder: config.backupFolder,
+    dataFolder: seat.lock.folder,
+    sender: { group: config.group, node: seat.name },
+    isReady: () => view.ready().ready,
+    notifyUrl: async () => config.notify ?? await poolNotifyUrl(own),
+    async fetch(request) {
+      request.headers.set("authorization", `Bearer ${tokens.own}`);
+      return await parts.fetch(request);
+    },
+  });
+}
+
+/** Starts the job for one node, or for all. It is refused unless every node would comply. */
+async function startRestart(
+  { view, control, network: { self }, callNode }: AdminParts & { readonly callNode: CallNode },
+  only: string | undefined,
+): Promise<void> {
+  const nodes = view.nodes().filter(({ id }) => id === (only ?? id))
+    .sort((one, other) => Number(one.id === self) - Number(other.id === self));
+  if (nodes.length === 0) throw new SkyringError("not_found", "Cannot find that node");
+  const starts = await Promise.all(nodes.map(async ({ id }) => {
+    // No start has an empty ID, so this only checks the permission.
+    await callNode(id, "restart.now", { bootId: "" });
+    return `${id}:${(await callNode(id, "restart.state", {})).bootId}`;
+  }));
+  await Promise.all(
+    view.nodes().map(async ({ id, name }) => {
+      // An offline node, or one of an earlier release, is not restarting anything.
+      const state = await callNode(id, "restart.state", {}).catch(() => undefined);
+      if (state?.hasJob) {
+        throw new SkyringError(
+          "conflict",
+          `Cannot restart now: ${name} is already running a restart`,
+        );
+      }
+    }),
+  );
+  const what = `restart ${only === undefined ? "all nodes" : nodes[0]?.name}`;
+  await control.jobs.start("restart", { what, params: { starts: starts.join() } });
+}

@@ -1,0 +1,109 @@
+// The settings that an admin saves in the dashboard, stored as settings.json in the data folder.
+// They override skyring.json, but not a flag or an environment variable, so the machine's operator
+// can always pin a value.
+
+import { join } from "node:path";
+import type { CallInput, CallOutput } from "../../../shared/admin/node_calls.ts";
+import { SkyringError } from "../../../shared/base/errors.ts";
+import { writeDurably } from "../../platform/disk/durable_file.ts";
+import { readTextFile } from "../../platform/disk/text_file.ts";
+import type { RecentLog } from "../../platform/work/recent_log.ts";
+import { Semaphore } from "../../platform/work/semaphore.ts";
+import { type Config, readValue } from "../launch/config.ts";
+import { pathPlaces } from "../launch/program.ts";
+import { settingTable } from "../launch/setting_table.ts";
+import { settingsIn } from "../launch/settings_file.ts";
+
+/**
+ * Addresses, discovery, credentials and paths are excluded because they could lock the admin out.
+ * So are the settings that limit a stolen admin token, such as `notify` and `lock-max`. A node's
+ * zone is fixed when it joins.
+ */
+const editable = [
+  "keepVersionsMs",
+  "versionsShare",
+  "replicas",
+  "graceMs",
+  "awayMs",
+  "keepMs",
+  "repairRate",
+  "logLevel",
+] as const;
+const origin = "the dashboard";
+
+type Saved = Readonly<Record<string, string | undefined>>;
+
+/** The saved settings of one start of a node. */
+export class SavedSettings {
+  readonly #base: Config;
+  readonly #path: string;
+  readonly #log: RecentLog;
+  readonly #turn = new Semaphore(() => 1);
+  #saved: Saved = {};
+  #active: Saved = {};
+
+  /** An unusable file is logged and ignored, so that it cannot keep the node from starting. */
+  constructor(base: Config, { folder, log }: { readonly folder: string; readonly log: RecentLog }) {
+    [this.#base, this.#path, this.#log] = [base, join(folder, "settings.json"), log];
+    try {
+      const saved = Object.fromEntries(settingsIn(readTextFile(this.#path) ?? "{}", this.#path));
+      log.setLevel(this.#configWith(saved).logLevel);
+      this.#saved = this.#active = saved;
+    } catch (error) {
+      log.warn("saved_settings_ignored", { path: this.#path, error });
+    }
+  }
+
+  /** The configuration in effect. */
+  config(): Config {
+    return this.#configWith(this.#active);
+  }
+
+  list(): CallOutput<"settings.read"> {
+    const { settings, pinned } = this.config();
+    return editable.flatMap((key) =>
+      settings.filter(({ flag }) => flag === settingTable[key].flag).map((setting) => ({
+        ...setting,
+        saved: this.#saved[setting.flag] ?? "",
+        isFixed: pinned.includes(key),
+        needsRestart: key !== "logLevel",
+        isPending: this.#saved[setting.flag] !== this.#active[setting.flag],
+      }))
+    );
+  }
+
+  /** An empty value removes the saved one. @throws {SkyringError} bad_setting, forbidden */
+  async save({ flag, value }: CallInput<"settings.save">): Promise<void> {
+    const setting = this.list().find((one) => one.flag === flag);
+    if (setting === undefined || setting.isFixed) {
+      const why = setting ? `it is set by ${setting.origin}` : "set it on the node's machine";
+      throw new SkyringError("forbidden", `Cannot change ${flag} here: ${why}`);
+    }
+    const release = await this.#turn.take();
+    try {
+      const saved = { ...this.#saved, [flag]: value || undefined };
+      const { logLevel } = this.#configWith(saved);
+      const bytes = new TextEncoder().encode(`${JSON.stringify(saved, null, 2)}\n`);
+      await writeDurably(this.#path, bytes, { mode: 0o600 });
+      this.#saved = saved;
+      if (!setting.needsRestart) this.#active = { ...this.#active, [flag]: saved[flag] };
+      this.#log.info("setting_saved", { flag, value });
+      this.#log.setLevel(logLevel);
+    } finally {
+      release();
+    }
+  }
+
+  #configWith(saved: Saved): Config {
+    let config = this.#base;
+    for (const key of editable) {
+      const { flag } = settingTable[key];
+      const text = saved[flag];
+      if (text === undefined || config.pinned.includes(key)) continue;
+      const settings = config.settings
+        .map((one) => one.flag === flag ? { ...one, value: text, origin } : one);
+      config = { ...config, settings, [key]: readValue(key, { text, origin }, pathPlaces()) };
+    }
+    return config;
+  }
+}

@@ -1,0 +1,85 @@
+// Keeps a node's latest log lines in memory for the dashboard. Secrets are removed before a line is
+// stored, so a search cannot reveal them either.
+
+import type { CallInput, CallOutput } from "../../../shared/admin/node_calls.ts";
+import { createLog, type Log, type LogFields, type LogLevel, logLevels } from "./log.ts";
+
+type Line = CallOutput<"log.read">["lines"][number];
+
+/** The limit applies to each level separately, so that routine lines do not push out an error. */
+const keptLinesMax = 500;
+/** With these two limits, a response fits in a control message. */
+const [shownLinesMax, lineCharactersMax] = [200, 800];
+const hidden = "[hidden]";
+/** The first group of each pattern is kept, and the rest of the match is hidden. */
+const secretPatterns = [
+  /()\bsky1[a-z0-9]{16,}/gi,
+  /(\/\/)[^\s/@"]+(?=@)/g,
+  /(\/(?:s|invitation|api\/package)\/)[^\s"]+/g,
+  /(\bBearer )[^\s"]+/g,
+  /((?:token|secret|password|signature|credential|cookie)\w*=)("(\\.|[^"\\])*"|[^\s"&]+)/gi,
+  /((?:token|secret|password)\w*\\":\\")[^"]+/gi,
+];
+
+/** A log that also passes every line to the process's own log. */
+export class RecentLog implements Log {
+  /** Returns the node's current secrets, which are hidden wherever they appear. */
+  secrets: () => readonly (string | undefined)[] = () => [];
+  readonly #open: (level: LogLevel) => Log;
+  readonly #lines: Record<LogLevel, Line[]> = { debug: [], info: [], warn: [], error: [] };
+  #outputs: readonly Log[] = [];
+  #hasDebug = false;
+  #lastId = 0;
+
+  /** `open` creates the process's own log for a minimum level. */
+  constructor(open: (level: LogLevel) => Log, level: LogLevel) {
+    this.#open = open;
+    this.setLevel(level);
+  }
+
+  readonly debug: Log["debug"] = this.#writer("debug");
+  readonly info: Log["info"] = this.#writer("info");
+  readonly warn: Log["warn"] = this.#writer("warn");
+  readonly error: Log["error"] = this.#writer("error");
+
+  /** The dashboard keeps `info` lines even if the process's log omits them. */
+  setLevel(level: LogLevel): void {
+    this.#hasDebug = level === "debug";
+    const memory = createLog({
+      format: "text",
+      level: this.#hasDebug ? "debug" : "info",
+      now: Date.now,
+      write: (line, level) => this.#store(line, level),
+    });
+    this.#outputs = [this.#open(level), memory];
+  }
+
+  /** The lines at or above `level` that contain all `words`, ignoring case. */
+  read({ level, words }: CallInput<"log.read">): CallOutput<"log.read"> {
+    const found = logLevels.slice(logLevels.indexOf(level)).flatMap((one) => this.#lines[one])
+      .filter(({ text }) => words.every((word) => text.toLowerCase().includes(word.toLowerCase())))
+      .sort((one, other) => other.id - one.id);
+    return {
+      lines: found.slice(0, shownLinesMax),
+      matches: found.length,
+      hasDebug: this.#hasDebug,
+    };
+  }
+
+  #writer(level: LogLevel): (event: string, fields?: LogFields) => void {
+    return (event, fields) => this.#outputs.forEach((log) => log[level](event, fields));
+  }
+
+  #store(line: string, level: LogLevel): void {
+    let text = line.replace(/^\S+ \w+ +/, "");
+    for (const secret of this.secrets()) {
+      if (secret) text = text.replaceAll(JSON.stringify(secret).slice(1, -1), hidden);
+    }
+    for (const pattern of secretPatterns) text = text.replace(pattern, `$1${hidden}`);
+    text = text.slice(0, lineCharactersMax);
+    const lines = this.#lines[level];
+    if (lines.push({ id: ++this.#lastId, at: Date.now(), level, text }) > keptLinesMax) {
+      lines.shift();
+    }
+  }
+}

@@ -1,0 +1,99 @@
+// The schedule and retention of a backup that a node runs. Anyone with the admin token can edit
+// them, so these rules ensure that a stolen token cannot remove runs in less than a week.
+
+import * as v from "valibot";
+import { listed } from "../base/words.ts";
+import { type KeepRule, parseKeepRule } from "./keep_rule.ts";
+
+const dayMs = 86_400_000;
+
+/** How long a shorter retention is delayed, and the minimum age of a pruned run. */
+export const retentionDelayMs = 7 * dayMs;
+
+/** The intervals between runs that the dashboard offers. */
+export const intervals: ReadonlyMap<number, string> = new Map([
+  [dayMs / 4, "every 6 hours"],
+  [dayMs, "every day"],
+  [7 * dayMs, "every week"],
+]);
+
+/** Counts of single runs or hours are excluded: extra runs could push out every older one. */
+const units = { d: "daily", w: "weekly", mo: "monthly", y: "yearly" } as const;
+
+/** A rule such as `7d,4w`, or `all`. */
+const keep = v.pipe(
+  v.string(),
+  v.check((text) =>
+    text === "all" || Object.keys(parseKeepRule(text) ?? { runs: 0 }).every((unit) => unit in units)
+  ),
+);
+
+/** What an admin can change after set-up. `rate` is a bandwidth limit as typed, or empty. */
+export const scheduleShape = v.object({
+  everyMs: v.picklist([...intervals.keys()]),
+  keep,
+  rate: v.pipe(v.string(), v.maxLength(32)),
+});
+
+/** The rule in effect, and a shorter one that replaces it at `pending.from`. */
+export const retentionShape = v.object({
+  keep,
+  pending: v.optional(v.object({ keep, from: v.number() })),
+});
+
+/** Work on a backup. A restore covers the file or folder `name` in the run of time `at`. */
+export const taskShape = v.variant("kind", [
+  v.object({ kind: v.picklist(["run", "verify"]) }),
+  v.object({ kind: v.literal("restore"), at: v.number(), name: v.string(), replaces: v.boolean() }),
+]);
+
+/** The part of a plan that may leave its node. Parsing with this shape drops the secrets. */
+export const publicPlanShape = v.object({
+  ...scheduleShape.entries,
+  ...retentionShape.entries,
+  id: v.string(),
+  /** The target as the pool's reports name it. */
+  name: v.string(),
+  task: v.optional(taskShape),
+  result: v.optional(
+    v.object({ task: taskShape, at: v.number(), isOk: v.boolean(), lines: v.array(v.string()) }),
+  ),
+});
+
+export type Schedule = v.InferOutput<typeof scheduleShape>;
+export type Retention = v.InferOutput<typeof retentionShape>;
+export type BackupTask = v.InferOutput<typeof taskShape>;
+
+/** Applies a pending rule whose time has come. */
+export function retentionAt({ keep, pending }: Retention, now: number): Retention {
+  return pending && now >= pending.from
+    ? { keep: pending.keep, pending: undefined }
+    : { keep, pending };
+}
+
+/** Whatever `wanted` adds applies at once, and whatever it removes only after the delay. */
+export function changeRetention(
+  before: Retention,
+  { wanted, now }: { readonly wanted: string; readonly now: number },
+): Retention {
+  const current = retentionAt(before, now);
+  if (wanted === current.pending?.keep) return current;
+  const keep = unionOf([current.keep, wanted]);
+  const isShorter = keep !== unionOf([wanted]);
+  return { keep, pending: isShorter ? { keep: wanted, from: now + retentionDelayMs } : undefined };
+}
+
+/** For example, "7 daily and 4 weekly runs". */
+export function describeKeep(text: string): string {
+  const counts = Object.entries(parseKeepRule(text) ?? {})
+    .map(([unit, count]) => `${count} ${units[unit as keyof typeof units]}`);
+  return `${listed(counts) || "all"} runs`;
+}
+
+function unionOf(texts: readonly string[]): string {
+  if (texts.includes("all")) return "all";
+  return Object.keys(units).flatMap((unit) => {
+    const counts = texts.map((text) => parseKeepRule(text)?.[unit as keyof KeepRule] ?? 0);
+    return Math.max(...counts) > 0 ? `${Math.max(...counts)}${unit}` : [];
+  }).join();
+}

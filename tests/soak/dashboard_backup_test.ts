@@ -1,0 +1,36 @@
+// A backup to a real MinIO is set up, restored and rescued, at desktop and phone size.
+
+import * as journeys from "../browser/admin_journeys.ts";
+import { withBrowser, withPage } from "../browser/chromium.ts";
+import { NodePool } from "../e2e/node_pool.ts";
+import { needing } from "../gate/needs.ts";
+import { inProcess } from "../pool/local_pool.ts";
+import { root, withMinio } from "./minio_server.ts";
+
+for (const width of [1_280, 390]) {
+  Deno.test({
+    ...needing(["chromium", "minio"], `the dashboard backs up to MinIO at ${width} px`),
+    ...inProcess,
+    fn: () =>
+      withMinio(({ endpoint }) =>
+        NodePool.with(
+          { nodes: 2 },
+          (pool) =>
+            withBrowser((browser) =>
+              withPage(browser, { width }, async ({ page }) => {
+                const store = { ...root, target: `${endpoint}/backups/pool` };
+                const keyPath = await journeys.setUpBackup(page, { pool, store });
+                await journeys.restorePurgedFolder(page, pool);
+                // The gate covers these two at phone size.
+                if (width > 390) {
+                  await journeys.addMachine(page, pool);
+                  await journeys.restartWithSetting(page, pool);
+                }
+                await journeys.useFileList(page, pool.node(0).url);
+                await journeys.rescueWithoutPool(pool, { keyPath, store });
+              })
+            ),
+        )
+      ),
+  });
+}

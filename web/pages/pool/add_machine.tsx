@@ -1,0 +1,153 @@
+// "Add a machine": the commands that install Skyring and join this pool, and the nodes that arrive.
+
+import { shellWord } from "../../../shared/base/shell.ts";
+import type { NodeSnapshot } from "../../../shared/membership/status.ts";
+import { SelectField, TextField } from "../base/fields.tsx";
+import { Crumbs, Head, Live, Page, type PageProps } from "../base/frame.tsx";
+import { type FormOutcome, Outcome } from "../base/outcome.tsx";
+import { Command, Notice, OnlyHere } from "../base/picture.tsx";
+import type { PoolView } from "../base/pool_view.ts";
+import { NodeCard } from "./node_card.tsx";
+import { caDownloadCommand, type PoolCaView } from "../access/trust_steps.tsx";
+
+/** What the commands need. `known` identifies the nodes that were members before. */
+export interface Invitation {
+  readonly token: string;
+  readonly packageUrl: string;
+  readonly ca: PoolCaView | undefined;
+  readonly known: string;
+  /** Whether other machines cannot reach this pool. */
+  readonly isLocal: boolean;
+  readonly start: "node" | "cluster";
+}
+
+interface MachineView extends FormOutcome, Record<"system" | "data" | "capacity", string> {
+  readonly invitation: Invitation | null;
+}
+
+const systems = { linux: "Linux", macos: "macOS", windows: "Windows" };
+
+/** The form, or after it the commands. */
+export function AddMachinePage({ view, frame }: PageProps<MachineView>) {
+  const { system, data, capacity, invitation } = view;
+  return (
+    <Page view={frame} title="Add a machine" page="nodes" look="narrow">
+      <Head
+        above={<Crumbs href="/ui/nodes" group="Nodes" here="Add a machine" />}
+        title={invitation
+          ? "Run these commands on the new machine."
+          : "Add a machine to this pool."}
+        says="Anyone who runs a node can read every file, so add only machines that you trust."
+      />
+      <Outcome {...view} />
+      {invitation
+        ? <Steps {...view} {...invitation} />
+        : (
+          <form method="post" action="/ui/invite" class="stack">
+            <div class="fields">
+              <SelectField
+                label="Operating system"
+                name="system"
+                value={system}
+                options={Object.entries(systems)}
+              />
+              <TextField
+                label="Space to use"
+                name="capacity"
+                value={capacity}
+                placeholder="10GiB"
+              />
+            </div>
+            <TextField
+              label="Data folder, if not the default"
+              name="data"
+              value={data}
+              placeholder="/mnt/disk/skyring"
+            />
+            <div class="acts">
+              <button type="submit" class="btn btn-main">Show the commands</button>
+            </div>
+          </form>
+        )}
+    </Page>
+  );
+}
+
+function Steps(
+  { system, data, capacity, token, packageUrl, ca, known, isLocal, start }:
+    & MachineView
+    & Invitation,
+) {
+  const isWindows = system === "windows";
+  const sudo = isWindows ? "" : "sudo ";
+  // In cmd.exe, a backslash before the closing quote would escape it.
+  const quote = (text: string): string =>
+    isWindows ? `"${text.replace(/\\$/, "\\\\")}"` : shellWord(text);
+  // npm's own --cafile would replace the public CAs, which it needs for its registry.
+  const trust = !ca
+    ? ""
+    : isWindows
+    ? `set "NODE_EXTRA_CA_CERTS=%USERPROFILE%\\skyring-ca.pem" && `
+    : `env NODE_EXTRA_CA_CERTS="$HOME/skyring-ca.pem" `;
+  const flags = Object.entries({ host: "0.0.0.0", data, capacity, join: token })
+    .flatMap(([flag, value]) => value === "" ? [] : `--${flag} ${quote(value)}`).join(" ");
+  return (
+    <div class="stack">
+      {isLocal && (
+        <div class="share">
+          <OnlyHere start={start} />
+        </div>
+      )}
+      <ol class="steps">
+        <li>
+          Install <a href="https://nodejs.org" rel="noreferrer">Node.js</a> 20 or later. Then open
+          {" "}
+          {isWindows ? "Command Prompt" : "a terminal"} and install this pool's version of Skyring:
+          {ca && <Command text={caDownloadCommand(ca, system)} />}
+          <Command
+            text={`${sudo}${trust}npm install --global --allow-remote=all ${quote(packageUrl)}`}
+          />
+        </li>
+        <li>
+          Join the pool, and run the node as a service. This command contains the pool's secret, so
+          keep it private:
+          <Command text={`${sudo}skyring service install ${flags}`} />
+          If the machine has no service manager, replace <code>service install</code> with{" "}
+          <code>node</code>.
+        </li>
+      </ol>
+      <Live part={`/ui/part/node/arrivals?${new URLSearchParams({ known })}`}>
+        <Waiting />
+      </Live>
+    </div>
+  );
+}
+
+/** The nodes that have joined since the commands were shown. */
+export function Arrivals(
+  { view, nodes }: { readonly view: PoolView; readonly nodes: readonly NodeSnapshot[] },
+) {
+  if (nodes.length === 0) return <Waiting />;
+  return (
+    <div class="stack">
+      {nodes.map((node) => (
+        <>
+          <h2>{node.name} has joined the pool.</h2>
+          <NodeCard node={node} view={view} />
+        </>
+      ))}
+    </div>
+  );
+}
+
+function Waiting() {
+  return (
+    <Notice sign="looking">
+      <p>
+        <b>Waiting for the new machine.</b> If it does not appear within a minute of starting, run
+        {" "}
+        <code>skyring doctor</code> on it.
+      </p>
+    </Notice>
+  );
+}

@@ -1,0 +1,113 @@
+// The state of a backup that a node runs: its schedule, its current or last task, and its actions.
+
+import type { CallOutput } from "../../../shared/admin/node_calls.ts";
+import { type BackupTask, describeKeep, intervals } from "../../../shared/backup/backup_plan.ts";
+import { formatSize } from "../../../shared/base/units.ts";
+import { Hidden } from "../base/fields.tsx";
+import { Ago, Notice, Until } from "../base/picture.tsx";
+import { capital, sizeOf } from "../base/words.ts";
+
+/** A plan as its node reports it. */
+export type PlanStatus = CallOutput<"backup.status">["plans"][number];
+
+interface PlanProps {
+  readonly plan: PlanStatus;
+  readonly now: number;
+}
+
+/** `fault` is an error that the page already shows. */
+export function PlanPanel(
+  { plan, now, nodeName, fault }: PlanProps & { nodeName: string; fault: string | undefined },
+) {
+  const { id, everyMs, keep, pending, task, nextRunAt, result } = plan;
+  const isShown = fault !== undefined && result?.lines[0]?.startsWith(fault);
+  return (
+    <>
+      <p>
+        {nodeName} runs this backup {intervals.get(everyMs)}, and keeps {describeKeep(keep)}.{" "}
+        {!task && (
+          <>
+            The next run starts {nextRunAt > now ? <Until at={nextRunAt} now={now} /> : "shortly"}.
+          </>
+        )}
+      </p>
+      {pending && (
+        <Notice sign="suspect" tone="wanted">
+          <p>
+            The retention drops to {describeKeep(pending.keep)}{" "}
+            <Until at={pending.from} now={now} />. To prevent that, change it back in the backup's
+            settings.
+          </p>
+        </Notice>
+      )}
+      {task
+        ? <TaskProgress task={task} progress={plan.progress} />
+        : !isShown && <Result plan={plan} now={now} />}
+      <form method="post" action="/ui/backup/start" class="acts">
+        <Hidden id={id} />
+        {task
+          ? (
+            <button type="submit" class="btn" id={`cancel-${id}`} formaction="/ui/backup/cancel">
+              Cancel
+            </button>
+          )
+          : (
+            <>
+              <button type="submit" class="btn" name="task" value="run">Back up now</button>
+              <button
+                type="submit"
+                class="btn"
+                name="task"
+                value="verify"
+                title="Reads the whole backup back, repairs any damage, and adds a run"
+              >
+                Verify
+              </button>
+            </>
+          )}
+        <a class="btn" href={`/ui/backup/browse?id=${id}`}>Browse and restore…</a>
+        <a class="btn" href={`/ui/backup/edit?id=${id}`}>Settings…</a>
+      </form>
+    </>
+  );
+}
+
+function titleOf(task: BackupTask): string {
+  if (task.kind === "restore") return `The restore of ${task.name || "all files"}`;
+  return task.kind === "run" ? "The backup" : "The verification";
+}
+
+function TaskProgress({ task, progress }: { task: BackupTask; progress: PlanStatus["progress"] }) {
+  const { label = "opening the target", done = 0, total = 0 } = progress ?? {};
+  // The total is the pool's estimate of its size, which a run can exceed.
+  const hasTotal = total > done;
+  return (
+    <div class="up is-wanted">
+      <b class="said">{titleOf(task)} is running.</b>
+      <span class="soft">
+        {label}
+        {done > 0 && ` · ${hasTotal ? sizeOf(done, total) : formatSize(done)}`}
+      </span>
+      <progress aria-label={titleOf(task)} {...hasTotal && { max: total, value: done }}></progress>
+    </div>
+  );
+}
+
+function Result({ plan: { result }, now }: PlanProps) {
+  if (result === undefined) return null;
+  const { task, isOk, at, lines } = result;
+  // The table of runs already describes a run that has nothing but its summary.
+  if (isOk && task.kind === "run" && lines.every((line) => /^(backed up|pruned) /.test(line))) {
+    return null;
+  }
+  return (
+    <Notice sign={isOk ? "seeding" : "dead"} tone={isOk ? "held" : "risk"}>
+      <div class="said">
+        <b>
+          {titleOf(task)} {isOk ? "succeeded" : "reported errors"} <Ago at={at} now={now} />.
+        </b>
+        {lines.map((line) => <p>{isOk ? capital(line) : line}.</p>)}
+      </div>
+    </Notice>
+  );
+}
