@@ -4,6 +4,9 @@
 /** It rises once for each release, and never falls. */
 export const version = "0.7.0";
 
+/** The previous release. Older nodes are refused: they ignore rules such as holds. */
+export const oldestPeerVersion = "0.6.0";
+
 /** The newest protocol of this program. Add one when nodes of the last release need to be told. */
 export const protocolVersion = 9;
 /** The oldest protocol that it still speaks. It is never newer than that of the last release. */
@@ -38,9 +41,20 @@ export const knownFeatures: readonly string[] = [
   "login-rules",
 ];
 
-/** What to know about a node of a release that is too far back; "" for any other version. */
+/** Compares major and minor numbers. False if either text is not a version. */
+export function isOlderRelease(one: string, { than }: { readonly than: string }): boolean {
+  const rank = (text: string): number => {
+    const [, major, minor] = /^(\d+)\.(\d+)/.exec(text) ?? [];
+    return Number(major) * 1_000 + Number(minor);
+  };
+  return rank(one) < rank(than);
+}
+
+/** Why a node of this version is too old, and how to upgrade; "" if it is not too old. */
 export function upgradeDetour(other: string): string {
+  if (!isOlderRelease(other, { than: oldestPeerVersion })) return "";
   return other === "0.1.0"
     ? "Upgrade to version 0.4.3 first: every node of a running pool must run that version."
-    : "";
+    : `Version ${other} is more than one release behind, and may ignore newer rules that protect ` +
+      `files. Every node must run ${oldestPeerVersion} or later.`;
 }

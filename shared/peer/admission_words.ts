@@ -11,7 +11,7 @@ import {
   type Transcript,
 } from "./admission.ts";
 import type { SignedStart, StartProof } from "./start_proof.ts";
-import type { Speaks } from "./speech.ts";
+import { refusalSpeech, type Speaks } from "./speech.ts";
 import type { PeerRole } from "./caller.ts";
 import type { Mailbox } from "./mailbox.ts";
 
@@ -69,7 +69,9 @@ export function refuseVersion(
   speaks: { readonly own: Speaks; readonly other: Speaks | undefined },
 ): ExchangeOutcome {
   const reason = "other_version";
-  mail.send(encodeAdmission({ t: "refused", reason, speaks: speaks.own }));
+  mail.send(
+    encodeAdmission({ t: "refused", reason, speaks: refusalSpeech(speaks.own, speaks.other) }),
+  );
   return { ok: false, reason, by: "us", speaks: speaks.other };
 }
 

@@ -1,13 +1,15 @@
 // Decides whether two programs can work together, from what each says in admission.
 //
 // A program speaks a range of protocols and knows some features. It needs the features that its
-// pool has switched on. Two programs fit if their ranges overlap and each knows what the other
-// needs.
+// pool has switched on. Two programs fit if their ranges overlap, each knows what the other
+// needs, and neither is more than one release behind.
 
 import * as v from "valibot";
 import { featureNames } from "../base/feature_name.ts";
 import {
+  isOlderRelease,
   knownFeatures,
+  oldestPeerVersion,
   protocolOldest,
   protocolVersion,
   upgradeDetour,
@@ -15,13 +17,16 @@ import {
 } from "../base/version.ts";
 
 const protocolNumber = v.pipe(v.number(), v.safeInteger(), v.minValue(1));
+const versionText = v.pipe(v.string(), v.regex(/^[0-9A-Za-z.+-]{1,32}$/));
 
 /** Unknown fields are ignored: a later version may say more. */
 export const speaksShape = v.object({
   /** The oldest protocol that it speaks, and the newest if that is another one. */
   protocol: protocolNumber,
   newest: v.exactOptional(protocolNumber),
-  version: v.pipe(v.string(), v.regex(/^[0-9A-Za-z.+-]{1,32}$/)),
+  version: versionText,
+  /** The oldest release that it admits. */
+  admits: v.exactOptional(versionText),
   knows: v.exactOptional(featureNames),
   needs: v.exactOptional(featureNames),
 });
@@ -34,6 +39,7 @@ export const ownSpeech: Speaks = {
   protocol: protocolOldest,
   newest: protocolVersion,
   version,
+  admits: oldestPeerVersion,
   knows: knownFeatures,
 };
 
@@ -42,7 +48,7 @@ export interface VersionClash {
   /** The other program's version; "" if it does not tell. */
   readonly version: string;
   readonly mustUpgrade: "it" | "this node";
-  /** The features that the older one lacks. Empty if their protocols are too far apart. */
+  /** The features that the older one lacks. Empty if it is simply too old. */
   readonly lacks: readonly string[];
 }
 
@@ -65,8 +71,20 @@ export function clashOf(own: Speaks, other: Speaks = silent): VersionClash | und
 /** The features that a program lacks for a peer; undefined if it is new enough for that peer. */
 function shortfall(program: Speaks, { of }: { readonly of: Speaks }): string[] | undefined {
   const lacks = (of.needs ?? []).filter((name) => !program.knows?.includes(name));
-  const isTooOld = (program.newest ?? program.protocol) < of.protocol;
+  const isTooOld = (program.newest ?? program.protocol) < of.protocol || isOutdated(program, of);
   return isTooOld || lacks.length > 0 ? lacks : undefined;
+}
+
+function isOutdated({ version }: Speaks, { admits = "" }: Speaks): boolean {
+  return isOlderRelease(version, { than: admits });
+}
+
+/**
+ * What a program says when it refuses `other`. Old releases do not read `admits`, so it is also
+ * sent as a feature that they lack. They then ask to be upgraded, and do not expel the newer node.
+ */
+export function refusalSpeech(own: Speaks, other: Speaks = silent): Speaks {
+  return isOutdated(other, own) ? needing(own, ["a-newer-release"]) : own;
 }
 
 /** Both versions and what to do, in one line for the log. */

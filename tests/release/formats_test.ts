@@ -2,7 +2,7 @@
 // in format_samples.ts. This program must read all of it, and write what the last release wrote.
 
 import assert from "node:assert/strict";
-import { protocolOldest, version } from "../../shared/base/version.ts";
+import { oldestPeerVersion, protocolOldest, version } from "../../shared/base/version.ts";
 import { checkout } from "../e2e/node_child.ts";
 import { needing } from "../gate/needs.ts";
 import { type Sample, samplesByName } from "./format_codecs.ts";
@@ -41,6 +41,7 @@ Deno.test("the version rises with each release, and the package has it", () => {
   const versions = [...releases.map((release) => release.version), version];
   const rising = [...new Set(versions)].sort(new Intl.Collator("en", { numeric: true }).compare);
   assert.deepEqual(versions, rising);
+  assert.equal(oldestPeerVersion, lastRelease.version);
   assert.equal(JSON.parse(Deno.readTextFileSync(`${checkout}/package.json`)).version, version);
 });
 

@@ -73,13 +73,15 @@ async function storeAndOpen(
     for (const [name, store] of Object.entries(stored)) checks.set(name, await store(then));
     checks.set("noHarm", things.noHarm);
 
-    if (release === firstRelease) await test.step("one new node alone", () => meetOldNodes(pool));
     if (release === secondRelease) {
       // Its nodes have no route that renames a folder, so the command line moves each file.
       await test.step(
         "the current command line moves a folder",
         () => moveAtEarlierNode(cliOf(presentProgram, user), user.folder),
       );
+    }
+    if ([firstRelease, secondRelease, thirdRelease].includes(release)) {
+      await test.step("one new node alone", () => meetOldNodes(pool, release));
     }
 
     const earlier = pool.nodes.filter((node) => node.program !== presentProgram);
@@ -98,16 +100,21 @@ async function storeAndOpen(
   });
 }
 
-/** A node that is upgraded beside running nodes of 0.1.0 names the release that they need. */
-async function meetOldNodes(pool: NodePool): Promise<void> {
+/** A node that is upgraded beside nodes that are too old refuses them, and says why. */
+async function meetOldNodes(pool: NodePool, release: Release): Promise<void> {
   const node = pool.node(2);
   await node.stop();
   node.program = presentProgram;
   await node.start();
-  const advice = /0\.4\.3 first/;
+  const advice = release === firstRelease ? /0\.4\.3 first/ : /more than one release behind/;
   await until(
     "the advice in the health report",
     async () => advice.test(await (await node.request("/api/health")).text()),
   );
   assert.match(node.output(), advice);
+  if (release === firstRelease) return;
+  await until(
+    "an old node to ask for its upgrade",
+    () => /upgrade this node/.test(pool.node(0).output()),
+  );
 }

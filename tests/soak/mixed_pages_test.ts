@@ -1,4 +1,4 @@
-// Shares, tabs and the admin's pages in a pool that has a node of 0.4.3, which lacks them.
+// Shares, tabs and the admin's pages in a pool that has a node of the last release.
 
 import assert from "node:assert/strict";
 import { NodePool } from "../e2e/node_pool.ts";
@@ -6,10 +6,10 @@ import { until } from "../e2e/until.ts";
 import { keptOutPeer as peer } from "../http/app_fixture.ts";
 import { asking } from "../http/team.ts";
 import { testToken } from "../http/token_fetch.ts";
-import { programOf, secondRelease } from "../release/releases.ts";
+import { lastRelease, programOf } from "../release/releases.ts";
 
 Deno.test("an old node follows shares, and stays a member beside the new pages", async () => {
-  const earlier = await programOf(secondRelease);
+  const earlier = await programOf(lastRelease);
   await NodePool.with({ nodes: 1 }, async (pool) => {
     const [fresh, old] = [pool.node(0), pool.add()];
     old.program = earlier;
@@ -22,8 +22,12 @@ Deno.test("an old node follows shares, and stays a member beside the new pages",
     assert.equal((await admin("POST /api/tab/blocks", { body: { peer, blocks: 5 } })).status, 204);
     const body = new URLSearchParams({ url: "http://127.0.0.1:9/" });
     assert.equal((await admin("POST /ui/settings/notify", { body })).status, 303);
-    assert.match((await admin("GET /ui/nodes/n1")).text, /settings are unavailable/);
-    assert.match((await admin("POST /api/users", { body: { name: "jo" } })).text, /Upgrade.* n1/);
+    const { id } = await old.json("/api/status");
+    for (const page of ["log", "settings"]) {
+      assert.match((await admin(`GET /ui/node/${page}?node=${id}`)).text, /on n1.*upgrade it/);
+    }
+    const all = new URLSearchParams({ node: "all" });
+    assert.match((await admin("POST /ui/node/restart", { body: all })).text, /on n1.*upgrade it/);
 
     const keyOf = async (name: string): Promise<string> => {
       await admin("POST /api/users", { body: { name, displayName: name.toUpperCase() } });

@@ -1,4 +1,4 @@
-// Seven hosts with real files that release 0.4.3 stored. While clients write, the pool is
+// Seven hosts with real files that the last release stored. While clients write, the pool is
 // upgraded, gets five voters and the code 4+2, and loses a node. Then a disk fills up, a node
 // returns from an old copy of its folder, and two nodes die at a time. Every byte must come back,
 // the disks must end at 1.5 times the files, and every health report must be true.
@@ -19,12 +19,12 @@ import { until } from "../e2e/until.ts";
 import { needing } from "../gate/needs.ts";
 import { Lab } from "../lab/lab.ts";
 import { labSecret } from "../lab/lab_pool.ts";
-import { presentProgram, programOf, secondRelease } from "../release/releases.ts";
+import { lastRelease, presentProgram, programOf } from "../release/releases.ts";
 import { post } from "../release/stored_things.ts";
 import { inFolder } from "../temp_folder.ts";
 import { Files, folder as topFolder } from "./erasure_files.ts";
 import { HealthWatch } from "./health_watch.ts";
-import { leavePool, order, patient, say, setVoters, untilDone } from "./pool_orders.ts";
+import { leavePool, patient, say, setVoters, untilDone } from "./pool_orders.ts";
 import { assertFiles, chooseFiles, type RealFile, storeFiles } from "./real_files.ts";
 
 const { values: given } = parseArgs({ args: Deno.args, strict: false });
@@ -59,7 +59,7 @@ Deno.test({
         nodes: 7,
         folder,
         place,
-        program: await programOf(secondRelease),
+        program: await programOf(lastRelease),
         flags: [labSecret, `--capacity=${capacity}`, "--keep-versions=0s"],
         flagsOf: (index: number) => [`--zone=host-${index}`],
       };
@@ -74,7 +74,7 @@ async function runCampaign(pool: NodePool): Promise<void> {
   const prng = createPrng(seed);
   const real = await chooseFiles(String(given.from ?? "/usr"), { bytes: megabytes * 1e6, prng });
   await storeFiles(real, pool.nodes);
-  say(`${secondRelease.version} has stored ${real.length} files with ${sum(real, "size")} bytes`);
+  say(`${lastRelease.version} has stored ${real.length} files with ${sum(real, "size")} bytes`);
   const serving = new Set(pool.nodes);
   const written = new Files(() => [...serving]);
   await using health = new HealthWatch(() => [...serving]);
@@ -124,18 +124,7 @@ async function upgrade({ pool, health, serving }: Campaign): Promise<void> {
       await node.start();
       await pool.formed();
       serving.add(node);
-      if (index === pool.nodes.length - 2) await assertVotersWait(pool);
     }
-  });
-}
-
-/** One node of 0.4.3, which lacks the feature `voters`, keeps the pool at three voters. */
-async function assertVotersWait(pool: NodePool): Promise<void> {
-  // The version of the node that was upgraded last takes a moment to spread.
-  await until("a refusal that names only that node", async () => {
-    const answer = JSON.stringify(await order(pool.node(0), "PUT /api/voters", { count: 5 }));
-    assert.match(answer, /Cannot enable voters/);
-    return answer.includes(`Upgrade and start n6 (${secondRelease.version})`);
   });
 }
 

@@ -19,7 +19,10 @@ Deno.test("clashOf() lets programs meet until a pool needs what one of them lack
   const later = { protocol: 9, newest: 10, version: "1.0.0" };
   const cases: [Speaks, Speaks, string[] | undefined][] = [
     [ownSpeech, first, []],
-    [ownSpeech, knowing, undefined],
+    [ownSpeech, knowing, []],
+    [ownSpeech, { ...knowing, version: "0.5.9" }, []],
+    [ownSpeech, { ...knowing, version: "0.6.0" }, undefined],
+    [ownSpeech, { ...knowing, version: "0.10.0" }, undefined],
     [knowing, first, undefined],
     [using, knowing, undefined],
     [later, knowing, undefined],
@@ -40,7 +43,8 @@ Deno.test("clashOf() lets programs meet until a pool needs what one of them lack
 
 Deno.test("otherVersion() names the release that must come between, only for 0.1.0", () => {
   assert.match(otherVersion(ownSpeech, first), /upgrade it\. Upgrade to version 0\.4\.3 first/);
-  assert.match(otherVersion(ownSpeech, { protocol: 7, version: "0.0.9" }), /upgrade it$/);
+  assert.match(otherVersion(ownSpeech, knowing), /more than one release behind/);
+  assert.match(otherVersion(ownSpeech, { ...ownSpeech, protocol: 7, newest: 7 }), /upgrade it$/);
 });
 
 Deno.test("the longest lists of features fit an admission message", () => {
