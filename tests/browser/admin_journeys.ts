@@ -8,7 +8,7 @@ import type { Page } from "playwright-core";
 import type { NodePool } from "../e2e/node_pool.ts";
 import { until } from "../e2e/until.ts";
 import { SkyringClient } from "../../web/client/skyring_client.ts";
-import { testToken } from "../http/token_fetch.ts";
+import { fetchWithToken, testToken } from "../http/token_fetch.ts";
 import { filesIn } from "../pool/backup_fixture.ts";
 import { runVerb } from "../pool/local_verbs.ts";
 import { shoot } from "./chromium.ts";
@@ -180,7 +180,7 @@ export async function restartWithSetting(page: Page, pool: NodePool): Promise<vo
   );
   await page.goto(`${url}/ui/nodes/n1`);
   await seen(page, "the setting's source", "main", /repair-rate\s+5MB\/s\s+the dashboard/);
-  await press(page, "Log");
+  await press(page, "Log n1");
   await expectPage(page, "log", /node_started.*setting_saved/s);
   await page.getByLabel("Containing").fill("AWAY saved");
   await press(page, "Filter");
@@ -188,4 +188,40 @@ export async function restartWithSetting(page: Page, pool: NodePool): Promise<vo
   const body = new URLSearchParams({ flag: "away", value: "9d" });
   await (await pool.node(1).request("/ui/node/settings", { method: "POST", body })).text();
   await seen(page, "a new line", ".log-lines", /flag=away value=9d/);
+}
+
+/** Search results show whole names, typed slashes are refused, and Back shows no deleted file. */
+export async function useFileList(page: Page, url: string): Promise<void> {
+  const folder = "Documents/Insurance and pensions/Correspondence with the broker/";
+  await put(url, `${folder}renewal.txt`, new Uint8Array(1));
+  await page.goto(`${url}/ui/files?q=renewal`);
+  await expectPage(page, "search", /renewal\.txt/);
+  assert.ok(
+    await page.evaluate(
+      "[...document.querySelectorAll('td.name')].every((td) => td.scrollWidth <= td.clientWidth)",
+    ),
+  );
+  const { cid } =
+    (await (await fetchWithToken(`${url}/api/files?prefix=${folder}r`)).json()).items[0];
+  const forms: Record<string, Record<string, string>> = {
+    "files/folder": { name: "1/2" },
+    "files/text": { name: "1/2" },
+    "files/move": { pick: "Documents/", into: "", rename: "1", as: "1/2" },
+    "files/copy?create=1": { pick: "Documents/", newFolder: "1/2" },
+    "file/rename": { name: `${folder}renewal.txt`, cid, as: "1/2" },
+  };
+  for (const [path, fields] of Object.entries(forms)) {
+    const answer = await fetchWithToken(`${url}/ui/${path}`, {
+      method: "POST",
+      body: new URLSearchParams(fields),
+    });
+    assert.match(await answer.text(), /cannot contain a slash/, path);
+  }
+  // Without its interval timers, the list cannot be corrected by the next poll.
+  await page.addInitScript("setInterval = () => 0");
+  await page.goto(`${url}/ui/backup`);
+  await (await fetchWithToken(`${url}/api/files/${folder}renewal.txt`, { method: "DELETE" }))
+    .text();
+  await page.goBack();
+  await page.locator("td.name").waitFor({ state: "detached" });
 }

@@ -26,6 +26,7 @@ Deno.test({
             const keyPath = await journeys.setUpBackup(page, { pool, store });
             await journeys.restorePurgedFolder(page, pool);
             await journeys.restartWithSetting(page, pool);
+            await journeys.useFileList(page, pool.node(0).url);
             await journeys.rescueWithoutPool(pool, { keyPath, store });
           })
         ),

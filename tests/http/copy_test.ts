@@ -101,7 +101,8 @@ Deno.test("cp copies a folder, and merges only with --force", async () => {
   await pool.push(new Blob(["x"]).stream(), { name: "a/in/x" });
   await withVerbs(async ({ run }) => {
     await run("cp", "-r", "a", "b");
-    await assert.rejects(run("cp", "-r", "a", "b"), /--force merges/);
+    await assert.rejects(run("cp", "-r", "a", "b"), /cp -r a b\/a`.*--force merges/);
+    await assert.rejects(run("mv", "a", "b/"), /mv a b\/a`.*--force merges/);
     await run("cp", "-r", "--force", "a/", "b/");
     await run("cp", "a/in/x", "b/x");
   }, (request) => app.fetch(request));

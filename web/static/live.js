@@ -65,6 +65,13 @@
     refresh();
   });
 
+  // Back and Forward show a cached page, which may list files that have since been deleted.
+  addEventListener("pageshow", ({ persisted }) => {
+    const [load] =
+      /** @type {PerformanceNavigationTiming[]} */ (performance.getEntriesByType("navigation"));
+    if (persisted || load?.type === "back_forward") refresh();
+  });
+
   // ---- polls
   document.addEventListener("htmx:before:request", (event) => {
     const poll = event.target instanceof Element && event.target.hasAttribute("data-live");

@@ -14,7 +14,7 @@ import { parseCid } from "../http/requests.ts";
 import { type App, openTo } from "../app/routes.ts";
 import { isSecure } from "../http/auth.ts";
 import { seeOther } from "../app/page_answer.ts";
-import { nameIn, newNameIn, readForm } from "../app/form_fields.ts";
+import { nameIn, newNameIn, readForm, requireNoSlash } from "../app/form_fields.ts";
 import { linkByForm } from "./access/links.ts";
 import { page, part, type Ui } from "./base/page_routes.ts";
 import { themeCookie } from "./views/pool_views.ts";
@@ -62,6 +62,9 @@ function routeFileForms(app: App, ui: Ui): void {
     });
   for (const [verb, kind] of [["rename", "move"], ["copy", "copy"]] as const) {
     deed(`/ui/file/${verb}`, async ({ name: from, cid, fields, signal }) => {
+      // The page sends only the last part of the name, as `as`. A full path in `to` is explicit.
+      const as = fields.get("as");
+      if (as) fields.set("to", folderOf(from) + requireNoSlash(as));
       const to = newNameIn(fields, "to");
       // A folder takes its attachments along, and has a form of its own (picked.ts).
       if (from.endsWith("/")) throw new SkyringError("bad_name", `Cannot ${verb} a folder here`);

@@ -267,7 +267,7 @@ function Folder({ folder, view }: { readonly folder: FolderRow; readonly view: F
           href={filesHref({ prefix, order: view.order, look: view.look })}
           title={prefix}
         >
-          {name}
+          <PathAndName name={name} />
         </a>
       </td>
       <Shared name={prefix} view={view} />
@@ -286,6 +286,12 @@ function Folder({ folder, view }: { readonly folder: FolderRow; readonly view: F
       </td>
     </tr>
   );
+}
+
+/** In search results, the style sheet shortens the path so that the name stays whole. */
+function PathAndName({ name }: { readonly name: string }) {
+  const path = folderOf(name);
+  return <>{path !== "" && <span class="quiet path">{path}</span>}{name.slice(path.length)}</>;
 }
 
 /** Copies are not counted by folder, but no block has fewer than the weakest one of the pool. */
@@ -325,7 +331,6 @@ function Row({ file, view, children }: {
   readonly view: FilesView;
   readonly children?: Child;
 }) {
-  const cut = file.name.lastIndexOf("/") + 1;
   // Inside a folder, the list shows names without the folder.
   const shownFrom = view.level === null ? 0 : view.prefix.lastIndexOf("/") + 1;
   const isAway = view.home !== undefined && view.copiesKnown && file.replicas.least === 0;
@@ -335,8 +340,7 @@ function Row({ file, view, children }: {
       <td class="name clip">
         <Icon name={file.name} />
         <a href={fileHref(file.name)} title={file.name}>
-          <span class="quiet">{file.name.slice(shownFrom, Math.max(cut, shownFrom))}</span>
-          {file.name.slice(cut)}
+          <PathAndName name={file.name.slice(shownFrom)} />
         </a>
       </td>
       <Shared name={file.name} view={view} />

@@ -5,7 +5,7 @@ import { formatSize } from "../../../shared/base/units.ts";
 import { formText } from "../../../shared/policies/form.ts";
 import type { FileRow } from "../base/pool_view.ts";
 import { Sheet } from "../base/sheet.tsx";
-import { counted } from "../base/words.ts";
+import { baseOf, counted } from "../base/words.ts";
 
 /** All sheets of a file. */
 export function FileSheets(
@@ -80,7 +80,14 @@ function NameField({ label, value }: { readonly label: string; readonly value: s
   return (
     <label class="field">
       <span>{label}</span>
-      <input class="input" name="to" required maxlength={1024} value={value} autocomplete="off" />
+      <input
+        class="input"
+        name="as"
+        required
+        maxlength={1024}
+        value={baseOf(value)}
+        autocomplete="off"
+      />
     </label>
   );
 }

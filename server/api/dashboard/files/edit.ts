@@ -22,7 +22,7 @@ import { parseCid } from "../../http/requests.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import { sumHeadersOf } from "../../s3/object_sums.ts";
 import { seeOther, uiResponse } from "../../app/page_answer.ts";
-import { nameIn, newNameIn, readForm } from "../../app/form_fields.ts";
+import { nameIn, newNameIn, readForm, requireNoSlash } from "../../app/form_fields.ts";
 import { page, type Ui } from "../base/page_routes.ts";
 import { currentFolder } from "./file_pages.ts";
 
@@ -50,7 +50,7 @@ export function routeEdit(app: App, ui: Ui): void {
   openTo(app, "member").post("/ui/files/text", async ({ req }) => {
     const fields = await readForm(req.raw);
     const folder = await currentFolder(ui, fields.get("folder"));
-    fields.set("name", folder + (fields.get("name")?.trim() || newTextName));
+    fields.set("name", folder + requireNoSlash(fields.get("name")?.trim() || newTextName));
     const name = newNameIn(fields, "name");
     assertMay(ui.services.caller, "create", name);
     if (await openIfThere(name, pool) === undefined) return seeOther(`${editHref(name)}&new=1`);

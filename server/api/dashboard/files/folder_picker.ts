@@ -12,6 +12,7 @@ import { attachmentsOfRows } from "../../../engine/folders/folder_view.ts";
 import type { Services } from "../../app/services.ts";
 import { visitorOf } from "../views/file_views.ts";
 import { queryInteger } from "../../http/requests.ts";
+import { requireNoSlash } from "../../app/form_fields.ts";
 
 const pageFolders = 200;
 
@@ -32,7 +33,7 @@ export async function pickerView(
   const newName = fields.get("newFolder")?.trim().replace(/^\/+|\/+$/g, "");
   if (query.has("create") && newName) {
     try {
-      const made = allowed(checkName(open + newName));
+      const made = allowed(checkName(open + requireNoSlash(newName)));
       await keepFolder(made, pool);
       open = `${made}/`;
     } catch (error) {

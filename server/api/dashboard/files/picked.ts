@@ -17,7 +17,7 @@ import { type App, openTo } from "../../app/routes.ts";
 import { archiveOf } from "../../rest/archive.ts";
 import { linkByForm, linksToDeleted } from "../access/links.ts";
 import { formParts } from "../../http/form_parts.ts";
-import { readForm } from "../../app/form_fields.ts";
+import { readForm, requireNoSlash } from "../../app/form_fields.ts";
 import { seeOther, uiResponse } from "../../app/page_answer.ts";
 import { frameFor, page, type Ui } from "../base/page_routes.ts";
 import { hasFolder } from "../../../engine/bulk/work.ts";
@@ -42,7 +42,7 @@ export function routePicked(app: App, ui: Ui): void {
   openTo(app, "member").post("/ui/files/folder", async ({ req }) => {
     const fields = await readForm(req.raw);
     const folder = await currentFolder(ui, fields.get("folder")) +
-      (fields.get("name") ?? "").replace(/^\/|\/$/g, "");
+      requireNoSlash((fields.get("name") ?? "").replace(/^\/|\/$/g, ""));
     const made = allowed(checkName(folder));
     await keepFolder(made, ui.services.pool);
     return seeOther(filesHref({ prefix: `${made}/` }));
@@ -198,6 +198,7 @@ async function transfer(ui: Ui, order: Order, kind: "move" | "copy"): Promise<Re
     return await listAfter(ui, order, { folder: shown });
   }
   try {
+    if (verb === "renamed") requireNoSlash(as ?? "");
     // Somebody who renames a folder does not expect it to be merged with another one.
     const onTaken = fields.has("rename") && name.endsWith("/") ? "refuse" : "keep";
     const operation = { kind, pairs, onTaken, isConfirmed } as const;
@@ -205,7 +206,7 @@ async function transfer(ui: Ui, order: Order, kind: "move" | "copy"): Promise<Re
   } catch (error) {
     const obstacles = hasCode(error, "conflict") ? error.data["obstacles"] : undefined;
     if (!Array.isArray(obstacles)) {
-      if (verb !== "renamed" || !hasCode(error, "exists", "conflict")) throw error;
+      if (verb !== "renamed" || !hasCode(error, "exists", "conflict", "bad_name")) throw error;
       return await askAgain(error.message, 409);
     }
     const view = { picks, folder, into: target, as, obstacles };

@@ -12,7 +12,7 @@ import type { Command, Verb } from "../base/command.ts";
 import { holdersOfFile } from "../../../../shared/policies/form.ts";
 import { codeOf, formIn, holdersText } from "../base/file_form.ts";
 import { folderRows, ifKnown, withConfirmation } from "./folder_reports.ts";
-import { copyFolder } from "./folder_copy.ts";
+import { copyFolder, folderExistsText } from "./folder_copy.ts";
 import { holeWords, newHoles, pastFolderHint, pastFolderOf } from "../base/past_folder.ts";
 import { warnOfStayed, withJobProgress } from "../base/job_progress.ts";
 import type { JobProgress } from "../../../../web/client/operations.ts";
@@ -203,7 +203,7 @@ async function moveFolder(
       throw new CliFailure(exitCodes.notFound, message, { cause: error });
     }
     if (!isRefused(error)) throw error;
-    const message = `Cannot move onto ${to}: the folder exists; --force merges the two`;
+    const message = folderExistsText("move", { from, to });
     throw new CliFailure(exitCodes.failed, message, { cause: error });
   });
   const lines = [

@@ -6,6 +6,7 @@ import { CliFailure, exitCodes, misuse } from "../base/cli_failure.ts";
 import type { Command } from "../base/command.ts";
 import { withJobProgress } from "../base/job_progress.ts";
 import { checkedName, checkedNewName } from "../base/remote_file.ts";
+import { shellCommand } from "../../../../shared/base/shell.ts";
 
 /** Runs `cp -r OLD NEW`. @throws {CliFailure} */
 export async function copyFolder(command: Command): Promise<void> {
@@ -19,8 +20,22 @@ export async function copyFolder(command: Command): Promise<void> {
     (onProgress) => client.folders.copy(from, to, { replace, onProgress }),
   ).catch((error) => {
     if (!hasCode(error, "exists")) throw error;
-    const message = `Cannot copy onto ${to}: the folder exists; --force merges the two`;
+    const message = folderExistsText("copy", { from: source, to: target });
     throw new CliFailure(exitCodes.failed, message, { cause: error });
   });
   terminal.report(`copied ${counted(copied.files, "file")} from ${from} to ${to}`, copied);
+}
+
+/** Suggests the subfolder first, because that is what `mv` and `cp` do in a shell. */
+export function folderExistsText(
+  verb: "move" | "copy",
+  { from, to }: Record<"from" | "to", string>,
+): string {
+  const name = from.split("/").at(-1);
+  const inside = `${to}/${name}`;
+  const command = shellCommand(verb === "move" ? "skyring mv" : "skyring cp -r", [from, inside]);
+  const isUseful = inside !== from && to.split("/").at(-1) !== name;
+  return `Cannot ${verb} onto ${to}: the folder exists. ` +
+    (isUseful ? `To ${verb} ${from} into it, run \`${command}\`. ` : "") +
+    `--force merges the contents of ${from} into ${to}, and overwrites files with the same name`;
 }
