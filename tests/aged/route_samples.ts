@@ -189,7 +189,6 @@ const accounts: readonly Sample[] = [
   ["PUT /api/sharing", { isOn: true }],
   ["POST /ui/people/sharing", { sharing: "on" }],
   ["POST /api/callers", {}],
-  ["POST /api/certificates", { names: ["nas.local"] }],
   ["POST /api/logins"],
   ["POST /api/syncs", { id: "a", computer: "a", folder: "office", isContinuous: true, failed: 0 }],
   ["POST /login", { name: "$me", password }],
@@ -230,6 +229,7 @@ export const s3Samples: readonly string[] = [
 
 /** The routes that need no successful request, by the reason. */
 export const unmeasured: Readonly<Record<string, RegExp>> = {
+  "accepts only the admin token, and reads two records by name": /^POST \/api\/certificates$/,
   "the fixture fakes the management of nodes":
     /\/(nodes?|voters|workers|heal|collect|maintenance|cluster|tab|token|invites?|health|jobs?)\b/,
   "the fixture fakes this store": /\/(policies|sets?|kv|backup)\b|\/ui\/key\b/,

@@ -28,7 +28,7 @@ export function TrustSteps(
   const systems = [...phones, ...computers(ca)];
   const own = systems.find(({ agents }) => agents.test(userAgent));
   return (
-    <Section id="trust" title="First, trust this pool" small="Once for each device.">
+    <Section id="trust" title="First, trust this pool" look="stack" small="Once for each device.">
       <p>
         This pool has its own certificate authority (CA), which can sign only for private addresses
         and local names. Before you install it, compare its SHA-256 fingerprint with your admin's:

@@ -143,7 +143,7 @@ export function Frame({ view, title, page, scripts = [], children }: FrameProps)
           {children}
           <Foot view={view} />
           <FindBox />
-          <p id="plain-download" role="status" data-text={plainDownloadAdvice}></p>
+          <p id="plain-download" aria-live="polite" data-text={plainDownloadAdvice}></p>
           <section
             id="uploads"
             class="ups"
