@@ -56,7 +56,11 @@ export function DevicesPage({ view, frame }: PageProps<DevicesView>) {
         {" "}
         and for <a href="#phone">a phone</a> follow.
       </p>
-      {view.ca && made !== null && <div class="block"><TrustSteps {...view} ca={view.ca} /></div>}
+      {view.ca && made !== null && (
+        <div class="block">
+          <TrustSteps {...view} ca={view.ca} />
+        </div>
+      )}
       <SyncSteps {...view} />
       <Drive url={url} name={name} />
       <Phone {...view} />
