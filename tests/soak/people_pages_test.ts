@@ -113,7 +113,7 @@ async function accept(team: Team): Promise<void> {
     await page.getByLabel("Your name").fill(`${name.toUpperCase()} Meier`);
     await press(page, "Save and log in");
     await seen(page, "their own folder", "h1", /^My files$/);
-    await follow(page, "Shared with me");
+    await page.getByRole("link", { name: /^Shared with me/ }).click();
     await seen(page, "the folder of the group", "table", /shared/);
     assert.doesNotMatch(await page.locator("body").innerText(), /cleo|Nodes|People/);
   }
@@ -171,7 +171,7 @@ async function cooperate(team: Team): Promise<void> {
     anna.locator("tr", { hasText: /^trip/ }).first(),
   );
   await seen(anna, "the move", "main [role=status]", /1 file was moved/);
-  await follow(ben, "Shared with me");
+  await ben.getByRole("link", { name: /^Shared with me/ }).click();
   await follow(ben, "trip");
   await ben.getByLabel("Files to upload").setInputFiles([file("map.bin", 9)]);
   await press(ben, /^Upload$/);
@@ -227,7 +227,7 @@ async function secure(team: Team): Promise<void> {
   const [page, admin] = [pageOf(team, "anna"), pageOf(team, "admin")];
   await page.goto(`${team.bases[0]}/ui/account`);
   await follow(page, "Set up an app…");
-  await page.getByLabel("Your password").fill(password);
+  await page.getByLabel("Your password", { exact: true }).fill(password);
   await press(page, "Continue");
   await seen(page, "the setup", "h1", /Set up your second factor/);
   await look(team, page, "factor-setup");

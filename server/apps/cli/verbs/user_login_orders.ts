@@ -1,6 +1,6 @@
 // The subcommands of `user` that manage logins: passwords, second factors, suspension and policy.
 
-import { renderANSI } from "uqr";
+import { renderUnicodeCompact } from "uqr";
 import { allFieldsOf } from "../../../../shared/api/fields.ts";
 import {
   factorSetupAnswer,
@@ -113,8 +113,10 @@ async function changeOwnFactor(command: Command, [word = ""]: readonly string[])
 
 async function setUpApp({ client, terminal }: Command, setup: unknown): Promise<unknown> {
   const { challenge, secret, uri = "" } = readShape(allFieldsOf(factorSetupAnswer), setup);
+  // Half blocks fit in 80 columns, and fixed colors keep a light theme from inverting the code.
+  const picture = renderUnicodeCompact(uri, { border: 2 }).replace(/.+/g, "\x1b[97;40m$&\x1b[0m");
   terminal.complain(
-    `${renderANSI(uri)}\nScan this with an authenticator app, or enter the key ${secret}\n`,
+    `${picture}\nScan this with an authenticator app, or enter the key ${secret}\n`,
   );
   for (;;) {
     const code = askHidden("Code from the new app: ");
