@@ -7,7 +7,7 @@ import type { ChangePage } from "../../../web/client/changes.ts";
 import type { KnownFile } from "../../../web/client/file_info.ts";
 import type { GetOptions, LinkOptions } from "../../../web/client/files.ts";
 import type { SkyringClient } from "../../../web/client/skyring_client.ts";
-import type { World } from "./world.ts";
+import { poolFolder, type World } from "./world.ts";
 
 const pageSize = 12;
 const status = { bootId: "1", roster: { epoch: 1, lineage: "00", members: 1, council: [] } };
@@ -52,6 +52,7 @@ export function createClient(world: World, owner: string): SkyringClient {
       })();
     },
     async get(name: string, { old }: GetOptions) {
+      world.hotName = name.slice(poolFolder.length);
       const { cid, size, text } = await open(name);
       const local = await old?.slice(0, size).arrayBuffer().catch(() => undefined);
       if (decoder.decode(local) !== text) world.noteTransfer(owner, { name, bytes: size });

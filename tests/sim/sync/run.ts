@@ -65,7 +65,8 @@ export async function simulateSync(
 async function play(world: World, { computers, users, acts, faults }: Phase): Promise<void> {
   const { prng, clock, pool } = world;
   const busyness = prng.pick([0.01, 0.04, 0.15]) ?? 0;
-  let actsLeft = 2 + prng.int(10);
+  let actsLeft = 2 + prng.int(18);
+  const offline = prng.chance(0.4) ? prng.pick(computers) : undefined;
   const maybeAct = (user: Place | undefined) => {
     // During a job, the pool's user could not see which folder is the shared one.
     if (!user || user.owner === "pool" && pool.jobs.size > 0 || actsLeft-- <= 0) return;
@@ -79,7 +80,7 @@ async function play(world: World, { computers, users, acts, faults }: Phase): Pr
   for (let stepsLeft = 150; actsLeft > 0 || stepsLeft-- > 0; await clock.step()) {
     const computer = prng.pick(computers) as Computer;
     if (prng.chance(busyness)) maybeAct(prng.pick(users));
-    if (prng.chance(0.03)) computer.sync({ scansAll: prng.chance(0.15) });
+    if (computer !== offline && prng.chance(0.03)) computer.sync({ scansAll: prng.chance(0.15) });
     if (prng.chance(0.005)) clock.now += 4_000;
     if (world.fault("crash", 0.005)) computer.crash();
     if (world.fault("power failure", 0.005)) computer.cutPower();

@@ -30,6 +30,8 @@ export const renameActs = [
 ] as const;
 export const allActs = [
   ...renameActs,
+  "swap",
+  "rename top",
   "create",
   "create",
   "create",
@@ -98,7 +100,10 @@ export function inPool({ pool }: World): Place {
 
 /** Performs one of the acts, if the files allow it. */
 export function act(world: World, given: Place, acts: readonly typeof allActs[number][]): void {
-  const pick = (items: readonly string[]) => world.prng.pick(items) ?? "";
+  const pick = (items: readonly string[]) => {
+    const hot = items.filter((name) => world.hotName.startsWith(name));
+    return world.prng.pick(hot.length > 0 && world.prng.chance(0.5) ? hot : items) ?? "";
+  };
   const contents = given.contents();
   const place = recording(world, { place: given, contents });
   const names = [...contents.keys()].sort();
@@ -116,7 +121,11 @@ export function act(world: World, given: Place, acts: readonly typeof allActs[nu
   const inside = names.filter((name) => name.startsWith(folder));
   const newText = (name: string) => world.newText(isPrivate(name));
   const spare = `t${world.clock.now % 1_000_000}`;
-  const [top, otherTop, newTop] = [pick(tops), pick(tops), pick(["a/", "b/", "c/", "d/", "e/"])];
+  const [top, otherTop, newTop] = [
+    pick(tops),
+    world.prng.pick(tops) ?? "",
+    pick(["a/", "b/", "c/", "d/", "e/"]),
+  ];
   const [above, between] = [parentFolder(folder), `${topOf(folder)}${spare}/`];
   const perform: Record<typeof allActs[number], () => unknown> = {
     "create": () => place.write(pick([newFile, `${newFolder}f`]), newText(parent)),
@@ -162,6 +171,7 @@ function recording(
   return {
     write(name, text) {
       note(`write ${name} ${text}`, [name]);
+      world.hotName = name;
       place.write(name, text);
     },
     remove(name) {

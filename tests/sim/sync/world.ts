@@ -24,6 +24,8 @@ export class World {
   /** The kinds of faults that can happen now. */
   faults: readonly string[] = [];
   allowsTransfers = true;
+  /** The last name that a user or a download touched. Users prefer it, which provokes races. */
+  hotName = "";
   /** The position in the log up to which each computer can know of renames. */
   readonly #reads = new Map<string, number>();
   readonly #raced = new Set<string>();

@@ -78,7 +78,7 @@ async function applyRename(
   pass: Pass,
   rename: PoolRename & { to: string },
 ): Promise<"blocked" | void> {
-  const { state, state: { database: { local, synced } } } = pass;
+  const { state, state: { database: { local } } } = pass;
   const { from, to, isOwn } = rename;
   // The user may have renamed a parent folder, which the pool does not know yet.
   const placeOf = (name: string) =>
@@ -88,11 +88,7 @@ async function applyRename(
   const isDone = from !== null && (isOwn || source !== placeOf(from) || source === target ||
     !local.has(source) && local.has(target) && hasSameFiles(state.database, { from, to: target }));
   if (!isDone) {
-    const isMerge = synced.names(
-      `name > ? AND name < ? AND ${isUntouched} LIMIT 1`,
-      ...rangeOf(to),
-    );
-    if (isMerge.length > 0 && local.has(target)) return;
+    if (local.has(target) && isStillInPool(state.database, to)) return;
     if (!source.startsWith(target) && !await makeWay(pass, { to, target })) return "blocked";
     if (from === null || !isSamePoolFolder(state.database, from)) return;
     if (!local.has(source) || isTakenByOther(state, { name: from, place: source })) return;
@@ -103,6 +99,13 @@ async function applyRename(
   await flushNames([source, target].map((name) => join(pass.root, name)));
   renameInState(pass, { from, to });
   if (!isOwn) pass.tally.addChange();
+}
+
+/** True if another folder was merged into a synced one, or that one has returned to its name. */
+function isStillInPool({ synced }: StateDatabase, folder: string): boolean {
+  const hasSameId = "EXISTS (SELECT 1 FROM remote WHERE name = synced.name AND id = synced.id)";
+  const condition = `name > ? AND name < ? AND (${isUntouched} OR ${hasSameId}) LIMIT 1`;
+  return synced.names(condition, ...rangeOf(folder)).length > 0;
 }
 
 /** Without stable inodes, this is the only sign that a local folder already has its new name. */

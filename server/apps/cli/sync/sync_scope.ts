@@ -23,13 +23,14 @@ const departures = `SELECT synced.* FROM dirty CROSS JOIN synced USING (name)
     name NOT IN (SELECT name FROM local) OR
     NOT EXISTS (SELECT 1 FROM remote WHERE remote.name = dirty.name))`;
 
-/** Shortens a batch to at most `size` names. */
+/** Shortens a batch to `size` names, plus room for the deletions that every round loads. */
 export function limitBatch(database: StateDatabase, batch: Batch, size: number): Batch {
+  const pending = database.number(`SELECT count(*) FROM (${departures})`);
   const [through, next] = database.names(
     "SELECT name FROM dirty WHERE name > ? AND name <= ? ORDER BY name LIMIT 2 OFFSET ?",
     batch.after,
     batch.through ?? rangeOf("")[1],
-    size - 1,
+    size + 2 * pending - 1,
   );
   return next === undefined ? batch : { after: batch.after, through };
 }
