@@ -271,7 +271,12 @@ export const callerAnswer = answer(
 
 /** What a gateway asks a node about its visitor. */
 export const visitorQuestionShape = v.object({
-  credential: v.optional(v.union([v.object({ key: text }), v.object({ sessions: texts })])),
+  credential: v.optional(
+    v.union([
+      v.object({ key: text, isHeartbeat: v.optional(v.boolean()) }),
+      v.object({ sessions: texts }),
+    ]),
+  ),
   login: v.optional(
     v.object({
       name: text,

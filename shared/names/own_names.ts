@@ -56,6 +56,9 @@ export const jobFolder = `${ownFolders.records}jobs/` as const;
 /** The records of commands that have several writes and have not finished. */
 export const commandFolder = `${ownFolders.secret}pending-commands/` as const;
 
+/** The records of the computers that run `sync`. */
+export const computerFolder = `${ownFolders.secret}computers/` as const;
+
 /** The header in which a record has its value, as JSON. */
 export const valueHeader = "skyring-value";
 

@@ -4,6 +4,7 @@
 // `$name` is a variable. `$dir` is a new folder for each pass, `$new` is a new account name, and
 // `$cid` is the CID of "x". A sample can save fields of its response as further variables.
 
+import { waitingSync } from "../http/computer_bench.ts";
 import { password } from "./aged_records.ts";
 
 /**
@@ -145,6 +146,13 @@ const accounts: readonly Sample[] = [
   ["POST /ui/account/name", { displayName: "$me" }],
   ["POST /ui/account/key", { label: "a", access: "read", days: 1 }],
   ["POST /ui/devices", { label: "a" }],
+  ["GET /api/me", undefined, { owner: "id" }],
+  ["POST /api/syncs", waitingSync],
+  ["GET /api/syncs/b?all=1"],
+  ["GET /ui/computer?name=$owner.b"],
+  ["GET /ui/part/computer?name=$owner.b"],
+  ["POST /ui/computer/answer", { name: "$owner.b", question: "1", choice: "delete" }],
+  ["POST /ui/computer/folders", { name: "$owner.b" }],
   ["POST /ui/devices/remove", { id: "none" }],
   ...["DELETE /api/users/$me/keys/$id", "POST /ui/account/revoke", "POST /ui/person/revoke"]
     .flatMap((

@@ -31,6 +31,7 @@ import { tokenHolder } from "../../shared/people/rights.ts";
 import { servicesOf } from "../../server/api/app/caller_services.ts";
 import { fixtureJobs, withRealJobs } from "./fixture_undo.ts";
 import { ChangeFeed } from "../../server/engine/changes/change_feed.ts";
+import { Presence } from "../../server/engine/computers/presence.ts";
 
 export const fixturePort = 7_000;
 /** Shared by all tests, because its key is slow to compute. */
@@ -266,11 +267,12 @@ export function createFixture(
 /** The services that a node builds on the pool that reaches every name. */
 function wholePoolServices(
   ports: FixturePool["ports"],
-): Pick<Services, "links" | "changes" | "certificates"> {
+): Pick<Services, "links" | "changes" | "certificates" | "presence"> {
   const pool = createPool({ ...ports, isOwn: true });
   const findContents = createFindContents({ ...ports, kept: pool.kept });
   return {
     certificates: { request: () => Promise.resolve({ askAgainMs: 1_000 }) },
+    presence: new Presence({ catalog: ports.catalog, peers: () => [] }),
     changes: new ChangeFeed({
       ...ports,
       self: asNodeId(node.id),

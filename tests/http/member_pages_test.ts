@@ -131,7 +131,7 @@ Deno.test("Connect a device makes a key that opens the drive", () =>
     const { text } = await anna("POST /ui/devices", {
       body: new URLSearchParams({ label: "Laptop" }),
     });
-    assert.match(text, /service install sync ~\/Skyring anna.*\/dav\//s);
+    assert.match(text, /service install sync --all ~\/Skyring<.*\/dav\//s);
     const [secret = ""] = /sky_\w+/.exec(text) ?? [];
     const headers = { authorization: `Basic ${btoa(`anna:${secret}`)}`, depth: "0" };
     assert.equal((await stranger("PROPFIND /dav/anna/", { headers })).status, 207);
@@ -159,17 +159,19 @@ Deno.test("Connect a device offers the program of this node, and lists who syncs
 
     const body = { id: "ab", computer: "desk", folder: "anna", isContinuous: true, failed: 2 };
     assert.equal((await anna("POST /api/syncs", { body })).status, 204);
-    assert.match(await wordsOn(anna, "/ui/devices"), /desk anna .* ago, except for 2 files/);
+    assert.match(
+      await wordsOn(anna, "/ui/devices"),
+      /desk cannot sync some files syncs anna .* ago 2 errors/,
+    );
     assert.doesNotMatch(await wordsOn(bob, "/ui/devices"), /desk/);
     await anna("POST /api/syncs", { body: { ...body, isWaiting: true } });
     assert.match(await wordsOn(anna, "/ui/devices"), /desk has stopped syncing some changes/);
-    for await (const { id } of ports.own.all(activityRecords)) {
-      await ports.own.change(activityRecords, {
-        id,
-        edit: () => ({ syncs: [{ ...body, at: 1 }] }),
-      });
-    }
-    assert.match(await wordsOn(anna, "/ui/devices"), /desk has stopped syncing/);
+    await anna("POST /ui/devices/remove", { body: new URLSearchParams({ id: "ab" }) });
+    assert.doesNotMatch(await wordsOn(anna, "/ui/devices"), /desk/);
+    // This is how a node of 0.6.0 stores a report.
+    const { id } = (await anna("GET /api/me")).json;
+    await ports.own.change(activityRecords, { id, edit: () => ({ syncs: [{ ...body, at: 1 }] }) });
+    assert.match(await wordsOn(anna, "/ui/devices"), /desk has stopped syncing syncs anna/);
     await anna("POST /ui/devices/remove", { body: new URLSearchParams({ id: "ab" }) });
     assert.doesNotMatch(await wordsOn(anna, "/ui/devices"), /desk/);
   }));

@@ -72,9 +72,9 @@ export function withCommandLine(
     const { pathname, search } = new URL(request.url);
     const headers = new Headers([...request.headers]);
     if (person !== undefined) headers.set("authorization", `Bearer ${person.key.secret}`);
-    const { method, body } = request;
+    const { method, body, signal } = request;
     return await app.fetch(
-      new Request(`http://127.0.0.1${pathname}${search}`, { method, headers, body }),
+      new Request(`http://127.0.0.1${pathname}${search}`, { method, headers, body, signal }),
     );
   });
 }

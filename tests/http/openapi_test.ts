@@ -82,6 +82,7 @@ const requests: readonly (readonly [operation: string, path: string, json?: unkn
   ["DELETE /api/attachments", "/api/attachments?folder=media/"],
   ["DELETE /api/files/{name}", "/api/files/b"],
   ["GET /api/changes", "/api/changes"],
+  ["GET /api/syncs/{id}", "/api/syncs/a?all=1"],
   ["GET /api/index", "/api/index"],
   ["POST /api/index/check", "/api/index/check"],
   ["POST /api/index/rebuild", "/api/index/rebuild"],

@@ -67,10 +67,14 @@ export class SkyringClient {
   readonly nodes: Nodes;
   readonly policies: Policies;
   readonly #connection: Connection;
+  readonly #urls: readonly string[];
+  readonly #options: ClientOptions;
 
   /** `urls` are nodes or gateways. The first one that answers is used until it fails. */
   constructor(urls: string | readonly string[], options: ClientOptions = {}) {
-    this.#connection = connect(typeof urls === "string" ? [urls] : urls, options);
+    this.#urls = typeof urls === "string" ? [urls] : urls;
+    this.#options = options;
+    this.#connection = connect(this.#urls, options);
     this.files = new Files(this.#connection, options.nameSecret);
     this.folders = new Folders(this.#connection, options.nameSecret !== undefined);
     this.keys = new Keys(this.#connection);
@@ -83,6 +87,11 @@ export class SkyringClient {
   /** The address in use. */
   get url(): string {
     return this.#connection.base;
+  }
+
+  /** A client with the same nodes and options, except that this signal aborts its requests. */
+  withSignal(signal: AbortSignal): SkyringClient {
+    return new SkyringClient([...new Set([this.url, ...this.#urls])], { ...this.#options, signal });
   }
 
   /** The pool's events as they happen, or all that followed the event `after`. */

@@ -38,6 +38,9 @@ const pollingPath = /^\/(ui\/part\/|(ui|api)\/events$)/;
 
 type Fields = readonly (readonly [name: string, value: string])[];
 
+/** The requests that an idle `sync` keeps sending. None reads or changes file content. */
+const heartbeatPaths = /^\/api\/(changes|restores|status|syncs(\/\w+)?)$/;
+
 /** Pages of other origins learn nothing from an answer, not even whether content exists. */
 const closed: Fields = [
   ["x-content-type-options", "nosniff"],
@@ -113,6 +116,9 @@ async function authenticated(
   const isActivity = method !== "GET" || !pollingPath.test(url.pathname);
   const identify = async (): Promise<Caller | undefined> => {
     if ("sessions" in claim) return await accounts.identify({ ...claim, isActivity });
+    if ("key" in claim && heartbeatPaths.test(url.pathname)) {
+      return await accounts.identify({ ...claim, isHeartbeat: true });
+    }
     if (!("tokenSessions" in claim)) return await accounts.identify(claim);
     return await accounts.haveEnded(claim.tokenSessions, { method, isActivity })
       ? undefined

@@ -44,6 +44,7 @@ import type { ChangeFeed } from "../../engine/changes/change_feed.ts";
 import type { FileIndex } from "../../engine/file_index/file_index.ts";
 import type { PoolCertificates } from "../../engine/https/pool_certificates.ts";
 import type { CallNode } from "../../../shared/admin/node_calls.ts";
+import type { Presence } from "../../engine/computers/presence.ts";
 
 /** One page of a list whose cursor is the last item's own key. */
 export interface Page<Item> {
@@ -137,6 +138,7 @@ export interface Services {
   readonly sets: Sets;
   readonly keys: Keys;
   readonly changes: Pick<ChangeFeed, "read">;
+  readonly presence: Presence;
   readonly config: HttpConfig;
   readonly log: Log;
   readonly now: () => number;

@@ -11,6 +11,7 @@ import { routeStatic } from "../app/static_files.ts";
 import { routeTabPage } from "./pool/tab_page.ts";
 import { routeAccessPage } from "./access/access.ts";
 import { routeAccountPage } from "./access/account.ts";
+import { routeComputerPages } from "./access/computers.ts";
 import { routeDevicesPage } from "./access/devices.ts";
 import { routeAuditPage } from "./access/audit.ts";
 import { routePeoplePages } from "./access/people.ts";
@@ -83,6 +84,7 @@ export function routeUi(
   routeAuditPage(pages, ui);
   routeAccountPage(pages, ui);
   routeDevicesPage(pages, ui);
+  routeComputerPages(pages, ui);
   routeAccessPage(pages, ui);
   routeBucketPages(pages, ui);
   routePolicyPages(pages, ui);

@@ -36,7 +36,7 @@ import { votersVerb } from "./verbs/voters_verb.ts";
 import { pullVerb } from "./transfer/pull_verb.ts";
 import { pushVerb } from "./transfer/push_verb.ts";
 import { setVerb } from "./verbs/set_verb.ts";
-import { syncVerb } from "./sync/sync_verb.ts";
+import { syncVerb } from "./computer/sync_verb.ts";
 import { tokenVerb } from "./verbs/token_verb.ts";
 import { restoreVerb, trashVerb, versionsVerb } from "./verbs/version_verbs.ts";
 import { holdsVerb } from "./verbs/undo_verbs.ts";

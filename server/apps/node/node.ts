@@ -309,7 +309,7 @@ async function startParts(parts: NodeParts, stopping: (() => unknown)[]): Promis
   await parts.backups.start();
   disk.check.start(() => consensus.wake());
   stopping.push(every(viewEveryMs, () => refresh(parts)), () => parts.events.stop());
-  stopping.push(() => engines.changes.stop());
+  stopping.push(() => engines.changes.stop(), () => engines.presence.stop());
   parts.log.info("node_started", {
     id: disk.identity.id,
     members: netmap.roster()?.members.length,

@@ -58,6 +58,7 @@ import { ChangeFeed, type ChangeFeedPorts } from "../../engine/changes/change_fe
 import { ChangeLog } from "../../engine/names/change_log.ts";
 import { isGone } from "../../../shared/membership/status.ts";
 import { waitUntilResumed } from "../../engine/membership/netmap.ts";
+import { Presence, presenceChannelLimits } from "../../engine/computers/presence.ts";
 
 export interface NodeEngines extends NodeCatalog {
   readonly store: BlockStore;
@@ -82,6 +83,7 @@ export interface NodeEngines extends NodeCatalog {
   readonly sets: SetService;
   readonly keys: Keys;
   readonly changes: ChangeFeed;
+  readonly presence: Presence;
   /** The answering nodes that hold each block. */
   readonly holdersOf: (cids: readonly Cid[]) => Promise<Holders>;
 }
@@ -164,6 +166,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     sets: createSets({ ...service, workers, writable, channel }),
     keys: createKeys({ ...service, members }),
     changes: await makeChangeFeed(options, service),
+    presence: makePresence(options, named),
     holdersOf: (cids) => sourcesOf(ports, cids),
   };
 }
@@ -189,6 +192,16 @@ async function makeChangeFeed(
     readPeer,
     signingKey: shareKey,
   });
+}
+
+function makePresence(
+  { network: { self, host, netmap } }: EngineParts,
+  { catalog }: NodeCatalog,
+): Presence {
+  const peers = (): NodeId[] =>
+    (netmap.roster()?.members ?? []).map(({ id }) => id)
+      .filter((id) => id !== self && !isGone(netmap.stateOf(id)));
+  return new Presence({ catalog, peers, channel: host.channel("presence", presenceChannelLimits) });
 }
 
 function makeLinks(

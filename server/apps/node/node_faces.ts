@@ -123,6 +123,7 @@ function makeServices(options: NodeFacesOptions): Omit<Services, "operations" | 
     sets: engines.sets,
     keys: engines.keys,
     changes: engines.changes,
+    presence: engines.presence,
     events,
     codes: options.codes,
     certificates: options.certificates,

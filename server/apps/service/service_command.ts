@@ -55,6 +55,7 @@ Windows Task Scheduler. A backup runs daily unless --every is given.
 
 Examples:
   skyring service install --host 0.0.0.0 --data /mnt/disk/skyring
+  skyring service install sync --all Skyring
   skyring service install sync Documents
   skyring service install backup --keep 7d,4w,12mo --key-file key /mnt/usb/pool`;
 

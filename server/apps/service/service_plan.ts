@@ -13,7 +13,7 @@ import { backupVerb } from "../cli/backup/backup_verb.ts";
 import { commonFlags, parseCliArguments } from "../cli/base/cli_arguments.ts";
 import { misuse } from "../cli/base/cli_failure.ts";
 import { keyPathOf } from "../cli/s3/store_login.ts";
-import { syncVerb } from "../cli/sync/sync_verb.ts";
+import { checkSyncArguments, syncVerb } from "../cli/computer/sync_verb.ts";
 import { type ConfigSources, minioNames, resolveConfig, takeFlags } from "../launch/config.ts";
 import { environmentName, type Setting, settingTable } from "../launch/setting_table.ts";
 import { readPath, variableValue } from "../launch/typed_values.ts";
@@ -149,8 +149,10 @@ function planNode(args: readonly string[], sources: PlanSources): Part {
 }
 
 function planSync(words: readonly string[], sources: PlanSources): Part {
-  const { flags, operands: [dir = "", name] } = parseCliArguments(words, { sync: syncVerb });
+  const args = parseCliArguments(words, { sync: syncVerb });
+  const { flags, operands: [dir = "", name] } = args;
   refuseOnceOnly(flags);
+  checkSyncArguments(args);
   const secrets = loginOf(flags, sources);
   if (flags.has("hide-names")) {
     const passphrase = sources.environment["SKYRING_PASSPHRASE"];
@@ -170,7 +172,10 @@ function planSync(words: readonly string[], sources: PlanSources): Part {
     folder,
     folders: [folder],
     command,
-    probe: probeOf(flags, `${(name ?? basename(folder)).replace(/\/+$/, "")}/`),
+    // The home folder's name is not known here, but every user may list their jobs.
+    probe: flags.has("all")
+      ? ["jobs", ...nodeFlagOf(flags)]
+      : probeOf(flags, `${(name ?? basename(folder)).replace(/\/+$/, "")}/`),
     secrets,
   };
 }
@@ -214,11 +219,15 @@ function planBackup(words: readonly string[], sources: PlanSources): Part {
 function probeOf(flags: ReadonlyMap<string, string>, folder = ""): string[] {
   return [
     "ls",
-    ...flags.has("node") ? [`--node=${flags.get("node")}`] : [],
+    ...nodeFlagOf(flags),
     ...flags.has("hide-names") ? ["--hide-names"] : [],
     ...folder.startsWith("-") ? ["--"] : [],
     `${folder}.skyring-probe`,
   ];
+}
+
+function nodeFlagOf(flags: ReadonlyMap<string, string>): string[] {
+  return flags.has("node") ? [`--node=${flags.get("node")}`] : [];
 }
 
 /** The address of a proxy may have a password. Programs read these names in both cases. */

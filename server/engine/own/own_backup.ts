@@ -1,7 +1,7 @@
 // The pool's own records in a backup. Those with secrets leave a node only sealed with the pool's
 // key, so they can be restored only where that key is known or given. A restore adds what a pool
 // has never had. It replaces no record, and brings back none that was deleted, such as a revoked
-// key. Unfinished uploads, jobs and commands, and the reports of backups are left out.
+// key. Unfinished uploads, jobs and commands, and the reports of backups and syncs are left out.
 
 import { Buffer } from "node:buffer";
 import { createHmac } from "node:crypto";
@@ -18,6 +18,7 @@ import type { RestoredRecord } from "../../../shared/api/access_answers.ts";
 import {
   backupFolder,
   commandFolder,
+  computerFolder,
   isOwnRecord,
   isSecretName,
   jobFolder,
@@ -31,7 +32,7 @@ import type { OwnRecords } from "./own_records.ts";
 const pageBytes = 4 * MiB;
 /** In the order of their names. */
 const savedFolders = Object.values(ownFolders).filter((one) => one !== ownFolders.uploads).sort();
-const unsavedFolders = [backupFolder, jobFolder, commandFolder];
+const unsavedFolders = [backupFolder, jobFolder, commandFolder, computerFolder];
 
 const plainShape = v.object({
   name: v.string(),

@@ -13,7 +13,7 @@ import {
 } from "../../../shared/names/own_names.ts";
 import { makerShape } from "../auth/credentials.ts";
 import { keyGrantShape } from "../../../shared/people/key_grants.ts";
-import { syncReportShape } from "../../../shared/people/sync_report.ts";
+import { syncReportShape } from "../../../shared/computers/sync_report.ts";
 import { accessLevels, roles } from "../../../shared/people/rights.ts";
 import { loginPolicyShape } from "../../../shared/people/login_policy.ts";
 
@@ -175,7 +175,7 @@ export const keyUseRecords = {
 export const activityRecords = {
   folder: `${ownFolders.secret}user-activity/`,
   shape: v.object({
-    /** The last report of each synced folder, the newest first. */
+    /** Sync reports that nodes of 0.6.0 have received. Later nodes use computerRecords. */
     syncs: v.optional(v.array(v.object({ ...syncReportShape.entries, at: v.number() }))),
     /** Hashes of the shared folders that the user has seen listed. */
     seenShares: v.optional(v.array(v.string())),

@@ -38,7 +38,7 @@ import { GuessLimits } from "../auth/guess_limits.ts";
 import { IdleSessions } from "./idle_sessions.ts";
 
 /** What a request shows: the secret of a user's key, or the sessions in its cookies. */
-export type Credential = { readonly key: string } | {
+export type Credential = { readonly key: string; readonly isHeartbeat?: boolean | undefined } | {
   readonly sessions: readonly string[];
   /** Whether the request restarts the inactivity timeout. A page's own polling does not. */
   readonly isActivity?: boolean;
@@ -187,7 +187,8 @@ export class Accounts implements Visitors {
     if ("key" in credential) {
       const found = await this.findKey(keyIdIn(credential.key) ?? "");
       if (found === undefined || !isSame(hashOf(credential.key), found.key.hash)) return undefined;
-      this.noteUse(found.key.id);
+      // Storing each heartbeat as a use would keep every node's disk awake.
+      if (!credential.isHeartbeat || !this.#notedAt.has(found.key.id)) this.noteUse(found.key.id);
       return found.caller;
     }
     for (const { user, id } of await this.#signed(credential.sessions)) {

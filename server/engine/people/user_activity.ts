@@ -1,11 +1,10 @@
-// A user's syncing computers, and the shares and uploads that are new to them.
+// The shares and uploads that are new to a user.
 
 import type * as v from "valibot";
 import { sha256Text, toHex } from "../../../shared/base/hash.ts";
 import { changeKey, type RecentChange } from "../../../shared/names/recent_changes.ts";
 import { visitorName } from "../../../shared/people/account_forms.ts";
 import { type Caller, owns } from "../../../shared/people/rights.ts";
-import type { ReceivedSync } from "../../../shared/people/sync_report.ts";
 import type { OwnRecords } from "../own/own_records.ts";
 import { activityRecords } from "./account_records.ts";
 
@@ -16,30 +15,28 @@ interface ActivityPorts {
   readonly caller: Caller;
 }
 
-/** With names of the greatest length, these take about half of a record. */
-const syncsMax = 40;
+type RecordPorts = Pick<ActivityPorts, "own"> & { readonly caller: Pick<Caller, "id"> };
 
 /** The caller's record as this node has it. It is empty for a caller who is not a user. */
-export async function readActivity({ own, caller: { id } }: ActivityPorts): Promise<Activity> {
+export async function readActivity({ own, caller: { id } }: RecordPorts): Promise<Activity> {
   return (id === undefined ? undefined : await own.peek(activityRecords, id))?.value ?? {};
 }
 
 async function changeActivity(
-  { own, caller: { id } }: ActivityPorts,
+  { own, caller: { id } }: RecordPorts,
   edit: (activity: Activity) => Activity,
 ): Promise<void> {
   if (id === undefined) return;
   await own.change(activityRecords, { id, edit: (old = {}) => ({ ...old, ...edit(old) }) });
 }
 
-/** Replaces the last report of a sync, or removes it. @throws as OwnRecords.change() */
-export function setSyncReport(
-  ports: ActivityPorts,
-  { id, report }: { readonly id: string; readonly report: ReceivedSync | undefined },
-): Promise<void> {
-  return changeActivity(ports, ({ syncs = [] }) => ({
-    syncs: [...report ? [report] : [], ...syncs.filter((one) => one.id !== id)].slice(0, syncsMax),
-  }));
+/** Removes a sync report that a node of 0.6.0 has stored. @throws as OwnRecords.change() */
+export async function removeLegacySync(ports: RecordPorts, id: string): Promise<void> {
+  if (!(await readActivity(ports)).syncs?.some((one) => one.id === id)) return;
+  await changeActivity(
+    ports,
+    ({ syncs = [] }) => ({ syncs: syncs.filter((one) => one.id !== id) }),
+  );
 }
 
 /** The folders that others have shared with the caller. */

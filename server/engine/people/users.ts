@@ -43,6 +43,7 @@ import {
   withGrants,
 } from "./user_changes.ts";
 import { requiresSecondFactor } from "../../../shared/people/login_policy.ts";
+import { removeComputersOf } from "./computer_records.ts";
 
 /** The detail of the audit entry of a removal, by what happens to the user's folder. */
 export const removalDetails = { keep: "folder kept", trash: "folder moved to the trash" } as const;
@@ -243,6 +244,7 @@ export async function removeAccount(
   const { logins, guesses, idleSessions } = ports.accounts;
   for (const records of [logins, guesses, idleSessions]) await records.forget(userId);
   await own.remove(activityRecords, userId);
+  await removeComputersOf(own, userId);
   if (folder === "trash") await keepClaimed(ports, { pending, step: trashFolder() });
   await finishCommand(ports, pending);
 }

@@ -3,6 +3,7 @@
 
 import { appendSteps } from "./append_steps.ts";
 import { bucketSteps } from "./bucket_steps.ts";
+import { computerSteps } from "./computer_steps.ts";
 import { crashSteps } from "./crash_steps.ts";
 import { Dice } from "./dice.ts";
 import { fileSteps } from "./file_steps.ts";
@@ -35,6 +36,7 @@ export const allSteps: readonly Step[] = [
   ...revertSteps,
   ...peopleSteps,
   ...shareSteps,
+  ...computerSteps,
   ...keySteps,
   ...loginSteps,
   ...appendSteps,

@@ -55,6 +55,7 @@ const deeds: Readonly<Record<string, string>> = {
   "recovery.start": "started a recovery of",
   "trash.purge": "permanently deleted files in",
   "version.delete": "deleted versions in",
+  "sync.answer": "answered a sync question of",
   "voters.set": "set the number of voters",
   "policy.set": "set the storage policy",
   "policy.unset": "unset the storage policy",

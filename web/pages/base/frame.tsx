@@ -18,6 +18,7 @@ const pages = [
   { page: "buckets", href: "/ui/buckets", name: "Buckets", group: "Files" },
   { page: "access", href: "/ui/access", name: "S3", group: "Files" },
   { page: "people", href: "/ui/people", name: "People", group: "People" },
+  { page: "computers", href: "/ui/computers", name: "Computers", group: "People" },
   { page: "audit", href: "/ui/audit", name: "Audit log", group: "People" },
   { page: "nodes", href: "/ui/nodes", name: "Nodes", group: "Nodes" },
   { page: "policies", href: "/ui/policies", name: "Storage policies", group: "Nodes" },
@@ -57,6 +58,8 @@ export interface FrameView {
   } | null;
   /** How many things on these pages are new to a member. */
   readonly unseen?: Partial<Record<PageName, number>>;
+  /** The visitor's computers whose sync is waiting for an answer. */
+  readonly waitingComputers?: readonly { readonly id: string; readonly name: string }[] | undefined;
   /** The address of this page; a form returns to it. */
   readonly here: string;
   /** Addresses of scripts and style, with the hash of their content. */
@@ -94,13 +97,21 @@ export function placesOf({ canSeed, user }: FrameView): readonly Place[] {
   ];
   return [
     ...own.map((place) => ({ ...place, group: place.name })),
-    ...only("account", "devices", "tab").map((place) => ({ ...place, group: "Account" })),
+    ...only("account", "computers", "devices", "tab").map((place) => ({
+      ...place,
+      group: "Account",
+    })),
   ];
 }
 
 /** Where a visitor's files begin. */
 export function homeHref(home: string | undefined): string {
   return home === undefined ? "/ui/files" : `/ui/files?${new URLSearchParams({ prefix: home })}`;
+}
+
+/** The page of a syncing computer. */
+export function computerHref(id: string): string {
+  return `/ui/computer?${new URLSearchParams({ name: id })}`;
 }
 
 /** The entry of the navigation to which a file or folder belongs. */
@@ -140,6 +151,7 @@ export function Frame({ view, title, page, scripts = [], children }: FrameProps)
           <Top view={view} page={page} />
           <Group view={view} page={page} />
           <CutNotice name={view.node.name} />
+          <SyncQuestionNotice view={view} />
           {children}
           <Foot view={view} />
           <FindBox />
@@ -257,6 +269,23 @@ function CutNotice({ name }: { readonly name: string }) {
         <button class="btn" type="button" data-try>Try now</button>
       </div>
     </div>
+  );
+}
+
+function SyncQuestionNotice({ view }: { readonly view: FrameView }) {
+  const [first] = view.waitingComputers ?? [];
+  if (first === undefined) return null;
+  return (
+    <aside class="sync-question" aria-label="Sync">
+      <div class="notice is-wanted">
+        <Glyph sign="suspect" tone="wanted" />
+        <p>
+          <b>{first.name} is waiting for your decision.</b>{" "}
+          Some changes are not synced until you answer.
+        </p>
+        <a class="btn" href={computerHref(first.id)}>Review</a>
+      </div>
+    </aside>
   );
 }
 

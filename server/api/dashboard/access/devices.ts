@@ -3,7 +3,8 @@
 import { DevicesPage } from "../../../../web/pages/access/devices.tsx";
 import type { NewUserKey } from "../../../../web/pages/access/user_keys.tsx";
 import { sign } from "../../../engine/auth/signing.ts";
-import { readActivity, setSyncReport } from "../../../engine/people/user_activity.ts";
+import { listComputers, removeComputer } from "../../../engine/computers/computer_list.ts";
+import { ownerOf, recordIdOf } from "../../../engine/people/computer_records.ts";
 import { makeUserKey } from "../../../engine/people/user_keys.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
@@ -22,9 +23,7 @@ export function routeDevicesPage(app: App, ui: Ui): void {
     ui,
     path: "/ui/devices",
     access: "member",
-    done: {
-      removed: "The computer was removed from the list. You can revoke its key under Account.",
-    },
+    done: {},
     async render({ frame, outcome, request, secret: made }) {
       const view = {
         ...outcome,
@@ -33,7 +32,7 @@ export function routeDevicesPage(app: App, ui: Ui): void {
         made,
         packagePath: packagePath(services),
         userAgent: request.headers.get("user-agent") ?? "",
-        syncs: (await readActivity(services)).syncs ?? [],
+        computers: await listComputers(services, ownerOf(services.caller)),
         now: services.now(),
       };
       return DevicesPage({ frame, view });
@@ -44,9 +43,10 @@ export function routeDevicesPage(app: App, ui: Ui): void {
     return await show(asked, await makeUserKey(services, wish));
   });
   form("/ui/devices/remove", async (asked) => {
-    userNameOf(services); // Refuses a restricted key.
-    await setSyncReport(services, { id: fieldOf(asked, "id"), report: undefined });
-    return "/ui/devices?done=removed";
+    // Pages of 0.6.0 send the computer's id without its owner.
+    const id = fieldOf(asked, "name") || recordIdOf(services.caller, fieldOf(asked, "id"));
+    await removeComputer(services, id);
+    return "/ui/computers";
   });
 }
 

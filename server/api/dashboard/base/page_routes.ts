@@ -11,6 +11,7 @@ import type { Services } from "../../app/services.ts";
 import type { FileViews } from "../views/file_views.ts";
 import { uiResponse } from "../../app/page_answer.ts";
 import type { Views } from "../views/pool_views.ts";
+import { waitingComputers } from "../../../engine/computers/computer_list.ts";
 
 /** Scanning a very large folder takes longer. A later page then shows the count. */
 const countMsMax = 500;
@@ -52,7 +53,7 @@ export async function page(
 
 /** The frame of a page, with a member's counts of new shares and of uploads through links. */
 export async function frameFor({ services, views }: Ui, request: Request): Promise<FrameView> {
-  const frame = views.frame(request);
+  const frame = { ...views.frame(request), waitingComputers: waitingComputers(services) };
   if (!frame.user?.isMember) return frame;
   const countUploads = async () =>
     await countUnseenUploads(services, (await services.pool.recent([""], "link uploads")).items);

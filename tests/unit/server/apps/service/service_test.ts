@@ -93,6 +93,10 @@ Deno.test("planService() gives each synced folder a service of its own", () => {
   assert.deepEqual(one.secrets, { SKYRING_TOKEN: token });
   assert.match(one.name, /^skyring-sync-Briefe-[0-9a-f]{6}$/);
   assert.notEqual(plan(["sync", "b/Briefe ü"]).name, one.name);
+  const all = plan(["sync", "--all", "a/Briefe ü"]);
+  assert.deepEqual(all.command.slice(1), ["sync", "--all", "/site/a/Briefe ü"]);
+  assert.equal(all.name, one.name, "it replaces the service that synced only the home folder");
+  assert.throws(() => plan(["sync", "--all", "a", "Post"]), /only the local folder/);
 });
 
 Deno.test("planService() schedules a backup whose keys it can read", async () => {

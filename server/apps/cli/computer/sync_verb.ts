@@ -1,28 +1,33 @@
 // The `sync` command, which syncs a local folder with the pool in both directions.
 
 import { basename, resolve } from "node:path";
+import { hasCode } from "../../../../shared/base/errors.ts";
 import { type ExitCode, misuse } from "../base/cli_failure.ts";
 import type { Command, Verb } from "../base/command.ts";
 import { excludeHelp } from "../local/ignore_rules.ts";
 import { checkedNewName } from "../base/remote_file.ts";
 import { partBytesIn, partSizeHelp } from "../transfer/push_file.ts";
-import type { SyncStatus } from "./sync_host.ts";
-import { syncFolder } from "./sync_loop.ts";
-import { choiceAfterUndo } from "./sync_restores.ts";
-import { SyncReporter } from "./sync_reporter.ts";
+import { syncFolder } from "../sync/sync_loop.ts";
+import { choiceAfterUndo } from "../sync/sync_restores.ts";
+import { CurrentLogin } from "./current_login.ts";
+import { DashboardLink } from "./dashboard_link.ts";
+import { syncIdOf } from "./status_report.ts";
+import { syncWholeView } from "./whole_view.ts";
 
 /** The verb `sync`. */
 export const syncVerb: Verb = {
   group: "Files",
-  usage: "sync [--once] [--exclude PATTERN] DIR [FOLDER]",
+  usage: "sync [--all] [--once] [--exclude PATTERN] DIR [FOLDER]",
   help: "syncs a local folder with the pool, both ways, until Ctrl-C",
   examples: [
+    "sync --all Skyring",
     "sync Documents",
     "sync --once /mnt/photos Pictures",
     "sync --exclude node_modules/ Projects",
   ],
   operands: [1, 2],
   flags: {
+    all: "switch",
     once: "switch",
     force: "switch",
     reset: "switch",
@@ -31,6 +36,7 @@ export const syncVerb: Verb = {
     "part-size": "value",
   },
   flagHelp: {
+    "--all": "syncs your home folder and the folders shared with you into DIR",
     "--once": "exits once both sides are in sync",
     "--force": "skips the confirmation when most of a folder was deleted",
     "--reset": "discards the sync state and merges both sides; deletes nothing",
@@ -42,21 +48,33 @@ export const syncVerb: Verb = {
   run: sync,
 };
 
+/** Rejects a wrong command line before any file is tried. @throws {SkyringError} bad_setting */
+export function checkSyncArguments({ operands, flags }: Command["args"]): void {
+  partBytesIn(flags);
+  choiceAfterUndo(flags);
+  if (flags.has("all") && operands.length > 1) {
+    throw misuse("Cannot use --all with a pool folder: specify only the local folder");
+  }
+  if (flags.has("all") && flags.has("hide-names")) {
+    throw misuse("Cannot use --all with --hide-names: sync the encrypted folder separately");
+  }
+}
+
 async function sync(command: Command): Promise<ExitCode | void> {
   const { args: { operands: [dir = "", name], flags }, userFolder } = command;
-  partBytesIn(flags); // a wrong value must not fail each file in turn
-  choiceAfterUndo(flags);
+  checkSyncArguments(command.args);
   const root = resolve(userFolder, dir);
+  await using login = new CurrentLogin(command);
+  if (flags.has("all")) return await syncWholeView(login, root);
   if (name === undefined && basename(root) === "") {
     throw misuse(`Cannot sync ${root}: it has no name; specify a folder in the pool`);
   }
   const folder = checkedNewName((name ?? basename(root)).replace(/\/+$/, ""));
-  const synced = { root, folder };
-  using reporter = new SyncReporter(command, synced);
-  const onStatus = async ({ phase, folder, failed, questions }: SyncStatus): Promise<void> => {
-    synced.folder = folder;
-    if (phase !== "idle") return reporter.beginPass();
-    await reporter.note({ failed, refusal: questions[0] });
-  };
-  return await syncFolder(command, { root, folder, host: { onStatus } });
+  await using link = new DashboardLink(command, { login, overview: { id: syncIdOf(root), root } });
+  const { host } = link.attach(folder);
+  await link.start().catch((error) => {
+    // A pass can do without the dashboard's answers, but need not wait for a dead node again.
+    if (hasCode(error, "unreachable")) throw error;
+  });
+  return await syncFolder(login.commandWith({}), { root, folder, host });
 }

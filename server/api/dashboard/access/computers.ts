@@ -1,0 +1,79 @@
+// The list of syncing computers, and the page on which a user controls one of them.
+
+import { SkyringError } from "../../../../shared/base/errors.ts";
+import { shareKey, sharesOf } from "../../../../shared/computers/shares.ts";
+import { may } from "../../../../shared/people/rights.ts";
+import { ComputerPage, ComputerStatus } from "../../../../web/pages/access/computer.tsx";
+import { ComputersPage, ComputersPart } from "../../../../web/pages/access/computers.tsx";
+import { computerHref } from "../../../../web/pages/base/frame.tsx";
+import {
+  answerQuestion,
+  findComputer,
+  listComputers,
+  selectFolders,
+} from "../../../engine/computers/computer_list.ts";
+import { type App, openTo } from "../../app/routes.ts";
+import type { Services } from "../../app/services.ts";
+import { type Asked, fieldOf, formPage } from "../base/form_page.ts";
+import { failure, part, routeLive, type Ui } from "../base/page_routes.ts";
+
+/** Adds the pages and their forms. */
+export function routeComputerPages(app: App, ui: Ui): void {
+  const { services } = ui;
+  const { caller, now } = services;
+  const showsUsers = caller.role === "admin";
+  routeLive(app, ui, {
+    path: "computers",
+    access: "member",
+    read: async () => ({ computers: await listComputers(services), now: now(), showsUsers }),
+    Page: ComputersPage,
+    Part: ComputersPart,
+  });
+  const read = async (id = "") => ({ computer: await findComputer(services, id), now: now() });
+  openTo(app, "member").get(
+    "/ui/part/computer",
+    async ({ req }) => part(req.raw, ComputerStatus(await read(req.query("name")))),
+  );
+  const { form } = formPage(app, {
+    ui,
+    path: "/ui/computer",
+    access: "member",
+    done: { answered: "Your answer was saved.", selected: "Your choice of folders was saved." },
+    async render({ frame, outcome, fields }) {
+      const shares = sharesOf(caller)
+        .map((folder) => ({ folder, isReadOnly: !may(caller, "write", folder) }));
+      const view = { ...outcome, ...await read(fieldOf({ fields }, "name")), shares };
+      return ComputerPage({ frame, view });
+    },
+  });
+  const browserForm: typeof form = (path, run) =>
+    form(path, async (asked) => {
+      if (isBrowserLogin(services, asked)) return await run(asked);
+      const text = "Cannot control a computer with a key: log in with a browser";
+      return failure(ui, asked.request, new SkyringError("forbidden", text));
+    });
+  browserForm("/ui/computer/answer", async (asked) => {
+    const [id, question] = [fieldOf(asked, "name"), fieldOf(asked, "question")];
+    await answerQuestion(services, { id, question, choice: fieldOf(asked, "choice") });
+    return `${computerHref(id)}&done=answered`;
+  });
+  browserForm("/ui/computer/folders", async (asked) => {
+    const id = fieldOf(asked, "name");
+    // Only the boxes that the user changed count, since the page may predate a new share.
+    const [before, after] = [asked.fields.getAll("was"), asked.fields.getAll("sync")];
+    const keys = sharesOf(caller).map(shareKey);
+    await selectFolders(services, {
+      id,
+      select: keys.filter((key) => after.includes(key) && !before.includes(key)),
+      deselect: keys.filter((key) => before.includes(key) && !after.includes(key)),
+    });
+    return `${computerHref(id)}&done=selected`;
+  });
+}
+
+/** Malware on a computer has its key, and must not be able to confirm its own deletions. */
+function isBrowserLogin({ caller }: Services, { request }: Asked): boolean {
+  return caller.kind === "user"
+    ? caller.keyId === undefined
+    : !request.headers.has("authorization");
+}

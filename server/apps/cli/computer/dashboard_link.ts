@@ -1,0 +1,183 @@
+// Connects the sync engines of one command to the dashboard: it reports their state, passes the
+// user's answers to them, and wakes them when there is something to do.
+
+import { waitFor, workIsOver } from "../../../../shared/peer/wait.ts";
+import { failureOf } from "../base/cli_failure.ts";
+import type { Command } from "../base/command.ts";
+import type { SyncHost, SyncStatus } from "../sync/sync_host.ts";
+import type { CurrentLogin } from "./current_login.ts";
+import { type Instructions, PoolUpdates } from "./pool_updates.ts";
+import { type Overview, questionIdOf, reportOf } from "./status_report.ts";
+import { SyncReporter } from "./sync_reporter.ts";
+import { Wakeup } from "./wakeup.ts";
+
+/** One engine's connection. */
+export interface LinkedFolder {
+  readonly host: SyncHost;
+  readonly wakeup: Wakeup;
+  status: SyncStatus;
+  hasFinishedPass: boolean;
+}
+
+interface LinkOptions {
+  readonly login: CurrentLogin;
+  readonly overview: Overview;
+  readonly onInstructions?: (instructions: Instructions) => void;
+}
+
+const [retryMsMin, retryMsMax] = [1_000, 30_000];
+const reportMsMax = 10_000;
+/** After Ctrl-C, the process exits within a second. */
+const exitReportMsMax = 500;
+
+/** Disposing of it stops its requests and sends the final report. */
+export class DashboardLink implements AsyncDisposable {
+  readonly #command: Command;
+  readonly #options: LinkOptions;
+  readonly #updates: PoolUpdates;
+  readonly #reporter: SyncReporter;
+  readonly #folders = new Set<LinkedFolder>();
+  #overview: Overview;
+  #answers: Instructions["answers"] = [];
+  /** The time of each answer that has taken effect. The same question later needs a new answer. */
+  readonly #spent = new Map<string, number>();
+  readonly #stop = new AbortController();
+  #poll = new AbortController();
+  #polling: Promise<void> | undefined;
+
+  constructor(command: Command, options: LinkOptions) {
+    const { login, overview } = options;
+    const { args: { flags }, signal, now } = command;
+    [this.#command, this.#options, this.#overview] = [command, options, overview];
+    this.#updates = new PoolUpdates({
+      id: overview.id,
+      watchesFolders: flags.has("all"),
+      client: () => login.client,
+      onChange: (names) => {
+        for (const { status: { folder }, wakeup } of this.#folders) {
+          if (names?.some((name) => name.startsWith(`${folder}/`)) ?? true) wakeup.notify();
+        }
+      },
+    });
+    this.#reporter = new SyncReporter({
+      now,
+      isLegacy: () => this.#updates.isLegacy,
+      read: () => {
+        const folders = [...this.#folders];
+        const isStarting = folders.length === 0 || folders.some((one) => !one.hasFinishedPass);
+        const statuses = folders.map(({ status }) => status);
+        return reportOf(statuses, { ...this.#overview, flags, isStarting });
+      },
+      post: (json) =>
+        login.client.json("POST", "/api/syncs", {
+          json,
+          patienceMs: 0,
+          quietMs: signal.aborted ? exitReportMsMax : reportMsMax,
+          isCleanup: signal.aborted,
+          isRepeatable: true,
+        }),
+    });
+    login.onSwitch = () => this.#poll.abort(workIsOver);
+  }
+
+  /** Fetches the instructions. Without --once, it does so in the background until disposal. */
+  async start(): Promise<void> {
+    const signal = AbortSignal.any([this.#command.signal, this.#stop.signal]);
+    if (this.#command.args.flags.has("once")) await this.#receive(signal);
+    else this.#polling = this.#keepPolling(signal);
+  }
+
+  /** Adds a folder to the reports. Pass the result's `host` to its engine. */
+  attach(folder: string): LinkedFolder {
+    const wakeup = new Wakeup();
+    const wait = (signal: AbortSignal) => wakeup.wait(signal);
+    const given = new Map<string, number>();
+    const ask: SyncHost["ask"] = (question) => {
+      const id = questionIdOf(linked.status.folder, question);
+      const answer = this.#answers.find((one) => one.question === id);
+      if (answer === undefined || this.#spent.get(id) === answer.at) return undefined;
+      given.set(id, answer.at);
+      return answer.choice;
+    };
+    const onStatus = (status: SyncStatus): void => {
+      const previous = linked.status;
+      // Keeping an error during its retries stops each retry from changing the stored report.
+      const isRetry = previous.phase === "error" && status.phase === "scanning";
+      if (!isRetry) linked.status = status;
+      if (status.phase === "idle") {
+        linked.hasFinishedPass = true;
+        for (const [id, at] of given) this.#spent.set(id, at);
+        given.clear();
+      }
+      this.#reporter.schedule(
+        status.questions.length === previous.questions.length ? undefined : 0,
+      );
+    };
+    const waits = this.#command.args.flags.has("all") ? { poolChanged: wait } : { nudged: wait };
+    const linked: LinkedFolder = {
+      wakeup,
+      host: { ask, onStatus, ...waits },
+      status: { phase: "scanning", folder, failed: [], conflicts: [], questions: [], remarks: [] },
+      hasFinishedPass: false,
+    };
+    this.#folders.add(linked);
+    return linked;
+  }
+
+  detach(folder: LinkedFolder): void {
+    this.#folders.delete(folder);
+  }
+
+  /** Changes the part of the report that is about the whole computer. */
+  describe(change: Partial<Overview>): void {
+    const before = JSON.stringify(this.#overview.shares);
+    this.#overview = { ...this.#overview, ...change };
+    // The node watches only the folders that the last report shows as selected.
+    this.#reporter.schedule(before === JSON.stringify(this.#overview.shares) ? undefined : 0);
+  }
+
+  /** Wakes the engines with problems that a new answer, key or permission may resolve. */
+  retryStuck(): void {
+    for (const { status, wakeup } of this.#folders) {
+      const isStuck = status.error || status.failed.length + status.questions.length > 0;
+      if (isStuck || (status.phase !== "idle" && this.#answers.length > 0)) wakeup.notify();
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#stop.abort(workIsOver);
+    await this.#polling;
+    await Promise.all([this.#updates.close(), this.#reporter.close()]);
+  }
+
+  async #receive(signal: AbortSignal): Promise<void> {
+    const instructions = await this.#updates.next(signal);
+    if (instructions === undefined) return;
+    this.#answers = instructions.answers;
+    this.retryStuck();
+    this.#options.onInstructions?.(instructions);
+  }
+
+  async #keepPolling(stop: AbortSignal): Promise<void> {
+    const { terminal, args: { flags } } = this.#command;
+    for (let failures = 0; !stop.aborted;) {
+      this.#poll = new AbortController();
+      const signal = AbortSignal.any([stop, this.#poll.signal]);
+      try {
+        await this.#receive(signal);
+        if (failures > 0) {
+          this.#reporter.resend();
+          this.retryStuck();
+        }
+        failures = 0;
+      } catch (error) {
+        if (!signal.aborted) this.#options.login.recheck();
+        // A single-folder engine has its own connection, and reports the same failure.
+        if (!signal.aborted && failures === 0 && flags.has("all")) {
+          terminal.warn(`${failureOf(error).message}; trying again`);
+        }
+        await waitFor(Math.min(retryMsMax, retryMsMin * 2 ** failures++), signal);
+      }
+    }
+  }
+}

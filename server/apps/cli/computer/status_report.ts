@@ -1,0 +1,113 @@
+// Summarizes the states of all synced folders in one report, whose size is bounded however many
+// folders and problems there are.
+
+import { hostname } from "node:os";
+import { sha256Text, toHex } from "../../../../shared/base/hash.ts";
+import { printable } from "../../../../shared/base/visible.ts";
+import {
+  type ReportedQuestion,
+  reportLimits,
+  type SyncDetails,
+  type SyncReport,
+} from "../../../../shared/computers/sync_report.ts";
+import { failureOf } from "../base/cli_failure.ts";
+import { failureLine } from "../base/command.ts";
+import type { SyncProgress, SyncQuestion, SyncStatus } from "../sync/sync_host.ts";
+
+/** The part of a report that does not come from the sync engines. */
+export interface Overview {
+  readonly id: string;
+  readonly root: string;
+  /** Defaults to the current name of the first synced folder. */
+  readonly folder?: string;
+  readonly shares?: SyncDetails["shares"];
+  readonly errors?: readonly string[];
+  readonly notes?: readonly string[];
+}
+
+/** Replaces the text of a question if file names must not leave the computer. */
+const namelessQuestions: Readonly<Record<SyncQuestion["kind"], string>> = {
+  deletion: "Many files were deleted on one side.",
+  restore: "A restore reverted your changes, and this computer has further changes.",
+  rename: "A folder rename needs confirmation.",
+};
+
+/** The id of a single-folder sync. It matches 0.6.0's, so an upgrade adds no second computer. */
+export function syncIdOf(root: string): string {
+  return toHex(sha256Text(`${hostname()}:${root}`)).slice(0, 16);
+}
+
+/** Two folders can ask about files of the same names, and must not share an answer. */
+export function questionIdOf(folder: string, { id }: SyncQuestion): string {
+  return toHex(sha256Text(`${folder}\n${id}`)).slice(0, 32);
+}
+
+/** Builds a report. With --hide-names, it has counts but no file or folder names. */
+export function reportOf(
+  statuses: readonly SyncStatus[],
+  { flags, isStarting, id, root, folder, shares, errors = [], notes = [] }: Overview & {
+    readonly flags: ReadonlyMap<string, string>;
+    readonly isStarting: boolean;
+  },
+): SyncReport {
+  const isHidden = flags.has("hide-names");
+  const name = (text: string) => isHidden ? "" : shorten(text, reportLimits.name);
+  const first = <Item>(all: readonly Item[]) => all.slice(0, isHidden ? 0 : reportLimits.lines);
+  const lines = (all: string[]) => first(all).map((line) => shorten(line, reportLimits.line));
+  const broken = statuses.flatMap(({ error }) => error ? [failureOf(error).message] : []);
+  const folderErrors = [...new Set([...errors, ...broken])];
+  const failed = statuses.flatMap(({ failed }) => failed);
+  const conflicts = statuses.flatMap((one) => one.conflicts.map((copy) => `${one.folder}/${copy}`));
+  const questions = statuses.flatMap(({ folder, questions }) =>
+    questions.map((question): ReportedQuestion => ({
+      id: questionIdOf(folder, question),
+      folder: name(folder),
+      text: isHidden
+        ? `${namelessQuestions[question.kind]} The log on the computer lists the files.`
+        : shorten(question.text, reportLimits.question),
+      choices: question.choices
+        .map(({ value, label }) => ({ value, label: shorten(label, reportLimits.name) })),
+      suspicious: question.suspicious,
+    }))
+  ).sort((a, b) => (b.suspicious ?? 0) - (a.suspicious ?? 0));
+  return {
+    id,
+    computer: shorten(hostname(), reportLimits.name),
+    folder: name(folder ?? statuses[0]?.folder ?? ""),
+    isContinuous: !flags.has("once"),
+    failed: failed.length,
+    isWaiting: questions.length > 0,
+    details: {
+      root: name(root),
+      progress: totalProgress(statuses),
+      isStarting,
+      errors: lines([...folderErrors, ...first(failed).map(failureLine)]),
+      failedFolders: folderErrors.length,
+      conflicts: first(conflicts).map(name),
+      conflictCount: conflicts.length,
+      notes: lines([...notes, ...statuses.flatMap(({ remarks }) => remarks)]),
+      questions: questions.slice(0, reportLimits.questions),
+      shares,
+    },
+  };
+}
+
+function totalProgress(statuses: readonly SyncStatus[]): SyncProgress | undefined {
+  const busy = statuses.filter(({ phase }) => phase === "scanning" || phase === "transferring");
+  if (busy.length === 0) return undefined;
+  const sum = (field: keyof SyncProgress): number =>
+    Math.max(0, Math.round(busy.reduce((total, one) => total + (one.progress?.[field] ?? 0), 0)));
+  return {
+    files: sum("files"),
+    filesTotal: sum("filesTotal"),
+    bytes: sum("bytes"),
+    bytesTotal: sum("bytesTotal"),
+  };
+}
+
+/** Cuts out the middle, because a message usually ends with its reason. */
+function shorten(given: string, length: number): string {
+  const [text, half] = [printable(given), Math.floor((length - 1) / 2)];
+  if (text.length <= length) return text;
+  return `${text.slice(0, half)}…${text.slice(-half)}`.toWellFormed();
+}

@@ -1,0 +1,259 @@
+// `sync --all`: syncs a user's home folder and their selected shares under one local folder. Each
+// share has its own engine and state, so removing one can never look like deleting its files.
+
+import { join } from "node:path";
+import { localShareName, shareKey } from "../../../../shared/computers/shares.ts";
+import { reportLimits } from "../../../../shared/computers/sync_report.ts";
+import { waitFor } from "../../../../shared/peer/wait.ts";
+import { type Caller, may } from "../../../../shared/people/rights.ts";
+import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
+import { CliFailure, type ExitCode, exitCodes, failureOf, misuse } from "../base/cli_failure.ts";
+import { changesAtOnce, type Command } from "../base/command.ts";
+import { ReaderGone } from "../base/terminal.ts";
+import { reasonOf } from "../local/local_entry.ts";
+import { requireItsDisk } from "../sync/sync_root.ts";
+import { ifKnown } from "../verbs/folder_reports.ts";
+import type { CurrentLogin } from "./current_login.ts";
+import { DashboardLink } from "./dashboard_link.ts";
+import { FolderEngines, type FolderPlan } from "./folder_engines.ts";
+import { fetchCaller, type Instructions } from "./pool_updates.ts";
+import {
+  arrangeShares,
+  isShareFolder,
+  type LocalShare,
+  markResumed,
+  type Offer,
+  openView,
+  readView,
+  strayNames,
+  type ViewState,
+} from "./share_folders.ts";
+import { type Overview, syncIdOf } from "./status_report.ts";
+import { Wakeup } from "./wakeup.ts";
+
+interface View {
+  readonly command: Command;
+  readonly root: string;
+  readonly link: DashboardLink;
+  readonly engines: FolderEngines;
+  readonly wakeup: Wakeup;
+  caller: Caller;
+  latest?: Instructions;
+  /** While this is the latest, an update needs no requests. */
+  applied?: Instructions | undefined;
+  /** A problem with the pool's home folder, found when the instructions were applied. */
+  clash?: string | undefined;
+  /** The warnings that are already printed. */
+  warned: ReadonlySet<string>;
+}
+
+/** How often to look for local changes to the shares' top folders, and to retry after a failure. */
+const checkMs = 10_000;
+
+/** Runs until the signal aborts, or for one pass with --once. @throws {CliFailure} */
+export async function syncWholeView(login: CurrentLogin, root: string): Promise<ExitCode | void> {
+  const command = login.commandWith({});
+  const { signal, args: { flags } } = command;
+  const caller = await waitUntilReady(command, { root, login });
+  if (caller === undefined) return exitCodes.interrupted;
+  const state = openRoot(root, caller);
+  const wakeup = new Wakeup();
+  await using link = new DashboardLink(command, {
+    login,
+    overview: { id: state.id, root, folder: state.user.name, shares: selectionOf(root, state) },
+    onInstructions: (instructions) => {
+      view.latest = instructions;
+      wakeup.notify();
+    },
+  });
+  await using engines = new FolderEngines(command, { login, link });
+  const view: View = { command, root, link, engines, wakeup, caller, warned: new Set() };
+  await link.start();
+  if (flags.has("once")) {
+    const problems = await update(view);
+    const [failure] = await engines.finish();
+    signal.throwIfAborted();
+    if (failure === undefined && problems === 0) return;
+    const code = failure === undefined ? exitCodes.failed : failureOf(failure).exitCode;
+    throw new CliFailure(code, `Cannot sync everything in ${root}: see above`);
+  }
+  for (; !signal.aborted; await wakeup.wait(signal, checkMs)) {
+    await update(view).catch((error) => {
+      if (error instanceof ReaderGone) throw error;
+      if (!signal.aborted) publish(view, { errors: [failureOf(error).message], notes: [] });
+    });
+  }
+  return exitCodes.interrupted;
+}
+
+/** A service can start before the disk is mounted, the network is up, or its key is replaced. */
+async function waitUntilReady(
+  command: Command,
+  { root, login }: { readonly root: string; readonly login: CurrentLogin },
+): Promise<Caller | undefined> {
+  const { signal, terminal, args: { flags } } = command;
+  for (let warned = ""; !signal.aborted; await waitFor(checkMs, signal)) {
+    try {
+      if (!flags.has("reset")) requireItsDisk(root);
+      return await fetchCaller(command.client, signal);
+    } catch (error) {
+      if (flags.has("once") || signal.aborted) throw error;
+      const { message } = failureOf(error);
+      if (message !== warned) terminal.warn(`${message}; trying again`);
+      warned = message;
+      login.recheck();
+    }
+  }
+}
+
+function openRoot(root: string, caller: Caller): ViewState {
+  const { id, name } = caller;
+  if (id === undefined || name === undefined || !may(caller, "read", `${name}/`)) {
+    throw misuse(
+      "Cannot use --all: it needs a user's key that can read their home folder. Create one " +
+        'under "Connect a device", or sync a single folder without --all',
+    );
+  }
+  try {
+    Deno.mkdirSync(root, { recursive: true });
+    return openView(root, { id, name });
+  } catch (cause) {
+    if (cause instanceof CliFailure) throw cause;
+    const why = cause instanceof Deno.errors.AlreadyExists ? "it is not a folder" : reasonOf(cause);
+    throw new CliFailure(exitCodes.failed, `Cannot sync ${root}: ${why}`, { cause });
+  }
+}
+
+/** Adjusts the local folders and the engines. @returns the number of errors that it found */
+async function update(view: View): Promise<number> {
+  const { command, root, engines, link, latest } = view;
+  if (latest === undefined) return 0;
+  const [before, isNew] = [readView(root), latest !== view.applied];
+  if (isNew) view.caller = await fetchCaller(command.client, command.signal);
+  const moves = isNew ? await findMoves(command, { known: before.shares, ...latest }) : new Map();
+  const leaving = before.shares.filter(({ id, folder }) =>
+    moves.has(id) || !latest.shares.includes(folder)
+  );
+  await engines.stop((plan) => leaving.some(({ folder }) => folder === `${plan.folder}/`));
+  const state = arrangeShares(root, { ...latest, moves });
+  const { container, user, shares } = state;
+  const active = shares.filter((one) => one.isSelected && latest.shares.includes(one.folder));
+  const host = { isReadOnly: () => !view.caller.mayWrite };
+  await engines.run([
+    { root, folder: user.name, skipped: [container], label: "", host },
+    ...active.map((share) => planOf(view, { share, active, container })),
+  ]);
+  link.describe({ shares: selectionOf(root, state) });
+  if (isNew) link.retryStuck();
+  if (isNew || container !== before.container) view.clash = await findClash(command, state);
+  view.applied = latest;
+  const errors = [
+    ...view.clash === undefined ? [] : [view.clash],
+    ...strayNames(root, state).map((name) =>
+      `${container}/${name} is not synced, because it is not in a shared folder; move it elsewhere`
+    ),
+  ];
+  publish(view, { errors, notes: notesOn(state, { before, offered: latest.shares }) });
+  return errors.length;
+}
+
+function planOf(view: View, { share, active, container }: {
+  readonly share: LocalShare;
+  readonly active: readonly LocalShare[];
+  readonly container: string;
+}): FolderPlan {
+  const { id, folder, name = "" } = share;
+  const root = join(view.root, container, name);
+  let restoresMissing = share.wasSuspended === true;
+  return {
+    root,
+    folder: folder.slice(0, -1),
+    label: `${name}: `,
+    skipped: active.filter((other) => other !== share && other.folder.startsWith(folder))
+      .map((inner) => inner.folder.slice(folder.length, -1)),
+    host: {
+      restoresMissing,
+      isReadOnly: (file) => !may(view.caller, "create", file),
+      isPresent: () => {
+        const isPresent = isShareFolder(root, id);
+        if (!isPresent) view.wakeup.notify();
+        return isPresent;
+      },
+      onStatus: ({ phase }) => {
+        if (phase !== "idle" || !restoresMissing) return;
+        markResumed(view.root, id);
+        restoresMissing = false;
+      },
+    },
+  };
+}
+
+/** Asks the pool which of the known shares have been renamed, so that none is downloaded twice. */
+async function findMoves(
+  command: Command,
+  { known, shares }: Pick<Offer, "shares"> & { readonly known: readonly LocalShare[] },
+): Promise<Offer["moves"]> {
+  const moves = new Map<string, string | null>();
+  await forEachConcurrent(known, changesAtOnce, async ({ id, folder, namedAt }) => {
+    const move = await ifKnown(command.client.folders.movedSince(folder, namedAt));
+    if (move?.isMoved && (move.to === null || shares.includes(move.to))) moves.set(id, move.to);
+  });
+  // After a merge, two shares lead to the same pool folder, and only one can keep syncing it.
+  const taken = new Set(
+    known.filter(({ id, name }) => !moves.has(id) && name).map((one) => one.folder),
+  );
+  for (const [id, to] of [...moves]) {
+    if (to === null) continue;
+    const other = known.find((one) => one.folder === to && !moves.has(one.id));
+    if (taken.has(to)) moves.set(id, null);
+    else if (other !== undefined) moves.set(other.id, null);
+    taken.add(to);
+  }
+  return moves;
+}
+
+async function findClash(
+  command: Command,
+  { user, container }: ViewState,
+): Promise<string | undefined> {
+  const prefix = `${user.name}/${container}/`;
+  const query = new URLSearchParams({ prefix, limit: "2" });
+  const { items } = await command.client.json("GET", `/api/files?${query}`);
+  if (!Array.isArray(items) || items.every(({ name }) => name === prefix)) return undefined;
+  return `${prefix} in the pool is not synced, because the local folder of that name contains ` +
+    "your shares; rename either folder";
+}
+
+function selectionOf(root: string, { shares, selectionId }: ViewState): Overview["shares"] {
+  const deselected = shares.filter(({ isSelected }) => !isSelected)
+    .slice(0, reportLimits.deselected).map(({ folder }) => shareKey(folder));
+  return { deselected, selectionId, replaces: syncIdOf(root) };
+}
+
+function notesOn(
+  { shares, container }: ViewState,
+  { before, offered }: { readonly before: ViewState; readonly offered: readonly string[] },
+): string[] {
+  return shares.flatMap(({ id, folder, name, isSelected }) => {
+    if (name === undefined) {
+      if (!before.shares.some((old) => old.id === id && old.isSelected && old.name)) return [];
+      return `${folder} was removed from this computer, and remains in the pool. To sync it ` +
+        `again, select it in the dashboard or create the folder ${container}/${
+          localShareName(folder)
+        }`;
+    }
+    if (isSelected && offered.includes(folder)) return [];
+    const why = offered.includes(folder) ? "is deselected" : "is no longer shared with you";
+    return `${folder} ${why}. Your copy in ${container}/${name} is kept, with any unsent edits, ` +
+      "but is not synced";
+  });
+}
+
+/** Prints the lines that are new, and shows all of them in the dashboard. */
+function publish(view: View, lines: Readonly<Record<"errors" | "notes", string[]>>): void {
+  const { terminal } = view.command;
+  for (const line of lines.errors) if (!view.warned.has(line)) terminal.warn(line);
+  for (const line of lines.notes) if (!view.warned.has(line)) terminal.remark(line);
+  view.warned = new Set([...lines.errors, ...lines.notes]);
+  view.link.describe(lines);
+}

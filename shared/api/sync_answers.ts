@@ -1,0 +1,32 @@
+// The response to the long poll of a running `sync`.
+
+import * as v from "valibot";
+import { answer, text, texts, time } from "./fields.ts";
+
+/** The user's decision on a question. `at` distinguishes repeated answers to the same question. */
+export const syncAnswerShape = v.object({ question: text, choice: text, at: time });
+
+/** Shared folders to start and stop syncing. */
+export const selectionShape = v.object({ id: text, select: texts, deselect: texts });
+
+/** What has happened since the previous poll. */
+export const syncUpdateAnswer = answer(
+  "SyncUpdate",
+  v.object({
+    tag: v.pipe(text, v.description("Changes with the instructions or the caller's permissions")),
+    now: time,
+    instructions: v.pipe(
+      v.optional(v.object({
+        answers: v.array(syncAnswerShape),
+        selection: v.optional(selectionShape),
+        shares: v.pipe(texts, v.description("The shared folders that the computer can sync")),
+      })),
+      v.description("Omitted if the request had the current tag"),
+    ),
+    cursor: v.optional(text),
+    changed: v.pipe(
+      v.nullable(texts),
+      v.description("The synced folders that have changed; null if any of them may have"),
+    ),
+  }),
+);

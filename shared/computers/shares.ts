@@ -1,0 +1,78 @@
+// Decides which shared folders `sync --all` syncs, and what they are called on the computer.
+//
+// The computer owns its selection, since it must also work with nodes that cannot store one. The
+// dashboard sends changes to it.
+
+import { sha256Text, toHex } from "../base/hash.ts";
+import { type Caller, may } from "../people/rights.ts";
+
+/** A shared folder that a computer has seen. */
+export interface Share {
+  /** The pool folder, with a trailing slash. */
+  readonly folder: string;
+  readonly isSelected: boolean;
+}
+
+/** A change from the dashboard, as lists of shareKey(). */
+export interface Selection {
+  readonly id: string;
+  readonly select: readonly string[];
+  readonly deselect: readonly string[];
+}
+
+/** Two parts of this many characters fit the usual limit of 255 bytes per file name. */
+const partCharactersMax = 30;
+
+/** The folders outside their home that a user was given read access to, parents first. */
+export function sharesOf(caller: Caller): string[] {
+  const folders = caller.grants.flatMap(({ folder, isPattern }) => isPattern ? [] : [folder]);
+  return [...new Set(folders)].filter((folder) =>
+    folder.endsWith("/") && !folder.startsWith(`${caller.name}/`) &&
+    may(caller, "list", folder) && may(caller, "read", folder)
+  ).sort();
+}
+
+/** A short, fixed-length stand-in for a folder's name. */
+export function shareKey(folder: string): string {
+  return toHex(sha256Text(folder)).slice(0, 12);
+}
+
+/** The selected share that contains a folder, other than that folder itself. */
+export function enclosingShare(shares: readonly Share[], folder: string): string | undefined {
+  return shares.find((share) =>
+    share.isSelected && share.folder !== folder && folder.startsWith(share.folder)
+  )?.folder;
+}
+
+/**
+ * Returns the new selection state of each offered folder. New shares are selected, except that a
+ * share never starts syncing separately while an enclosing share already includes its files.
+ */
+export function selectShares(
+  offered: readonly string[],
+  { known, selection }: {
+    readonly known: readonly Share[];
+    readonly selection?: Omit<Selection, "id"> | undefined;
+  },
+): Share[] {
+  const before = new Map(known.map(({ folder, isSelected }) => [folder, isSelected]));
+  const shares: Share[] = [];
+  for (const folder of offered.toSorted()) {
+    const [key, wasSelected] = [shareKey(folder), before.get(folder)];
+    const isWanted = selection?.select.includes(key) ||
+      (wasSelected !== false && !selection?.deselect.includes(key));
+    const isCovered = !wasSelected && enclosingShare(shares, folder) !== undefined;
+    shares.push({ folder, isSelected: isWanted && !isCovered });
+  }
+  return shares;
+}
+
+/** A portable folder name: `office` for office/, `trip (anna)` for anna/2026/trip/. */
+export function localShareName(folder: string): string {
+  const [top = "", ...rest] = folder.slice(0, -1).split("/").map((part) =>
+    [...part].slice(0, /^[ -~]*$/.test(part) ? 4 * partCharactersMax : partCharactersMax).join("")
+  );
+  return (rest.length === 0 ? top : `${rest.at(-1)} (${top})`)
+    .replace(/[\\:*?"<>|\p{Cc}\p{Bidi_Control}]|^\.|[. ]$/gu, "_")
+    .replace(/^(?=(con|prn|aux|nul|com\d|lpt\d) *(\.|$))/i, "_");
+}

@@ -1,0 +1,114 @@
+// What `sync` reports about itself, and the state that the dashboard derives from a report.
+
+import * as v from "valibot";
+
+/** `sync` repeats an unchanged report this often, because nodes keep progress only in memory. */
+export const syncReportEveryMs = 600_000;
+/** Several missed long polls. */
+const offlineMs = 180_000;
+/** A scheduled `sync --once` usually runs at least weekly. */
+const singlePassMsMax = 8 * 86_400_000;
+
+/** Lengths of texts and lists. They keep a report within one request and one record. */
+export const reportLimits = {
+  name: 120,
+  line: 300,
+  question: 900,
+  lines: 8,
+  questions: 3,
+  deselected: 1_000,
+} as const;
+
+const text = (length: number) => v.pipe(v.string(), v.maxLength(length));
+const list = <Item extends v.GenericSchema>(item: Item, length: number) =>
+  v.pipe(v.array(item), v.maxLength(length));
+const count = v.pipe(v.number(), v.integer(), v.minValue(0));
+const name = text(reportLimits.name);
+const lines = list(text(reportLimits.line), reportLimits.lines);
+
+/** The id of a computer, a question or a shared folder. */
+export const hexId = v.pipe(v.string(), v.regex(/^[0-9a-f]{1,32}$/));
+
+const questionShape = v.object({
+  id: hexId,
+  folder: name,
+  text: text(reportLimits.question),
+  choices: list(v.object({ value: text(20), label: name }), 3),
+  /** The number of files that are withheld because ransomware may have written them. */
+  suspicious: v.optional(count),
+});
+
+const detailsShape = v.object({
+  /** The local folder. */
+  root: name,
+  /** Present during a pass. The totals are 0 while the computer is still scanning. */
+  progress: v.optional(
+    v.object({ files: count, filesTotal: count, bytes: count, bytesTotal: count }),
+  ),
+  /** A pass has made no progress for a long time. */
+  isStalled: v.optional(v.boolean()),
+  /** Some folders have not finished their first pass, so their questions are not known yet. */
+  isStarting: v.optional(v.boolean()),
+  hasExited: v.optional(v.boolean()),
+  /** Failures of whole folders, followed by those of single files. */
+  errors: lines,
+  failedFolders: count,
+  conflicts: list(name, reportLimits.lines),
+  conflictCount: count,
+  notes: lines,
+  questions: list(questionShape, reportLimits.questions),
+  /** Only for `sync --all`. */
+  shares: v.optional(v.object({
+    /** The shareKey() of each shared folder that is not synced. */
+    deselected: list(hexId, reportLimits.deselected),
+    /** The last selection from the dashboard that the computer has applied. */
+    selectionId: v.optional(hexId),
+    /** The id that the same local folder had before it was synced with --all. */
+    replaces: hexId,
+  })),
+});
+
+/** The body of a report. Release 0.6.0 neither sends nor reads `details`. */
+export const syncReportShape = v.object({
+  /** Identifies one local folder on one computer. */
+  id: hexId,
+  computer: name,
+  /** The folder in the pool; "" if its name is encrypted. */
+  folder: name,
+  /** False for `sync --once`. */
+  isContinuous: v.boolean(),
+  /** The number of files that could not be synced. */
+  failed: count,
+  /** True if some changes need the user's confirmation. */
+  isWaiting: v.optional(v.boolean()),
+  details: v.optional(detailsShape),
+});
+
+export type SyncReport = v.InferOutput<typeof syncReportShape>;
+export type SyncDetails = v.InferOutput<typeof detailsShape>;
+export type ReportedQuestion = v.InferOutput<typeof questionShape>;
+
+/** `silent` means offline for long enough to deserve a warning. */
+export type ComputerState =
+  | "silent"
+  | "offline"
+  | "waiting"
+  | "stalled"
+  | "syncing"
+  | "failing"
+  | "synced";
+
+/** The most important fact about a computer. `seenAt` is the time of its last request. */
+export function computerState(
+  { report, seenAt }: { readonly report: SyncReport; readonly seenAt: number },
+  now: number,
+): ComputerState {
+  const { isContinuous, isWaiting, failed, details } = report;
+  const age = now - seenAt;
+  if (age > (isContinuous ? 3 * syncReportEveryMs : singlePassMsMax)) return "silent";
+  const isConnected = details !== undefined && (isContinuous || details.progress !== undefined);
+  if (isConnected && (details.hasExited || age > offlineMs)) return "offline";
+  if (isWaiting) return "waiting";
+  if (details?.progress) return details.isStalled ? "stalled" : "syncing";
+  return failed + (details?.failedFolders ?? 0) > 0 ? "failing" : "synced";
+}

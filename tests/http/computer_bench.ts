@@ -1,0 +1,110 @@
+// A member's computer and browser, for tests of `sync --all` and of the Computers pages.
+
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { shareKey } from "../../shared/computers/shares.ts";
+import { contentsOf } from "../unit/server/apps/cli/sync/synced_folders.ts";
+import type { VerbBench } from "../unit/server/apps/cli/verb_bench.ts";
+import { type Office, withCommandLine, withOffice } from "./office.ts";
+import { type Ask, asking, type Person } from "./team.ts";
+
+const password = "seven quiet herons fishing";
+
+/** The report of a computer that is waiting for an answer. */
+export const waitingSync = {
+  id: "b",
+  computer: "laptop",
+  folder: "dora",
+  isContinuous: true,
+  failed: 1,
+  isWaiting: true,
+  details: {
+    root: "/home/dora/Skyring",
+    errors: ["dora/big.iso: the disk is full"],
+    failedFolders: 0,
+    conflicts: ["dora/a (conflict).txt"],
+    conflictCount: 1,
+    notes: [],
+    questions: [{
+      id: "1",
+      folder: "dora",
+      text: "30 files are missing.",
+      choices: [{ value: "delete", label: "Delete them" }],
+    }],
+    shares: { deselected: [], replaces: "c" },
+  },
+};
+
+export interface ComputerBench extends VerbBench {
+  readonly office: Office;
+  /** Dora can write team/offers/. */
+  readonly dora: Person;
+  readonly browser: Ask;
+  readonly root: string;
+  readonly shared: string;
+  /** The method and path of each request that the computer has made. */
+  readonly requests: string[];
+  once(): ReturnType<VerbBench["run"]>;
+  /** Gives Dora access to a folder. */
+  grant(folder: string, access: string): Promise<unknown>;
+  /** Selects or deselects a folder in the dashboard. */
+  choose(folder: string, isSelected: boolean): Promise<void>;
+}
+
+/** Logs in with the test password. */
+async function browserOf(endpoint: string, name: string): Promise<Ask> {
+  const { headers } = await asking(endpoint)("POST /login", { body: { name, password } });
+  const cookie = headers.getSetCookie().map((one) => one.split(";")[0]).join("; ");
+  return asking(endpoint, { cookie, "sec-fetch-site": "same-origin" });
+}
+
+/** The visible text of a page. */
+export async function textOn(ask: Ask, path: string): Promise<string> {
+  return (await ask(`GET ${path}`)).text.replace(/<[^>]*>/g, " ").replace(/\s+/g, " ");
+}
+
+/** The record ids of the listed computers. */
+export async function computersOf(ask: Ask): Promise<string[]> {
+  return (await ask("GET /ui/part/computers")).text.match(/(?<=computer\?name=)[^"]+/g) ?? [];
+}
+
+/** Submits a form of a computer's page. @returns the status */
+export async function submit(
+  ask: Ask,
+  form: string,
+  fields: Record<string, string>,
+): Promise<number> {
+  return (await ask(`POST /ui/${form}`, { body: new URLSearchParams(fields) })).status;
+}
+
+/** The user's files below a local folder. */
+export function filesIn(root: string): Record<string, string> {
+  return Object.fromEntries([...contentsOf(root)].filter(([name]) => !name.includes(".skyring-")));
+}
+
+/** Runs a test with Dora's computer. */
+export function withComputer(use: (bench: ComputerBench) => Promise<void>): Promise<void> {
+  return withOffice(async (office) => {
+    const dora = await office.add("dora", { password });
+    const browser = await browserOf(office.endpoint, "dora");
+    const grant = (folder: string, access: string) =>
+      office.order("PUT /api/rights", { folder, user: "dora", access });
+    await grant("team/offers", "write");
+    const choose = async (folder: string, isSelected: boolean) => {
+      const [name = ""] = await computersOf(browser);
+      const fields = { name, [isSelected ? "sync" : "was"]: shareKey(folder) };
+      assert.equal(await submit(browser, "computer/folders", fields), 303);
+    };
+    const requests: string[] = [];
+    const fetch = (request: Request) => {
+      requests.push(`${request.method} ${decodeURIComponent(request.url.replace(/.*?\/api/, ""))}`);
+      return office.app.fetch(request);
+    };
+    await withCommandLine({ app: { fetch } as Office["app"], person: dora }, (bench) => {
+      const root = join(bench.folder, "Skyring");
+      const once = () => bench.run("sync", "--all", "--once", root);
+      const shared = join(root, "Shared with me");
+      return use({ ...bench, office, dora, browser, root, shared, requests, once, grant, choose });
+    });
+  });
+}

@@ -1,0 +1,213 @@
+// `sync --all` as shares are added, renamed, deselected and revoked.
+
+import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { until } from "../e2e/until.ts";
+import { change, failureOf } from "../unit/server/apps/cli/sync/synced_folders.ts";
+import {
+  type ComputerBench,
+  computersOf,
+  filesIn,
+  submit,
+  textOn,
+  withComputer,
+} from "./computer_bench.ts";
+import { withCommandLine } from "./office.ts";
+
+const offers = { "a.txt": "a.txt", "sub/b.txt": "sub/b.txt" };
+const offersInPool = ["team/offers/a.txt", "team/offers/sub/b.txt"];
+
+async function poolFiles({ office }: ComputerBench): Promise<string[]> {
+  return (await office.names()).filter((name) => !name.endsWith("/"));
+}
+
+/** Runs a pass. @returns the number of files that it transferred, by pool folder */
+async function transfersOf({ once, given }: ComputerBench): Promise<Record<string, number>> {
+  given.length = 0;
+  await once();
+  type Summary = { folder: string } & Record<"uploaded" | "downloaded", { files: number }>;
+  return Object.fromEntries(
+    (given as Summary[]).map((one) => [one.folder, one.uploaded.files + one.downloaded.files]),
+  );
+}
+
+async function answer({ browser }: ComputerBench, choice: string): Promise<void> {
+  const fields = await until("a question", async () => {
+    const [name = ""] = await computersOf(browser);
+    const { text } = await browser(`GET /ui/computer?name=${name}`);
+    const question = /name="question" value="(\w+)"/.exec(text)?.[1];
+    return question !== undefined && { name, question, choice };
+  });
+  assert.equal(await submit(browser, "computer/answer", fields), 303);
+}
+
+Deno.test("sync --all adopts a synced home folder, and keeps shares out of it", () =>
+  withComputer(async (bench) => {
+    const { root, run, once, browser, office } = bench;
+    change(root, "Shared with me/mine.txt", "mine");
+    await run("sync", "--once", root, "dora");
+    assert.deepEqual(await transfersOf(bench), { "dora": 0, "team/offers": 2 });
+    assert.deepEqual(filesIn(join(root, "Shared with me 2/offers (team)")), offers);
+    assert.equal((await computersOf(browser)).length, 1);
+    Deno.renameSync(join(root, "Shared with me 2"), join(root, "Work"));
+    await run("sync", "--once", root, "dora");
+    change(root, "Work/offers (team)/c.txt", "c");
+    await once();
+    const expected = ["dora/Shared with me/mine.txt", "team/offers/c.txt", ...offersInPool].sort();
+    assert.deepEqual(await poolFiles(bench), expected);
+
+    change(root, "Work/loose.txt", "loose");
+    await office.order("PUT /api/files/dora/Work/x", "x");
+    const all = ["sync", "--all", "--once", root];
+    assert.match(await failureOf(bench, ...all), /dora\/Work\/ in the pool.*loose.txt is not/s);
+    await assert.rejects(run(...all, "dora"), /only the local folder/);
+    await withCommandLine(office, (admin) => assert.rejects(admin.run(...all), /a user's key/));
+    const asBob = { ...office, person: office.bob };
+    await withCommandLine(asBob, (bob) => assert.rejects(bob.run(...all), /another account/));
+  }));
+
+Deno.test("deselecting or deleting a share deletes nothing in the pool", () =>
+  withComputer(async (bench) => {
+    const { once, choose, shared } = bench;
+    const local = join(shared, "offers (team)");
+    await once();
+    await choose("team/offers/", false);
+    change(local, "a.txt", undefined);
+    assert.match((await once()).complaints, /team\/offers\/ is deselected/);
+    await choose("team/offers/", true);
+    await once();
+    assert.deepEqual(filesIn(local), offers);
+    for (const deleted of [local, shared]) {
+      Deno.removeSync(deleted, { recursive: true });
+      assert.match((await once()).complaints, /remains in the pool/);
+      await once();
+      assert.deepEqual(filesIn(shared), {});
+      Deno.mkdirSync(local);
+      await once();
+      assert.deepEqual(filesIn(local), offers);
+    }
+    assert.deepEqual(await poolFiles(bench), offersInPool);
+    change(local, "a.txt", undefined);
+    await once();
+    assert.deepEqual(await poolFiles(bench), offersInPool.slice(1), "deletions count again");
+  }));
+
+Deno.test("unsent edits survive a share that becomes read-only and is then revoked", () =>
+  withComputer(async (bench) => {
+    const { once, grant, shared, office } = bench;
+    const local = join(shared, "offers (team)");
+    await once();
+    await grant("team/offers", "read");
+    for (const name of ["a.txt", "sub/b.txt", "new.txt"]) change(local, name, `my ${name}`);
+    await office.order("PUT /api/files/team/offers/a.txt", "theirs");
+    await office.order("DELETE /api/files/team/offers/sub/b.txt");
+    await assert.rejects(once(), /Cannot sync everything/);
+    await grant("team/offers", "none");
+    assert.match((await once()).complaints, /no longer shared with you/);
+    await grant("team/offers", "write");
+    await once();
+    const stored = await Promise.all(
+      (await poolFiles(bench)).map(async (name) =>
+        (await office.admin(`GET /api/files/${encodeURI(name)}`)).text
+      ),
+    );
+    assert.deepEqual(stored.sort(), ["my a.txt", "my new.txt", "my sub/b.txt", "theirs"]);
+  }));
+
+Deno.test("shares keep their files and their selection through renames on either side", () =>
+  withComputer(async (bench) => {
+    const { once, grant, choose, shared, office: { order } } = bench;
+    const move = (from: string, to: string) => order("POST /api/moves", { from, to });
+    await order("PUT /api/files/team/pay/p.txt", "pay");
+    await grant("team/pay", "write");
+    await once();
+    await move("team/offers/", "team/bids/");
+    assert.deepEqual(await transfersOf(bench), { "dora": 0, "team/bids": 0, "team/pay": 0 });
+    assert.deepEqual(filesIn(join(shared, "bids (team)")), offers);
+
+    change(shared, "pay (team)/secret.txt", "secret");
+    const [bids, pay] = [join(shared, "bids (team)"), join(shared, "pay (team)")];
+    for (const [from, to] of [[bids, `${pay}~`], [pay, bids], [`${pay}~`, pay]] as const) {
+      Deno.renameSync(from, to);
+    }
+    assert.deepEqual(await transfersOf(bench), { "dora": 0, "team/bids": 0, "team/pay": 1 });
+    await choose("team/pay/", false);
+    await once();
+    await move("team/pay/", "team/wages/");
+    assert.deepEqual(await transfersOf(bench), { "dora": 0, "team/bids": 0 });
+    await grant("team", "read");
+    await once();
+    assert.deepEqual(Object.keys(filesIn(join(shared, "team"))), [
+      "wages/p.txt",
+      "wages/secret.txt",
+    ]);
+  }));
+
+Deno.test("a running sync --all follows shares and answers, and wakes only the changed folder", () =>
+  withComputer(async (bench) => {
+    const { root, shared, run, once, grant, requests, warnings, office: { order } } = bench;
+    for (let index = 0; index < 30; index++) change(root, `docs/${index}`, `${index}`);
+    await once();
+    const running = run("sync", "--all", root);
+    try {
+      await order("PUT /api/files/anna/trip/1", "1");
+      await grant("anna/trip", "read");
+      await until("the new share", () => existsSync(join(shared, "trip (anna)/1")));
+      Deno.removeSync(join(root, "docs"), { recursive: true });
+      await answer(bench, "delete");
+      await until("the deletions", async () => (await poolFiles(bench)).length === 3);
+      await until(
+        "rest",
+        async () => /up to date/.test(await textOn(bench.browser, "/ui/computers")),
+      );
+      requests.length = 0;
+      await order("PUT /api/files/anna/trip/2", "2");
+      await until("the new file", () => existsSync(join(shared, "trip (anna)/2")));
+      assert.deepEqual(requests.filter((request) => request.includes("team/")), []);
+      await order("POST /api/moves", { from: "anna/trip/", to: "anna/rome/" });
+      await order("PUT /api/files/anna/rome/3", "3");
+      await until("the renamed share", () => existsSync(join(shared, "rome (anna)/3")));
+      Deno.removeSync(join(shared, "offers (team)"), { recursive: true });
+      await until("the deselection", () => /remains in the pool/.test(warnings.join()));
+    } finally {
+      bench.interrupt();
+      await running;
+    }
+    assert.deepEqual(Object.keys(filesIn(shared)), [1, 2, 3].map((name) => `rome (anna)/${name}`));
+    assert.deepEqual((await poolFiles(bench)).slice(3), offersInPool);
+  }));
+
+Deno.test("a single-folder sync takes its answers from the dashboard too", () =>
+  withComputer(async (bench) => {
+    const { root, run } = bench;
+    const once = () => run("sync", "--once", root, "dora");
+    for (let index = 0; index < 30; index++) change(root, `docs/${index}`, `${index}`);
+    await once();
+    Deno.removeSync(join(root, "docs"), { recursive: true });
+    await assert.rejects(once(), /30 of 30/);
+    await answer(bench, "restore");
+    await once();
+    assert.equal(Object.keys(filesIn(root)).length, 30);
+    Deno.removeSync(join(root, "docs"), { recursive: true });
+    const running = run("sync", root, "dora");
+    try {
+      await answer(bench, "delete");
+      await until("the deletions", async () => (await poolFiles(bench)).length === 2);
+    } finally {
+      bench.interrupt();
+      await running;
+    }
+  }));
+
+Deno.test("files that sync withholds as suspicious raise an alarm in the pool", () =>
+  withComputer(async ({ root, once, office }) => {
+    for (let index = 0; index < 30; index++) change(root, `${index}.txt`, `${index}`);
+    await once();
+    for (let index = 0; index < 30; index++) {
+      change(root, `${index}.txt.locked`, `encrypted ${index}`);
+      change(root, `${index}.txt`, undefined);
+    }
+    await assert.rejects(once(), /Cannot sync everything/);
+    assert.match((await office.admin("GET /api/holds")).text, /"dora\/".*encrypted/);
+  }));

@@ -1,0 +1,234 @@
+// One syncing computer: its state, questions, errors and conflicts, and its choice of folders.
+
+import type { Child } from "hono/jsx";
+import { enclosingShare, selectShares, shareKey } from "../../../shared/computers/shares.ts";
+import {
+  computerState,
+  type ReportedQuestion,
+  type SyncDetails,
+} from "../../../shared/computers/sync_report.ts";
+import { Head, Live, Page, type PageProps } from "../base/frame.tsx";
+import { type FormOutcome, Outcome } from "../base/outcome.tsx";
+import { Ago, Notice, Section } from "../base/picture.tsx";
+import { capital, changesHref, counted, fileHref, sizeOf, whole } from "../base/words.ts";
+import { type ShownComputer, stateLooks, syncedFolderText } from "./computers.tsx";
+
+interface StatusView {
+  readonly computer: ShownComputer;
+  readonly now: number;
+}
+
+interface ComputerView extends StatusView, FormOutcome {
+  /** The folders that are shared with the visitor. */
+  readonly shares: readonly { readonly folder: string; readonly isReadOnly: boolean }[];
+}
+
+/** The whole page. */
+export function ComputerPage({ view, frame }: PageProps<ComputerView>) {
+  const { id, report, isOwn, keyId } = view.computer;
+  const others = {
+    ...frame,
+    waitingComputers: frame.waitingComputers?.filter((one) => one.id !== id),
+  };
+  return (
+    <Page view={others} title={report.computer} page="computers" look="order computer">
+      <Outcome {...view} />
+      <Live part={`/ui/part/computer?${new URLSearchParams({ name: id })}`}>
+        <ComputerStatus {...view} />
+      </Live>
+      {isOwn && report.details?.shares && <Folders {...view} />}
+      <Section id="remove" title="Lost, infected or no longer in use?">
+        <p>
+          Removing a computer from the list does not disconnect it. If it is lost, also revoke its
+          key under {isOwn && frame.user ? <a href="/ui/account">Account</a> : "People"}.
+        </p>
+        <form method="post" action="/ui/devices/remove" class="acts">
+          {keyId && <a class="btn" href={changesHref(keyId)}>Review its changes</a>}
+          <button type="submit" class="btn" name="name" value={id}>Remove from the list</button>
+        </form>
+      </Section>
+    </Page>
+  );
+}
+
+/** The part of the page that refreshes. */
+export function ComputerStatus({ computer, now }: StatusView) {
+  const { report, report: { details }, seenAt, selection } = computer;
+  const state = computerState(computer, now);
+  const isAway = state === "silent" || state === "offline";
+  return (
+    <>
+      <Head
+        title={`${report.computer} ${stateLooks[state].text}.`}
+        says={
+          <>
+            It syncs {details?.root && (
+              <>
+                <code>{details.root}</code> with
+              </>
+            )} {syncedFolderText(report)}. Last contact: <Ago at={seenAt} now={now} />.
+            {selection && " It has not applied the new choice of folders yet."}
+          </>
+        }
+      />
+      {(isAway || state === "stalled") && (
+        <Notice {...stateLooks[state]}>
+          <p>
+            If the computer is on and online, run <code>skyring service status</code>{" "}
+            on it. If its key was revoked, run <code>skyring login</code> with a new one.
+          </p>
+        </Notice>
+      )}
+      {details === undefined && (
+        <Notice sign="looking">
+          <p>
+            This computer or its node runs an older release. To see errors and answer questions, run
+            {" "}
+            <code>skyring sync --once</code> on it, with the same folders.
+          </p>
+        </Notice>
+      )}
+      {details?.questions.map((question) => <Question computer={computer} question={question} />)}
+      {!isAway && details?.progress && <Progress {...details.progress} />}
+      {details && <Problems details={details} failed={report.failed} />}
+    </>
+  );
+}
+
+function Question({ computer, question: { id, folder, text, choices, suspicious } }: {
+  readonly computer: ShownComputer;
+  readonly question: ReportedQuestion;
+}) {
+  const chosen = computer.answers.find(({ question }) => question === id)?.choice;
+  const answer = choices.find(({ value }) => value === chosen);
+  return (
+    <Notice sign="suspect" tone={suspicious ? "risk" : "wanted"}>
+      <form method="post" action="/ui/computer/answer" id={`question-${id}`}>
+        <p>
+          <b>Changes in {folder || "this folder"} need a decision.</b> {capital(text)}
+        </p>
+        <input type="hidden" name="name" value={computer.id} />
+        <input type="hidden" name="question" value={id} />
+        {answer && (
+          <p>
+            <b>Answered: {answer.label}.</b> Waiting for the computer.
+          </p>
+        )}
+        {!computer.isOwn
+          ? <p>Only {computer.user ?? "an admin"} can answer.</p>
+          : (
+            <div class="acts">
+              {choices.map(({ value, label }) => (
+                <button
+                  type="submit"
+                  class={value === "delete" || value === "upload" ? "btn btn-risk" : "btn"}
+                  name="choice"
+                  value={value}
+                >
+                  {label}
+                </button>
+              ))}
+            </div>
+          )}
+      </form>
+    </Notice>
+  );
+}
+
+function Progress({ files, filesTotal, bytes, bytesTotal }: NonNullable<SyncDetails["progress"]>) {
+  if (filesTotal === 0) return <p>Looking for changes.</p>;
+  return (
+    <label class="field">
+      <span>
+        {whole(files)} of {counted(filesTotal, "file")}, {sizeOf(bytes, bytesTotal)}
+      </span>
+      <progress value={bytes + files} max={bytesTotal + filesTotal}></progress>
+    </label>
+  );
+}
+
+function Problems({ details, failed }: { readonly details: SyncDetails; readonly failed: number }) {
+  const { errors, failedFolders, conflicts, conflictCount, notes } = details;
+  return (
+    <>
+      <List title="Errors" items={errors} total={failed + failedFolders}>
+        Sync retries these automatically.
+      </List>
+      <List
+        title="Conflicts"
+        items={conflicts.map((name) =>
+          name.includes("…") ? name : <a href={fileHref(name)}>{name}</a>
+        )}
+        total={conflictCount}
+      >
+        Compare each copy with the original, then delete the copy.
+      </List>
+      <List title="Notes" items={notes} total={notes.length} />
+    </>
+  );
+}
+
+function List({ title, items, total, children }: {
+  readonly title: string;
+  readonly items: readonly Child[];
+  readonly total: number;
+  readonly children?: Child;
+}) {
+  if (total === 0) return null;
+  return (
+    <Section id={title.toLowerCase()} title={title} small={children}>
+      <ul class="lines">
+        {items.map((item) => <li>{item}</li>)}
+        {total > items.length && <li>{whole(total - items.length)} not shown</li>}
+      </ul>
+    </Section>
+  );
+}
+
+function Folders({ computer: { id, report, selection }, shares }: ComputerView) {
+  const deselected = new Set(report.details?.shares?.deselected);
+  const folders = shares.map(({ folder }) => folder);
+  const known = folders.map((folder) => ({
+    folder,
+    isSelected: !deselected.has(shareKey(folder)),
+  }));
+  const current = selectShares(folders, { known, selection });
+  return (
+    <Section
+      id="folders"
+      title="Folders on this computer"
+      small="New shares are added automatically."
+    >
+      <form method="post" action="/ui/computer/folders" class="folder-choice">
+        <input type="hidden" name="name" value={id} />
+        <label class="check">
+          <input type="checkbox" checked disabled /> My files
+        </label>
+        {current.map(({ folder, isSelected }, index) => {
+          const outer = !isSelected && enclosingShare(current, folder);
+          return (
+            <label class="check">
+              <input type="checkbox" name="sync" value={shareKey(folder)} checked={isSelected} />
+              {isSelected && <input type="hidden" name="was" value={shareKey(folder)} />}
+              <span>
+                {folder.slice(0, -1)}{" "}
+                <span class="quiet">
+                  {outer
+                    ? `included in ${outer.slice(0, -1)}`
+                    : shares[index]?.isReadOnly && "read only"}
+                </span>
+              </span>
+            </label>
+          );
+        })}
+        <p>
+          Deselecting a folder deletes nothing. To free its space, delete the whole folder on the
+          computer.
+        </p>
+        <div class="acts">
+          <button type="submit" class="btn btn-main">Save folders</button>
+        </div>
+      </form>
+    </Section>
+  );
+}
