@@ -57,7 +57,10 @@ export function moveAfter(
   return isAway ? lineage.pathOf(name, endedAt)[0] : undefined;
 }
 
-/** The deleted versions that a rename takes along. */
+/**
+ * The deleted versions that a rename takes along. It includes traces that a wrong clock dated in
+ * the future: they stay, but need an earlier time, or a later folder of this name would show them.
+ */
 export function versionsToMove(
   entry: FileEntry,
   { name, lineage, move, now }: Place & { readonly move: FolderMove; readonly now: number },
@@ -117,6 +120,7 @@ export function withoutMovedVersions(
     if (!hasLeft) return [one];
 
     const at = Math.min(endTimeOf(one) ?? Infinity, move.movedAt);
+    if (one.fate === "moved") return [withEnd(one, { fate: "moved", at })];
     return leavesTrace ? [withEnd(one, { fate: "deleted", at })] : [];
   });
   const hasMovedId = versions.some(({ cid }) => cid === entry.gone?.cid);

@@ -1,8 +1,11 @@
 // What people see under the old name of a renamed file or folder, and who may follow it.
 
 import assert from "node:assert/strict";
+import * as v from "valibot";
+import { renameFolder } from "../../shared/names/own_names.ts";
+import { MovedClock } from "../pool/stories/moved_clock.ts";
 import { withOffice } from "./office.ts";
-import { move, put, share } from "./past_steps.ts";
+import { move, names, put, share } from "./past_steps.ts";
 import type { Ask } from "./team.ts";
 
 Deno.test("a reader of only the new name cannot confirm a guess at the old one", () =>
@@ -57,3 +60,33 @@ Deno.test("Recent shows a file's rename once, and an editor's rename as a save",
       "You renamed a file to b in My files",
     ]);
   }));
+
+Deno.test("a trace that a wrong clock dated reaches neither the new name nor a later folder", async () => {
+  using clock = new MovedClock();
+  await withOffice(async ({ bob, carl, order }) => {
+    clock.aheadMs = 600_000;
+    await move(bob, "team/offers/a.txt", "bob/private.txt");
+    clock.aheadMs = 0;
+    await move(bob, "team/offers/", "team/quotes/");
+    const grants = ["team/offers/", "team/quotes/"].map((folder) => ({ folder, access: "read" }));
+    await order("PATCH /api/users/carl", { grants });
+    assert.deepEqual(await names(carl, "trash"), []);
+    assert.deepEqual(await names(bob, "trash"), ["team/offers/a.txt"]);
+  });
+});
+
+Deno.test("a deletion is dated after a rename even while another rename record is corrupt", async () => {
+  using clock = new MovedClock();
+  await withOffice(async ({ bob, carl, order, ports: { own } }) => {
+    clock.aheadMs = 30_000;
+    await move(bob, "team/offers/", "team/quotes/");
+    clock.aheadMs = 0;
+    const corrupt = { folder: renameFolder, shape: v.object({}) };
+    await own.change(corrupt, { id: "corrupt", edit: () => ({}) });
+    await order("PUT /api/files/team/offers/new", "n");
+    await order("DELETE /api/files/team/offers/new");
+    await own.remove(corrupt, "corrupt");
+    await order("PATCH /api/users/carl", { grants: [{ folder: "team/offers/", access: "read" }] });
+    assert.deepEqual(await names(carl, "trash"), ["team/offers/new"]);
+  });
+});

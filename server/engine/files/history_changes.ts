@@ -37,7 +37,7 @@ import {
 } from "../../../shared/files/kept_list.ts";
 import { assertHistory } from "../../../shared/files/history_invariants.ts";
 import { withLegacyFates } from "../../../shared/files/legacy_fates.ts";
-import { Lineage } from "../../../shared/files/lineage.ts";
+import type { Lineage } from "../../../shared/files/lineage.ts";
 import { type LinkedUntil, withLinkedVersions } from "../../../shared/files/linked_versions.ts";
 import { visibleVersions } from "../../../shared/files/moved_trash.ts";
 import type { LockRights } from "../../../shared/files/object_lock.ts";
@@ -71,7 +71,7 @@ export interface HistoryPorts extends PullPorts, FileRecordsPorts {
   readonly relocateLinks?: (fileId: string, name: string) => Promise<void>;
   /** Absent in a pool without a network. */
   readonly fetchMissedRenames?: (name: string) => Promise<void>;
-  readonly renames: { lineage(): Promise<Lineage> };
+  readonly renames: { lineage(): Promise<Lineage>; intactLineage(): Lineage };
   /** In ms since the epoch. */
   readonly now: () => number;
   readonly catalog: Pick<Catalog, "getAny">;
@@ -157,10 +157,11 @@ export class Histories {
     const opened: Opened = new Map();
     const open = openerOf(opened);
     if (!isOwnName(name)) await this.#ports.fetchMissedRenames?.(name);
-    // Ignore renames if one of their records is corrupt, rather than block every write.
+    // Skip a corrupt rename record, rather than block every write.
     const lineage = isOwnName(name)
       ? undefined
-      : await undefinedIf("corrupt", this.#ports.renames.lineage()) ?? new Lineage([]);
+      : await undefinedIf("corrupt", this.#ports.renames.lineage()) ??
+        this.#ports.renames.intactLineage();
     const newId = randomBytes(fileIdBytes).toString("hex");
     const finish = (before: FileEntry, after: FileEntry, stampMs?: number): FileEntry => {
       if (lineage === undefined) return after;

@@ -27,6 +27,8 @@ import type { DeletedPage } from "../names/catalog_table.ts";
 export interface RenameRules {
   /** The renames that are recent enough to have a past. */
   lineage(): Promise<Lineage>;
+  /** Like lineage(), but omits corrupt records instead of throwing. Not for permission checks. */
+  intactLineage(): Lineage;
   /** Those whose trash is still under the old name, the oldest first. */
   pending(): Promise<readonly FolderMove[]>;
   /** A folder, its former names, and those of the folders that were moved into it. */

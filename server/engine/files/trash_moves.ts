@@ -99,10 +99,14 @@ export class TrashMoves {
     const versions = versionsToMove(source, { name, lineage, move, now: now() });
     if (versions.length === 0) return;
     await holds.check(name);
-    await histories.change(to, {
-      edit: (target) => withMovedVersions(target, { source, versions, move, now: now() }),
-      cause: () => ({ isRoutine: true }),
-    });
+    const deleted = versions.filter(({ fate }) => fate !== "moved");
+    if (deleted.length > 0) {
+      await histories.change(to, {
+        edit: (target) =>
+          withMovedVersions(target, { source, versions: deleted, move, now: now() }),
+        cause: () => ({ isRoutine: true }),
+      });
+    }
     // Otherwise a member could take a folder home, and purge what others had deleted in it.
     const leavesTrace = await losesReaders?.(move.from.replace(/[^/]*\/$/, ""), to) === true ||
       await gainsOwner?.(name, to) === true;

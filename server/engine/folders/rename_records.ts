@@ -118,6 +118,10 @@ export class KnownRenames implements RenameRules {
     return (await this.#read()).lineage;
   }
 
+  intactLineage(): Lineage {
+    return lineageOf(this.#ports.own().localIndex(renameRecords), this.#horizon());
+  }
+
   async pending(): Promise<readonly FolderMove[]> {
     return (await this.#read()).pending;
   }
