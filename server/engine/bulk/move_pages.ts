@@ -43,6 +43,12 @@ export interface Move extends MoveTimes {
   readonly isOfFolder: boolean;
 }
 
+/**
+ * A move changes each file twice, and each batch costs several round trips between nodes. Fewer new
+ * names are written at once, because each may have to buffer blocks that lack copies.
+ */
+const [linksAtOnce, removalsAtOnce] = [128, 256];
+
 /** The files of a page with their names in another folder. */
 export function withTargets(files: readonly FileInfo[], pair: Pair): Transferred[] {
   return files.map((file) => ({ name: file.name, file, to: newNameOf(file.name, pair) }));
@@ -60,7 +66,7 @@ export async function linkPage(
   const { items: targets } = await work.pool.find(items.map(({ to }) => to));
   const found = new Map(targets.map((target) => [target.name, target]));
   const linked: Transferred[] = [];
-  await changeEach(work, items, async (item) => {
+  await changeEach({ ...work, concurrency: linksAtOnce }, items, async (item) => {
     try {
       await linkFile(work, { ...item, move, there: found.get(item.to) });
     } catch (error) {
@@ -85,7 +91,8 @@ export async function finishPage(
   page: { readonly items: readonly Transferred[]; readonly move: Move },
 ): Promise<void> {
   const { pool, signal, unlocks, tally } = work;
-  await changeEach(work, await linkPage(work, page), async ({ file, to }) => {
+  const linked = await linkPage(work, page);
+  await changeEach({ ...work, concurrency: removalsAtOnce }, linked, async ({ file, to }) => {
     // followRemovals() tells these deletions from those of people by their other name.
     await removeOldName(pool, {
       file,

@@ -60,11 +60,11 @@ const changesAtOnce = 64;
 
 /** Changes several names at once, and notes those that the pool refuses. */
 export async function changeEach<Item extends { readonly name: string }>(
-  work: Pick<Work, "tally" | "signal" | "retry">,
+  work: Pick<Work, "tally" | "signal" | "retry"> & { readonly concurrency?: number },
   items: readonly Item[],
   change: (item: Item) => Promise<unknown>,
 ): Promise<void> {
-  await forEachConcurrent(items, changesAtOnce, async (item) => {
+  await forEachConcurrent(items, work.concurrency ?? changesAtOnce, async (item) => {
     work.signal.throwIfAborted();
     try {
       await work.retry(() => change(item));
