@@ -5,7 +5,7 @@ import * as v from "valibot";
 import { renameFolder } from "../../shared/names/own_names.ts";
 import { MovedClock } from "../pool/stories/moved_clock.ts";
 import { withOffice } from "./office.ts";
-import { move, names, put, share } from "./past_steps.ts";
+import { moment, move, names, put, share } from "./past_steps.ts";
 import type { Ask } from "./team.ts";
 
 Deno.test("a reader of only the new name cannot confirm a guess at the old one", () =>
@@ -90,3 +90,14 @@ Deno.test("a deletion is dated after a rename even while another rename record i
     assert.deepEqual(await names(carl, "trash"), ["team/offers/new"]);
   });
 });
+
+Deno.test("a subfolder that left while its parent had another name keeps its name in the past", () =>
+  withOffice(async ({ bob }) => {
+    await put(bob, { "bob/a/sub/x": "x", "bob/a/y": "y" });
+    const at = await moment();
+    await move(bob, "bob/a/", "bob/b/");
+    await move(bob, "bob/b/sub/", "bob/c/");
+    await move(bob, "bob/b/", "bob/a/");
+    await move(bob, "bob/c/", "bob/b/sub/");
+    assert.deepEqual(await names(bob, `files?prefix=bob/&at=${at}`), ["bob/a/sub/x", "bob/a/y"]);
+  }));

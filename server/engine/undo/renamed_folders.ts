@@ -33,8 +33,10 @@ export async function followedMoves(ports: ScanPorts, view: View): Promise<Linea
   /** Whether these renames as well would show another folder of that time under a new name. */
   const displaces = async (path: readonly FolderMove[]): Promise<boolean> => {
     const all = new Lineage(new Set([...followed, ...path]));
-    for (const { from } of path) {
-      const isDisplaced = all.currentName(from, at) !== outer.currentName(from, at);
+    const accepted = new Lineage(followed);
+    for (const from of foldersAffectedBy(path, all)) {
+      const name = all.currentName(from, at);
+      const isDisplaced = [outer, accepted].every((one) => one.currentName(from, at) !== name);
       if (isDisplaced && await hadFiles(ports, from, { at, orGaps: true })) return true;
     }
     return false;
@@ -50,6 +52,21 @@ export async function followedMoves(ports: ScanPorts, view: View): Promise<Linea
     }
   }
   return new Lineage(followed);
+}
+
+/**
+ * The old names of some renames, and of every subfolder that takes another route in combination
+ * with the rest of a lineage. A folder can return to its name while such a subfolder does not.
+ */
+function* foldersAffectedBy(moves: readonly FolderMove[], lineage: Lineage): Generator<string> {
+  yield* new Set(moves.map(({ from }) => from));
+  const names = new Set(moves.flatMap(({ from, to }) => [from, to]));
+  const connected = new Set<FolderMove>();
+  for (const move of names.values().flatMap((name) => lineage.touching(name))) {
+    connected.add(move);
+    names.add(move.from).add(move.to);
+  }
+  yield* new Set(new Lineage(connected).formerPrefixes("").map(({ former }) => former));
 }
 
 /** How a restore gives folders their old names. */
