@@ -2,7 +2,7 @@
 
 import type { Dice } from "./dice.ts";
 import { copyOf, type Credential, endCredentials, isAdmin, may, type Model } from "./model.ts";
-import { owns, type Pair, parentOf, sharesOf, topOf, type Way } from "./model.ts";
+import { allGrants, owns, type Pair, parentOf, sharesOf, topOf, type Way } from "./model.ts";
 import { deleteFile, entryOf, filesBelow, moveFile, moveTrash } from "./model_files.ts";
 import { putFile, usage } from "./model_files.ts";
 import { credentialsOn, endSettings, hasAttachments, isShared } from "./model_folders.ts";
@@ -268,12 +268,27 @@ export function byAttachments(model: Model, { from, to, who, way }: Pair & Actor
       [from, to].every((folder) => owns(model, who.user, folder)),
     !losesAttachments(model, { from, to }),
     !opensTarget,
+    filesBelow(model, to).size === 0 || !bringsAccess(model, { from, to }),
     versions.every(({ lockedUntil }) => lockedUntil <= model.now),
     !mayStrandVersions || "either",
     isAdmin(model, who) || mayMemberMove(model, { from, to, who }),
     // The model does not know whether a name that was in use still has a marker or trash.
     (hasAttachments(model, from) ? isUnused : isMerge || !hasAttachments(model, to)) || "either",
   );
+}
+
+/** Whether a key, a link or a new permission would move to the new name. */
+function bringsAccess(model: Model, { from, to }: Pair): boolean {
+  return credentialsOn(model, from).length > 0 ||
+    allGrants(model).some((grants) =>
+      [...grants].some(([old, access]) =>
+        old.startsWith(from) &&
+        ![...grants].some(([folder, given]) =>
+          (to + old.slice(from.length)).startsWith(folder) &&
+          (given === "write" || access === "read")
+        )
+      )
+    );
 }
 
 /** Members move their own attachments anywhere, and those of others only by a rename in place. */
