@@ -3,6 +3,7 @@
 // of past_state.ts need not know about them. Such an entry is for reading, and is never stored.
 
 import { type FileEntry, noEntry } from "../files/file_entry.ts";
+import { clockSkewMsMax } from "../files/history_time.ts";
 import type { FolderMove, Lineage, MayRead } from "../files/lineage.ts";
 import { visibleVersions } from "../files/moved_trash.ts";
 import { shortCid } from "../files/renames.ts";
@@ -38,7 +39,9 @@ export function followedEntry(name: string, following: Following): FileEntry {
       (former !== name || lineage.reveals(mayRead, name, time));
     const states = timelineOf(entry);
     const then = belongs(at) ? states[placeAt(states, at)] : undefined;
-    return { former, entry, then, later: states.filter(({ from }) => from > at && belongs(from)) };
+    const later = states.filter(({ from }) => from > at && belongs(from));
+    const rename = (state: NameState) => withCurrentNames(state, { ...following, name: former });
+    return { former, entry, then: then && rename(then), later: later.map(rename) };
   });
   // After a merge, the file that was there before comes first.
   const then = parts.find((part) => part.then !== undefined && part.then.content !== noFile)?.then;
@@ -47,7 +50,7 @@ export function followedEntry(name: string, following: Following): FileEntry {
   const later = parts.flatMap((part) => part.later)
     .filter((state) => !hasFile(present) || hasFile(state) || state.from <= present.from)
     .sort((one, other) => other.from - one.from);
-  const timeline = withoutFolderMoves([...later, ...then ? [then] : []], { name, followed });
+  const timeline = withoutFolderMoves([...later, ...then ? [then] : []], name);
   if (present.content !== (timeline[0]?.content ?? noFile)) {
     const from = Math.max(present.from, timeline[0]?.from ?? 0);
     timeline.unshift({ ...present, from, other: undefined });
@@ -79,16 +82,29 @@ function versionsLeftBehind(
   return mayRead(name) ? visibleVersions(entry, { name, lineage, mayRead }) : [];
 }
 
-/** Gives the other names of states their current form. A move to the same name is none. */
-function withoutFolderMoves(
-  states: readonly NameState[],
-  { name, followed }: { readonly name: string; readonly followed: Lineage },
-): NameState[] {
-  const mapped = states.map((state) => ({
-    ...state,
-    other: state.other && followed.currentName(state.other, state.from),
-    keptAt: state.keptAt && followed.currentName(state.keptAt, state.from),
-  })).filter((state) => hasFile(state) || state.other !== name);
+/** Applies the followed renames to the other names in a state of `name`. */
+function withCurrentNames(
+  state: NameState,
+  { name, followed, recordOf }: Following & { readonly name: string },
+): NameState {
+  const { from, other } = state;
+  const keptAt = state.keptAt && followed.currentName(state.keptAt, from);
+  if (other === undefined) return { ...state, keptAt };
+  // A rename of the destination's folder is dated after the file's arrival there, but a slow clock
+  // can date it before the file's departure here.
+  const isAmbiguous = !hasFile(state) &&
+    followed.departureTimes(other).some((time) => time < from && from - time < clockSkewMsMax);
+  const arrival = isAmbiguous
+    ? timelineOf(recordOf(other)).find((one) =>
+      hasFile(one) && one.other === name && one.from <= from && from - one.from < clockSkewMsMax
+    )
+    : undefined;
+  return { ...state, keptAt, other: followed.currentName(other, arrival?.from ?? from) };
+}
+
+/** Removes the states that only record the rename of a folder: those with the same current name. */
+function withoutFolderMoves(states: readonly NameState[], name: string): NameState[] {
+  const mapped = states.filter((state) => hasFile(state) || state.other !== name);
   // A deleted file that arrives with its folder's trash also begins a state.
   const isMove = ({ content, other }: NameState) => other === name || content === noFile && !other;
   return mapped

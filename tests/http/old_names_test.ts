@@ -101,3 +101,19 @@ Deno.test("a subfolder that left while its parent had another name keeps its nam
     await move(bob, "bob/c/", "bob/b/sub/");
     assert.deepEqual(await names(bob, `files?prefix=bob/&at=${at}`), ["bob/a/sub/x", "bob/a/y"]);
   }));
+
+Deno.test("a past view finds a moved file after a slower node has renamed its new folder", async () => {
+  using clock = new MovedClock();
+  await withOffice(async ({ bob }) => {
+    await put(bob, { "bob/a/x": "x", "bob/a/y": "y" });
+    const at = await moment();
+    clock.aheadMs = 5_000;
+    const { cid } = (await bob("GET /api/files/bob/a/x?view=info")).json;
+    await bob(`PUT /api/files/bob/b/x?from=${cid}&formerly=bob/a/x`);
+    clock.aheadMs = 10_000;
+    await bob("DELETE /api/files/bob/a/x?moved=1&to=bob/b/x");
+    clock.aheadMs = 0;
+    for (const [from, to] of ["bc", "ab", "bd"]) await move(bob, `bob/${from}/`, `bob/${to}/`);
+    assert.deepEqual(await names(bob, `files?prefix=bob/d/&at=${at}`), ["bob/d/x", "bob/d/y"]);
+  });
+});
