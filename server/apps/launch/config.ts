@@ -38,8 +38,6 @@ export interface Config extends Omit<Values, "secretFile" | "tokenFile" | "group
   readonly isLogChosen: boolean;
   /** Each setting as it was given, for people. It has no secret. */
   readonly settings: readonly NodeSetting[];
-  /** The settings that a flag or an environment variable sets. */
-  readonly pinned: readonly SettingKey[];
   /** The names that a bulk job handles between checkpoints. No setting changes it; tests do. */
   readonly bulkPageSize?: number;
 }
@@ -61,6 +59,7 @@ interface Given {
 
 type GivenSettings = Partial<Record<SettingKey, Given>>;
 
+const commandLine = "the command line";
 const keys = Object.keys(settingTable) as SettingKey[];
 const keyOfFlag = new Map<string, SettingKey>(keys.map((key) => [settingTable[key].flag, key]));
 
@@ -94,11 +93,15 @@ export function resolveConfig(sources: ConfigSources): Config {
     rootKey: rootKeyOf(values),
     dataRoot: join(sources.home, "data"),
     isLogChosen: given.log !== undefined || given.logLevel !== undefined,
-    pinned: keys.filter((key) => key in flags || key in environment),
     settings: keys.map((key) => shownSetting(settingTable[key], shown[key])),
   };
   checkTogether(config);
   return config;
+}
+
+/** Whether a flag or an environment variable sets a setting, so that no file can override it. */
+export function isPinned({ flag, origin }: NodeSetting): boolean {
+  return origin === commandLine || origin === `environment ${environmentName(flag)}`;
 }
 
 function shownSetting({ flag, help, isSecret }: Setting<unknown>, given?: Given): NodeSetting {
@@ -171,9 +174,8 @@ function readFlags(args: readonly string[]): GivenSettings {
       : `a switch takes its value after "=", as in --public=${shown}`;
     throw badUse(`Cannot use argument "${shown}": ${advice}`, shown);
   }
-  const origin = "the command line";
   return Object.fromEntries(
-    [...flags].map(([flag, text]) => [keyOfFlag.get(flag), { text, origin }]),
+    [...flags].map(([flag, text]) => [keyOfFlag.get(flag), { text, origin: commandLine }]),
   );
 }
 

@@ -9,7 +9,7 @@ import { writeDurably } from "../../platform/disk/durable_file.ts";
 import { readTextFile } from "../../platform/disk/text_file.ts";
 import type { RecentLog } from "../../platform/work/recent_log.ts";
 import { Semaphore } from "../../platform/work/semaphore.ts";
-import { type Config, readValue } from "../launch/config.ts";
+import { type Config, isPinned, readValue } from "../launch/config.ts";
 import { pathPlaces } from "../launch/program.ts";
 import { settingTable } from "../launch/setting_table.ts";
 import { settingsIn } from "../launch/settings_file.ts";
@@ -60,12 +60,12 @@ export class SavedSettings {
   }
 
   list(): CallOutput<"settings.read"> {
-    const { settings, pinned } = this.config();
+    const { settings } = this.config();
     return editable.flatMap((key) =>
       settings.filter(({ flag }) => flag === settingTable[key].flag).map((setting) => ({
         ...setting,
         saved: this.#saved[setting.flag] ?? "",
-        isFixed: pinned.includes(key),
+        isFixed: isPinned(setting),
         needsRestart: key !== "logLevel",
         isPending: this.#saved[setting.flag] !== this.#active[setting.flag],
       }))
@@ -99,7 +99,8 @@ export class SavedSettings {
     for (const key of editable) {
       const { flag } = settingTable[key];
       const text = saved[flag];
-      if (text === undefined || config.pinned.includes(key)) continue;
+      const isFixed = config.settings.some((one) => one.flag === flag && isPinned(one));
+      if (text === undefined || isFixed) continue;
       const settings = config.settings
         .map((one) => one.flag === flag ? { ...one, value: text, origin } : one);
       config = { ...config, settings, [key]: readValue(key, { text, origin }, pathPlaces()) };
