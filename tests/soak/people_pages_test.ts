@@ -240,7 +240,8 @@ async function secure(team: Team): Promise<void> {
   await follow(page, "I have saved them");
   await seen(page, "the state", "main", /on, with 10 recovery codes left/);
   await look(team, page, "factor-account");
-  await admin.goto(`${team.bases[0]}/ui/person?name=anna`);
+  await admin.goto(`${team.bases[0]}/ui/people`);
+  await follow(admin, "anna");
   await follow(admin, "Suspend…");
   await press(admin, "Suspend anna");
   await seen(admin, "the suspension", "h1", /anna is suspended/);
@@ -249,6 +250,7 @@ async function secure(team: Team): Promise<void> {
   await seen(admin, "the reinstatement", "h1", /anna is a member/);
   await follow(admin, "Reset password…");
   await shoot(admin, "team-reset");
+  await admin.goto(`${team.bases[0]}/ui/people`);
   await page.goto(`${team.bases[1]}/ui/account`);
   await look(team, page, "factor-login");
   await page.getByLabel("Name").fill("anna");
