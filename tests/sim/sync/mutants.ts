@@ -10,14 +10,14 @@ export const syncMutants: Readonly<Record<string, Patch & { invariant: string; s
     from: "await requireContent(command, { path: sideOf(survey.here, name).path, content });",
     to: "",
     invariant: "loss",
-    seed: 1,
+    seed: 35,
   },
   "upload-unconditionally": {
     file: "sync_steps.ts",
     from: "encrypt: undefined, onlyIf,",
     to: "encrypt: undefined,",
     invariant: "loss",
-    seed: 1,
+    seed: 67,
   },
   "skip-flush": {
     file: "sync_durability.ts",
@@ -25,35 +25,35 @@ export const syncMutants: Readonly<Record<string, Patch & { invariant: string; s
     to:
       "const flushNames = async () => {}, flushContents = flushNames;\nimport { flushesAtOnce } from",
     invariant: "loss",
-    seed: 1,
+    seed: 5,
   },
   "ignore-pool-renames": {
     file: "pool_renames.ts",
     from: "to !== null && await applyRename",
     to: "next.isOwn && await applyRename",
     invariant: "audience",
-    seed: 1,
+    seed: 31,
   },
   "no-second-look": {
     file: "local_scanner.ts",
     from: "const secondLooksMax = 8;",
     to: "const secondLooksMax = 0;",
     invariant: "share",
-    seed: 1,
+    seed: 12,
   },
   "no-local-content": {
     file: "sync_steps.ts",
     from: "source: round.sources.pathFor(name),",
     to: "",
     invariant: "transfer",
-    seed: 1,
+    seed: 8,
   },
   "forget-deletions": {
     file: "state_database.ts",
     from: "    if (this.#marksDirty) {",
     to: "    if (false) {",
     invariant: "convergence",
-    seed: 1,
+    seed: 3,
   },
 };
 
