@@ -447,7 +447,7 @@ function connect(parts: NodeParts): void {
       const [now] = value.stamp;
       if (Date.now() - now >= newsMs) continue;
       const entry = decodeEntry(value);
-      // A rename is reported once, under the new name. The trash that follows it is no deletion.
+      // Report a rename only under its new name, and do not report moved trash as a new deletion.
       if (value.deleted && (wasMovedAway(entry) || before?.value.deleted !== false)) continue;
       if (entry.current?.isRenamed && now === before?.value.stamp[0]) continue;
       parts.history.file(key.name, { ...change, now, arrival: arrivalOf(key.name, entry) });

@@ -47,7 +47,7 @@ function readChangedNames(
   };
 }
 
-/** A folder's level by name, counting only the files that last changed before `since`. */
+/** Lists a folder's children by name, counting only files that last changed before `since`. */
 function readUnchangedLevel(tables: IndexTables, { prefix, since, limit, including }: {
   readonly prefix: string;
   readonly since: number;

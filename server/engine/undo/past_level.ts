@@ -27,7 +27,7 @@ export interface RowRange {
 /** The first rows of a readable part of the folder, and the totals of all its rows. */
 type Part = PastLevel;
 
-/** A level is partial if it needs the histories of more files than this. */
+/** A past listing is marked as partial once it has read the histories of this many files. */
 const historiesMax = 100_000;
 
 /** The folders and files directly below a folder. `prefixes` are its readable parts. */

@@ -65,7 +65,7 @@ interface Work {
 const statementsAtOnce = 500;
 /** A range with more records or roots is compared in parts. */
 const rangeRecordsMax = 512;
-/** The limit for a range in which at most `differingPartsMax` parts have changed. */
+/** A range is already split above this many records if only a few of its parts have changed. */
 const differingRecordsMax = 16;
 const differingPartsMax = 3;
 
