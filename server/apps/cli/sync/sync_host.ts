@@ -64,6 +64,8 @@ export interface SyncHost {
   isPresent?(): boolean;
   /** Makes the first pass download missing files instead of deleting them in the pool. */
   readonly restoresMissing?: boolean;
+  /** A time at which the pool folder had the given name. It reveals renames of an empty folder. */
+  readonly namedAt?: number;
 }
 
 /** Passes questions to the host, and collects those that remain unanswered. */

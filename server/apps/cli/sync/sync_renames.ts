@@ -25,12 +25,16 @@ export class RootRenamed extends CliFailure {
  * @throws {RootRenamed}
  */
 export async function requireNotRenamed(
-  { command, root, folder, state }: Pass,
+  { command, root, folder, givenFolder, host: { namedAt }, state }: Pass,
   { isForbidden }: { readonly isForbidden: boolean },
 ): Promise<void> {
   const gone = `SELECT synced.* FROM dirty CROSS JOIN synced USING (name) WHERE NOT EXISTS (
     SELECT 1 FROM remote WHERE remote.name = dirty.name AND coalesce(remote.id = synced.id, 1))`;
-  const move = await moveSince(command, { folder, state, files: isForbidden ? "synced" : gone });
+  const hasFiles = () =>
+    state.database.synced.names(`NOT ${conditions.isFolder} LIMIT 1`).length > 0;
+  const move = namedAt !== undefined && folder === givenFolder && !hasFiles()
+    ? await ifKnown(command.client.folders.movedSince(folder, namedAt))
+    : await moveSince(command, { folder, state, files: isForbidden ? "synced" : gone });
   if (!move?.isMoved) return;
   const why = move.to === null
     ? "was moved to a folder that you cannot read"

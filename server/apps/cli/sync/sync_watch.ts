@@ -16,6 +16,8 @@ import type { SyncedFolder, SyncSession } from "./sync_pass.ts";
 export const pollMs = 10_000;
 /** Deletions are sent after this long without another, so that `rm -r` is judged as a whole. */
 const [removalPauseMs, removalsMsMax] = [1_500, 30_000];
+/** Removing a whole share must delete nothing in the pool, and a large one takes minutes. */
+const shareRemovalsMsMax = 30 * 60_000;
 
 type Watched = SyncedFolder & Partial<Pick<SyncSession, "host" | "scanner">>;
 
@@ -77,9 +79,10 @@ export class SyncWatch {
 
   /** Waits while files are being deleted. @returns whether it had to wait */
   async awaitRemovals(): Promise<boolean> {
+    const msMax = this.#synced.host?.isPresent ? shareRemovalsMsMax : removalsMsMax;
     for (let hasWaited = false;; hasWaited = true) {
       const { firstAt, lastAt } = this.#removals;
-      const ms = Math.min(lastAt + removalPauseMs, firstAt + removalsMsMax) - performance.now();
+      const ms = Math.min(lastAt + removalPauseMs, firstAt + msMax) - performance.now();
       if (ms <= 0 || this.#signal.aborted) return hasWaited;
       await waitFor(ms, this.#signal);
     }
