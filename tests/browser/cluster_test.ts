@@ -77,7 +77,8 @@ async function journey(
     assert.equal(await (await fetch(url)).text(), "for others");
 
     await page.goto(`${node}/ui/nodes`);
-    assert.equal(await page.getByRole("link", { name: /^(Pause|Remove|Add)…?/ }).count(), 0);
+    const links = page.getByRole("link", { name: /^(Pause|Remove|Add)…?/ });
+    assert.deepEqual(await links.allInnerTexts(), ["Add a machine…"]);
     assert.deepEqual(errors, []);
   });
 }
