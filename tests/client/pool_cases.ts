@@ -19,6 +19,17 @@ export const poolCases: readonly ClientTest[] = [
     },
   },
   {
+    name: "client.withSignal() aborts only the requests of the copy",
+    run: async ({ lib, url, token }) => {
+      const [client, stop] = [new lib.SkyringClient(url, { token }), new AbortController()];
+      const copy = client.withSignal(stop.signal);
+      same((await copy.nodes.status()).writable, true);
+      stop.abort(new Error("enough"));
+      same(await codeOf(copy.nodes.status()), "Error: enough");
+      same((await client.nodes.status()).writable, true);
+    },
+  },
+  {
     name: "client follows changes, with plain and encrypted names",
     run: async ({ lib, url, token }) => {
       for (const nameSecret of [undefined, "secret"]) {

@@ -89,7 +89,7 @@ export class SkyringClient {
     return this.#connection.base;
   }
 
-  /** A client with the same nodes and options, except that this signal aborts its requests. */
+  /** Returns a client with the same nodes and options, but with `signal` as its abort signal. */
   withSignal(signal: AbortSignal): SkyringClient {
     return new SkyringClient([...new Set([this.url, ...this.#urls])], { ...this.#options, signal });
   }
