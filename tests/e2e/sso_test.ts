@@ -49,7 +49,7 @@ async function atProvider(page, name: string, beforeReturn = () => Promise.resol
 async function setUp(page, { url, issuer }) {
   await page.goto(`${url}/?token=${testToken}`);
   await page.goto(`${url}/ui/people`);
-  await page.getByText("Set it up").click();
+  await page.getByText("Set it up", { exact: true }).click();
   assert.equal(await page.getByLabel("Redirect address").inputValue(), `${url}/login/sso/callback`);
   const fields = {
     issuer,

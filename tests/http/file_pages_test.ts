@@ -42,8 +42,14 @@ Deno.test("Markdown runs nothing, and loads pictures only from the pool", async 
   for (const [text, html] of cases) {
     assert.equal((await renderMarkdown(text, "in/notes.md"))?.trim(), html);
   }
-  const repeated = `[a]: https://a.test/${"x".repeat(10_000)}\n\n${"[a] ".repeat(200)}`;
-  assert.equal(await renderMarkdown(repeated, "notes.md"), undefined);
+  // markdown-it limits how often references repeat a long URL or title, which would give 2 MB here.
+  const long = "x".repeat(10_000);
+  for (const target of [`https://a.test/${long}`, `a.png "${long}"`]) {
+    for (const use of ["[a] ", "![a] ", "[a]\n\n", "^[[a]] "]) {
+      const html = await renderMarkdown(`[a]: ${target}\n\n${use.repeat(200)}`, "notes.md");
+      assert.ok(html !== undefined && html.length < 200_000, use);
+    }
+  }
   const table = `${"|a".repeat(256)}\n${"|-".repeat(256)}\n${"a\n".repeat(256)}\n`;
   assert.equal(await renderMarkdown(table.repeat(80), "notes.md"), undefined, "5 million cells");
   assert.match(await renderMarkdown("|a|b|\n|-|-|\n|c|\n", "notes.md") ?? "", /<td>c<\/td>/);

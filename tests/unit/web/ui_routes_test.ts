@@ -26,6 +26,7 @@ const pages = [
   "/ui/recent",
   "/ui/links",
   "/ui/people",
+  "/ui/computers",
   "/ui/audit",
   "/ui/buckets",
   "/ui/policies",

@@ -6,8 +6,6 @@ import type { MarkdownIt, Token } from "markdown-it";
 import { bytesHref, filesHref } from "../../../../web/pages/files/file_list.tsx";
 import { fileHref } from "../../../../web/pages/base/words.ts";
 
-/** One long address can be used by thousands of short references. */
-const addressCharactersMax = 1e6;
 /** Short rows of a table are filled up, so a text of 128 KiB can have five million cells. */
 const tokensMax = 100_000;
 /** Each `[^` may be searched to the end of its line, so many of them would take seconds. */
@@ -31,11 +29,6 @@ export async function renderMarkdown(text: string, name: string): Promise<string
   const blocks = parser.parse(text.slice(head.length), notes);
   if (blocks.length > tokensMax) return undefined;
   const inner = blocks.flatMap(({ children }) => children ?? []);
-  let characters = 0;
-  for (const { attrs } of inner) {
-    for (const [, value] of attrs ?? []) characters += String(value).length;
-  }
-  if (characters > addressCharactersMax) return undefined;
   lowerHeadings(blocks);
   await nameHeadings(blocks);
   for (const token of blocks) {
