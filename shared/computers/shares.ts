@@ -20,7 +20,7 @@ export interface Selection {
   readonly deselect: readonly string[];
 }
 
-/** Two parts of this many characters fit the usual limit of 255 bytes per file name. */
+/** Limits each half of a name such as `trip (anna)`, so that it fits into 255 bytes. */
 const partCharactersMax = 30;
 
 /** The folders outside their home that a user was given read access to, parents first. */
@@ -74,5 +74,5 @@ export function localShareName(folder: string): string {
   );
   return (rest.length === 0 ? top : `${rest.at(-1)} (${top})`)
     .replace(/[\\:*?"<>|\p{Cc}\p{Bidi_Control}]|^\.|[. ]$/gu, "_")
-    .replace(/^(?=(con|prn|aux|nul|com\d|lpt\d) *(\.|$))/i, "_");
+    .replace(/^(?=(con|prn|aux|nul|conin\$|conout\$|(com|lpt)[\d¹²³])\s*(\.|$))/i, "_");
 }

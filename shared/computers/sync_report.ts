@@ -4,7 +4,7 @@ import * as v from "valibot";
 
 /** `sync` repeats an unchanged report this often, because nodes keep progress only in memory. */
 export const syncReportEveryMs = 600_000;
-/** Several missed long polls. */
+/** A computer is offline after this long without a request, which is several long polls. */
 const offlineMs = 180_000;
 /** A scheduled `sync --once` usually runs at least weekly. */
 const singlePassMsMax = 8 * 86_400_000;
@@ -16,6 +16,7 @@ export const reportLimits = {
   question: 900,
   lines: 8,
   questions: 3,
+  finished: 200,
   deselected: 1_000,
 } as const;
 
@@ -49,6 +50,8 @@ const detailsShape = v.object({
   isStalled: v.optional(v.boolean()),
   /** Some folders have not finished their first pass, so their questions are not known yet. */
   isStarting: v.optional(v.boolean()),
+  /** With `isStarting`: the shareKey() of each folder whose questions are already known. */
+  finished: v.optional(list(hexId, reportLimits.finished)),
   hasExited: v.optional(v.boolean()),
   /** Failures of whole folders, followed by those of single files. */
   errors: lines,
@@ -98,7 +101,7 @@ export type ComputerState =
   | "failing"
   | "synced";
 
-/** The most important fact about a computer. `seenAt` is the time of its last request. */
+/** The state to display for a computer. `seenAt` is the time of its last request. */
 export function computerState(
   { report, seenAt }: { readonly report: SyncReport; readonly seenAt: number },
   now: number,

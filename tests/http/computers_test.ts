@@ -42,9 +42,13 @@ Deno.test("only the owner's browser answers a question, and the answer counts on
 
     await dora("POST /api/syncs", reportWith({ questions: [], isStarting: true }));
     assert.equal((await poll()).instructions.answers.length, 1, "it survives a restart of sync");
-    await dora("POST /api/syncs", reportWith({ questions: [] }));
-    await dora("POST /api/syncs", reportWith({}));
-    assert.deepEqual((await poll()).instructions.answers, []);
+    // Another folder's long first pass must not keep a settled question open.
+    for (const progress of [{}, { isStarting: true, finished: [shareKey("dora")] }]) {
+      assert.equal(await submit(browser, "computer/answer", answer), 303);
+      await dora("POST /api/syncs", reportWith({ questions: [], ...progress }));
+      await dora("POST /api/syncs", reportWith({}));
+      assert.deepEqual((await poll()).instructions.answers, []);
+    }
     await order("DELETE /api/users/dora?folder=keep");
     assert.deepEqual(await computersOf(admin), []);
   }));

@@ -1,8 +1,9 @@
 // `sync --all` as shares are added, renamed, deselected and revoked.
 
 import assert from "node:assert/strict";
-import { existsSync } from "node:fs";
+import { cpSync, existsSync } from "node:fs";
 import { join } from "node:path";
+import { mock } from "node:test";
 import { until } from "../e2e/until.ts";
 import { change, failureOf } from "../unit/server/apps/cli/sync/synced_folders.ts";
 import {
@@ -93,6 +94,56 @@ Deno.test("deselecting or deleting a share deletes nothing in the pool", () =>
     assert.deepEqual(await poolFiles(bench), offersInPool.slice(1), "deletions count again");
   }));
 
+Deno.test("a deselection that the long poll has missed still prevents deletions", () =>
+  withComputer(async (bench) => {
+    const { once, run, choose, root, shared, warnings, office: { app } } = bench;
+    await once();
+    const fetch = app.fetch.bind(app);
+    const [stalled, released] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    mock.method(app, "fetch", async (...args: Parameters<typeof fetch>) => {
+      if (/\/api\/syncs\/.*wait=[1-9]/.test(args[0].url)) {
+        stalled.resolve();
+        await released.promise;
+      }
+      return await fetch(...args);
+    });
+    const running = run("sync", "--all", root);
+    try {
+      await stalled.promise;
+      await choose("team/offers/", false);
+      change(shared, "offers (team)/a.txt", undefined);
+      await until("the deselection", () => /deselected/.test(warnings.join()));
+    } finally {
+      bench.interrupt();
+      released.resolve();
+      await running;
+    }
+    assert.deepEqual(await poolFiles(bench), offersInPool);
+  }));
+
+Deno.test("files deleted from a read-only share come back when it becomes writable", () =>
+  withComputer(async (bench) => {
+    const { once, run, grant, root, shared } = bench;
+    const local = join(shared, "offers (team)");
+    await grant("team/offers", "read");
+    await once();
+    change(local, "sub/b.txt", undefined);
+    await grant("team/offers/sub", "write");
+    await once();
+    assert.deepEqual(filesIn(local), offers);
+    change(local, "a.txt", undefined);
+    const running = run("sync", "--all", root);
+    try {
+      await until("the error", () => /read-only/.test(bench.warnings.join()));
+      await grant("team/offers", "write");
+      await until("the download", () => existsSync(join(local, "a.txt")));
+    } finally {
+      bench.interrupt();
+      await running;
+    }
+    assert.deepEqual(await poolFiles(bench), offersInPool);
+  }));
+
 Deno.test("unsent edits survive a share that becomes read-only and is then revoked", () =>
   withComputer(async (bench) => {
     const { once, grant, shared, office } = bench;
@@ -144,16 +195,84 @@ Deno.test("shares keep their files and their selection through renames on either
     ]);
   }));
 
+Deno.test("a share that is moved back resumes, but a duplicate never takes its place", () =>
+  withComputer(async (bench) => {
+    const { once, root, shared, folder } = bench;
+    const [local, trashed] = [join(shared, "offers (team)"), join(folder, "trashed")];
+    await once();
+    cpSync(local, join(shared, "copy"), { recursive: true });
+    change(shared, "copy/private.txt", "private");
+    Deno.renameSync(local, trashed);
+    assert.match(await failureOf(bench, "sync", "--all", "--once", root), /copy is not synced/);
+    Deno.renameSync(join(shared, "copy"), join(root, "copy"));
+    change(trashed, "a.txt", undefined);
+    Deno.renameSync(trashed, local);
+    assert.match((await once()).complaints, /copy is skipped.*delete its .skyring-sync/);
+    assert.deepEqual(filesIn(local), offers);
+    assert.deepEqual(await poolFiles(bench), offersInPool);
+    Deno.removeSync(join(root, "copy/.skyring-sync"));
+    assert.deepEqual(await transfersOf(bench), { "dora": 3, "team/offers": 0 });
+  }));
+
+Deno.test("a nested share appears when its enclosing share is revoked", () =>
+  withComputer(async ({ once, grant, shared }) => {
+    await grant("team", "read");
+    await once();
+    await grant("team", "none");
+    await once();
+    assert.deepEqual(filesIn(join(shared, "offers (team)")), offers);
+  }));
+
+Deno.test("a new share does not inherit the local folder of an earlier one with its name", () =>
+  withComputer(async (bench) => {
+    const { once, grant, root, shared, office: { order } } = bench;
+    await once();
+    await order("POST /api/moves", { from: "team/offers/", to: "dora/offers/" });
+    await order("PUT /api/files/team/offers/new.txt", "new");
+    await grant("team/offers", "write");
+    assert.match(await failureOf(bench, "sync", "--all", "--once", root), /\(team\) is not synced/);
+    assert.deepEqual(filesIn(join(shared, "offers (team) 2")), { "new.txt": "new" });
+  }));
+
+Deno.test("shares that swap names just after they were listed do not exchange files", () =>
+  withComputer(async (bench) => {
+    const { once, grant, shared, office: { app, order } } = bench;
+    await order("PUT /api/files/team/pay/p.txt", "pay");
+    await grant("team/pay", "write");
+    await order("DELETE /api/files/team/pay/p.txt");
+    await once();
+    change(shared, "pay (team)/secret.txt", "secret");
+    const fetch = app.fetch.bind(app);
+    const hook = mock.method(app, "fetch", async (...args: Parameters<typeof fetch>) => {
+      const response = await fetch(...args);
+      if (!args[0].url.includes("/api/syncs/")) return response;
+      hook.mock.restore();
+      for (const [from, to] of [["pay", "old"], ["offers", "pay"], ["old", "offers"]]) {
+        await order("POST /api/moves", { from: `team/${from}/`, to: `team/${to}/` });
+      }
+      return response;
+    });
+    const expected = ["team/offers/secret.txt", "team/pay/a.txt", "team/pay/sub/b.txt"];
+    for (let pass = 0; pass < 3; pass++) {
+      await once();
+      assert.deepEqual(await poolFiles(bench), expected);
+    }
+  }));
+
 Deno.test("a running sync --all follows shares and answers, and wakes only the changed folder", () =>
   withComputer(async (bench) => {
     const { root, shared, run, once, grant, requests, warnings, office: { order } } = bench;
     for (let index = 0; index < 30; index++) change(root, `docs/${index}`, `${index}`);
     await once();
+    // Sync rechecks files that are under two seconds old, which would look like a needless wakeup.
+    const downloadedAt = Date.now();
+    await until("the files to age", () => Date.now() - downloadedAt > 2_100);
     const running = run("sync", "--all", root);
     try {
       await order("PUT /api/files/anna/trip/1", "1");
       await grant("anna/trip", "read");
       await until("the new share", () => existsSync(join(shared, "trip (anna)/1")));
+      requests.length = 0;
       Deno.removeSync(join(root, "docs"), { recursive: true });
       await answer(bench, "delete");
       await until("the deletions", async () => (await poolFiles(bench)).length === 3);
@@ -161,6 +280,7 @@ Deno.test("a running sync --all follows shares and answers, and wakes only the c
         "rest",
         async () => /up to date/.test(await textOn(bench.browser, "/ui/computers")),
       );
+      assert.deepEqual(requests.filter((request) => /moves.*team\//.test(request)), []);
       requests.length = 0;
       await order("PUT /api/files/anna/trip/2", "2");
       await until("the new file", () => existsSync(join(shared, "trip (anna)/2")));
@@ -168,6 +288,12 @@ Deno.test("a running sync --all follows shares and answers, and wakes only the c
       await order("POST /api/moves", { from: "anna/trip/", to: "anna/rome/" });
       await order("PUT /api/files/anna/rome/3", "3");
       await until("the renamed share", () => existsSync(join(shared, "rome (anna)/3")));
+      Deno.renameSync(join(shared, "rome (anna)"), join(bench.folder, "trashed"));
+      Deno.mkdirSync(join(shared, "rome (anna)"));
+      await until(
+        "the recreated share",
+        () => [1, 2, 3].every((name) => existsSync(join(shared, `rome (anna)/${name}`))),
+      );
       Deno.removeSync(join(shared, "offers (team)"), { recursive: true });
       await until("the deselection", () => /remains in the pool/.test(warnings.join()));
     } finally {

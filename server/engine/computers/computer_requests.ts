@@ -128,12 +128,15 @@ function withReport(
   report: SyncReport,
 ): Pick<StoredComputer, "report" | "answers" | "selection"> {
   if (report.details === undefined) return { report, answers: [], selection: undefined };
-  const { progress: _, isStalled: _stalled, hasExited: _exited, isStarting, ...details } =
+  const { progress: _, isStalled: _stalled, hasExited: _exited, isStarting, finished, ...details } =
     report.details;
   const earlier = isStarting ? old?.report.details?.questions ?? [] : [];
   const questions = [
     ...details.questions,
-    ...earlier.filter(({ folder }) => !details.questions.some((one) => one.folder === folder)),
+    ...earlier.filter(({ folder }) =>
+      !finished?.includes(shareKey(folder)) &&
+      !details.questions.some((one) => one.folder === folder)
+    ),
   ].slice(0, reportLimits.questions);
   return {
     report: { ...report, isWaiting: questions.length > 0, details: { ...details, questions } },

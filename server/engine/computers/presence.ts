@@ -12,7 +12,7 @@ import type { Channel, ChannelLimits } from "../../platform/net/network.ts";
 import { within } from "../../platform/work/until_aborted.ts";
 import type { Catalog } from "../names/catalog.ts";
 
-/** The limits of the channel between members. */
+/** Limits for the channel on which nodes exchange heartbeats. */
 export const presenceChannelLimits: ChannelLimits = {
   messageBytesMax: 1.75 * 2 ** 20,
   concurrencyMax: 4,
@@ -20,9 +20,9 @@ export const presenceChannelLimits: ChannelLimits = {
   roles: ["member"],
 };
 
-/** All entries must fit into one message. */
+/** The number of computers that a node tracks. Their heartbeats must fit into one message. */
 const entriesMax = 5_000;
-/** A page does not wait longer for a slow node. */
+/** How long a page waits for another node's heartbeats. */
 const peerMsMax = 1_500;
 
 const { progress, isStalled, hasExited } = syncReportShape.entries.details.wrapped.entries;
@@ -42,7 +42,7 @@ interface PresencePorts {
   readonly peers: () => readonly NodeId[];
 }
 
-/** The sightings of one node, by record id. */
+/** Tracks each computer's latest heartbeat, and wakes its long poll. */
 export class Presence {
   readonly #ports: PresencePorts;
   readonly #sightings = new Map<string, Sighting>();

@@ -10,7 +10,7 @@ import type { OwnRecords } from "../own/own_records.ts";
 
 const shape = v.object({
   report: syncReportShape,
-  /** A lower bound, since heartbeats are not stored. */
+  /** The last stored contact. The real one may be later, since heartbeats are not stored. */
   seenAt: v.number(),
   keyId: v.optional(v.string()),
   answers: v.array(syncAnswerShape),

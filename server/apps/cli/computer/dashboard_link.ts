@@ -11,7 +11,7 @@ import { type Overview, questionIdOf, reportOf } from "./status_report.ts";
 import { SyncReporter } from "./sync_reporter.ts";
 import { Wakeup } from "./wakeup.ts";
 
-/** One engine's connection. */
+/** The callbacks and latest status of one folder's sync engine. */
 export interface LinkedFolder {
   readonly host: SyncHost;
   readonly wakeup: Wakeup;
@@ -30,7 +30,7 @@ const reportMsMax = 10_000;
 /** After Ctrl-C, the process exits within a second. */
 const exitReportMsMax = 500;
 
-/** Disposing of it stops its requests and sends the final report. */
+/** A computer's connection to the dashboard. Disposal stops polling and sends a final report. */
 export class DashboardLink implements AsyncDisposable {
   readonly #command: Command;
   readonly #options: LinkOptions;
@@ -65,8 +65,9 @@ export class DashboardLink implements AsyncDisposable {
       read: () => {
         const folders = [...this.#folders];
         const isStarting = folders.length === 0 || folders.some((one) => !one.hasFinishedPass);
+        const finished = folders.flatMap((one) => one.hasFinishedPass ? [one.status.folder] : []);
         const statuses = folders.map(({ status }) => status);
-        return reportOf(statuses, { ...this.#overview, flags, isStarting });
+        return reportOf(statuses, { ...this.#overview, flags, isStarting, finished });
       },
       post: (json) =>
         login.client.json("POST", "/api/syncs", {
@@ -77,7 +78,7 @@ export class DashboardLink implements AsyncDisposable {
           isRepeatable: true,
         }),
     });
-    login.onSwitch = () => this.#poll.abort(workIsOver);
+    login.onSwitch = () => this.restartPoll();
   }
 
   /** Fetches the instructions. Without --once, it does so in the background until disposal. */
@@ -85,6 +86,16 @@ export class DashboardLink implements AsyncDisposable {
     const signal = AbortSignal.any([this.#command.signal, this.#stop.signal]);
     if (this.#command.args.flags.has("once")) await this.#receive(signal);
     else this.#polling = this.#keepPolling(signal);
+  }
+
+  /** Replaces the current long poll, whose connection or key may no longer work. */
+  restartPoll(): void {
+    this.#poll.abort(workIsOver);
+  }
+
+  /** Fetches the dashboard's pending choice of folders without waiting for the long poll. */
+  fetchSelection(signal: AbortSignal): Promise<Instructions["selection"]> {
+    return this.#updates.fetchSelection(signal);
   }
 
   /** Adds a folder to the reports. Pass the result's `host` to its engine. */
@@ -101,7 +112,7 @@ export class DashboardLink implements AsyncDisposable {
     };
     const onStatus = (status: SyncStatus): void => {
       const previous = linked.status;
-      // Keeping an error during its retries stops each retry from changing the stored report.
+      // Keep reporting an error while retrying. Otherwise, each retry would write to the pool.
       const isRetry = previous.phase === "error" && status.phase === "scanning";
       if (!isRetry) linked.status = status;
       if (status.phase === "idle") {

@@ -14,6 +14,8 @@ import type { DashboardLink, LinkedFolder } from "./dashboard_link.ts";
 /** One folder to sync. */
 export interface FolderPlan {
   readonly root: string;
+  /** A change restarts the engine, for example after the local folder was replaced. */
+  readonly generation?: string;
   /** The pool folder, without a trailing slash. */
   readonly folder: string;
   /** Subfolders to skip, relative to the root, because other engines sync them. */
@@ -40,7 +42,7 @@ interface EnginePorts {
 const scansAtOnce = 4;
 const restartMs = 60_000;
 
-/** Disposing of it stops all engines. */
+/** The running sync engines. Disposal stops them all. */
 export class FolderEngines implements AsyncDisposable {
   readonly #command: Command;
   readonly #ports: EnginePorts;
@@ -151,6 +153,6 @@ export class FolderEngines implements AsyncDisposable {
   }
 }
 
-function keyOf({ root, folder, skipped }: FolderPlan): string {
-  return JSON.stringify([root, folder, skipped]);
+function keyOf({ root, generation, folder, skipped }: FolderPlan): string {
+  return JSON.stringify([root, generation, folder, skipped]);
 }

@@ -84,6 +84,13 @@ export class PoolUpdates {
     }
   }
 
+  /** Fetches the dashboard's pending choice of folders, independently of the long poll. */
+  async fetchSelection(signal: AbortSignal): Promise<Instructions["selection"]> {
+    const { id, client } = this.#ports;
+    const answer = await ifKnown(client().json("GET", `/api/syncs/${id}`, { signal }));
+    return answer && readShape(allFieldsOf(syncUpdateAnswer), answer).instructions?.selection;
+  }
+
   /** Closes the event stream, if one is open. */
   async close(): Promise<void> {
     this.#stream?.stop.abort(workIsOver);

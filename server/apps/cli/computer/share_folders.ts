@@ -2,8 +2,8 @@
 //
 //   Skyring/                    the user's home folder, exactly as `sync Skyring USER` syncs it
 //     .skyring-view             the user, the computer's id and the selection
-//     Shared with me/           .skyring-sync-shares keeps every sync of the home folder out
-//       trip (anna)/            .skyring-sync-share has the id of its entry in .skyring-view
+//     Shared with me/           .skyring-sync-shares excludes it from the home folder's sync
+//       trip (anna)/            .skyring-share has the id of its entry in .skyring-view
 //
 // A share's folder is identified by its marker and not by its name, so renaming, swapping or
 // replacing local folders never connects files to the wrong share. No user file is deleted here.
@@ -12,6 +12,7 @@ import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import * as v from "valibot";
 import {
+  enclosingShare,
   localShareName,
   type Selection,
   selectShares,
@@ -21,9 +22,11 @@ import { hexId } from "../../../../shared/computers/sync_report.ts";
 import { CliFailure, exitCodes } from "../base/cli_failure.ts";
 import { infoAt, isAbsence } from "../local/local_entry.ts";
 import { replaceText } from "../local/local_files.ts";
+import { identityOf } from "../sync/sync_state.ts";
 
 const [stateName, containerName] = [".skyring-view", "Shared with me"];
-const [containerMarker, shareMarker] = [".skyring-sync-shares", ".skyring-sync-share"];
+const [containerMarker, shareMarker] = [".skyring-sync-shares", ".skyring-share"];
+const metadataNames = [".DS_Store", "desktop.ini", "Thumbs.db"];
 
 const shareShape = v.object({
   id: v.string(),
@@ -33,7 +36,13 @@ const shareShape = v.object({
   isSelected: v.boolean(),
   /** The name of its local folder, if it has one. */
   name: v.optional(v.string()),
-  /** Syncing was suspended, so files that are missing locally must not be deleted in the pool. */
+  /** The local folder's inode and creation time, which distinguish a rename from a copy. */
+  identity: v.optional(v.string()),
+  /** The share is unselected only because an enclosing share already included its files. */
+  isCovered: v.optional(v.boolean()),
+  /** The folders that the user can change, relative to the share; "" for the share itself. */
+  writable: v.optional(v.array(v.string())),
+  /** The share was unsynced or read-only, so missing local files do not count as deletions. */
   wasSuspended: v.optional(v.boolean()),
 });
 const stateShape = v.object({
@@ -49,9 +58,11 @@ const stateShape = v.object({
 export type LocalShare = v.InferOutput<typeof shareShape>;
 export type ViewState = v.InferOutput<typeof stateShape>;
 
-/** What the pool says about the user's shares. */
+/** The user's shares and pending dashboard selection, as of the pool time `now`. */
 export interface Offer {
   readonly shares: readonly string[];
+  /** The shares in which the user may delete files. */
+  readonly writable: readonly string[];
   readonly selection?: Selection | undefined;
   readonly now: number;
   /** New pool names by share id; null if the local folder no longer corresponds to any share. */
@@ -89,7 +100,7 @@ export function isShareFolder(path: string, id: string): boolean {
   return readIfThere(join(path, shareMarker)) === id;
 }
 
-/** Records that a suspended share has caught up, so that local deletions count again. */
+/** Records that a suspended share has caught up, so local deletions are synced again. */
 export function markResumed(root: string, id: string): void {
   const state = readView(root);
   for (const share of state.shares) if (share.id === id) share.wasSuspended = false;
@@ -104,18 +115,36 @@ export function arrangeShares(root: string, offer: Offer): ViewState {
   const state = readView(root);
   state.container = findContainer(root, state);
   const container = join(root, state.container);
-  const known = state.shares.flatMap((share) => updateShare(share, { container, offer }) ?? []);
+  const marked = Map.groupBy(
+    namesIn(container) ?? [],
+    (name) => readIfThere(join(container, name, shareMarker)),
+  );
+  const isEnclosed = ({ folder }: LocalShare) =>
+    offer.shares.some((outer) => outer !== folder && folder.startsWith(outer));
+  // A nested share counts as new, and is therefore selected, once its enclosing share is revoked.
+  const known = state.shares.flatMap((share) => {
+    const name = findLocalName(share, { container, marked: marked.get(share.id) ?? [] });
+    return updateShare(share, { container, name, offer }) ?? [];
+  }).filter((share) => !share.isCovered || isEnclosed(share));
   const change = offer.selection?.id === state.selectionId ? undefined : offer.selection;
   // Creating an empty folder selects a share again, which also works without the dashboard.
   const recreated = known.filter(({ name, folder }) =>
-    name === undefined && namesIn(join(container, localShareName(folder)))?.length === 0
+    name === undefined && isEmpty(join(container, localShareName(folder)))
   ).map(({ folder }) => shareKey(folder));
   const select = [...change?.select ?? [], ...recreated];
   const selection = { select, deselect: change?.deselect ?? [] };
-  const offered = selectShares(offer.shares, { known, selection }).map((share): LocalShare => ({
-    ...known.find(({ folder }) => folder === share.folder) ?? { id: newId(), namedAt: offer.now },
-    ...share,
-  }));
+  const selected = selectShares(offer.shares, { known, selection });
+  const offered = selected.map((share): LocalShare => {
+    const old = known.find(({ folder }) => folder === share.folder);
+    const isCovered = !share.isSelected &&
+      (old ? old.isCovered : enclosingShare(selected, share.folder) !== undefined);
+    const writable = offer.writable.filter((folder) => folder.startsWith(share.folder))
+      .map((folder) => folder.slice(share.folder.length));
+    const wasSuspended = old?.wasSuspended ||
+      writable.some((folder) => old?.writable?.every((outer) => !folder.startsWith(outer)));
+    const base = old ?? { id: newId(), namedAt: offer.now };
+    return { ...base, ...share, isCovered, writable, wasSuspended };
+  });
   const revoked = known.filter(({ folder }) => !offer.shares.includes(folder));
   for (const share of [...revoked, ...offered.filter(({ isSelected }) => !isSelected)]) {
     share.wasSuspended = true;
@@ -128,35 +157,55 @@ export function arrangeShares(root: string, offer: Offer): ViewState {
     share.name = freeName(container, localShareName(share.folder));
     Deno.mkdirSync(join(container, share.name), { recursive: true });
     replaceText(join(container, share.name, shareMarker), share.id);
+    share.identity = identityAt(join(container, share.name));
   }
   return saveView(root, state);
 }
 
-/** The entries beside the shares' folders, which belong to no synced folder. */
+/** The entries of "Shared with me" that are not shares, and are therefore not synced. */
 export function strayNames(root: string, { container, shares }: ViewState): string[] {
   const used = new Set(shares.map(({ name }) => name));
   return (namesIn(join(root, container)) ?? [])
-    .filter((name) => !used.has(name) && !/^(\.|desktop\.ini$|Thumbs\.db$)/.test(name)).sort();
+    .filter((name) => !used.has(name) && !name.startsWith(".") && !metadataNames.includes(name))
+    .sort();
+}
+
+/**
+ * Picks a share's local folder from those that have its marker. A duplicate has the marker too, but
+ * may contain private edits, so a folder with an unexpected name must be the original.
+ */
+function findLocalName(
+  { name, folder, identity }: LocalShare,
+  { container, marked }: { readonly container: string; readonly marked: readonly string[] },
+): string | undefined {
+  return marked.find((one) => one === (name ?? localShareName(folder))) ??
+    marked.find((one) => identity === undefined || identityAt(join(container, one)) === identity);
+}
+
+function identityAt(path: string): string {
+  const { inode, born } = identityOf(path);
+  return `${inode} ${born}`;
 }
 
 /** Follows a share's renames on both sides. @returns undefined if the share can be forgotten */
 function updateShare(
   share: LocalShare,
-  { container, offer }: { readonly container: string; readonly offer: Offer },
+  { container, name, offer }: {
+    readonly container: string;
+    readonly name: string | undefined;
+    readonly offer: Offer;
+  },
 ): LocalShare | undefined {
   const moved = offer.moves.get(share.id);
   if (moved === null) return undefined;
-  const isHere = (name: string) => isShareFolder(join(container, name), share.id);
-  const isExpected = share.isSelected || share.name !== undefined || offer.selection !== undefined;
-  let name = share.name !== undefined && isHere(share.name)
-    ? share.name
-    : (isExpected ? namesIn(container) : [])?.find(isHere);
   if (!offer.shares.includes(moved ?? share.folder) && share.isSelected) {
     if (name === undefined || removeIfUnused(join(container, name))) return undefined;
   }
   const wasDeleted = share.name !== undefined && name === undefined;
-  const isSelected = share.isSelected && !wasDeleted;
-  if (moved === undefined) return { ...share, name, isSelected };
+  const wasPutBack = share.name === undefined && name !== undefined;
+  const isSelected = wasPutBack || (share.isSelected && !wasDeleted);
+  const identity = name === undefined ? share.identity : identityAt(join(container, name));
+  if (moved === undefined) return { ...share, name, identity, isSelected };
   if (name === localShareName(share.folder) && name !== localShareName(moved)) {
     try {
       const next = freeName(container, localShareName(moved));
@@ -166,19 +215,21 @@ function updateShare(
       // Windows cannot rename a folder that is in use. It syncs equally well under its old name.
     }
   }
-  return { ...share, name, isSelected, folder: moved, namedAt: offer.now };
+  return { ...share, name, identity, isSelected, folder: moved, namedAt: offer.now };
 }
 
 /** Removes a folder that contains only sync state. @returns whether it did */
 function removeIfUnused(path: string): boolean {
   const names = namesIn(path) ?? [];
-  if (!names.every((name) => name.startsWith(".skyring-sync"))) return false;
+  if (!names.every((name) => name === shareMarker || name.startsWith(".skyring-sync"))) {
+    return false;
+  }
   for (const name of names) Deno.removeSync(join(path, name), { recursive: true });
   Deno.removeSync(path);
   return true;
 }
 
-/** Finds the folder of the shares, even if the user has renamed it, or else creates it. */
+/** Finds the "Shared with me" folder, even if the user has renamed it, or else creates it. */
 function findContainer(root: string, { container, shares }: ViewState): string {
   const isMarked = (name: string) => readIfThere(join(root, name, containerMarker)) !== undefined;
   if (isMarked(container)) return container;
@@ -196,8 +247,13 @@ function freeName(parent: string, wanted: string): string {
   for (let number = 1;; number++) {
     const name = number === 1 ? wanted : `${wanted} ${number}`;
     const path = join(parent, name);
-    if (infoAt(path) === undefined || namesIn(path)?.length === 0) return name;
+    if (infoAt(path) === undefined || isEmpty(path)) return name;
   }
+}
+
+/** Whether a folder exists and contains nothing except a file manager's metadata. */
+function isEmpty(path: string): boolean {
+  return namesIn(path)?.every((name) => metadataNames.includes(name)) ?? false;
 }
 
 function saveView(root: string, state: ViewState): ViewState {
@@ -219,7 +275,9 @@ function unlessMissing<Result>(read: () => Result): Result | undefined {
   try {
     return read();
   } catch (error) {
-    if (isAbsence(error) || error instanceof Deno.errors.PermissionDenied) return undefined;
+    const isUnreadable = error instanceof Deno.errors.PermissionDenied ||
+      error instanceof Deno.errors.FilesystemLoop;
+    if (isUnreadable || isAbsence(error)) return undefined;
     throw error;
   }
 }

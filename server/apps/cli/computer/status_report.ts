@@ -4,6 +4,7 @@
 import { hostname } from "node:os";
 import { sha256Text, toHex } from "../../../../shared/base/hash.ts";
 import { printable } from "../../../../shared/base/visible.ts";
+import { shareKey } from "../../../../shared/computers/shares.ts";
 import {
   type ReportedQuestion,
   reportLimits,
@@ -45,10 +46,14 @@ export function questionIdOf(folder: string, { id }: SyncQuestion): string {
 /** Builds a report. With --hide-names, it has counts but no file or folder names. */
 export function reportOf(
   statuses: readonly SyncStatus[],
-  { flags, isStarting, id, root, folder, shares, errors = [], notes = [] }: Overview & {
-    readonly flags: ReadonlyMap<string, string>;
-    readonly isStarting: boolean;
-  },
+  { flags, isStarting, finished = [], id, root, folder, shares, errors = [], notes = [] }:
+    & Overview
+    & {
+      readonly flags: ReadonlyMap<string, string>;
+      readonly isStarting: boolean;
+      /** The pool folders that have finished their first pass. */
+      readonly finished?: readonly string[];
+    },
 ): SyncReport {
   const isHidden = flags.has("hide-names");
   const name = (text: string) => isHidden ? "" : shorten(text, reportLimits.name);
@@ -81,6 +86,9 @@ export function reportOf(
       root: name(root),
       progress: totalProgress(statuses),
       isStarting,
+      finished: isStarting
+        ? finished.slice(0, reportLimits.finished).map((one) => shareKey(name(one)))
+        : undefined,
       errors: lines([...folderErrors, ...first(failed).map(failureLine)]),
       failedFolders: folderErrors.length,
       conflicts: first(conflicts).map(name),

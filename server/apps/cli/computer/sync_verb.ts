@@ -14,7 +14,7 @@ import { DashboardLink } from "./dashboard_link.ts";
 import { syncIdOf } from "./status_report.ts";
 import { syncWholeView } from "./whole_view.ts";
 
-/** The verb `sync`. */
+/** The `sync` command. */
 export const syncVerb: Verb = {
   group: "Files",
   usage: "sync [--all] [--once] [--exclude PATTERN] DIR [FOLDER]",
@@ -48,7 +48,7 @@ export const syncVerb: Verb = {
   run: sync,
 };
 
-/** Rejects a wrong command line before any file is tried. @throws {SkyringError} bad_setting */
+/** Validates the arguments before anything is synced. @throws {SkyringError} bad_setting */
 export function checkSyncArguments({ operands, flags }: Command["args"]): void {
   partBytesIn(flags);
   choiceAfterUndo(flags);
@@ -73,7 +73,7 @@ async function sync(command: Command): Promise<ExitCode | void> {
   await using link = new DashboardLink(command, { login, overview: { id: syncIdOf(root), root } });
   const { host } = link.attach(folder);
   await link.start().catch((error) => {
-    // A pass can do without the dashboard's answers, but need not wait for a dead node again.
+    // Dashboard answers are optional. Fail early only if the sync pass would time out as well.
     if (hasCode(error, "unreachable")) throw error;
   });
   return await syncFolder(login.commandWith({}), { root, folder, host });

@@ -2,7 +2,7 @@
 // share has its own engine and state, so removing one can never look like deleting its files.
 
 import { join } from "node:path";
-import { localShareName, shareKey } from "../../../../shared/computers/shares.ts";
+import { localShareName, shareKey, sharesOf } from "../../../../shared/computers/shares.ts";
 import { reportLimits } from "../../../../shared/computers/sync_report.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import { type Caller, may } from "../../../../shared/people/rights.ts";
@@ -39,9 +39,9 @@ interface View {
   readonly wakeup: Wakeup;
   caller: Caller;
   latest?: Instructions;
-  /** While this is the latest, an update needs no requests. */
+  /** The last instructions that were applied. Until newer ones arrive, updates stay local. */
   applied?: Instructions | undefined;
-  /** A problem with the pool's home folder, found when the instructions were applied. */
+  /** The error to report if the home folder in the pool has its own "Shared with me". */
   clash?: string | undefined;
   /** The warnings that are already printed. */
   warned: ReadonlySet<string>;
@@ -129,13 +129,16 @@ async function update(view: View): Promise<number> {
   const { command, root, engines, link, latest } = view;
   if (latest === undefined) return 0;
   const [before, isNew] = [readView(root), latest !== view.applied];
-  if (isNew) view.caller = await fetchCaller(command.client, command.signal);
-  const moves = isNew ? await findMoves(command, { known: before.shares, ...latest }) : new Map();
+  const caller = isNew ? await fetchCaller(command.client, command.signal) : view.caller;
+  const moves = isNew && !differsOnlyInAnswers(view, { latest, caller })
+    ? await findMoves(command, { known: before.shares, ...latest })
+    : new Map();
   const leaving = before.shares.filter(({ id, folder }) =>
     moves.has(id) || !latest.shares.includes(folder)
   );
   await engines.stop((plan) => leaving.some(({ folder }) => folder === `${plan.folder}/`));
-  const state = arrangeShares(root, { ...latest, moves });
+  const writable = latest.shares.filter((folder) => may(caller, "delete", folder));
+  const state = arrangeShares(root, { ...latest, moves, writable });
   const { container, user, shares } = state;
   const active = shares.filter((one) => one.isSelected && latest.shares.includes(one.folder));
   const host = { isReadOnly: () => !view.caller.mayWrite };
@@ -143,6 +146,8 @@ async function update(view: View): Promise<number> {
     { root, folder: user.name, skipped: [container], label: "", host },
     ...active.map((share) => planOf(view, { share, active, container })),
   ]);
+  // Set only now, so that an engine that started read-only never sends its pending deletions.
+  view.caller = caller;
   link.describe({ shares: selectionOf(root, state) });
   if (isNew) link.retryStuck();
   if (isNew || container !== before.container) view.clash = await findClash(command, state);
@@ -157,27 +162,47 @@ async function update(view: View): Promise<number> {
   return errors.length;
 }
 
+/** Checking for renames costs a request per share, which answering a question must not cause. */
+function differsOnlyInAnswers(
+  { applied, caller: previous }: View,
+  { latest, caller }: { readonly latest: Instructions; readonly caller: Caller },
+): boolean {
+  if (applied === undefined || applied.answers.length + latest.answers.length === 0) return false;
+  return JSON.stringify([applied.shares, applied.selection, previous]) ===
+    JSON.stringify([latest.shares, latest.selection, caller]);
+}
+
 function planOf(view: View, { share, active, container }: {
   readonly share: LocalShare;
   readonly active: readonly LocalShare[];
   readonly container: string;
 }): FolderPlan {
-  const { id, folder, name = "" } = share;
+  const { id, folder, identity, writable, namedAt, name = "" } = share;
   const root = join(view.root, container, name);
   let restoresMissing = share.wasSuspended === true;
   return {
     root,
+    generation: JSON.stringify([identity, writable]),
     folder: folder.slice(0, -1),
     label: `${name}: `,
     skipped: active.filter((other) => other !== share && other.folder.startsWith(folder))
       .map((inner) => inner.folder.slice(folder.length, -1)),
     host: {
       restoresMissing,
+      namedAt,
       isReadOnly: (file) => !may(view.caller, "create", file),
       isPresent: () => {
         const isPresent = isShareFolder(root, id);
         if (!isPresent) view.wakeup.notify();
         return isPresent;
+      },
+      beforeDeleting: async (signal) => {
+        // After sleep or an outage, an engine can reconnect before the long poll does.
+        const selection = await view.link.fetchSelection(signal);
+        if (!selection?.deselect.includes(shareKey(folder))) return;
+        if (selection.id === readView(view.root).selectionId) return;
+        view.link.restartPoll();
+        throw new CliFailure(exitCodes.failed, `Cannot sync ${root}: it was deselected`);
       },
       onStatus: ({ phase }) => {
         if (phase !== "idle" || !restoresMissing) return;
@@ -190,13 +215,24 @@ function planOf(view: View, { share, active, container }: {
 
 /** Asks the pool which of the known shares have been renamed, so that none is downloaded twice. */
 async function findMoves(
-  command: Command,
-  { known, shares }: Pick<Offer, "shares"> & { readonly known: readonly LocalShare[] },
+  { client, signal }: Command,
+  { known, shares, now }: Instructions & { readonly known: readonly LocalShare[] },
 ): Promise<Offer["moves"]> {
   const moves = new Map<string, string | null>();
   await forEachConcurrent(known, changesAtOnce, async ({ id, folder, namedAt }) => {
-    const move = await ifKnown(command.client.folders.movedSince(folder, namedAt));
-    if (move?.isMoved && (move.to === null || shares.includes(move.to))) moves.set(id, move.to);
+    const move = await ifKnown(client.folders.movedSince(folder, namedAt));
+    if (!move?.isMoved) return;
+    if (move.to === null) moves.set(id, null);
+    else if (shares.includes(move.to)) {
+      // The new name is recorded as of `now`. If another folder still had it then, the next check
+      // would follow that folder instead, and merge the two shares.
+      const later = await ifKnown(client.folders.movedSince(move.to, now));
+      if (!later?.isMoved) moves.set(id, move.to);
+    } else if (shares.includes(folder)) {
+      // During a rename, both names are shared. Otherwise, another share has taken the old name.
+      const current = sharesOf(await fetchCaller(client, signal));
+      if (current.includes(folder) && !current.includes(move.to)) moves.set(id, null);
+    }
   });
   // After a merge, two shares lead to the same pool folder, and only one can keep syncing it.
   const taken = new Set(

@@ -62,6 +62,8 @@ export interface SyncHost {
   isReadOnly?(name: string): boolean;
   /** Checked before each pass and each deletion. While it is false, the engine changes nothing. */
   isPresent?(): boolean;
+  /** Awaited before each batch of deletions in the pool. A rejection fails the pass. */
+  beforeDeleting?(signal: AbortSignal): Promise<void>;
   /** Makes the first pass download missing files instead of deleting them in the pool. */
   readonly restoresMissing?: boolean;
   /** A time at which the pool folder had the given name. It reveals renames of an empty folder. */

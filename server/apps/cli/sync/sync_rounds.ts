@@ -216,6 +216,7 @@ async function runPlan(
   const { folder, failures, attempts, state } = rounds;
   const deletes = plan.steps.some(({ deed }) => deed === "delete there");
   if (deletes && !isLast && await rounds.awaitRemovals()) return false;
+  if (deletes) await rounds.host.beforeDeleting?.(rounds.command.signal);
   rounds.questions.clear("deletion", "restore");
   const guarded = await rounds.restores.guard(plan.steps, survey);
   const consent = guarded && await withConsent(rounds, { steps: guarded.allowed, survey });

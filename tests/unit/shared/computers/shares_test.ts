@@ -22,6 +22,8 @@ Deno.test("localShareName() returns one valid segment for any name that a collea
     ".skyring-sync",
     "..\\x",
     "aux.c",
+    "conin$.c",
+    "com¹.c",
     "C:",
     "end. ",
     "a\u202eb",
