@@ -94,6 +94,10 @@ export class CommitQueue {
     return this.#commits;
   }
 
+  get isSettled(): boolean {
+    return this.#underWay === undefined && this.#failed === undefined;
+  }
+
   sizes(): DatabaseSizes {
     return this.#sizes;
   }

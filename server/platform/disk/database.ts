@@ -181,7 +181,7 @@ function assemble({ worker, memory, checking, readAhead, options, opened }: Part
   const reader = new DatabaseReader({
     path: options.path,
     isDerived: options.isDerived ?? false,
-    commits: () => queue.commits,
+    writes: queue,
     isStalled: syncs.isStalled,
     onMiss: (tookMs) => readAhead.recordMiss({ tookMs, fileBytes: queue.sizes().database }),
     errorOf(failure) {

@@ -11,17 +11,14 @@ import { DatabaseSync } from "node:sqlite";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { CacheStreak, streakLimits } from "./cache_streak.ts";
 import type { Failure, Statement } from "./database_messages.ts";
-import { currentCacheEpoch, ReaderThreads } from "./reader_threads.ts";
+import { ReaderThreads } from "./reader_threads.ts";
+import { type CommitState, queryKey, RecentQueries } from "./recent_queries.ts";
 import { failureOf } from "./sqlite_failure.ts";
 import { bindable, cacheStatements } from "./sqlite_statement.ts";
 import type { SqlValue } from "./thread_memory.ts";
 
 /** Each interruption repeats all earlier queries. After this many, the rest run uninterrupted. */
 const interruptionsMax = 24;
-/** The pages of about this many rows fit in the connection's private cache. */
-const rememberedRowsMax = 1_000;
-/** Pages that a thread has loaded are assumed to stay in the OS page cache for this long. */
-const recentLoadMs = 100;
 
 /** Thrown by an interrupted read. Code that treats read errors as damage must rethrow it. */
 export const readInterruption = new Error("The read will be repeated once its pages are cached");
@@ -29,8 +26,7 @@ export const readInterruption = new Error("The read will be repeated once its pa
 export interface ReaderOptions {
   readonly path: string;
   readonly isDerived: boolean;
-  /** The number of commits so far. */
-  readonly commits: () => number;
+  readonly writes: CommitState;
   readonly isStalled: () => boolean;
   /** Called with the duration of each read that waited for the disk. */
   readonly onMiss: (tookMs: number) => void;
@@ -40,13 +36,7 @@ export interface ReaderOptions {
 /** The state of one whenCached() call. */
 interface Attempt {
   loaded?: Set<string>;
-  missing?: Statement | undefined;
-}
-
-/** When a thread loaded a query's pages, and the cache epoch of its last synchronous run. */
-interface CachedQuery {
-  readonly loadedAt: number;
-  readonly epoch: number;
+  missing?: { readonly key: string; readonly query: Statement };
 }
 
 /** Implements the reads of `Database`, which documents them. */
@@ -56,8 +46,7 @@ export class DatabaseReader {
   readonly #prepare: ReturnType<typeof cacheStatements>;
   readonly #threads: ReaderThreads;
   readonly #streak: CacheStreak;
-  /** Queries that ran since the last commit, which emptied the connection's private cache. */
-  readonly #remembered = { keys: new Map<string, CachedQuery>(), rows: 0, commits: 0 };
+  readonly #recent: RecentQueries;
   readonly #lastRunAt = new Map<string, number>();
   #attempt: Attempt | undefined;
 
@@ -68,6 +57,7 @@ export class DatabaseReader {
     this.#connection.exec(`PRAGMA cache_size = ${options.isDerived ? -2_048 : -8_192}`);
     this.#prepare = cacheStatements(this.#connection);
     this.#threads = new ReaderThreads(options.path, options.isDerived ? 0 : 1);
+    this.#recent = new RecentQueries(options.writes);
     this.#streak = new CacheStreak({ isStalled: options.isStalled });
   }
 
@@ -78,14 +68,17 @@ export class DatabaseReader {
     const startedAt = performance.now();
     // Assume cached pages only if the same SQL ran recently; other queries read other pages.
     const isFrequent = startedAt - (this.#lastRunAt.get(sql) ?? -Infinity) <= streakLimits.pauseMs;
-    if (this.#attempt && !(isFrequent && this.#streak.isActive)) {
-      this.#requireCached(this.#attempt, { sql, params });
+    const key = isFrequent && this.#streak.isActive ? undefined : queryKey(sql, params, method);
+    if (key !== undefined) {
+      const known = this.#recent.resultOf(key);
+      if (known !== undefined) return known as Row[];
+      if (this.#attempt) this.#requireCached(this.#attempt, key, { sql, params });
     }
     this.#lastRunAt.set(sql, startedAt);
     try {
       const result = this.#prepare(sql)[method](...params.map(bindable));
       const rows = Array.isArray(result) ? result : [result];
-      this.#remembered.rows += rows.length;
+      if (key !== undefined) this.#recent.keep(key, rows);
       this.#record(performance.now() - startedAt);
       return rows as Row[];
     } catch (thrown) {
@@ -113,8 +106,8 @@ export class DatabaseReader {
     } finally {
       this.#attempt = outer;
     }
-    const loaded = (attempt.loaded ?? new Set()).add(keyOf(attempt.missing));
-    return this.#threads.run({ ...attempt.missing, returnsRows: false }).then((result) => {
+    const loaded = (attempt.loaded ?? new Set()).add(attempt.missing.key);
+    return this.#threads.run({ ...attempt.missing.query, returnsRows: false }).then((result) => {
       if (result !== undefined && "tookMs" in result) this.#record(result.tookMs);
       return this.whenCached(reads, { loaded });
     });
@@ -151,27 +144,14 @@ export class DatabaseReader {
     this.#connection.close();
   }
 
-  #requireCached(attempt: Attempt, query: Statement): void {
-    const [remembered, commits, key] = [this.#remembered, this.#options.commits(), keyOf(query)];
-    const isFull = remembered.rows + remembered.keys.size > rememberedRowsMax;
-    if (isFull || remembered.commits !== commits) {
-      remembered.keys.clear();
-      [remembered.rows, remembered.commits] = [0, commits];
-    }
-    const [now, epoch] = [performance.now(), currentCacheEpoch()];
-    const known = attempt.loaded?.has(key) ? { loadedAt: now, epoch } : remembered.keys.get(key);
-    if (known !== undefined && (known.epoch === epoch || now - known.loadedAt < recentLoadMs)) {
-      return void remembered.keys.set(key, { loadedAt: known.loadedAt, epoch });
-    }
-    attempt.missing ??= query;
+  #requireCached(attempt: Attempt, key: string, query: Statement): void {
+    if (attempt.loaded?.has(key)) return this.#recent.noteLoaded(key);
+    if (this.#recent.wasJustLoaded(key)) return;
+    attempt.missing ??= { key, query };
     throw readInterruption;
   }
 
   #record(tookMs: number): void {
     if (this.#streak.record(tookMs)) this.#options.onMiss(tookMs);
   }
-}
-
-function keyOf({ sql, params }: Statement): string {
-  return `${params.join("\0")}\0${sql}`;
 }

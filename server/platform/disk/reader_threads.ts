@@ -14,13 +14,6 @@ const queueMsMax = 250;
 const startupMsMax = 2_000;
 const surplusIdleMs = 10_000;
 
-const cacheEpoch = new Int32Array(new SharedArrayBuffer(4));
-
-/** Changes whenever a reader thread of any database may have evicted pages from SQLite's pool. */
-export function currentCacheEpoch(): number {
-  return Atomics.load(cacheEpoch, 0);
-}
-
 interface Job {
   readonly query: ThreadQuery;
   readonly resolve: (result: QueryResult | undefined) => void;
@@ -88,7 +81,7 @@ export class ReaderThreads {
       reply.resolve([]);
     };
     const queries = jobs.map(({ query }) => query);
-    worker.postMessage({ path: this.#path, queries, cacheEpoch } satisfies ReaderRequest);
+    worker.postMessage({ path: this.#path, queries } satisfies ReaderRequest);
     const finished = reply.promise.then((results) => {
       this.#busy.delete(worker);
       if (results.length === 0) worker.terminate();

@@ -15,8 +15,6 @@ export interface ThreadQuery extends Statement {
 export interface ReaderRequest {
   readonly path: string;
   readonly queries: readonly ThreadQuery[];
-  /** A shared count of batches. Each may have evicted pages that other connections had cached. */
-  readonly cacheEpoch: Int32Array;
 }
 
 /** The reply has one result for each query. */
@@ -35,11 +33,10 @@ let prepare: ReturnType<typeof cacheStatements> | undefined;
 
 if (typeof WorkerGlobalScope !== "undefined" && self instanceof WorkerGlobalScope) {
   const scope = self as DedicatedWorkerGlobalScope;
-  scope.onmessage = ({ data: { path, queries, cacheEpoch } }: MessageEvent<ReaderRequest>) => {
+  scope.onmessage = ({ data: { path, queries } }: MessageEvent<ReaderRequest>) => {
     const results = queries.map((query) => run(path, query));
     if (queries.length === 0) close();
     else closeTimer ??= setTimeout(close, connectionMs);
-    Atomics.add(cacheEpoch, 0, 1);
     scope.postMessage(results);
   };
 }

@@ -66,13 +66,44 @@ Deno.test({
       await waitFor(200);
       await drive.evict();
       drive.stall(30_000);
-      const polled = poll();
+      assert.equal(poll(), 500);
       assert.ok(Date.now() < drive.state.stalledUntil, "a repeated query waited for the disk");
-      drive.stall(0);
-      assert.equal(await polled, 500);
     } finally {
       drive.stall(0);
       await database.stop();
     }
   },
+});
+
+Deno.test("a repeated query returns exactly what the database holds", async () => {
+  const folder = await Deno.makeTempDir();
+  const steps = ["CREATE TABLE item (body); INSERT INTO item VALUES (x'01'), (x'02')"];
+  const path = `${folder}/test.db`;
+  const database = await openDatabase({ path, migrations: [{ name: "test", steps }] });
+  try {
+    const sql = "SELECT body FROM item ORDER BY rowid";
+    const bodies = () => database.read(sql).map(({ body }) => body[0]);
+    await database.whenCached(() => database.readOne(sql));
+    (await database.whenCached(() => database.read(sql)))[0].body[0] = 8;
+    database.read(sql)[1].body[0] = 9;
+    assert.deepEqual(database.whenCached(bodies), [1, 2]);
+
+    for (const value of [1, "1", Uint8Array.of(1), null, "null", "", new Uint8Array()]) {
+      const row = await database.whenCached(() => database.readOne("SELECT ? AS value", value));
+      assert.deepEqual(row.value, value);
+    }
+
+    // Block this thread, so that the commit becomes visible before its acknowledgement arrives.
+    const written = database.write([{ sql: "DELETE FROM item WHERE rowid = 1", params: [] }]);
+    await Promise.resolve();
+    const deadline = Date.now() + 60_000;
+    while (database.read("SELECT 1 FROM item").length > 1) assert.ok(Date.now() < deadline);
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 100);
+    assert.deepEqual(bodies(), [2]);
+    await written;
+    assert.deepEqual(await database.whenCached(bodies), [2]);
+  } finally {
+    await database.stop();
+    await Deno.remove(folder, { recursive: true });
+  }
 });
