@@ -93,6 +93,7 @@ export type ReportedQuestion = v.InferOutput<typeof questionShape>;
 
 /** `silent` means offline for long enough to deserve a warning. */
 export type ComputerState =
+  | "unauthorized"
   | "silent"
   | "offline"
   | "waiting"
@@ -103,10 +104,15 @@ export type ComputerState =
 
 /** The state to display for a computer. `seenAt` is the time of its last request. */
 export function computerState(
-  { report, seenAt }: { readonly report: SyncReport; readonly seenAt: number },
+  { report, seenAt, hasInvalidKey }: {
+    readonly report: SyncReport;
+    readonly seenAt: number;
+    readonly hasInvalidKey?: boolean;
+  },
   now: number,
 ): ComputerState {
   const { isContinuous, isWaiting, failed, details } = report;
+  if (hasInvalidKey) return "unauthorized";
   const age = now - seenAt;
   if (age > (isContinuous ? 3 * syncReportEveryMs : singlePassMsMax)) return "silent";
   const isConnected = details !== undefined && (isContinuous || details.progress !== undefined);

@@ -53,6 +53,15 @@ Deno.test("only the owner's browser answers a question, and the answer counts on
     assert.deepEqual(await computersOf(admin), []);
   }));
 
+Deno.test("a computer shows its key, and is flagged as soon as that key is revoked", () =>
+  withComputer(async ({ browser, office: { keyOf, order } }) => {
+    const laptop = await keyOf("dora", { label: "Travel" });
+    await laptop("POST /api/syncs", reportWith({ questions: [] }));
+    assert.match(await textOn(browser, "/ui/computers"), /laptop cannot sync.* key Travel/);
+    await order(`DELETE /api/users/dora/keys/${laptop.key.id}`);
+    assert.match(await textOn(browser, "/ui/computers"), /laptop has no valid key/);
+  }));
+
 Deno.test("an idle hour with 50 shares writes nothing, and then silence is flagged", async () => {
   const [realNow, clock] = [Date.now, { aheadMs: 0 }];
   mock.method(Date, "now", () => realNow() + clock.aheadMs);

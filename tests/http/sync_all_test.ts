@@ -276,6 +276,7 @@ Deno.test("a running sync --all follows shares and answers, and wakes only the c
       Deno.removeSync(join(root, "docs"), { recursive: true });
       await answer(bench, "delete");
       await until("the deletions", async () => (await poolFiles(bench)).length === 3);
+      assert.match(warnings.join(), /dora\/ needs a decision; answer in the dashboard/);
       await until(
         "rest",
         async () => /up to date/.test(await textOn(bench.browser, "/ui/computers")),

@@ -26,6 +26,9 @@ export interface Computer extends StoredComputer {
   /** The owner's name; null for the admin token. */
   readonly user: string | null;
   readonly isOwn: boolean;
+  readonly keyLabel: string | undefined;
+  /** Whether the key of its last report has since been revoked, expired or suspended. */
+  readonly hasInvalidKey: boolean;
 }
 
 /** The computers of one owner, or else all that the caller may see. */
@@ -52,15 +55,22 @@ export async function listComputers(ports: ComputerPorts, owner?: string): Promi
       if (seenAt > (found.get(id)?.seenAt ?? 0)) found.set(id, { report, seenAt, answers: [] });
     }
   }
-  const { users } = await accounts.directory();
+  const { users, keys } = await accounts.directory();
   const names = new Map([...users.values()].map(({ name, stored }) => [stored.id, name]));
-  return [...found].filter(([id]) => names.has(ownerIn(id)) || ownerIn(id) === tokenOwnerId)
-    .map(([id, computer]) => ({
+  const listed = [...found].filter(([id]) =>
+    names.has(ownerIn(id)) || ownerIn(id) === tokenOwnerId
+  );
+  return await Promise.all(listed.map(async ([id, computer]) => {
+    const [user, { keyId }] = [names.get(ownerIn(id)) ?? null, computer];
+    return {
       ...computer,
       id,
-      user: names.get(ownerIn(id)) ?? null,
+      user,
       isOwn: ownersFor(caller).includes(ownerIn(id)),
-    }));
+      keyLabel: keys.get(keyId ?? "")?.key.label,
+      hasInvalidKey: user !== null && keyId !== undefined && !await accounts.findKey(keyId),
+    };
+  }));
 }
 
 /** One computer. @throws {SkyringError} not_found */

@@ -25,7 +25,7 @@ interface ComputerView extends StatusView, FormOutcome {
 
 /** The whole page. */
 export function ComputerPage({ view, frame }: PageProps<ComputerView>) {
-  const { id, report, isOwn, keyId } = view.computer;
+  const { id, report, isOwn, keyId, keyLabel } = view.computer;
   const others = {
     ...frame,
     waitingComputers: frame.waitingComputers?.filter((one) => one.id !== id),
@@ -40,7 +40,8 @@ export function ComputerPage({ view, frame }: PageProps<ComputerView>) {
       <Section id="remove" title="Lost, infected or no longer in use?">
         <p>
           Removing a computer from the list does not disconnect it. If it is lost, also revoke its
-          key under {isOwn && frame.user ? <a href="/ui/account">Account</a> : "People"}.
+          key{keyLabel && ` "${keyLabel}"`} under{" "}
+          {isOwn && frame.user ? <a href="/ui/account">Account</a> : "People"}.
         </p>
         <form method="post" action="/ui/devices/remove" class="acts">
           {keyId && <a class="btn" href={changesHref(keyId)}>Review its changes</a>}
@@ -55,27 +56,34 @@ export function ComputerPage({ view, frame }: PageProps<ComputerView>) {
 export function ComputerStatus({ computer, now }: StatusView) {
   const { report, report: { details }, seenAt, selection } = computer;
   const state = computerState(computer, now);
-  const isAway = state === "silent" || state === "offline";
+  const isAway = state === "silent" || state === "offline" || state === "unauthorized";
   return (
     <>
       <Head
         title={`${report.computer} ${stateLooks[state].text}.`}
         says={
           <>
-            It syncs {details?.root && (
+            {details?.root && (
               <>
-                <code>{details.root}</code> with
+                Local folder: <code>{details.root}</code>.
               </>
-            )} {syncedFolderText(report)}. Last contact: <Ago at={seenAt} now={now} />.
+            )} In the pool: {syncedFolderText(report)}. Last contact: <Ago at={seenAt} now={now} />.
             {selection && " It has not applied the new choice of folders yet."}
           </>
         }
       />
-      {(isAway || state === "stalled") && (
+      {state === "unauthorized" && (
         <Notice {...stateLooks[state]}>
           <p>
-            If the computer is on and online, run <code>skyring service status</code>{" "}
-            on it. If its key was revoked, run <code>skyring login</code> with a new one.
+            Its key is revoked, expired or suspended. To resume syncing, create a key under Connect
+            a device, and run <code>skyring login</code> on the computer.
+          </p>
+        </Notice>
+      )}
+      {["silent", "offline", "stalled"].includes(state) && (
+        <Notice {...stateLooks[state]}>
+          <p>
+            If the computer is on and online, run <code>skyring service status</code> on it.
           </p>
         </Notice>
       )}

@@ -21,6 +21,8 @@ export interface ShownComputer {
   readonly report: SyncReport;
   readonly seenAt: number;
   readonly keyId?: string | undefined;
+  readonly keyLabel?: string | undefined;
+  readonly hasInvalidKey?: boolean;
   readonly answers: readonly { readonly question: string; readonly choice: string }[];
   readonly selection?: Selection | undefined;
 }
@@ -36,6 +38,7 @@ export const stateLooks: Readonly<
   Record<ComputerState, { readonly text: string; readonly sign: Sign; readonly tone: Tone }>
 > = {
   waiting: { text: "has stopped syncing some changes", sign: "suspect", tone: "wanted" },
+  unauthorized: { text: "has no valid key", sign: "suspect", tone: "wanted" },
   silent: { text: "has stopped syncing", sign: "suspect", tone: "wanted" },
   stalled: { text: "is making no progress", sign: "suspect", tone: "wanted" },
   failing: { text: "cannot sync some files", sign: "suspect", tone: "wanted" },
@@ -91,9 +94,16 @@ export function ComputerTable({ computers, now, showsUsers }: ComputersView) {
     <Table
       label="Computers"
       look="table-stack table-computers"
-      columns={["Computer", ...showsUsers ? ["User"] : [], "Folder", "Last contact", "Problems"]}
+      columns={[
+        "Computer",
+        ...showsUsers ? ["User"] : [],
+        "Folder",
+        "Key",
+        "Last contact",
+        "Problems",
+      ]}
     >
-      {rows.map(({ id, user, report, seenAt, state }) => (
+      {rows.map(({ id, user, report, keyLabel, seenAt, state }) => (
         <tr>
           <td>
             <span>
@@ -109,6 +119,7 @@ export function ComputerTable({ computers, now, showsUsers }: ComputersView) {
           <td>
             <span class="only-s">syncs</span> {syncedFolderText(report)}
           </td>
+          <td>{keyLabel && <span class="only-s">key</span>} {keyLabel}</td>
           <td>
             <span class="only-s">last contact</span> <Ago at={seenAt} now={now} />
           </td>
@@ -121,7 +132,7 @@ export function ComputerTable({ computers, now, showsUsers }: ComputersView) {
 
 /** Describes the pool's side of a sync. */
 export function syncedFolderText({ folder, details }: SyncReport): string {
-  return details?.shares ? `${folder} and shared folders` : folder || "an encrypted folder";
+  return details?.shares ? "home and shared folders" : folder || "an encrypted folder";
 }
 
 function problemsOf({ failed, isWaiting, details }: SyncReport): string {

@@ -100,6 +100,7 @@ export class DashboardLink implements AsyncDisposable {
 
   /** Adds a folder to the reports. Pass the result's `host` to its engine. */
   attach(folder: string): LinkedFolder {
+    const isWholeView = this.#command.args.flags.has("all");
     const wakeup = new Wakeup();
     const wait = (signal: AbortSignal) => wakeup.wait(signal);
     const given = new Map<string, number>();
@@ -120,11 +121,18 @@ export class DashboardLink implements AsyncDisposable {
         for (const [id, at] of given) this.#spent.set(id, at);
         given.clear();
       }
+      // With --all, a flag such as --force would answer for every folder.
+      const isNewQuestion = status.questions.length > previous.questions.length;
+      if (isNewQuestion && isWholeView && !this.#updates.isLegacy) {
+        this.#command.terminal.remark(
+          `${status.folder}/ needs a decision; answer in the dashboard, under "Computers"`,
+        );
+      }
       this.#reporter.schedule(
         status.questions.length === previous.questions.length ? undefined : 0,
       );
     };
-    const waits = this.#command.args.flags.has("all") ? { poolChanged: wait } : { nudged: wait };
+    const waits = isWholeView ? { poolChanged: wait } : { nudged: wait };
     const linked: LinkedFolder = {
       wakeup,
       host: { ask, onStatus, ...waits },
