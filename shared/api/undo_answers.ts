@@ -105,11 +105,11 @@ export const undoPlanAnswer = answer(
     ),
     obstacles: v.pipe(
       v.optional(texts),
-      v.description("Reasons why the restore requires `confirm`"),
+      v.description("Side effects, which require `confirm` unless they are also in `warnings`"),
     ),
     warnings: v.pipe(
       v.optional(texts),
-      v.description("Effects that need no `confirm`, such as clashing names"),
+      v.description("The obstacles that need no `confirm`, such as clashing names"),
     ),
     refusal: v.pipe(v.optional(text), v.description("Why the restore cannot run")),
     mayLackNames: v.pipe(

@@ -3,31 +3,60 @@
 
 import type { Cid } from "../base/ids.ts";
 import type { FileEntry } from "./file_entry.ts";
+import type { Lineage } from "./lineage.ts";
 import { shortCid } from "./renames.ts";
-import { hasFile, type NameState, statesMax } from "./timeline.ts";
+import { hasFile, type NameState, statesMax, unknownFile } from "./timeline.ts";
 import { timelineOf } from "./timeline_changes.ts";
 
-interface Named {
-  readonly name: string;
-  readonly entry: FileEntry;
-}
+/** How long a move can be undone. After that, its files belong to the destination folder. */
+export const undoKeptMs = 7 * 86_400_000;
 
 /** The contents in a deleted name's trash that `user` moved there, and that `origin` has again. */
 export function leftoversOf(
-  { name, entry }: Named,
-  { origin, user }: { readonly origin: Named; readonly user: string | undefined },
+  name: string,
+  { origin, user, now, lineage, entryOf }: {
+    readonly origin: string;
+    readonly user: string | undefined;
+    readonly now: number;
+    readonly lineage: Lineage;
+    readonly entryOf: (name: string) => FileEntry;
+  },
 ): Cid[] {
+  const [entry, source] = [entryOf(name), entryOf(origin)];
   const states = timelineOf(entry);
   // A full timeline may have dropped the state that shows whose file this was.
   if (entry.current !== undefined || states.length >= statesMax) return [];
-  const isArrival = ({ other, isCopy, by }: NameState) =>
-    other === origin.name && !isCopy && by === user;
-  const files = states.filter(hasFile);
-  const hasTrashMoved = timelineOf(origin.entry).some(({ keptAt }) => keptAt === name);
-  if (!files.some(isArrival) && !hasTrashMoved) return [];
-  const foreign = new Set(files.filter((state) => !isArrival(state)).map(({ content }) => content));
-  const returned = new Set([origin.entry.current, ...origin.entry.expiring].map((one) => one?.cid));
+  const isOwnArrival = (state: NameState) =>
+    isArrival(state) && state.other === origin && state.by === user &&
+    now - state.from < undoKeptMs;
+  const hasTrashMoved = timelineOf(source).some(({ keptAt }) => keptAt === name);
+  if (!states.some(isOwnArrival) && !hasTrashMoved) return [];
+  // A rename brings earlier versions that the timeline does not list. If any other file or folder
+  // was renamed to this name, its versions cannot be told from those of the undone move.
+  const others = states.filter((state) => !isOwnArrival(state));
+  if (others.some((state) => isArrival(state) || state.content === unknownFile)) return [];
+  const formerNames = lineage.touching(name).filter(({ to }) => name.startsWith(to))
+    .map(({ from, to }) => from + name.slice(to.length));
+  if (formerNames.some((former) => former !== origin && entryOf(former).changedAt > 0)) return [];
+  const foreign = new Set(others.map(({ content }) => content));
+  const returned = new Set([source.current, ...source.expiring].map((one) => one?.cid));
   return entry.expiring.map(({ cid }) => cid).filter((cid) =>
     returned.has(cid) && !foreign.has(shortCid(cid))
   );
+}
+
+/**
+ * Whether `user` could purge `target` by undoing a move from a name other than `from`. A file that
+ * is merged into such a target must also stay in the trash under its old name.
+ */
+export function isPurgeableByUndo(
+  target: FileEntry,
+  { from, user }: { readonly from: string; readonly user: string | undefined },
+): boolean {
+  const arrivals = timelineOf(target).filter(isArrival);
+  return arrivals.length > 0 && arrivals.every(({ other, by }) => other !== from && by === user);
+}
+
+function isArrival(state: NameState): boolean {
+  return hasFile(state) && state.other !== undefined && !state.isCopy;
 }

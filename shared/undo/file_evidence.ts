@@ -53,7 +53,7 @@ export function evidenceOf(samples: Samples): Evidence {
   const growth = after.size - before.size;
   const isAppended = after.name.startsWith(`${before.name}.`);
   if (extensionOf(after.name) !== extensionOf(before.name) && isConversionName(after.name)) {
-    // Some families append a common extension. A compressor adds fewer bytes than a key needs.
+    // Some ransomware appends a common extension. Its stored key adds more bytes than gzip would.
     const isDisguised = is === "binary" && isAppended && growth >= 64 && hasSimilarSize(samples);
     return isDisguised ? "encrypted" : "opaque";
   }

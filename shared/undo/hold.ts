@@ -9,7 +9,7 @@ import { counted, listed } from "../base/words.ts";
 import { ownFolders } from "../names/own_names.ts";
 import { type Caller, owns } from "../people/rights.ts";
 import { isMadeBy, sessionIdOf, tokenAuthor } from "./authors.ts";
-import { type MassChange, massWindowMs } from "./mass_change.ts";
+import { type MassChange, massWindowMs, noAmount } from "./mass_change.ts";
 import { shellCommand } from "../base/shell.ts";
 
 /** `ordinary`: the sampled files show no sign of encryption. */
@@ -37,7 +37,7 @@ export interface Hold extends Omit<FoundChange, "earlier"> {
   readonly until: number;
   /** When the change was undone; null if it was not. */
   readonly undoneAt: number | null;
-  /** The users who have hidden its notice. */
+  /** The users who have dismissed this change's notice on the Files page. */
   readonly dismissedBy?: string[] | undefined;
 }
 
@@ -124,7 +124,7 @@ export function credentialsOf(change: Pick<MassChange, "keyId" | "otherKeyIds">)
   return [change.keyId ?? [], change.otherKeyIds ?? []].flat();
 }
 
-/** The same without the sessions. */
+/** The IDs of the keys that made a mass change, excluding browser sessions. */
 export function keyIdsOf(change: Pick<MassChange, "keyId" | "otherKeyIds">): string[] {
   return credentialsOf(change).filter((id) => sessionIdOf(id) === undefined);
 }
@@ -204,7 +204,25 @@ export function withChange(
   return { ...record, changes };
 }
 
-/** The record with other fields for one change. */
+/** Records an alarm for files that `sync` has held back, or adds them to the user's open alarm. */
+export function withWithheld(
+  record: HoldRecord,
+  { by, keyId, withheld, now }: AuthorAt & Pick<FoundChange, "keyId" | "withheld">,
+): HoldRecord {
+  const open = openChange(record, { by, now });
+  if (open?.grade !== "encrypted") {
+    const counts = { ...noAmount, replaced: 0, renamed: 0, deleted: 0, since: now, lastAt: now };
+    return withChange(record, {
+      change: { ...counts, by, keyId, withheld, grade: "encrypted" },
+      now,
+    });
+  }
+  const isNewKey = keyId !== undefined && !credentialsOf(open).includes(keyId);
+  const keys = isNewKey && { otherKeyIds: [...open.otherKeyIds ?? [], keyId] };
+  return withFields(record, { id: idOf(open), edit: () => ({ withheld, ...keys }) });
+}
+
+/** Returns the record with some fields of one mass change replaced. */
 export function withFields(
   record: HoldRecord,
   { id, edit }: { readonly id: string; readonly edit: (change: Recorded) => Partial<Recorded> },
@@ -294,10 +312,12 @@ export function holdWords(hold: Hold): string {
 }
 
 /** The sentence that follows holdWords(), with a space before it; empty without a grade. */
-export function verdictWords({ grade, undoneAt, isRelated, withheld }: Hold): string {
+export function verdictWords({ grade, undoneAt, isRelated, withheld, files }: Hold): string {
   if (undoneAt !== null) return " That was undone.";
   if (grade === undefined) return "";
-  if (withheld) return " Sync suspects ransomware, and has held the new files back.";
+  if (withheld && withheld.files > files) {
+    return " Sync suspects ransomware, and has held the new files back.";
+  }
   if (isRelated) return " The same key or session has raised an alarm in another folder.";
   return grade === "encrypted"
     ? " The files look encrypted, possibly by ransomware."

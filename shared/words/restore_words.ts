@@ -12,6 +12,14 @@ export function authorWords(
     : `${by} (${keyIds.length > 1 ? "keys" : "key"} ${listed(keyIds)})`;
 }
 
+/** The author of changes that a restore keeps, without the keys whose changes it undoes. */
+export function keptAuthorWords(
+  { by, keyIds }: Parameters<typeof authorWords>[0],
+  plan: Pick<UndoPlan, "by">,
+): string {
+  return authorWords({ by, keyIds: keyIds.filter((id) => !plan.by?.split(",").includes(id)) });
+}
+
 /** What becomes of the files that somebody else changed after the main author. */
 export function changedLaterWords({ by }: Pick<UndoPlan, "by">, after: string): string {
   const fate = by === undefined

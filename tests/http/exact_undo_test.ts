@@ -2,9 +2,10 @@
 
 import assert from "node:assert/strict";
 import { until } from "../e2e/until.ts";
+import { MovedClock } from "../pool/stories/moved_clock.ts";
 import { submit } from "./html_forms.ts";
 import { type Office, withCommandLine, withOffice } from "./office.ts";
-import { moment, names, put, share, textOf } from "./past_steps.ts";
+import { moment, names, put, restore, share, textOf } from "./past_steps.ts";
 
 const revert = "/ui/files/revert";
 
@@ -130,3 +131,37 @@ Deno.test("Undo of many selected files skips a name that another file has taken"
     assert.equal((await names(bob, "files?prefix=team/")).length, 3);
     assert.deepEqual(await names(bob, "trash"), []);
   }));
+
+Deno.test("an Undo stops before its commit if its user loses access", () =>
+  withOffice(async ({ anna, bob, order, ports: { pool } }) => {
+    await put(anna, { "anna/p/a": "a" });
+    const body = new URLSearchParams("pick=anna/p/&into=team/offers");
+    const { text } = await anna("POST /ui/files/move", { body });
+    const { rename } = pool;
+    // A job rechecks permissions only once it has run long enough to publish its progress.
+    const isListed = async () => /moved back 0 of/.test((await anna("GET /api/jobs")).text);
+    pool.rename = async (file, options) => {
+      pool.rename = rename;
+      await order("PATCH /api/groups/office", { remove: ["anna"] });
+      await until("the job", isListed);
+      return await rename(file, options);
+    };
+    assert.equal((await submit(anna, text, revert)).status, 403);
+    assert.equal(await textOf(bob, "team/offers/p/a"), "a");
+  }));
+
+Deno.test("a restore uses a version that only a link retains", async () => {
+  using clock = new MovedClock();
+  await withOffice(async ({ bob, link }) => {
+    await put(bob, { "bob/linked": "old", "bob/expired": "older" });
+    await link(bob, { names: ["bob/linked"] });
+    const at = await moment();
+    await put(bob, { "bob/linked": "new", "bob/expired": "new" });
+    clock.aheadMs = 12 * 3_600_000;
+    await restore(bob, { folder: "bob", at });
+    assert.deepEqual([await textOf(bob, "bob/linked"), await textOf(bob, "bob/expired")], [
+      "old",
+      "new",
+    ]);
+  });
+});

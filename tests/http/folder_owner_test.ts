@@ -2,7 +2,9 @@
 
 import assert from "node:assert/strict";
 import { expireIn } from "../../server/engine/buckets/expiry.ts";
+import { submit } from "./html_forms.ts";
 import { type Office, withOffice } from "./office.ts";
+import { move, put, textOf } from "./past_steps.ts";
 import type { Ask } from "./team.ts";
 
 const share = (ask: Ask, user: string, access = "write", folder = "anna/study") =>
@@ -31,7 +33,7 @@ Deno.test("only the owner purges a shared folder, and each purge is logged", () 
     assert.deepEqual([files, foreign], [0, 2]);
     const body = new URLSearchParams({ prefix: "" });
     assert.match((await bob("POST /ui/trash/empty", { body })).text, /Kept 2 .*owner keeps a copy/);
-    assert.match((await bob("GET /ui/trash")).text, /Delete 0 files.*2 other files will be kept/s);
+    assert.match((await bob("GET /ui/trash")).text, /Only the owner.*2 other files will be kept/s);
 
     await share(anna, "carl", "read");
     assert.equal((await carl("DELETE /api/trash")).json.foreign, 2);
@@ -179,3 +181,36 @@ Deno.test("a drive can write to a shared folder whose marker was deleted", () =>
     assert.equal((await carl("PUT /dav/anna/work/sub/a", { body: "a" })).status, 409);
     assert.equal((await carl("PUT /dav/anna/work/a", { body: "a" })).status, 201);
   }));
+
+/** Ways to get the only copy of anna's file `sub/d` into anna/study/x/, without its history. */
+const detours: Record<string, (office: Office) => Promise<unknown>> = {
+  async "overwriting and renaming it"({ bob }) {
+    await put(bob, { "anna/study/sub/d": "junk" });
+    await move(bob, "anna/study/sub/d", "anna/study/x/d");
+    await move(bob, "anna/study/x/", "bob/x/");
+  },
+  async "deleting it and renaming its folder"({ bob }) {
+    await bob("DELETE /api/files/anna/study/sub/d");
+    await move(bob, "anna/study/sub/", "anna/study/x/");
+    await move(bob, "anna/study/x/", "bob/x/");
+  },
+  "merging it with a copy": ({ bob }) => put(bob, { "bob/x/d": "hers" }),
+};
+
+for (const [how, prepare] of Object.entries(detours)) {
+  Deno.test(`a colleague's Undo does not purge the owner's file after ${how}`, () =>
+    withShare(async (office) => {
+      const { anna, bob } = office;
+      await put(anna, { "anna/study/sub/d": "hers", "anna/study/sub/e": "e" });
+      const { cid } = (await anna("GET /api/files/anna/study/sub/d?view=versions")).json;
+      await prepare(office);
+      const body = new URLSearchParams("pick=bob/x/&into=anna/study");
+      const { text } = await bob("POST /ui/files/move", { body });
+      await bob("DELETE /api/files/anna/study/sub/d?moved=1&to=anna/study/x/d");
+      assert.match((await submit(bob, text, "/ui/files/revert")).text, /moved back/);
+      const kept = await Promise.all(
+        ["sub", "x"].map((folder) => textOf(anna, `anna/study/${folder}/d?view=versions`)),
+      );
+      assert.ok(kept.join().includes(cid), kept.join());
+    }));
+}

@@ -95,7 +95,7 @@ Deno.test("a folder is shared, found and left by forms, and says who can reach i
     const page = "/ui/sharing?name=anna/trip/";
     assert.match(
       await wordsOn(anna, page),
-      /You: owner.*carl: read only this folder End.*A link of carl/,
+      /You: owner.*carl: read only this folder Revoke.*A link of carl/,
     );
     assert.match(
       await wordsOn(carl, page),

@@ -139,6 +139,7 @@ Deno.test("a session's changes are undone without an alarm, and a late start is 
     assert.match((await anna(`GET ${link}`)).text, /replaced 3 files.*Restore 2 files/s);
     assert.doesNotMatch((await bob(`GET ${link}`)).text, /anna\/(early|late)|Revoke this/);
     const page = await press(anna, (await anna(`GET ${link}&at=${at}`)).text, "/ui/undo/revoke");
+    assert.match(page, /replaced 2 files: <b>included.*replaced 1 file: kept/s);
     assert.equal((await browser("GET /api/me")).status, 401);
     const result = await press(anna, page, "/ui/undo");
     assert.match(result, /need your attention.*someone else.*offers\/a.txt.*damaged.*anna\/early/s);
@@ -174,4 +175,15 @@ Deno.test("files that sync holds back raise one alarm, for the member and the ad
     assert.equal((await anna("GET /api/restores?folder=team/offers")).json.items[0].isYours, true);
     await report(anna);
     assert.deepEqual((await order("GET /api/holds")).items, []);
+  }));
+
+Deno.test("a second computer that holds files back joins its user's alarm", () =>
+  withOffice(async ({ anna, keyOf, order, services }) => {
+    const computers = [anna, await keyOf("anna")];
+    for (const ask of computers) {
+      const undo = services.undoFor((await ask("GET /api/me")).json);
+      await undo.reportWithheld({ id: "a", folder: "team/offers", files: 120 });
+    }
+    const [{ keyIds }] = (await order("GET /api/holds")).items;
+    assert.deepEqual(keyIds, computers.map(({ key }) => key.id));
   }));

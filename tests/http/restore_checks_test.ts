@@ -138,7 +138,7 @@ Deno.test("a restore checks the quota first, and warns of clashing names", () =>
     const plan = async (more = "") =>
       (await bob(`GET /api/undo?folder=bob/d/&at=${at}${more}`)).json;
     assert.equal((await plan()).warnings.length, 3);
-    assert.deepEqual((await plan()).obstacles, [], "scripts for 0.5.0 confirm nothing");
+    assert.deepEqual((await plan()).obstacles, (await plan()).warnings, "as in 0.6.0");
     assert.deepEqual((await plan("&trash-newer=1")).warnings, []);
     const fromTrash = (await bob("POST /api/trash?prefix=bob/d/")).json;
     assert.deepEqual([fromTrash.files, fromTrash.taken.length], [0, 3]);
@@ -223,8 +223,8 @@ Deno.test("a restore warns that the shares of swapped folders do not follow thei
     await share(bob, "bob/a/", "carl");
     const at = await moment();
     for (const [from, to] of ["at", "ba", "tb"]) await move(bob, `bob/${from}/`, `bob/${to}/`);
-    const { warnings, obstacles } = (await bob(`GET /api/undo?folder=bob/&at=${at}`)).json;
-    assert.deepEqual([...warnings, ...obstacles], [
+    const { obstacles } = (await bob(`GET /api/undo?folder=bob/&at=${at}`)).json;
+    assert.deepEqual(obstacles.toReversed(), [
       "this would not move back with the files to bob/a/: user carl may write (bob/b/)",
       "the restored files would be exposed: user carl may write (bob/b/)",
     ]);

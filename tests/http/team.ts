@@ -55,19 +55,22 @@ export function withTeam(
   use: (team: Team) => Promise<void>,
   changes?: Parameters<typeof withS3Server>[1],
 ): Promise<void> {
-  return withS3Server((server) => {
-    const admin = asking(server.endpoint, { authorization: `Bearer ${testToken}` });
-    const keyOf: Team["keyOf"] = async (name, wish) => {
-      const made = await admin(`POST /api/users/${name}/keys`, { body: { label: "a", ...wish } });
-      assert.equal(made.status, 201, made.text);
-      const ask = asking(server.endpoint, { authorization: `Bearer ${made.json.secret}` });
-      return Object.assign(ask, { key: made.json });
-    };
-    const add: Team["add"] = async (name, wish) => {
-      const made = await admin("POST /api/users", { body: { name, ...wish } });
-      assert.equal(made.status, 201, made.text);
-      return await keyOf(name);
-    };
-    return use({ ...server, admin, stranger: asking(server.endpoint), add, keyOf });
-  }, changes);
+  return withS3Server((server) => use({ ...server, ...teamAt(server.endpoint) }), changes);
+}
+
+/** The admin of the node at an address, and functions that create its users and keys. */
+export function teamAt(endpoint: string): Pick<Team, "admin" | "stranger" | "add" | "keyOf"> {
+  const admin = asking(endpoint, { authorization: `Bearer ${testToken}` });
+  const keyOf: Team["keyOf"] = async (name, wish) => {
+    const made = await admin(`POST /api/users/${name}/keys`, { body: { label: "a", ...wish } });
+    assert.equal(made.status, 201, made.text);
+    const ask = asking(endpoint, { authorization: `Bearer ${made.json.secret}` });
+    return Object.assign(ask, { key: made.json });
+  };
+  const add: Team["add"] = async (name, wish) => {
+    const made = await admin("POST /api/users", { body: { name, ...wish } });
+    assert.equal(made.status, 201, made.text);
+    return await keyOf(name);
+  };
+  return { admin, stranger: asking(endpoint), add, keyOf };
 }

@@ -21,6 +21,8 @@ export interface TestedBucket {
   readonly restricted: StoreKey & {
     readonly code: number;
     readonly says: RegExp;
+    /** The health report warns even though the run succeeds. */
+    readonly warns?: boolean;
     /** It may do everything but delete, so only the prune fails. */
     readonly onlyAdds?: true;
   };
@@ -76,9 +78,9 @@ export async function assertConforms(
   await run(`backup ${target}`);
   assert.deepEqual(await problemsOf(ours), []);
 
-  const { code, says, onlyAdds, ...key } = bucket.restricted;
+  const { code, says, warns, onlyAdds, ...key } = bucket.restricted;
   assert.match(await run(`backup --keep 1 ${targetAt(bucket.url, { key, folder })}`, code), says);
-  assert.deepEqual(await problemsOf(ours), code === 0 ? [] : ["backup_failed"]);
+  assert.deepEqual(await problemsOf(ours), code === 0 && !warns ? [] : ["backup_failed"]);
   if (onlyAdds) {
     await run(`backup --prune --keep 1 ${target}`);
     assert.deepEqual(await problemsOf(ours), [], "a prune clears the warning about a failed one");

@@ -51,7 +51,11 @@ export function startCloudMock(provider: Provider): CloudMock {
   );
   const outcome = provider === "Cloudflare R2" || provider.startsWith("Google")
     ? { code: 0, says: /pruned 2 runs/ }
-    : { code: 0, says: /lacks s3:GetBucketObjectLockConf.*s3:ListBucketVersions.*pruned/s };
+    : {
+      code: 0,
+      warns: true,
+      says: /lacks s3:GetBucketObjectLockConf.*s3:ListBucketVersions.*pruned/s,
+    };
   return {
     url: `http://127.0.0.1:${server.addr.port}/bucket`,
     key: { id: "full", secret },

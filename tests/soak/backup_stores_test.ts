@@ -75,7 +75,7 @@ Deno.test({
         await assertConforms({
           url: `${endpoint}/${Bucket}`,
           key: short(key),
-          restricted: { ...short(weak), code: 0, says },
+          restricted: { ...short(weak), code: 0, warns: true, says },
           storedBytes: () => bytesAt(endpoint, root, { hasVersions: true }),
           setFull: (isFull) => mc(`quota ${isFull ? "set --size 1" : "clear"} old/${Bucket}`),
         }, { ours, folder });

@@ -45,7 +45,7 @@ export interface HeldChange {
   readonly by: string | null;
   /** The keys of that user which made it. Only admins and the user see them. */
   readonly keyIds?: readonly string[] | undefined;
-  /** The `by` of the restore that undoes it. */
+  /** The author to pass as `by` to restore() in order to undo this change. */
   readonly undoBy?: string | undefined;
   /** True if the evidence for the alarm is in another folder. */
   readonly isRelated?: boolean | undefined;
@@ -103,9 +103,9 @@ export interface RestorePlan {
   readonly keptFolders?:
     | readonly { readonly from: string; readonly to: string; readonly reason: string }[]
     | undefined;
-  /** What needs `confirm`: files that would be exposed or would expire. */
+  /** Side effects, such as exposed files. They need `confirm` unless also in `warnings`. */
   readonly obstacles?: readonly string[] | undefined;
-  /** What needs no confirmation, such as names that would clash. */
+  /** The obstacles that need no confirmation, such as names that would clash. */
   readonly warnings?: readonly string[] | undefined;
   /** Why the restore cannot run, such as a quota. */
   readonly refusal?: string | undefined;

@@ -60,7 +60,10 @@ export function routeUndo(app: App, services: Services): void {
     handle: async ({ req }) => {
       const asked = { folder: req.query("folder") ?? "", at: readAt(req.query("at") ?? "") };
       const [by, trashesNewer] = [req.query("by"), req.query("trash-newer") === "1"];
-      return jsonResponse(await undo.plan({ ...asked, by, trashesNewer }, req.raw.signal));
+      const plan = await undo.plan({ ...asked, by, trashesNewer }, req.raw.signal);
+      // Programs written for 0.6.0 expect every warning under `obstacles`.
+      const obstacles = plan.obstacles?.concat(plan.warnings ?? []);
+      return jsonResponse({ ...plan, ...obstacles && { obstacles } });
     },
   });
   route(app, "POST /api/undo", {

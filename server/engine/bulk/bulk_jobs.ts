@@ -59,7 +59,7 @@ interface End {
 export const takeOverAfterMs = 30_000;
 /** Listed jobs of one kind on one node. Further ones run, and are listed when there is room. */
 const runningMax = 64;
-/** Keeps one user's script from using up that limit. */
+/** The jobs of one kind that a user can start, so that one script cannot block everyone. */
 const runningPerUserMax = 16;
 /** Shorter work never appears in the list of jobs. */
 const listedAfterMs = 1_000;
@@ -167,7 +167,7 @@ export class BulkJobs {
       // If the node does not answer or has not listed the job, it stops at its next page.
       const job = await cancelAtNode().catch(() => undefined);
       if (job !== undefined && jobEnded(job)) return job;
-      // An undo may follow at once, so no further change of this job may arrive after it.
+      // Wait for writes in flight, or they could land after "Cancel and undo" has reverted the job.
       local?.run.leave();
       if (local !== undefined) await within(local.ended, stallMsMax);
     }

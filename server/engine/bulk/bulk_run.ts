@@ -99,7 +99,7 @@ export class BulkRun {
     );
   }
 
-  /** Aborts a run whose record has been ended from outside. */
+  /** Aborts the run after a cancellation has already marked its job's record as ended. */
   leave(): void {
     this.#abort.abort(new JobLeft());
   }

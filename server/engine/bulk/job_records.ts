@@ -5,6 +5,7 @@ import * as v from "valibot";
 import { isStartedBy, type PoolJob } from "../../../shared/admin/pool_job.ts";
 import { joined, utf8Of } from "../../../shared/base/bytes.ts";
 import { undefinedIf } from "../../../shared/base/errors.ts";
+import { undoKeptMs } from "../../../shared/files/move_leftovers.ts";
 import { jobFolder, ownFolders } from "../../../shared/names/own_names.ts";
 import type { Caller } from "../../../shared/people/rights.ts";
 import { openIfThere } from "../files/pool_reads.ts";
@@ -28,7 +29,7 @@ const recordShape = v.object({
   keyId: v.optional(v.string()),
   /** Identical requests have the same key, by which a repeated one finds its job. */
   key: v.optional(v.string()),
-  /** What reverses the job, as JSON. */
+  /** The UndoOffer that reverses the job, as JSON. */
   undo: v.optional(v.string()),
   mark: v.optional(v.string()),
   progress: v.optional(v.object({ done: v.number(), total: v.number() })),
@@ -52,7 +53,7 @@ const undoRecords = {
   folder: `${ownFolders.secret}job-undo/`,
   shape: v.pick(recordShape, ["user", "keyId", "startedAt", "undo"]),
 } as const;
-const [undoKeptMs, undoSampleSize] = [7 * 86_400_000, 8];
+const undoSampleSize = 8;
 const paramsFolder = `${jobFolder}params/`;
 /** A record has 64 KiB. The rest is for the checkpoint. */
 const inlineBytesMax = 16 * 1024;
@@ -93,7 +94,7 @@ export class JobRecords {
     if (undo === undefined) return;
     try {
       await this.#own.change(undoRecords, { id, edit: () => ({ user, keyId, startedAt, undo }) });
-      // IDs are random, so the following records are a fair sample.
+      // Job IDs are random, so checking the next few each time eventually finds all expired ones.
       const sample = { after: undoRecords.folder + id, limit: undoSampleSize };
       for (const old of (await this.#own.list(undoRecords, sample)).items) {
         if (startedAt - old.value.startedAt > undoKeptMs) {

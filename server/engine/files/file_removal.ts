@@ -21,6 +21,7 @@ import {
   expiringAfter,
   mergeVersions,
 } from "../../../shared/files/file_versions.ts";
+import { isPurgeableByUndo } from "../../../shared/files/move_leftovers.ts";
 import { visibleVersions } from "../../../shared/files/moved_trash.ts";
 import {
   hasFileOf,
@@ -184,8 +185,9 @@ async function renameCheck(
     };
   }
   const mover = { name: by, inherited };
+  const isColleague = isMember === true && !owns(mover, name);
   // Without a copy in the old trash, the new folder's owner could purge someone else's file.
-  const changesOwner = isMember === true && !owns(mover, name) &&
+  const changesOwner = isColleague &&
     (owns(mover, to) || await ports.gainsOwner?.(name, to) === true);
   // At its new name, a held version could leave its folder, or be pushed out by further renames.
   const leavesHold = ports.holds.since(name) !== undefined;
@@ -207,7 +209,8 @@ async function renameCheck(
   const target = isKnown ? known(to) : await entryOf(ports, to);
   return (entry, time) => {
     const renamed = judge(target, entry, time);
-    const needsTrace = leavesTrace || isPiledUp(target, time.now);
+    const needsTrace = leavesTrace || isPiledUp(target, time.now) ||
+      isColleague && isPurgeableByUndo(target, { from: name, user: by });
     return renamed && { ...renamed, skipsTrash: renamed.skipsTrash && !needsTrace };
   };
 }

@@ -15,28 +15,32 @@ import type { FolderWork } from "./operation_kind.ts";
 /** Purges the traces of files that have moved back. `pairs` describe the move back. */
 export function purgeLeftovers(work: FolderWork, pairs: readonly Pair[]): Pass {
   const [prefix, originOf] = [commonPrefix(pairs), newNames(pairs)];
-  const named = (name: string) => ({ name, entry: entryOf(work.names, name) });
+  const read = (name: string) => entryOf(work.names, name);
   return {
     mustFinish: true,
     async page(cursor) {
       const { wholePool: pool, ports: purger, pageSize: limit } = work;
       const query = { prefix, limit, after: parseTrashCursor(cursor), fresh: true };
       const { items, next } = await pool.deleted(query);
-      const user = authorOf(purger.caller);
+      const lineage = await work.names.renames.lineage();
+      const context = {
+        user: authorOf(purger.caller),
+        now: work.names.now(),
+        lineage,
+        entryOf: read,
+      };
       const files: Purged[] = [];
-      // The job's own tally counts moved files.
+      // A separate tally keeps purged files out of the job's count of moved files.
       const cleanup = { ...work, pool, tally: newTally(work.tally.begunAt) };
       await changeEach(cleanup, items, async ({ name, size }) => {
-        const [trace, origin] = [named(name), originOf(name)];
-        const cids = origin === undefined
-          ? []
-          : leftoversOf(trace, { origin: named(origin), user });
+        const origin = originOf(name);
+        const cids = origin === undefined ? [] : leftoversOf(name, { ...context, origin });
         if (cids.length === 0) return;
-        for (const version of trace.entry.objectVersions) {
+        for (const version of read(name).objectVersions) {
           if (version.kind !== "file" || !cids.includes(version.cid)) continue;
           await pool.kept.remove(name, { versionId: idOf(version) });
         }
-        const { expiring } = named(name).entry;
+        const { expiring } = read(name);
         const keeps = expiring.map(({ cid }) => cid).filter((cid) => !cids.includes(cid));
         files.push({ name, size, keeps, until: expiring[0]?.replacedAt ?? 0 });
       });

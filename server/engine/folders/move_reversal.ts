@@ -69,7 +69,7 @@ export const reversalKind: OperationKind<MoveReversal, ReversalPlan> = {
       const state = await stateOf(check, { ...pair, since });
       items.push({ ...pair, state, isMerge: merged.includes(pair.to) });
     }
-    // Report a name that is taken now, rather than from within the job.
+    // If an old name has been reused, refuse the request before the job changes anything.
     await planMoveBack(check, items.filter(({ state, isMerge }) => state === "moved" && !isMerge));
     const pairs = items.filter(({ state, isMerge }) => state === "committed" && !isMerge);
     const finish = await moveKind.plan(check, {
@@ -97,8 +97,8 @@ export const reversalKind: OperationKind<MoveReversal, ReversalPlan> = {
     return [
       ...moveKind.passes(work, plan.finish),
       step(() => Promise.resolve(work.tally.files = 0), { commits: true }),
-      ...plan.items.filter(isWhole).map((item) =>
-        moveBackPass(work, { ...item, since: plan.since })
+      ...plan.items.filter(isWhole).flatMap((item) =>
+        moveBackPasses(work, { ...item, since: plan.since })
       ),
       ...listPass(files, { pageSize: work.pageSize, handle }),
       ...rest.filter(({ to }) => isFolder(to)).flatMap((item) =>
@@ -127,40 +127,48 @@ async function stateOf(
   if (record?.to !== pair.to || record.begunAt < since) return "other";
   const { movedAt } = record;
   if (await isMoveUnfinished(pool, pair)) {
-    return movedAt === undefined ? "uncommitted" : "committed";
+    if (movedAt === undefined) return "uncommitted";
+    // Folder markers do not record a direction, so they may belong to an interrupted move back.
+    const back = await lastRename(own, pair.to.normalize("NFC"));
+    return back?.to === pair.from && back.begunAt >= movedAt ? "moved" : "committed";
   }
   if (movedAt === undefined) return "other";
   const isStillThere =
     (await names.renames.lineage()).currentName(pair.to, movedAt + 1) === pair.to;
-  return isStillThere || await isMoveUnfinished(pool, reversed(pair)) ? "moved" : "other";
+  return isStillThere ? "moved" : "other";
 }
 
-/** It never merges, because a new folder with the old name may be shared with other people. */
+/** Plans the move back. It refuses to merge, since a new folder of that name may be shared. */
 function planMoveBack(check: CheckPorts, pairs: readonly Pair[]): Promise<MovePlan> {
   return moveKind.plan(check, { kind: "move", pairs: pairs.map(reversed), onTaken: "refuse" });
 }
 
 /**
- * Moves a folder back. That can only be planned once the original move has finished, so this pass
- * keeps its progress in memory. After a restart, a new plan resumes from the folder markers.
+ * Moves a folder back. That can only be planned once the original move has finished, so progress is
+ * kept in memory. After a restart, a new plan resumes from the folder markers. As in any move, the
+ * user's permissions are rechecked until the commit, and the rest always finishes.
  */
-function moveBackPass(work: FolderWork, item: Pair & { readonly since: number }): Pass {
+function moveBackPasses(work: FolderWork, item: Pair & { readonly since: number }): Pass[] {
   let passes: Pass[] | undefined;
   let after: string | undefined;
-  return {
-    mustFinish: true,
-    async page() {
-      if (passes === undefined) {
-        if (await stateOf(work, item) !== "moved") return null;
-        const plan = await planMoveBack(work, [item]);
-        work.tally.begunAt = plan.begunAt;
-        passes = moveKind.passes(work, plan);
-      }
-      after = await passes[0]?.page(after) ?? undefined;
-      if (after === undefined) passes.shift();
-      return passes.length === 0 ? null : "";
-    },
+  const advance = async (): Promise<Pass | undefined> => {
+    if (passes === undefined) {
+      if (await stateOf(work, item) !== "moved") return undefined;
+      const plan = await planMoveBack(work, [item]);
+      work.tally.begunAt = plan.begunAt;
+      passes = moveKind.passes(work, plan);
+    }
+    after = await passes[0]?.page(after) ?? undefined;
+    if (after === undefined) passes.shift();
+    return passes[0];
   };
+  return [{
+    commits: true,
+    page: () => advance().then((next) => next === undefined || next.mustFinish ? null : ""),
+  }, {
+    mustFinish: true,
+    page: async () => work.tally.skipsFolder || await advance() === undefined ? null : "",
+  }];
 }
 
 function folderPasses(
@@ -181,7 +189,7 @@ function folderPasses(
 async function abandon({ ports, pool }: FolderWork, { from, to, isMerge }: Item): Promise<void> {
   const record = await lastRename(ports.own, from.normalize("NFC"));
   const { copied = [], movedAt } = record ?? {};
-  // After a commit, the trash would follow the folder as soon as the markers are gone.
+  // Record the trash as moved. Otherwise, removing the markers would send it to the destination.
   if (record && movedAt) {
     await noteRename(ports.own, { ...record, trashMovedUntil: movedAt }, { isFinal: true });
   }

@@ -85,7 +85,7 @@ const [titleLengthMax, failuresShownMax] = [240, 3];
 /** How long a request retries a temporary error, counted from the first failure. */
 const [retryMsMax, retryPauseMs] = [3_000, 500];
 const reportEveryMs = 200;
-/** The offer shares a job's 64 KiB record with the parameters and the checkpoint. */
+/** Undo data shares a job's 64 KiB record with the parameters and the checkpoint. */
 const undoBytesMax = 8_192;
 const saveEveryMs = 5_000;
 const notStarted = "The operation has not started; try again in a moment";

@@ -129,7 +129,7 @@ export async function findChanges(ports: FinderPorts, search: Search): Promise<F
   return { changes, folder, others, ungraded };
 }
 
-/** An author's first change that a key or session made around or after its alarm elsewhere. */
+/** The first change in this folder by a key or session that has an alarm in another folder. */
 function relatedTo(alarms: readonly Hold[], { overwrites }: AuthorCount): Overwrite | undefined {
   return overwrites.filter((loss) =>
     alarms.some((alarm) => loss.at >= alarm.since - pauseMs && isMadeBy(loss, culpritOf(alarm)))

@@ -43,7 +43,7 @@ export interface Grade {
   readonly isPartial: boolean;
 }
 
-/** What one change looks like. */
+/** The result of examining one changed file for signs of encryption. */
 export interface Finding {
   readonly change: Overwrite;
   /** `deleted`: no file that may be its encrypted copy has taken its place. */

@@ -104,8 +104,8 @@ export async function countLosses(
 }
 
 /**
- * The losses of a name, with each rename dated by the write of its new name. That write comes
- * first, so a restore to just before the old name's deletion would keep both names.
+ * A file's overwrites, deletions and renames. A rename gets the time of its new name, which is
+ * written first, because a restore to a time between its two writes would keep both names.
  */
 export function readLosses(
   { catalog }: ChangedScanPorts,

@@ -28,6 +28,7 @@ import {
   withFields,
   withoutChange,
   withUndo,
+  withWithheld,
 } from "../../../shared/undo/hold.ts";
 import {
   type Amount,
@@ -60,7 +61,7 @@ export interface HoldsPorts extends FinderPorts, GradingPorts {
   readonly now: () => number;
 }
 
-/** Suspicious files in a synced folder. `id` is the same for as long as the files are. */
+/** Suspicious files in a synced folder. Repeated reports of the same files share an `id`. */
 export interface WithheldReport {
   readonly id: string;
   readonly folder: string;
@@ -201,13 +202,11 @@ export class Holds implements HoldRules {
     }
     await this.current(folder);
     const now = this.#ports.now();
-    const counts = { ...noAmount, replaced: 0, renamed: 0, deleted: 0, since: now, lastAt: now };
-    const change = { ...counts, ...author, withheld, grade: "encrypted" } as const;
     const edit = (known: HoldRecord = { folder, acceptedAt: 0, changes: [] }) => {
       const { reports = [] } = known;
       if (reports.includes(report)) return known;
       return {
-        ...withChange(known, { change, now }),
+        ...withWithheld(known, { ...author, withheld, now }),
         reports: [...reports, report].slice(-reportsMax),
       };
     };

@@ -29,7 +29,7 @@ export class RecentCopies {
     }
   }
 
-  /** Returns the test for one scan, in which a copy accounts for at most one deleted file. */
+  /** Returns a predicate for whether a deleted file was copied. Each copy matches only one. */
   matcher(): Counted["wasCopied"] {
     const originals = new Map<number, number>();
     return (name, content) => {

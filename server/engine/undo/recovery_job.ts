@@ -1,7 +1,7 @@
 // Restores one author's changes in several folders, as one job. A folder that fails does not stop
 // the others. An alarm counts as resolved only if a new plan finds nothing left to restore.
 
-import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
+import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import { tokenHolder } from "../../../shared/people/rights.ts";
 import { culpritOf, involves } from "../../../shared/undo/hold.ts";
 import { restoredFiles } from "../../../shared/api/recovery_plan.ts";
@@ -19,7 +19,7 @@ interface Progress {
   errors: string;
 }
 
-/** A job's status has room for texts of this length. */
+/** Keeps the summary and the error within the size limits of a job's status. */
 const textLengthMax = 500;
 
 /** Runs the job of a recovery. @throws {SkyringError} conflict if any folder has failed */
@@ -35,7 +35,7 @@ export async function runRecovery(ports: UndoPorts, run: BulkRun): Promise<void>
       await run.retry(() => resolveHolds(ports, { ...order, signal: run.signal }));
       progress.summary = appended(progress.summary, `${note} in ${order.folder}`);
     } catch (error) {
-      if (run.signal.aborted || !hasCode(error, "conflict", "forbidden")) throw error;
+      if (run.signal.aborted || !isRefusal(error)) throw error;
       progress.errors = appended(progress.errors, error.message);
     }
     progress.index++;
@@ -56,7 +56,7 @@ async function resolveHolds(
 ): Promise<void> {
   for (const hold of ports.holds.all()) {
     if (!folder.startsWith(hold.folder) || !involves(hold, author)) continue;
-    // Even if no file has changed in the pool, this makes `sync` offer to replace the local ones.
+    // Record a restore even if the pool is unchanged, so that `sync` offers to repair local files.
     if (hold.withheld) {
       await restoreRecorder(ports, { folder, at: order.at, startedAt: begunAt }).record(
         hold.by ?? undefined,

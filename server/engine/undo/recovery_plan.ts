@@ -44,11 +44,11 @@ interface Activity {
   readonly places: Map<string, number>;
   readonly losses: Loss[];
   readonly additions: Addition[];
-  /** The losses that were dropped to bound memory. */
+  /** How many changes were left out of the damage check to bound memory. */
   dropped: number;
 }
 
-/** The activity covers this much time before the start. */
+/** How far before a recovery's start time the author's changes are listed and checked. */
 const lookBackMs = 7 * dayMs;
 /** Only this many changes around the start stay in memory. The plan itself has no such limit. */
 const changesKeptMax = 10_000;
@@ -68,7 +68,8 @@ export async function planRecovery(
     : holds;
   let at = query.at ?? Math.min(ports.now(), ...sources.map(({ since }) => since - 1));
   const activity = await readActivity(ports, { caller, author, at, signal });
-  const { periods, places, losses, additions, by = holds[0]?.by ?? undefined } = activity;
+  let { periods } = activity;
+  const { places, losses, additions, by = holds[0]?.by ?? undefined } = activity;
   if (query.at === undefined && holds.every(isAlarm)) {
     const latest = holds.length === 0 ? periods.find(({ isAddition }) => !isAddition) : undefined;
     if (latest !== undefined) at = latest.since - 1;
@@ -78,6 +79,10 @@ export async function planRecovery(
       additions,
       lostNames: new Set(losses.map(({ name }) => name)),
     });
+    // List the changes again, so that each period is entirely before or after the new start.
+    if (periods.some(({ since, lastAt }) => since <= at && at < lastAt)) {
+      periods = (await readActivity(ports, { caller, author, at, signal })).periods;
+    }
   }
   for (const { withheld } of holds) {
     if (withheld) places.set(placeOf(caller, withheld.folder), Infinity);
@@ -114,7 +119,7 @@ async function readActivity(
   },
 ): Promise<Activity> {
   const [since, lineage] = [at - lookBackMs, await ports.renames.lineage()];
-  const [changed, added] = [new Losses(), new Losses()];
+  const [kept, undone] = [newTallies(), newTallies()];
   const found: Activity = {
     by: undefined,
     periods: [],
@@ -143,6 +148,7 @@ async function readActivity(
       if (isRename && !hasFile(state)) continue;
       const kind = isRename ? "renamed" : hasFile(state) ? "replaced" : "deleted";
       const change = { ...state, by: state.by, kind, at: state.from, bytes: 0 } as const;
+      const { changed, added } = state.from > at ? undone : kept;
       if (isRename || timeline[index + 1]?.content) changed.add(change);
       else if (hasFile(state)) {
         added.add(change);
@@ -150,12 +156,10 @@ async function readActivity(
       }
     }
     const isSuperseded = !isMadeBy(timeline[0] ?? {}, author);
-    for (
-      const loss of readLosses(ports, { name, entry }, counted).filter((one) =>
-        isMadeBy(one, author)
-      )
-    ) {
-      found.losses.push({ ...loss, after: entry.current, isSuperseded });
+    for (const loss of readLosses(ports, { name, entry }, counted)) {
+      if (isMadeBy(loss, author)) {
+        found.losses.push({ ...loss, after: entry.current, isSuperseded });
+      }
     }
   };
   for (const prefix of allowedBelow(caller, { action: "read", prefix: "" })) {
@@ -172,10 +176,18 @@ async function readActivity(
     }
   }
   for (const list of [found.losses, found.additions]) list.sort((one, other) => other.at - one.at);
-  const periods = [changed, added].flatMap((all) =>
+  const periods = [kept, undone].flatMap(periodsOf);
+  return { ...found, periods: periods.sort((one, other) => other.since - one.since) };
+}
+
+function newTallies(): Record<"changed" | "added", Losses> {
+  return { changed: new Losses(), added: new Losses() };
+}
+
+function periodsOf({ changed, added }: ReturnType<typeof newTallies>): Period[] {
+  return [changed, added].flatMap((all) =>
     all.runs().map((run) => ({ ...run, isAddition: all === added }))
   );
-  return { ...found, periods: periods.sort((one, other) => other.since - one.since) };
 }
 
 /** Shortens a list that has grown too long to the changes nearest a time. @returns the others */

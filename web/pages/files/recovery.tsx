@@ -158,9 +158,7 @@ function Start({ view: { plan: { author, at, periods } }, step }: StepProps) {
         {shown.map((period) => (
           <li>
             <a href={changesHref(author, period.since - 1)}>{exactTime(period.since)}</a>{" "}
-            {periodWords(period)}: {period.lastAt <= at
-              ? "kept"
-              : <b>{period.since > at ? "included" : "partly included"}</b>}
+            {periodWords(period)}: {period.lastAt <= at ? "kept" : <b>included</b>}
           </li>
         ))}
         {periods.length === 0 && <li>There are no changes since a week before that time.</li>}
@@ -257,7 +255,7 @@ function Result({ view, view: { job, plan } }: StepProps) {
   );
 }
 
-/** What a restore from this start does not cover. */
+/** Lists the damaged or unreachable files that a restore from the chosen time would miss. */
 function Remains({ view: { plan, seesAll } }: Pick<StepProps, "view">) {
   const { author, at, damaged, unreachable, unchecked } = plan;
   const names = [...new Set(damaged.map(({ name }) => name))];
@@ -319,6 +317,7 @@ function Names({ groups, says, noun = "file", children }: {
 function Release({ view, view: { holds, isAdmin, others }, step }: StepProps) {
   if (holds.length === 0) return null;
   const allowed = holds.filter(({ mayAccept }) => mayAccept);
+  const adminOnly = new Set(holds.flatMap(({ mayAccept, folder }) => mayAccept ? [] : [folder]));
   const isPending = holds.some(({ undoneAt }) => undoneAt === null);
   const staysHeld = others.some(({ folder }) => holds.some((hold) => hold.folder === folder));
   const [advice, button] = !isPending
@@ -339,7 +338,7 @@ function Release({ view, view: { holds, isAdmin, others }, step }: StepProps) {
         {exactTime(Math.min(...holds.map(({ until }) => until)))}, even if the pool or a quota gets
         full.
         {allowed.length > 0 && ` ${advice}`}
-        {allowed.length < holds.length && " Only an admin can release all of them early."}
+        {adminOnly.size > 0 && ` Only an admin can release ${listed([...adminOnly])} early.`}
         {staysHeld && " Other changes in the same folders stay on hold."}
       </p>
       {allowed.length > 0 && (

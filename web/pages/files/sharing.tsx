@@ -59,7 +59,7 @@ export function SharingPage({ view, frame }: PageProps<SharingView>) {
           <Table
             label="Access"
             look="table-stack table-pairs"
-            columns={["Who", "Where", ["End", "sr"]]}
+            columns={["Who", "Where", ["Revoke", "sr"]]}
           >
             {ways.slice(0, accessRowsMax).map((way) => (
               <Row way={way} view={view} user={frame.user?.name} />
@@ -186,7 +186,7 @@ function Row({ way, view: { folder, people }, user }: {
               ? <RevokeLink title={text} />
               : (
                 <button type="submit" class="btn btn-risk" name="access" value="none">
-                  {isUser && id === user ? "Leave" : "End"}
+                  {isUser && id === user ? "Leave" : "Revoke"}
                   <span class="sr">: {text}</span>
                 </button>
               )}

@@ -157,7 +157,9 @@ function Contents({ view }: { readonly view: TrashView }) {
           <form class="acts" method="post" action="/ui/trash/restore">
             <input type="hidden" name="prefix" value={prefix} />
             {view.mayRestoreAll && <button type="submit" class="btn">Restore all</button>}
-            <a class="btn btn-risk" href="#empty" data-sheet="empty">Empty…</a>
+            {total.files > 0 && view.foreign.files === total.files
+              ? <span class="soft">Only the owner or an admin can empty it.</span>
+              : <a class="btn btn-risk" href="#empty" data-sheet="empty">Empty…</a>}
           </form>
         )}
       </Head>

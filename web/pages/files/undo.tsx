@@ -8,6 +8,7 @@ import {
   authorWords,
   changedEarlierWords,
   changedLaterWords,
+  keptAuthorWords,
   keptFolderWords,
 } from "../../../shared/words/restore_words.ts";
 import { Head, Live, Page, pageOfName, type PageProps } from "../base/frame.tsx";
@@ -84,7 +85,10 @@ export function AuthorGroups(
               says={`changed by ${authorWords(author)}; will be undone`}
             />
           )}
-          <Group files={author.kept} says={`changed by ${authorWords(author)}; will be kept`} />
+          <Group
+            files={author.kept}
+            says={`changed by ${keptAuthorWords(author, plan)}; will be kept`}
+          />
         </>
       ))}
       {changedLater && (

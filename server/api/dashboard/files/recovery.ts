@@ -169,6 +169,6 @@ async function causeOf(
     ? { href: "/ui/account", text: "Your other keys and logins…" }
     : isAdmin
     ? { href: `/ui/person?name=${by}`, text: `All keys and logins of ${by}…` }
-    : owned && { href: sharingHref(owned.folder), text: `Revoke access for ${by}…` };
+    : owned && { href: `${sharingHref(owned.folder)}#reach`, text: `Revoke access for ${by}…` };
   return { keys: isAdmin || isOwn ? keys : [], isRevoked, more };
 }

@@ -295,7 +295,7 @@ async function readWindow(pool: Pool, name: string, from: number): Promise<Piece
 
 const calmHoldsMax = 2;
 
-/** Alarms concern every reader. A notice is for its author and the owner, or else the admins. */
+/** All readers see alarms. Only the author and the owner (or admins) see other mass changes. */
 async function holdsAt(
   { undoFor, caller, accounts }: Services,
   prefix: string,

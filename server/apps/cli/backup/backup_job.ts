@@ -55,6 +55,8 @@ interface Written extends RunResult {
   readonly badBlocks: number;
   /** What went wrong after that. */
   readonly faults: CliFailure[];
+  /** A weakness for the health report. It does not change the exit code. */
+  warning?: string | undefined;
   pruned?: Pruned;
   pruneFault?: CliFailure | undefined;
 }
@@ -91,9 +93,9 @@ export async function backUp(command: Command, order: JobOrder): Promise<ExitCod
   for (const { message } of faults) terminal.warn(message);
   const error = failed > 0
     ? `${formatCount(failed, "name")} not copied completely`
-    : faults[0]?.message;
+    : faults[0]?.message ?? written.warning;
   const state = failed > 0 ? "incomplete" : "done";
-  const step = error !== undefined && faults[0] === written.pruneFault && state === "done" &&
+  const step = faults.length > 0 && faults[0] === written.pruneFault && state === "done" &&
     { failedStep: "prune" } as const;
   await reporter.end({
     state,
@@ -198,7 +200,8 @@ async function toEncrypted(job: Job, encrypted: Required<Target>["encrypted"]): 
       signal.throwIfAborted();
       return written.faults[written.faults.length] = failureAt(target, error);
     });
-  await attempt(extendLocks(backup, { run: writer, terminal }));
+  await attempt(extendLocks(backup, writer).then((warning) => written.warning = warning));
+  if (written.warning !== undefined) terminal.warn(written.warning);
   const hasDamage = isFaulty || written.badBlocks > 0;
   if (job.checkedShare > 0 || hasDamage) await attempt(requireWholeRuns(backup));
   if (keep === undefined) return written;
@@ -212,11 +215,8 @@ async function toEncrypted(job: Job, encrypted: Required<Target>["encrypted"]): 
   return written;
 }
 
-/** Warns if the key cannot see locks or versions. @throws {CliFailure} if an extension fails */
-async function extendLocks(
-  { store, name }: PackBackup,
-  { run, terminal }: Pick<Job, "terminal"> & { readonly run: PackRun },
-): Promise<void> {
+/** @returns a warning if the key cannot see locks or versions @throws {CliFailure} */
+async function extendLocks({ store, name }: PackBackup, run: PackRun): Promise<string | undefined> {
   await run.extendLocks().catch((error) => {
     const text = `Cannot extend the object lock of older backup data: ${messageOf(error)}`;
     const code = hasCode(error, "forbidden") ? exitCodes.notAllowed : exitCodes.failed;
@@ -228,9 +228,8 @@ async function extendLocks(
     versions && "s3:ListBucketVersions, so delete markers can hide the backup",
   ].filter(Boolean).join(". The key also lacks ");
   if (lacks === "") return;
-  const text = `cannot protect ${name}: its bucket has versioning, and the access key lacks ` +
+  return `Cannot protect ${name}: its bucket has versioning, and the access key lacks ` +
     `${lacks}. See "Backup to cloud storage" in the manual for a suitable policy`;
-  terminal.warn(text);
 }
 
 /** The time of a new run, and the last run's totals if that run is of another pool. */

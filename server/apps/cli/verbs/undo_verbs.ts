@@ -13,6 +13,7 @@ import {
   authorWords,
   changedEarlierWords,
   changedLaterWords,
+  keptAuthorWords,
   keptFolderWords,
 } from "../../../../shared/words/restore_words.ts";
 import type {
@@ -80,7 +81,7 @@ function changeRows(hold: HeldChange & { readonly folder: string }): string[][] 
   const revocations = by?.startsWith("key ")
     ? [`skyring access --revoke ${shellWord(by.slice("key ".length))}`]
     : keyIds.map((key) => `skyring key revoke ${shellWord(key)}`);
-  const reason = hold.withheld
+  const reason = (hold.withheld?.files ?? 0) > hold.files
     ? "sync has held back suspicious files"
     : hold.isRelated
     ? "the same key raised an alarm in another folder"
@@ -93,7 +94,7 @@ function changeRows(hold: HeldChange & { readonly folder: string }): string[][] 
   return [
     ["change", `${changeWords(hold, folder)}, ${formatSize(hold.bytes)}`],
     ["since", `${timeText(hold.since)}${by === null ? "" : ` by ${authorWords({ by, keyIds })}`}`],
-    ...grade === undefined ? [] : [["sample", verdict]],
+    ...grade === undefined || undoneAt !== null ? [] : [["sample", verdict]],
     ["held until", timeText(hold.until)],
     ...undoneAt === null ? revocations.map((command) => ["to revoke", command]) : [],
     undoneAt === null ? ["to undo", undo] : ["undone", timeText(undoneAt)],
@@ -127,7 +128,7 @@ export async function restoreFolder(command: Command, asked: PastFolder): Promis
   }
   if (plan.refusal !== undefined) throw new CliFailure(exitCodes.failed, plan.refusal);
   const trashed = trashNewer ? `, and move ${counted(plan.newer.files, "file")} to the trash` : "";
-  const confirm = (plan.obstacles ?? []).length > 0;
+  const confirm = (plan.obstacles ?? []).some((text) => !plan.warnings?.includes(text));
   const question = `Restore ${counted(back, "file")}${trashed}${
     confirm ? ", despite the warnings" : ""
   }?`;
@@ -195,7 +196,7 @@ function planRows(plan: RestorePlan, trashNewer: boolean): string[][] {
   const ofAuthor = (author: PlanAuthor, place: number) => [
     ...rows("undone", author.undone, `changed by ${authorWords(author)}`)
       .slice(0, place === 0 ? 1 : undefined),
-    ...rows("kept", author.kept, `changed by ${authorWords(author)}`).slice(0, 1),
+    ...rows("kept", author.kept, `changed by ${keptAuthorWords(author, plan)}`).slice(0, 1),
   ];
   return [
     ["folder", `${plan.folder} as of ${timeText(plan.at)}`],
@@ -219,7 +220,7 @@ function planRows(plan: RestorePlan, trashNewer: boolean): string[][] {
     ...plan.mayLackNames
       ? [["note", "files that were deleted since then may be missing from this plan"]]
       : [],
-    ...[...plan.obstacles ?? [], ...plan.warnings ?? []].map((text) => ["warning", text]),
+    ...(plan.obstacles ?? []).map((text) => ["warning", text]),
     ...plan.refusal === undefined ? [] : [["refused", plan.refusal]],
   ];
 }

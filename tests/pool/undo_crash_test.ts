@@ -1,0 +1,78 @@
+// Crashes a node at several points of an undo job. The job must finish after the restart.
+
+import assert from "node:assert/strict";
+import { until } from "../e2e/until.ts";
+import { submit } from "../http/html_forms.ts";
+import { moment, names, put, share, textOf } from "../http/past_steps.ts";
+import { teamAt } from "../http/team.ts";
+import { inProcess, type LocalNode, LocalPool } from "./local_pool.ts";
+import { Crash } from "./stories/crash.ts";
+
+/** The writes between two crash points. Set it to 1 to try all; each restart takes seconds. */
+const stride = 3;
+
+/** Starts a job, and waits for its end. @returns false if it needed too few writes to crash */
+async function crashInside(
+  node: LocalNode,
+  writes: number,
+  start: () => Promise<unknown>,
+): Promise<boolean> {
+  using crash = await Crash.after(node, writes);
+  await start().catch((error) => assert.ok(crash.signal.aborted, error));
+  await until("the crash or the end", () => crash.signal.aborted || crash.openJobs.size === 0);
+  if (!crash.signal.aborted) return false;
+  await crash.stopped();
+  const isRecorded = crash.openJobs.size > 0;
+  await node.start();
+  await until(
+    "the node",
+    async () => (await teamAt(node.url).admin("PUT /api/files/ready", { body: "x" })).status < 300,
+  );
+  if (!isRecorded) await start();
+  await until("the resumed job", () => crash.openJobs.size === 0);
+  return true;
+}
+
+Deno.test("the Undo of a folder move survives a crash", inProcess, async () => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  const { add, admin } = teamAt(pool.node(0).url);
+  const [anna, bob] = [await add("anna"), await add("bob")];
+  await put(bob, { "bob/open/his": "his" });
+  await share(bob, "bob/open/", "anna");
+  for (let writes = 1, hasCrashed = true; hasCrashed; writes += stride) {
+    const folder = `anna/${writes}/`;
+    await put(anna, { [`${folder}a`]: "a", [`${folder}gone`]: "gone" });
+    await anna(`DELETE /api/files/${folder}gone`);
+    const state = () =>
+      Promise.all(
+        ["files?prefix=anna/", "files?prefix=bob/", "trash"].map((path) => names(admin, path)),
+      );
+    const before = await state();
+    const body = new URLSearchParams({ pick: folder, into: "bob/open" });
+    const { text } = await anna("POST /ui/files/move", { body });
+    hasCrashed = await crashInside(
+      pool.node(0),
+      writes,
+      () => submit(anna, text, "/ui/files/revert"),
+    );
+    assert.deepEqual([writes, await state()], [writes, before]);
+    assert.equal((await anna(`GET /api/folders?name=${folder}`)).json.unfinishedRename, undefined);
+    assert.ok(hasCrashed || writes > 8);
+  }
+});
+
+Deno.test("a recovery of two folders survives a crash", inProcess, async () => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  const { add, admin } = teamAt(pool.node(0).url);
+  const anna = await add("anna", { grants: [{ folder: "team", access: "write" }] });
+  await put(anna, { "anna/a": "a", "team/b": "b" });
+  for (let writes = 1, hasCrashed = true; hasCrashed; writes += stride) {
+    const at = await moment();
+    await put(anna, { "anna/a": "junk", "team/b": "junk", "team/note": "pay" });
+    const { text } = await admin(`GET /ui/undo?by=${anna.key.id}&at=${at}`);
+    hasCrashed = await crashInside(pool.node(0), writes, () => submit(admin, text, "/ui/undo"));
+    const texts = await Promise.all((await names(anna, "files")).map((name) => textOf(anna, name)));
+    assert.deepEqual(texts, ["a", "b"], `after ${writes} writes`);
+    assert.ok(hasCrashed || writes > 5);
+  }
+});
