@@ -120,6 +120,26 @@ Deno.test("undoing an interrupted rename removes the share from the new name", (
     assert.deepEqual(await names(anna, "files?prefix=anna/"), ["anna/p/a", "anna/p/e"]);
   }));
 
+for (const way of ["undone", "deleted"]) {
+  Deno.test(`a following link returns to its folder when an interrupted rename is ${way}`, () =>
+    withOffice(async (office) => {
+      const { anna } = office;
+      await put(anna, { "anna/p/a": "a", "anna/p/e": "e" });
+      const link = await office.link(anna, { names: ["anna/p/a"], follow: true });
+      const listed = async () => (await anna("GET /api/links")).json.items[0];
+      const isStalled = stall(office, "rename");
+      const body = { from: "anna/p/", to: "anna/q/" };
+      const { id } = (await anna("POST /api/moves?wait=1500", { body })).json.job;
+      await until("the job", async () => isStalled() && (await listed()).names[0] === "anna/q/a");
+      const { text } = await anna(`GET /ui/job?id=${id}`);
+      await submit(anna, text, way === "undone" ? revert : "/ui/job/cancel");
+      if (way === "deleted") await anna("DELETE /api/files/anna/q/a");
+      const { names, isFileDeleted } = await listed();
+      assert.deepEqual([names, isFileDeleted], [["anna/p/a"], undefined]);
+      assert.ok((await anna("GET /ui/sharing?name=anna/p/")).text.includes(link.id));
+    }));
+}
+
 Deno.test("Undo of many selected files skips a name that another file has taken", () =>
   withOffice(async ({ anna, bob }) => {
     for (let at = 0; at < 40; at++) await put(anna, { [`anna/${at}`]: `private ${at}` });

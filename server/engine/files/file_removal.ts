@@ -15,6 +15,7 @@ import {
   withHistory,
 } from "../../../shared/files/file_entry.ts";
 import { idOf } from "../../../shared/files/file_history.ts";
+import { fileIdOf } from "../../../shared/files/file_ids.ts";
 import { type ExpiringVersion, fileKey } from "../../../shared/files/file_record.ts";
 import {
   type ChangeTime,
@@ -39,7 +40,7 @@ import { changeOf } from "../names/request_mark.ts";
 import { conditionFailed, holdsFor } from "./file_info.ts";
 import { type FileRecordsPorts, readRecord } from "./file_records.ts";
 import { keepFolder } from "./folder_marks.ts";
-import { type EntryEdit, Histories } from "./history_changes.ts";
+import { type EntryEdit, Histories, type HistoryPorts } from "./history_changes.ts";
 import { type BucketRules, newVersionId } from "./new_versions.ts";
 import type { PastFilesPorts } from "./past_files.ts";
 import type { Pool, RemoveOptions } from "./pool.ts";
@@ -62,6 +63,7 @@ export interface RemovalPorts
   extends
     FileRecordsPorts,
     AccessRules,
+    Pick<HistoryPorts, "relocateLinks">,
     Pick<PastFilesPorts, "now" | "keepVersionsMs" | "clock" | "holds" | "renames"> {
   readonly catalog: Pick<Catalog, "get" | "getAny" | "preload" | "page" | "whenCached" | "cleared">;
   readonly buckets: BucketRules;
@@ -130,6 +132,7 @@ export function createFileRemoval(
       if (renamed?.skipsTrash && movedTo !== undefined && before !== undefined) {
         await trashIfLost(ports, { name, movedTo, before: decodeEntry(before) });
       }
+      await returnLinks(ports, decodeEntry(before), movedTo);
       if (known === undefined && before) await keepBucket(name, before);
       return hasVersions(value.body) ? { marker: idOf(marker) } : {};
     },
@@ -149,6 +152,25 @@ export async function predecessorsOf(
   // If the folder has been renamed since, the new file is in another folder and inherits nothing.
   if ((await ports.renames.lineage()).pathOf(name, lastStateTime(entry)).length > 0) return [];
   return versionsThatLeft(entry, await entryOf(ports, movedTo), time);
+}
+
+/**
+ * An interrupted rename leaves a file under both names, and its links point to the new one. If that
+ * name is deleted, they must point to the old one again, or the file would not appear as shared.
+ */
+async function returnLinks(
+  { catalog, relocateLinks }: RemovalPorts,
+  deleted: FileEntry,
+  movedTo: string | undefined,
+): Promise<void> {
+  const fileId = deleted.current?.fileId;
+  const origin = deleted.timeline?.find(({ other }) => other !== undefined)?.other;
+  if (origin === undefined || fileId === undefined || (movedTo ?? origin) !== origin) return;
+  const record = await catalog.whenCached(() => catalog.getAny(fileKey(origin)));
+  const { current, changedAt } = decodeEntry(record?.value);
+  if (current && fileIdOf(origin, current, changedAt) === fileId) {
+    await relocateLinks?.(fileId, origin);
+  }
 }
 
 /** A client may say that a file has moved, but not where to. This node may have seen that. */

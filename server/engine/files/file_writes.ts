@@ -48,7 +48,7 @@ import { formFor, type FormPorts } from "./file_forms.ts";
 import { conditionFailed, formOfFile, holdsFor, infoOf, ownersUsable } from "./file_info.ts";
 import { assertFreeToUse, readRecord } from "./file_records.ts";
 import { type Claim, predecessorsOf, type RemovalPorts } from "./file_removal.ts";
-import type { EntryEdit, HistoryPorts } from "./history_changes.ts";
+import type { EntryEdit } from "./history_changes.ts";
 import { clashGuard } from "./name_clashes.ts";
 import {
   assertLockAllowed,
@@ -73,7 +73,6 @@ export interface WritePorts
   extends
     Omit<FormPorts, "catalog">,
     Omit<RemovalPorts, "records" | "clock" | "catalog">,
-    Pick<HistoryPorts, "relocateLinks">,
     Pick<ChangePorts, "assertRoom"> {
   readonly records: Pick<Records, "read" | "change" | "assertDecidable">;
   readonly catalog: RemovalPorts["catalog"] & Pick<Catalog, "namesOnly">;

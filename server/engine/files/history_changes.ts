@@ -69,7 +69,7 @@ export interface HistoryPorts extends PullPorts, FileRecordsPorts {
   readonly linkedUntil?: LinkedUntil;
   /** Updates the links that follow a file, if it has a new name. */
   readonly relocateLinks?: (fileId: string, name: string) => Promise<void>;
-  /** Absent in a pool without a network. */
+  /** Fetches renames of a name's folders that this node missed while it was offline. */
   readonly fetchMissedRenames?: (name: string) => Promise<void>;
   readonly renames: { lineage(): Promise<Lineage>; intactLineage(): Lineage };
   /** In ms since the epoch. */

@@ -235,7 +235,7 @@ export class FolderRename {
     await releaseAccess(ports, { from: this.#pair.to, items: stale });
     await copyAttachments(ports, { ...this.#pair, items: missing });
     if (missing.length > 0) await noteRename(ports.own, { ...record, copied });
-    // After the commit, the old name loses its permissions.
+    // Keep the recorded readers of a committed rename, whose old permissions may be revoked by now.
     if (facts.hasAllFiles) return record;
     const readers = new Set(facts.source.flatMap(({ users = [] }) => users));
     return { ...record, access: accessField(readers, record.begunAt) };

@@ -36,7 +36,7 @@ const shape = v.object({
   begunAt: v.number(),
   /** Who renamed it. `begunAt` detects an outdated author that a 0.6.0 node has carried over. */
   author: v.optional(v.object({ name: v.string(), begunAt: v.number() })),
-  /** As in FolderMove. `begunAt` has the same purpose as in `author`. */
+  /** Hashes of the users who could read the old name. Valid only if both `begunAt` are equal. */
   access: v.optional(v.object({ readers: v.string(), begunAt: v.number() })),
   /** The id of the job that runs it, or that ran it last. */
   job: v.optional(v.string()),
@@ -367,7 +367,7 @@ export function accessField(users: ReadonlySet<string>, begunAt: number): Rename
 /** Whether a caller can read an old name, or had access before `move` took its folder away. */
 export function knowsOldName(caller: Caller, name: string, move: FolderMove | undefined): boolean {
   if (may(caller, "read", name)) return true;
-  // Without a list, or for a key without a user, following the rename takes priority.
+  // If former access is unknown, assume it: otherwise a sync client could not follow the rename.
   return move !== undefined &&
     (move.readers === undefined || caller.name === undefined ||
       move.readers.includes(readerHash(caller.name)));

@@ -12,7 +12,7 @@ import type { PoolPorts } from "../files/pool_service.ts";
 import type { OwnRecords } from "../own/own_records.ts";
 import { expiryOf, type LinkedFiles, linkKeys, linkRecords, versionKey } from "./link_records.ts";
 
-/** What writes must do for links. `own` is a function, as it needs the pool. */
+/** The hooks through which file writes consult and update links. `own` is created after them. */
 export function linkHooksOf(
   own: () => OwnRecords,
 ): Required<Pick<HistoryPorts, "linkedUntil" | "relocateLinks">> {
@@ -51,6 +51,7 @@ export function createLinkedFiles(ports: PoolPorts): LinkedFiles {
   const entryOf = (name: string) => decodeEntry(catalog.getAny(fileKey(name))?.value);
   const namesWith = (key: string) =>
     Array.fromAsync(recordsByContent(catalog.index, { prefixes: [""], key }), ({ name }) => name);
+  const isIndexed = () => catalog.index.tryRead("", () => Promise.resolve(true));
   const idOf = (name: string) => {
     const { current, gone, changedAt } = entryOf(name);
     return current ? fileIdOf(name, current, changedAt) : gone?.fileId;
@@ -60,7 +61,9 @@ export function createLinkedFiles(ports: PoolPorts): LinkedFiles {
     async namesOf(fileId, likelyName = "") {
       // A file that has not moved is found without the index, which may be rebuilding.
       if (likelyName !== "" && await catalog.whenCached(() => idOf(likelyName) === fileId)) {
-        return entryOf(likelyName).current === undefined ? [] : [likelyName];
+        if (entryOf(likelyName).current !== undefined) return [likelyName];
+        // A deleted file can still exist under a second name, such as one from a restored backup.
+        if (!await isIndexed()) return [];
       }
       return (await namesWith(fileId)).filter((name) => idOf(name) === fileId);
     },
@@ -87,7 +90,7 @@ export function createLinkedFiles(ports: PoolPorts): LinkedFiles {
       }
     },
     async whenIndexed(work) {
-      if (await catalog.index.tryRead("", () => Promise.resolve(true))) return await work();
+      if (await isIndexed()) return await work();
       void Promise.allSettled([catalog.index.readComplete([""], work, Infinity)]);
     },
   };

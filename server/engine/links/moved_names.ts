@@ -11,7 +11,7 @@ import type { Catalog } from "../names/catalog.ts";
 export const indexWaitMs = 5_000;
 const namesMax = 16;
 
-/** Yields some names, and those to which their files have moved. Callers must verify each. */
+/** Yields the given names, then the targets of their recorded moves. Each is only a candidate. */
 export async function* followMoves(
   catalog: Pick<Catalog, "getAny" | "whenCached">,
   start: readonly string[],

@@ -189,7 +189,10 @@ export class Stage {
   }
 }
 
-/** Stories cut no power, so waiting for a real disk's flushes would test nothing. */
+/**
+ * Stories simulate no power loss, so a RAM disk saves them the time of every fsync.
+ * @returns undefined if it is too small, as Docker's default of 64 MB is
+ */
 function findRamDisk(): string | undefined {
   const { bavail = 0, bsize = 0 } = existsSync("/dev/shm") ? statfsSync("/dev/shm") : {};
   return bavail * bsize > 4e9 ? "/dev/shm" : undefined;
