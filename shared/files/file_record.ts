@@ -37,7 +37,7 @@ export interface FileLabels {
 /** What became of a version's file: it has newer content, was deleted, or has another name. */
 export const fates = ["replaced", "deleted", "moved"] as const;
 
-/** One of `fates`. */
+/** Whether an earlier version's file was overwritten, deleted or moved. */
 export type Fate = typeof fates[number];
 
 /** A replaced or deleted version, kept for a limited time. Times in ms since the epoch. */

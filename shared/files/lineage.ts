@@ -15,8 +15,6 @@ export interface FolderMove {
   readonly movedAt: number;
   /** Who renamed it. Unknown for the admin token, and for releases before 0.7.0. */
   readonly by?: string | undefined;
-  /** Short hashes of the users who had access under the old name; undefined if not recorded. */
-  readonly readers?: string | undefined;
 }
 
 /** A prefix under an earlier name, and what it is called now. */

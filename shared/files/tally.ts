@@ -33,7 +33,7 @@ export interface Tally {
   linked: number;
   /** The files that stay in the trash because a hold keeps them. */
   held: number;
-  /** Those that stay because the caller does not own their folder. */
+  /** The number of files skipped because the caller does not own their folder. */
   foreign?: number;
 }
 

@@ -8,13 +8,12 @@ import { withOffice } from "./office.ts";
 import { moment, move, names, put, share } from "./past_steps.ts";
 import type { Ask } from "./team.ts";
 
-Deno.test("a reader of only the new name cannot confirm a guess at the old one", () =>
+Deno.test("a folder's readers follow its old name, but not a file's private one", () =>
   withOffice(async ({ anna, bob, carl }) => {
     await put(bob, { "bob/fire-carl/a": "a", "bob/complaint": "c" });
     await share(bob, "bob/fire-carl/", "anna");
     await move(bob, "bob/fire-carl/", "bob/review/");
     await move(bob, "bob/complaint", "bob/review/b");
-    await share(bob, "bob/review/", "carl");
     const follows = (ask: Ask) =>
       Promise.all([
         "/ui/files?prefix=bob/fire-carl/",
@@ -29,6 +28,9 @@ Deno.test("a reader of only the new name cannot confirm a guess at the old one",
     assert.deepEqual(await follows(bob), [true, true, true, true, true]);
     assert.deepEqual(await follows(anna), [true, true, true, true, false]);
     assert.deepEqual(await follows(carl), [false, false, false, false, false]);
+    // Clients of 0.6.0 rely on access to the new name being enough.
+    await share(bob, "bob/review/", "carl");
+    assert.deepEqual(await follows(carl), [true, true, true, true, false]);
   }));
 
 Deno.test("the forms of an open page follow the rename of its folder", () =>

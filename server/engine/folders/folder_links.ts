@@ -12,7 +12,7 @@ import {
 import type { OwnRecord, RecordIndex } from "../own/record_index.ts";
 import { callerOfMaker, type Directory } from "../people/directory.ts";
 
-/** What decides whether a link still works. */
+/** The accounts and the current time, used to skip expired links and those of removed users. */
 interface LinkContext {
   readonly directory: Directory;
   readonly now: number;

@@ -84,7 +84,7 @@ export interface MoveRequest extends TransferRequest {
 interface FolderMove extends Pair, Pick<MoveMarks, "ids"> {
   /** The id in both markers. */
   readonly id: string;
-  /** The start time, later than all earlier renames to the target so their files look older. */
+  /** A logical timestamp after all earlier renames to the target, to tell their files apart. */
   readonly startedAt?: number;
   /** When an earlier request began this move, in ms since the epoch. */
   readonly resumesFrom: number | undefined;

@@ -35,7 +35,7 @@ import {
 import { attachmentsOf, type FolderPorts } from "./attachments.ts";
 import { dropMovedVersions } from "./old_versions.ts";
 import type { FolderWork } from "./operation_kind.ts";
-import { accessField, lastRename, noteRename, type RenameRecord } from "./rename_records.ts";
+import { lastRename, noteRename, type RenameRecord } from "./rename_records.ts";
 import { contentsAround } from "./upward_moves.ts";
 
 /** What the checks of a rename have found, and what its user has confirmed. Names are in NFC. */
@@ -235,10 +235,7 @@ export class FolderRename {
     await releaseAccess(ports, { from: this.#pair.to, items: stale });
     await copyAttachments(ports, { ...this.#pair, items: missing });
     if (missing.length > 0) await noteRename(ports.own, { ...record, copied });
-    // Keep the recorded readers of a committed rename, whose old permissions may be revoked by now.
-    if (facts.hasAllFiles) return record;
-    const readers = new Set(facts.source.flatMap(({ users = [] }) => users));
-    return { ...record, access: accessField(readers, record.begunAt) };
+    return record;
   }
 
   async #plan(): Promise<

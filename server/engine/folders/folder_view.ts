@@ -19,7 +19,7 @@ import { linkLists, linkNamesMax } from "../links/link_records.ts";
 import { readLinkList } from "../links/open_link.ts";
 import { assertMay } from "../people/guarded_pool.ts";
 import { attachmentsOf, type FolderPorts } from "./attachments.ts";
-import { allRenames, knowsOldName, otherNamesOf, presentName } from "./rename_records.ts";
+import { otherNamesOf, presentName } from "./rename_records.ts";
 import type { FolderLinks } from "./folder_links.ts";
 
 /** A list of files must appear even if the nodes that store the lists of links are offline. */
@@ -165,18 +165,15 @@ async function findUnfinishedRename(
 }
 
 /**
- * Whether the folder that had a name at a time was moved since. The caller must have, or have had,
- * access under the old name. @throws {SkyringError} forbidden
+ * Whether the folder that had a name at a time was moved since. The caller must be able to read one
+ * of the two names. @throws {SkyringError} forbidden
  */
 export async function findMove(
   { own, caller }: FolderPorts,
   { folder, at }: { readonly folder: string; readonly at: number },
 ): Promise<{ readonly isMoved: boolean; readonly to: string | null }> {
   const to = await presentName(own, { folder, at });
-  const [move] = (await allRenames(own)).pathOf(folder, at);
-  if (to !== folder && may(caller, "read", to) && knowsOldName(caller, folder, move)) {
-    return { isMoved: true, to };
-  }
+  if (to !== folder && may(caller, "read", to)) return { isMoved: true, to };
   assertMay(caller, "read", folder);
   return { isMoved: to !== folder, to: null };
 }

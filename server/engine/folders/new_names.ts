@@ -1,5 +1,5 @@
-// Tells people where a renamed file or folder is now. They must be able to read the new name, and
-// must have had access to the old one, so that nobody can confirm a guess at a private name.
+// Tells people where a renamed file or folder is now. They must be able to read the new name. For a
+// file, they must also be able to read the folder that it came from, under either of its names.
 
 import { tombstoneAgeMs } from "../../../shared/base/limits.ts";
 import { hasFile, type NameState } from "../../../shared/files/timeline.ts";
@@ -11,7 +11,7 @@ import { changesMax, type RecentRename } from "../../../shared/names/recent_chan
 import { allowedBelow, type Caller, may } from "../../../shared/people/rights.ts";
 import { entryOf, isFolder, type NamePorts } from "../bulk/work.ts";
 import type { OwnRecords } from "../own/own_records.ts";
-import { allRenames, knowsOldName, newestRenames } from "./rename_records.ts";
+import { allRenames, newestRenames } from "./rename_records.ts";
 
 interface Ports extends NamePorts {
   readonly own: OwnRecords;
@@ -28,7 +28,9 @@ export async function findNewName(
 ): Promise<string | undefined> {
   const lineage = await allRenames(ports.own);
   const times = lineage.departureTimes(name).slice(0, candidatesMax)
-    .filter((at) => knowsOldName(caller, name, lineage.pathOf(name, at)[0]));
+    .filter((at) =>
+      may(caller, "read", name) || may(caller, "read", lineage.currentName(name, at))
+    );
   if (times.length === 0 && !may(caller, "read", name)) return undefined;
   const found = isFolder(name)
     ? await followFolder(ports, { lineage, folder: name, times })
@@ -46,12 +48,9 @@ export async function trackFolder(
   { folder: old, since }: TrackedFolder,
 ): Promise<TrackedFolder> {
   const lineage = await allRenames(ports.own);
-  const [move] = lineage.pathOf(old, since ?? Infinity);
   const folder = since === undefined
     ? await findNewName(ports, caller, old) ?? old
-    : knowsOldName(caller, old, move)
-    ? lineage.currentName(old, since)
-    : old;
+    : lineage.currentName(old, since);
   if (!may(caller, "read", folder)) return { folder: old, since };
   return { folder, since: (lineage.departureTimes(folder)[0] ?? 0) + 1 };
 }

@@ -36,8 +36,6 @@ const shape = v.object({
   begunAt: v.number(),
   /** Who renamed it. `begunAt` detects an outdated author that a 0.6.0 node has carried over. */
   author: v.optional(v.object({ name: v.string(), begunAt: v.number() })),
-  /** Hashes of the users who could read the old name. Valid only if both `begunAt` are equal. */
-  access: v.optional(v.object({ readers: v.string(), begunAt: v.number() })),
   /** The id of the job that runs it, or that ran it last. */
   job: v.optional(v.string()),
   /** Since when the new name counts, in ms since the epoch. Absent while files still get it. */
@@ -46,14 +44,7 @@ const shape = v.object({
   copied: v.optional(v.array(v.string())),
   /** Where earlier folders of this name went, the oldest first. */
   earlier: v.optional(
-    v.array(
-      v.object({
-        to: v.string(),
-        movedAt: v.number(),
-        by: v.optional(v.string()),
-        readers: v.optional(v.string()),
-      }),
-    ),
+    v.array(v.object({ to: v.string(), movedAt: v.number(), by: v.optional(v.string()) })),
   ),
   /** The time of the last rename that no longer fits into `earlier`. */
   forgottenUntil: v.optional(v.number()),
@@ -64,7 +55,7 @@ const shape = v.object({
 /** A rename that has begun or ended. */
 export type RenameRecord = v.InferOutput<typeof shape>;
 
-/** Search keys besides the two names of the last rename. No name starts with a slash. */
+/** Prefixes of secondary index keys. The leading slash keeps them apart from folder names. */
 const [targetKey, pendingKey, recentKey, arrivalKey] = ["/to/", "/pending", "/recent/", "/into/"];
 
 /** Where the records are, and their shape. */
@@ -80,7 +71,6 @@ const keepMs = 366 * dayMs;
 const checkedForAge = 8;
 /** These limits keep a rename record within the maximum record size. */
 const [earlierBytesMax, authorsMax, copiedMax] = [20_000, 20, 3_000];
-const [readersMax, readerListsMax] = [200, 3];
 /** Where a forgotten rename leads. Otherwise the next folder of that name would get its past. */
 const nowhere = `${renameRecords.folder}forgotten/`;
 
@@ -267,7 +257,6 @@ export async function noteRename(
       earlier: all.map((move, index) => ({
         ...move,
         by: index < all.length - authorsMax ? undefined : move.by,
-        readers: index < all.length - readerListsMax ? undefined : move.readers,
       })).slice(dropped + 1),
       forgottenUntil: all[dropped]?.movedAt ?? last?.forgottenUntil,
       trashMovedUntil: Math.max(rename.trashMovedUntil ?? 0, last?.trashMovedUntil ?? 0),
@@ -346,35 +335,14 @@ export function renamesBetween(
 }
 
 function movesIn(record: RenameRecord | undefined): Omit<FolderMove, "from">[] {
-  const { to = "", movedAt, begunAt, author, access, earlier = [] } = record ?? {};
+  const { to = "", movedAt, begunAt, author, earlier = [] } = record ?? {};
   const by = author?.begunAt === begunAt ? author?.name : undefined;
-  const readers = access?.begunAt === begunAt ? access?.readers : undefined;
-  return movedAt === undefined ? earlier : [...earlier, { to, movedAt, by, readers }];
+  return movedAt === undefined ? earlier : [...earlier, { to, movedAt, by }];
 }
 
 /** The name under which the renames of a folder are stored. */
 export function renameRecordName(folder: string): string {
   return renameRecords.folder + idOf(folder);
-}
-
-/** The `access` field of a rename. It is omitted if there are too many users to store. */
-export function accessField(users: ReadonlySet<string>, begunAt: number): RenameRecord["access"] {
-  return users.size > readersMax
-    ? undefined
-    : { readers: [...users].map(readerHash).join(" "), begunAt };
-}
-
-/** Whether a caller can read an old name, or had access before `move` took its folder away. */
-export function knowsOldName(caller: Caller, name: string, move: FolderMove | undefined): boolean {
-  if (may(caller, "read", name)) return true;
-  // If former access is unknown, assume it: otherwise a sync client could not follow the rename.
-  return move !== undefined &&
-    (move.readers === undefined || caller.name === undefined ||
-      move.readers.includes(readerHash(caller.name)));
-}
-
-function readerHash(user: string): string {
-  return idOf(user).slice(0, 6);
 }
 
 /** A folder may be as long as a name. */

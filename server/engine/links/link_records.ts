@@ -105,7 +105,7 @@ export const linkKeys = {
   pick: "pick/",
   /** Followed by the id of the link's creator, or by a top folder whose owner may revoke it. */
   revoker: "revoker/",
-  /** The complete key of every link. */
+  /** Used without a suffix, to list all links. */
   all: "all",
 } as const;
 
