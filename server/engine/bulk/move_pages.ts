@@ -3,6 +3,7 @@
 // by any node, whatever people have done to either name in between.
 
 import { hasCode, undefinedIf } from "../../../shared/base/errors.ts";
+import { blockBytesMax } from "../../../shared/base/limits.ts";
 import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts";
 import { isImplied } from "../../../shared/files/file_labels.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
@@ -43,11 +44,10 @@ export interface Move extends MoveTimes {
   readonly isOfFolder: boolean;
 }
 
-/**
- * A move changes each file twice, and each batch costs several round trips between nodes. Fewer new
- * names are written at once, because each may have to buffer blocks that lack copies.
- */
-const [linksAtOnce, removalsAtOnce] = [128, 256];
+/** Each batch of changes costs several round trips between nodes, so batches are large. */
+const filesAtOnce = 256;
+/** Bounds the memory of a batch, in which each file may buffer one block to replace a lost copy. */
+const bufferedBytesMax = 128 * blockBytesMax;
 
 /** The files of a page with their names in another folder. */
 export function withTargets(files: readonly FileInfo[], pair: Pair): Transferred[] {
@@ -66,7 +66,9 @@ export async function linkPage(
   const { items: targets } = await work.pool.find(items.map(({ to }) => to));
   const found = new Map(targets.map((target) => [target.name, target]));
   const linked: Transferred[] = [];
-  await changeEach({ ...work, concurrency: linksAtOnce }, items, async (item) => {
+  const bytes = items.reduce((sum, { file }) => sum + Math.min(file.size, blockBytesMax), 0);
+  const concurrency = bytes > bufferedBytesMax ? bufferedBytesMax / blockBytesMax : filesAtOnce;
+  await changeEach({ ...work, concurrency }, items, async (item) => {
     try {
       await linkFile(work, { ...item, move, there: found.get(item.to) });
     } catch (error) {
@@ -92,7 +94,7 @@ export async function finishPage(
 ): Promise<void> {
   const { pool, signal, unlocks, tally } = work;
   const linked = await linkPage(work, page);
-  await changeEach({ ...work, concurrency: removalsAtOnce }, linked, async ({ file, to }) => {
+  await changeEach({ ...work, concurrency: filesAtOnce }, linked, async ({ file, to }) => {
     // followRemovals() tells these deletions from those of people by their other name.
     await removeOldName(pool, {
       file,
