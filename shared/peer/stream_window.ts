@@ -6,8 +6,12 @@
 // This sets a private field (`recvWindow`), because the library has no option for one stream and
 // its initial window must be equal on both sides. Streams of other muxers stay unchanged.
 
+/** Small enough that a sender always keeps nearly all of its window. */
+const updateBytesMin = 8 * 1024;
+
 interface Windowed {
   recvWindow: number;
+  readonly recvWindowCapacity: number;
   sendWindowUpdate(): void;
 }
 
@@ -21,7 +25,20 @@ export function widenWindow(stream: object, bytes: number): boolean {
   return true;
 }
 
+/**
+ * Combines the window updates for small messages. Yamux otherwise answers each message with an
+ * extra packet. Call it only after protocol negotiation, because the first update opens the stream.
+ */
+export function batchWindowUpdates(stream: object): void {
+  if (!isWindowed(stream)) return;
+  const send = stream.sendWindowUpdate.bind(stream);
+  stream.sendWindowUpdate = () => {
+    if (stream.recvWindow - stream.recvWindowCapacity >= updateBytesMin) send();
+  };
+}
+
 function isWindowed(stream: object): stream is Windowed {
   return "recvWindow" in stream && typeof stream.recvWindow === "number" &&
-    "sendWindowUpdate" in stream && typeof stream.sendWindowUpdate === "function";
+    "recvWindowCapacity" in stream && "sendWindowUpdate" in stream &&
+    typeof stream.sendWindowUpdate === "function";
 }

@@ -25,6 +25,7 @@ export function queryKey(sql: string, params: readonly SqlValue[], method: strin
   return JSON.stringify(params.map((value) => `${typeof value} ${value}`)) + method + sql;
 }
 
+/** The recent queries of one database, in bounded memory. */
 export class RecentQueries {
   readonly #state: CommitState;
   readonly #queries = new Map<string, { readonly loadedAt: number; rows?: readonly Row[] }>();

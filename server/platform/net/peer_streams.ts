@@ -16,6 +16,7 @@ import { type Dials, oneWayProtocol, TlsStreams } from "./tls_streams.ts";
 import type { PeerTiming } from "../../../shared/peer/peer_timing.ts";
 import { ConnectionMonitor } from "./connection_monitor.ts";
 import { TlsStream } from "./tls_stream.ts";
+import { batchWindowUpdates } from "../../../shared/peer/stream_window.ts";
 
 interface Accepted {
   readonly protocol: string;
@@ -196,7 +197,7 @@ export class PeerStreams implements StreamPort {
     if (stream instanceof TlsStream) {
       const peer = asNodeId(connection.remotePeer.toString());
       stream.onRead((bytes) => this.#monitor.timing.received(peer, bytes));
-    }
+    } else batchWindowUpdates(stream);
     return countStream(stream, count);
   }
 
