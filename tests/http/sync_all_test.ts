@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { cpSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import { mock } from "node:test";
+import { noteRename } from "../../server/engine/folders/rename_records.ts";
 import { until } from "../e2e/until.ts";
 import { change, failureOf } from "../unit/server/apps/cli/sync/synced_folders.ts";
 import {
@@ -232,6 +233,20 @@ Deno.test("a new share does not inherit the local folder of an earlier one with 
     await grant("team/offers", "write");
     assert.match(await failureOf(bench, "sync", "--all", "--once", root), /\(team\) is not synced/);
     assert.deepEqual(filesIn(join(shared, "offers (team) 2")), { "new.txt": "new" });
+  }));
+
+Deno.test("a new share ignores an earlier rename of its name by a node with a fast clock", () =>
+  withComputer(async ({ once, shared, office: { ports } }) => {
+    const at = Date.now() + 60_000;
+    await noteRename(ports.own, {
+      from: "team/offers/",
+      to: "old/",
+      targetHeld: "nothing",
+      begunAt: at,
+      movedAt: at,
+    });
+    await once();
+    assert.deepEqual(filesIn(join(shared, "offers (team)")), offers);
   }));
 
 Deno.test("shares that swap names just after they were listed do not exchange files", () =>

@@ -110,7 +110,19 @@ export async function pollUpdate(
   const update = { ...found, tag: nextTag, now: now() };
   if (nextTag === tag) return update;
   const shares = watchesFolders ? await settledShares(ports) : [];
-  return { ...update, instructions: { ...instructions, shares } };
+  const namedAt = Math.max(update.now, lastRenameAt(own, shares) + 1);
+  return { ...update, now: namedAt, instructions: { ...instructions, shares } };
+}
+
+/**
+ * The time of the last rename involving these names. It can be ahead of this node's clock, and the
+ * computer must not mistake it for a later rename of the share that has the name now.
+ */
+function lastRenameAt(own: OwnRecords, shares: readonly string[]): number {
+  const renames = own.localIndex(renameRecords);
+  return shares.flatMap((folder) => [...renames.above(folder), ...renames.at(folder)])
+    .flatMap(({ value }) => [value, ...value.earlier ?? []])
+    .reduce((latest, { movedAt = 0 }) => Math.max(latest, movedAt), 0);
 }
 
 /** A restricted key can take over a computer's record only after the previous key was revoked. */
