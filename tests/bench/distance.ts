@@ -158,7 +158,8 @@ async function measureOffice(sites: Sites): Promise<Figures> {
 }
 
 async function measureIdle(sites: Sites): Promise<Figures> {
-  const [home, seconds] = [sites.host(2), 30];
+  // Several exchanges repeat once a minute, so a shorter sample would miss or overweight them.
+  const [home, seconds] = [sites.host(2), 60];
   const total = async () => await home.sentBytes() + await home.receivedBytes();
   await waitFor(20_000);
   const before = await total();
