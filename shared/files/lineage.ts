@@ -124,9 +124,13 @@ export class Lineage {
 
   /** The renames since a time that can affect the past of a prefix. */
   concerning(prefix: string, since: number): Lineage {
-    const prefixes = new Set(this.formerPrefixes(prefix).map(({ former }) => former));
-    const moves = [...prefixes].flatMap((former) => this.touching(former));
-    return new Lineage(new Set(moves.filter(({ movedAt }) => movedAt >= since)));
+    const found = new Set<FolderMove>();
+    this.#walkBack(prefix, (former) => {
+      const moves = this.touching(former).filter(({ movedAt }) => movedAt >= since);
+      for (const move of moves) found.add(move);
+      return moves;
+    });
+    return new Lineage(found);
   }
 
   /**

@@ -1,12 +1,10 @@
-// Scans a folder for the files that were replaced, renamed or deleted: those of the last hour for a
-// hold, and all of them for the marks on the dashboard's control for the time.
+// Finds the files in a folder that each author recently replaced, renamed or deleted.
 
 import { decodeEntry } from "../../../shared/files/file_entry.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
 import { timelineOf } from "../../../shared/files/timeline_changes.ts";
 import {
   type Amount,
-  changesOf,
   type Counted,
   extensionOf,
   Losses,
@@ -18,9 +16,7 @@ import {
   sumOf,
 } from "../../../shared/undo/mass_change.ts";
 import type { Named } from "../../../shared/undo/past_state.ts";
-import type { Catalog } from "../names/catalog.ts";
 import { type ChangedScanPorts, countFiles, scanChanged } from "../names/changed_scan.ts";
-import type { PastFolder } from "./past_folder.ts";
 
 /** What a scan has found in a folder. */
 export interface FolderCount {
@@ -42,16 +38,7 @@ export interface AuthorCount {
   readonly firstCreated: ReadonlyMap<string, number>;
 }
 
-/** A time at which much changed. */
-export interface Mark extends MassChange {
-  /** True for the work of an undo or of a lifecycle rule. */
-  readonly isRoutine: boolean;
-}
-
 const [overwritesMax, extensionsMax] = [2_048, 256];
-const marksMax = 12;
-/** A run of changes gets a mark from so many files on, or from this share of its folder. */
-const [markedFilesLeast, markedShareLeast] = [10, 0.2];
 
 /** Counts the losses of a folder. @throws as scanCatalog() */
 export async function countLosses(
@@ -156,35 +143,4 @@ class AuthorTally {
     const samples = { overwrites: this.#overwrites, firstCreated: this.#firstCreated };
     return { lost: this.#lost, change: this.#losses.total(), stride: this.#stride, ...samples };
   }
-}
-
-/** The largest changes in some folders since a time, the oldest first. @throws as scanCatalog() */
-export async function findMarks(
-  { catalog }: { readonly catalog: Pick<Catalog, "namesOnly"> },
-  { folders, from, signal }: {
-    /** Views of the time `from`, so that the changes under a folder's earlier names count. */
-    readonly folders: readonly PastFolder[];
-    readonly from: number;
-    readonly signal: AbortSignal | undefined;
-  },
-): Promise<readonly Mark[]> {
-  const [usual, routine] = [new Losses(), new Losses()];
-  let files = 0;
-  for (const past of folders) {
-    const limit = Math.ceil(markedFilesLeast / markedShareLeast);
-    files += catalog.namesOnly("file", { prefix: past.folder, after: undefined, limit }).length;
-    for await (
-      const { names } of past.names(past.folder, { isChanged: true, skipsNew: true, signal })
-    ) {
-      for (const change of names.flatMap((named) => changesOf(named, from))) {
-        (change.isRoutine ? routine : usual).add(change);
-      }
-    }
-  }
-  const least = Math.max(2, Math.min(markedFilesLeast, markedShareLeast * files));
-  return [usual, routine]
-    .flatMap((losses) => losses.runs().map((run) => ({ ...run, isRoutine: losses === routine })))
-    .filter((mark) => mark.files >= least)
-    .sort((one, other) => other.files - one.files).slice(0, marksMax)
-    .sort((one, other) => one.since - other.since);
 }

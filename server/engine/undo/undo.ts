@@ -8,6 +8,9 @@ import type { RestoreList, UndoPlan } from "../../../shared/api/undo_answers.ts"
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { tombstoneAgeMs } from "../../../shared/base/limits.ts";
 import { allowed, checkOldName } from "../../../shared/base/name.ts";
+import { decodeEntry } from "../../../shared/files/file_entry.ts";
+import { clockSkewMsMax } from "../../../shared/files/history_time.ts";
+import { changedAtOf } from "../../../shared/files/later_changes.ts";
 import { isHeld } from "../../../shared/files/held_versions.ts";
 import { mayPurge, type PurgeState } from "../../../shared/files/purge_rights.ts";
 import { topFolderOf } from "../../../shared/files/quota.ts";
@@ -27,7 +30,7 @@ import {
 import { changeSettings } from "../buckets/settings.ts";
 import type { BulkJobs } from "../bulk/bulk_jobs.ts";
 import { redactJob } from "../bulk/job_ids.ts";
-import { survey, timeAfterRenames } from "../bulk/work.ts";
+import { timeAfterRenames } from "../bulk/work.ts";
 import type { DeletedFile, FileInfo, OpenFile } from "../files/pool.ts";
 import type { FolderPorts } from "../folders/attachments.ts";
 import { findNewName, recentRenames, trackFolder } from "../folders/new_names.ts";
@@ -35,10 +38,9 @@ import { shownNames } from "../folders/operation_kind.ts";
 import { assertNoObstacles } from "../folders/restore_access.ts";
 import { assertMay, authorOf, forAdmins } from "../people/guarded_pool.ts";
 import { withAudit } from "../people/pending_commands.ts";
-import { findMarks, type Mark } from "./folder_losses.ts";
+import { ChangeMarks, type Mark } from "./change_marks.ts";
 import type { WithheldReport } from "./holds.ts";
 import { listPast, openPast, type PastPage, viewpointOf } from "./past_pool.ts";
-import { PastFolder } from "./past_folder.ts";
 import { type PastLevel, pastLevel, type RowRange } from "./past_level.ts";
 import { countPast, type PastSize } from "./past_size.ts";
 import { runRecovery } from "./recovery_job.ts";
@@ -46,6 +48,7 @@ import { planRecovery, type RecoveryQuery } from "./recovery_plan.ts";
 import { runUndo, type UndoOrder, type UndoPorts } from "./undo_job.ts";
 import { planUndo } from "./undo_plan.ts";
 import { listRestores } from "./restore_records.ts";
+import { scanChanged } from "../names/changed_scan.ts";
 import { readRange } from "../names/catalog_scan.ts";
 
 export interface UndoOptions extends UndoPorts {
@@ -146,6 +149,7 @@ export function createUndo(options: UndoOptions): UndoFor {
   const { holds, jobs, now } = options;
   jobs.register(jobKind, (run) => runUndo(options, run));
   jobs.register(recoveryKind, (run) => runRecovery(options, run));
+  const marks = new ChangeMarks(options);
   return (caller, onOpen) => ({
     holds: () =>
       holds.all().filter(({ folder, by }) =>
@@ -171,9 +175,8 @@ export function createUndo(options: UndoOptions): UndoFor {
     recentRenames: () => recentRenames(options, caller),
     async marks(folder, signal) {
       const from = now() - Math.min(options.keepVersionsMs, tombstoneAgeMs);
-      const views = listable(caller, folder).map((one) => viewpointOf({ caller, at: from }, one));
-      const folders = await Promise.all(views.map((view) => PastFolder.open(options, view)));
-      return { from, marks: await findMarks(options, { folders, from, signal }) };
+      const prefixes = listable(caller, folder);
+      return { from, marks: await marks.find({ caller, prefixes, from, signal }) };
     },
 
     async pastSize(folder, signal) {
@@ -294,7 +297,14 @@ async function checkRestore(
 /** A restore's start time: after every change so far, even one by a node whose clock is ahead. */
 async function startTime(ports: UndoPorts, folder: string): Promise<number> {
   await ports.freshCatalog();
-  const { begunAt } = await survey(ports, [folder], () => false);
+  const now = ports.now();
+  let begunAt = now;
+  // Only a recently written record can have a change that is dated in the future.
+  for await (
+    const page of scanChanged(ports, { prefix: folder, since: now - 3 * clockSkewMsMax })
+  ) {
+    begunAt = Math.max(begunAt, ...page.map(({ value }) => changedAtOf(decodeEntry(value), now)));
+  }
   return await timeAfterRenames(ports, { folders: [folder], begunAt });
 }
 

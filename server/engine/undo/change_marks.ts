@@ -1,0 +1,115 @@
+// Finds the largest runs of changes in a folder, which the dashboard marks on its timeline. That
+// reads every file that was replaced or deleted in the retention period, and a user who browses the
+// past needs the marks on every page. So finished runs are cached, and only newer changes are read.
+
+import { RecentMap } from "../../../shared/base/recent_map.ts";
+import { clockSkewMsMax } from "../../../shared/files/history_time.ts";
+import type { Caller } from "../../../shared/people/rights.ts";
+import { changesOf, Losses, type MassChange, pauseMs } from "../../../shared/undo/mass_change.ts";
+import { PastFolder, type PastPorts } from "./past_folder.ts";
+import { viewpointOf } from "./past_pool.ts";
+
+/** A run of many changes without a pause. */
+export interface Mark extends MassChange {
+  /** True for the work of an undo or of a lifecycle rule. */
+  readonly isRoutine: boolean;
+}
+
+interface MarkQuery {
+  readonly caller: Caller;
+  /** The parts of the folder that the caller may list. */
+  readonly prefixes: readonly string[];
+  readonly from: number;
+  readonly signal: AbortSignal;
+}
+
+/** The largest runs that ended before `until`. No run spans that time. */
+interface FinishedRuns {
+  readonly runs: readonly Mark[];
+  readonly until: number;
+  readonly readAt: number;
+}
+
+const marksMax = 12;
+/** A run gets a mark if it has this many files, or this share of its folder. */
+const [markedFilesMin, markedShareMin] = [10, 0.2];
+/** The cache expires because purges and folders that are moved in can alter old history. */
+const cacheMs = 600_000;
+/** Shorter histories are cheap to read, so their marks are always current. */
+const cachedChangesMin = 200;
+const cachedViewsMax = 200;
+
+/** The timeline marks of one node, cached separately for each caller. */
+export class ChangeMarks {
+  readonly #ports: PastPorts;
+  readonly #cache = new RecentMap<string, FinishedRuns>(cachedViewsMax);
+
+  constructor(ports: PastPorts) {
+    this.#ports = ports;
+  }
+
+  /** The largest runs since `from`, oldest first. @throws as scanCatalog() */
+  async find(query: MarkQuery): Promise<Mark[]> {
+    const limit = Math.ceil(markedFilesMin / markedShareMin);
+    const files = query.prefixes.values()
+      .flatMap((prefix) =>
+        this.#ports.catalog.namesOnly("file", { prefix, after: undefined, limit })
+      )
+      .take(limit).toArray().length;
+    const filesMin = Math.max(2, Math.min(markedFilesMin, markedShareMin * files));
+    return largest(await this.#readThroughCache(query)).filter((run) => run.files >= filesMin)
+      .sort((one, other) => one.since - other.since);
+  }
+
+  async #readThroughCache(query: MarkQuery): Promise<Mark[]> {
+    const { caller, prefixes, from } = query;
+    const [lineage, now] = [await this.#ports.renames.lineage(), this.#ports.now()];
+    // After a rename, the same prefix can refer to a different folder.
+    const folders = prefixes.map((prefix) => [prefix, lineage.lastMoveTimes(prefix)]);
+    const key = JSON.stringify([caller, folders]);
+    const cached = this.#cache.get(key);
+    if (cached !== undefined && cached.readAt <= now && now < cached.readAt + cacheMs) {
+      const newer = await this.#readRuns({ ...query, from: Math.max(from, cached.until) });
+      return [...cached.runs.filter(({ since }) => since >= from), ...newer];
+    }
+    const isFresh = await this.#ports.freshCatalog();
+    const runs = await this.#readRuns(query);
+    if (isFresh && runs.reduce((sum, { files }) => sum + files, 0) >= cachedChangesMin) {
+      this.#cache.set(key, finishedRuns(runs, now));
+    }
+    return runs;
+  }
+
+  async #readRuns({ caller, prefixes, from, signal }: MarkQuery): Promise<Mark[]> {
+    const [usual, routine] = [new Losses(), new Losses()];
+    for (const prefix of prefixes) {
+      // A past view includes the changes that were made under the folder's former names.
+      const past = await PastFolder.open(
+        this.#ports,
+        viewpointOf({ caller, at: from - 1 }, prefix),
+      );
+      for await (
+        const { names } of past.names(prefix, { isChanged: true, skipsNew: true, signal })
+      ) {
+        for (const change of names.flatMap((named) => changesOf(named, from))) {
+          (change.isRoutine ? routine : usual).add(change);
+        }
+      }
+    }
+    return [usual, routine]
+      .flatMap((losses) => losses.runs().map((run) => ({ ...run, isRoutine: losses === routine })));
+  }
+}
+
+/** Selects the runs that no future change can extend, even one from a node with a slow clock. */
+function finishedRuns(runs: readonly Mark[], now: number): FinishedRuns {
+  let until = now - 2 * clockSkewMsMax;
+  for (const { since, lastAt } of runs.toSorted((one, other) => other.lastAt - one.lastAt)) {
+    if (lastAt + pauseMs >= until) until = Math.min(until, since);
+  }
+  return { runs: largest(runs.filter(({ lastAt }) => lastAt < until)), until, readAt: now };
+}
+
+function largest(runs: readonly Mark[]): Mark[] {
+  return runs.toSorted((one, other) => other.files - one.files).slice(0, marksMax);
+}
