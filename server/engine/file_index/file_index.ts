@@ -132,11 +132,11 @@ export class FileIndex {
 
   /** For queries with a fallback. @returns undefined if the index is partial or has failed */
   tryRead<Result>(
-    prefix: string,
+    prefixes: string | readonly string[],
     query: (call: IndexCall) => Promise<Result>,
   ): Promise<Result | undefined> {
     const result = this.read(
-      [prefix],
+      [prefixes].flat(),
       async (call, isWhole) => isWhole ? await query(call) : undefined,
     );
     return undefinedIf("unavailable", result);

@@ -9,7 +9,8 @@ import { contentHash, type IndexedRecord } from "./record_facts.ts";
 export interface WordQuery {
   readonly table: "names" | "folders";
   readonly tree: Tree;
-  readonly prefix: string;
+  /** In byte order. None contains another. */
+  readonly prefixes: readonly string[];
   readonly words: readonly string[];
   readonly after?: string | undefined;
 }
@@ -18,6 +19,13 @@ export interface WordQuery {
 export interface SearchSlice<Cursor> {
   readonly names: string[];
   readonly next: Cursor | undefined;
+}
+
+/** The rows that one query has read: a JSON array of possible matches, and the last position. */
+interface Candidates<Cursor> {
+  readonly names: string;
+  readonly count: number;
+  readonly last: Cursor;
 }
 
 /** More trigrams rarely exclude further names, and each one costs an index lookup. */
@@ -41,8 +49,7 @@ function scanNames(
   tables: IndexTables,
   query: WordQuery & { readonly rows: number },
 ): SearchSlice<string> {
-  const { table, tree, prefix, after = "", rows } = query;
-  const [from, to] = prefixRange(prefix);
+  const { table, tree, prefixes, after = "" } = query;
   // SQLite rules out most names much faster than JavaScript, but folds only ASCII. Wildcards in the
   // word merely let more names through.
   const [longest] = query.words.map(foldName).sort((one, other) => other.length - one.length);
@@ -50,12 +57,19 @@ function scanNames(
   const sql = `SELECT json_group_array(name) FILTER (WHERE ${mayMatch}) AS names, count(*) AS count,
     max(name) AS last FROM (SELECT name, tree FROM ${table} INDEXED BY ${table}_path
       WHERE name >= max(?1, ?3) AND name < ?2 AND name <> ?3 ORDER BY name LIMIT ?4)`;
-  const slice = sliceOf<string>(
-    tables.get(sql, from, to, after, rows, tree, `%${longest}%`),
-    query,
-  );
-  const [hidden, afterHidden] = prefixRange(hiddenFrom(prefix));
-  return slice.next?.startsWith(hidden) ? { ...slice, next: afterHidden } : slice;
+  const names: string[] = [];
+  let { rows } = query;
+  for (const prefix of prefixes) {
+    const params = [...prefixRange(prefix), after, rows, tree, `%${longest}%`];
+    const read = tables.get<Candidates<string>>(sql, ...params);
+    if (!read?.count) continue;
+    names.push(...filterMatches(read, query));
+    rows -= read.count;
+    if (rows > 0) continue;
+    const [hidden, afterHidden] = prefixRange(hiddenFrom(prefix));
+    return { names, next: read.last.startsWith(hidden) ? afterHidden : read.last };
+  }
+  return { names, next: undefined };
 }
 
 /**
@@ -98,29 +112,31 @@ function matchNames(
     readonly before: string | undefined;
   },
 ): SearchSlice<number> {
-  const { table, tree, prefix, match, after = "", afterId, rows } = query;
+  const { table, tree, prefixes, match, after = "", afterId, rows } = query;
   const sql = `SELECT json_group_array(name)
       FILTER (WHERE tree = ? AND name >= ? AND name < ? AND name > ?) AS names,
       count(*) AS count, max(id) AS last
     FROM ${table} WHERE id IN (
       SELECT rowid FROM ${table}_text WHERE ${table}_text MATCH ? AND rowid > ? LIMIT ?)`;
-  const to = query.before ?? prefixRange(prefix)[1];
-  return sliceOf(tables.get(sql, tree, prefix, to, after, match, afterId, rows), query);
+  const range = [prefixes[0] ?? "", query.before ?? prefixRange(prefixes.at(-1) ?? "")[1]];
+  const read = tables.get<Candidates<number>>(sql, tree, ...range, after, match, afterId, rows);
+  return { names: filterMatches(read, query), next: read?.count === rows ? read.last : undefined };
 }
 
-function sliceOf<Cursor>(
-  row: { readonly names: string; readonly count: number; readonly last: Cursor } | undefined,
-  { table, prefix, words, rows }: WordQuery & { readonly rows: number },
-): SearchSlice<Cursor> {
-  const [folded, hidden] = [words.map(foldName), hiddenFrom(prefix)];
-  const names = (JSON.parse(row?.names ?? "[]") as string[]).filter((name) => {
+function filterMatches(
+  candidates: Candidates<unknown> | undefined,
+  { table, prefixes, words }: WordQuery,
+): string[] {
+  const folded = words.map(foldName);
+  return (JSON.parse(candidates?.names ?? "[]") as string[]).filter((name) => {
+    const prefix = prefixes.find((one) => name.startsWith(one));
+    if (prefix === undefined || name.startsWith(hiddenFrom(prefix))) return false;
     const path = foldName(name);
-    if (!folded.every((word) => path.includes(word)) || name.startsWith(hidden)) return false;
+    if (!folded.every((word) => path.includes(word))) return false;
     // A word must end in a folder's own name, or every subfolder of a match would match too.
     const start = table === "folders" ? folderPart(path.slice(0, -1)).length : 0;
     return folded.some((word) => path.includes(word, start - word.length + 1));
   });
-  return { names, next: row?.count === rows ? row.last : undefined };
 }
 
 /** The records of those names that are live files. */

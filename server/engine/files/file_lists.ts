@@ -74,17 +74,15 @@ function knownFiles(ports: FileListsPorts, names: readonly string[]): KnownFile[
 
 async function filesOf(
   ports: FileListsPorts,
-  { names, pieces = false, counted: asks = true, words = [], prefix, after, limit }: ListQuery,
+  { names, pieces = false, counted: asks = true, words = [], ...range }: ListQuery,
   copyCounts: CopyCounts,
 ): Promise<Omit<FilePage, "stale">> {
   await ports.catalog.preload(names?.map(fileKey) ?? []);
   const { entries, next } = names === undefined
     ? await findNames(ports.catalog, {
-      prefix,
-      after,
-      limit,
+      ...range,
       words,
-      hidden: hiddenIn(ports, prefix),
+      hidden: hiddenIn(ports, range.prefix),
       skips: isImpliedRecord,
     })
     : { entries: listedNames(ports.catalog, served(ports, names)), next: null };

@@ -5,6 +5,7 @@ import { decodeCurrent } from "../../../shared/files/file_entry.ts";
 import type { FileRecord } from "../../../shared/files/file_record.ts";
 import type { FolderRow, LevelPage, LevelQuery } from "../../../shared/names/folder_level.ts";
 import type { RecentChange } from "../../../shared/names/recent_changes.ts";
+import { compareAsListed } from "../../../shared/people/rights.ts";
 import type { FileIndex } from "../file_index/file_index.ts";
 import { folderPart, trees } from "../file_index/index_tables.ts";
 import { deepFilesKey, type IndexedRecord } from "../file_index/record_facts.ts";
@@ -67,8 +68,10 @@ export function createIndexedReads({ catalog: { index }, assertReadable }: {
     findFolders: (prefixes, query) =>
       read(prefixes, async (call, isWhole) => {
         const search = { ...query, table: "folders", tree: trees.live } as const;
-        const found = prefixes.map((prefix) => searchWords(call, { ...search, prefix }));
-        const names = (await Promise.all(found)).flat().slice(0, query.limit);
+        const names = await searchWords(call, {
+          ...search,
+          prefixes: prefixes.toSorted(compareAsListed),
+        });
         const rows = await Promise.all(names.map((name) => call("readTotals", name)));
         return { items: rows.map((row) => marked(row, isWhole)), isWhole };
       }),

@@ -477,6 +477,8 @@ export interface Pool extends IndexedReads, TrashViews {
   list(
     options: {
       readonly prefix: string;
+      /** Restricts the list to these prefixes below `prefix`, which are sorted and disjoint. */
+      readonly within?: readonly string[];
       /**
        * Words that the name must contain, in any case and with or without accents. Default: none.
        */

@@ -167,8 +167,8 @@ async function readSection(
     return { ...whole(trashRows(files, query)), isCut: files.length === filteredMax };
   }
   if (words.length > 0) {
-    const search = { table: "names", tree: trees.trash, prefix, words, limit: resultsMax } as const;
-    const names = await searchWords(call, search);
+    const search = { table: "names", tree: trees.trash, words, limit: resultsMax } as const;
+    const names = await searchWords(call, { ...search, prefixes: [prefix] });
     const isCut = names.length === resultsMax;
     return { rows: await call("readDeletionTimes", names), omitted: 0, isCut };
   }

@@ -7,6 +7,7 @@ import { searchNamesAtOnce, searchNamesMax } from "../../../shared/base/limits.t
 import { foldName } from "../../../shared/base/name.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
+import { compareAsListed } from "../../../shared/people/rights.ts";
 import type { Catalog } from "./catalog.ts";
 import type { LevelRow, NamePage } from "./catalog_table.ts";
 import { trees } from "../file_index/index_tables.ts";
@@ -20,6 +21,8 @@ const whole = { delimiter: "" } as const;
 /** What to search for. `after` is the last name of the page before. */
 export interface NameQuery {
   readonly prefix: string;
+  /** Restricts the search to these prefixes below `prefix`, which are sorted and disjoint. */
+  readonly within?: readonly string[];
   readonly words: readonly string[];
   readonly after: string | undefined;
   readonly limit: number;
@@ -39,32 +42,72 @@ export function listedNames(
   });
 }
 
+type Source = Pick<Catalog, "level" | "whenCached" | "namesOnly" | "get" | "index">;
+
+interface Search extends NameQuery, Pick<NamePage, "hidden"> {
+  readonly skips: (entry: ListedName) => boolean;
+}
+
+interface FoundNames {
+  readonly entries: readonly ListedName[];
+  readonly next: string | null;
+}
+
 /** A page of live files in byte order of their names; `next` is null at the end. @throws never */
 export async function findNames(
-  catalog: Pick<Catalog, "level" | "whenCached" | "namesOnly" | "get" | "index">,
-  { prefix, words, after, limit, hidden, skips = () => false }:
-    & NameQuery
-    & Pick<NamePage, "hidden">
-    & { readonly skips?: (entry: ListedName) => boolean },
-): Promise<{ readonly entries: readonly ListedName[]; readonly next: string | null }> {
-  const folded = words.map(foldName).filter((word) => word !== "");
-  if (folded.length === 0) {
-    const entries: ListedName[] = [];
-    for (let last = after; entries.length <= limit;) {
-      const asked = Math.min(namesInTurn, limit + 1 - entries.length);
-      const page = await catalog.whenCached(() =>
-        catalog.level("file", { ...whole, prefix, after: last, limit: asked, hidden })
-      );
-      entries.push(...page.filter((entry) => !skips(entry)));
-      last = page.at(-1)?.name;
-      if (page.length < asked) break;
-      if (entries.length <= limit) await turn();
-    }
-    const shown = entries.slice(0, limit);
-    return { entries: shown, next: entries.length > limit ? shown.at(-1)?.name ?? null : null };
+  catalog: Source,
+  query: NameQuery & Partial<Search>,
+): Promise<FoundNames> {
+  const { within, after, limit, skips = () => false } = query;
+  const words = query.words.map(foldName).filter((word) => word !== "");
+  const search = { ...query, words, skips };
+  const indexed = words.length > 0 && await searchIndex(catalog, search);
+  if (indexed) return indexed;
+  const read = words.length > 0 ? searchCatalog : listCatalog;
+  if (within === undefined) return await read(catalog, search);
+  const entries: ListedName[] = [];
+  for (const prefix of within) {
+    const start = after?.startsWith(prefix) ? after : undefined;
+    if (start === undefined && after !== undefined && compareAsListed(prefix, after) < 0) continue;
+    if (entries.length === limit) return { entries, next: entries.at(-1)?.name ?? null };
+    const page = await read(catalog, {
+      ...search,
+      prefix,
+      after: start,
+      limit: limit - entries.length,
+    });
+    entries.push(...page.entries);
+    if (page.next !== null) return { entries, next: page.next };
   }
-  const indexed = await catalog.index.tryRead(prefix, async (call) => {
-    const search = { table: "names", tree: trees.live, prefix, words: folded } as const;
+  return { entries, next: null };
+}
+
+async function listCatalog(
+  catalog: Source,
+  { prefix, after, limit, hidden, skips }: Search,
+): Promise<FoundNames> {
+  const entries: ListedName[] = [];
+  for (let last = after; entries.length <= limit;) {
+    const asked = Math.min(namesInTurn, limit + 1 - entries.length);
+    const page = await catalog.whenCached(() =>
+      catalog.level("file", { ...whole, prefix, after: last, limit: asked, hidden })
+    );
+    entries.push(...page.filter((entry) => !skips(entry)));
+    last = page.at(-1)?.name;
+    if (page.length < asked) break;
+    if (entries.length <= limit) await turn();
+  }
+  const shown = entries.slice(0, limit);
+  return { entries: shown, next: entries.length > limit ? shown.at(-1)?.name ?? null : null };
+}
+
+/** @returns undefined while the index is incomplete or has failed */
+function searchIndex(
+  { index }: Source,
+  { prefix, within: prefixes = [prefix], words, after, limit, skips }: Search,
+): Promise<FoundNames | undefined> {
+  return index.tryRead(prefixes, async (call) => {
+    const search = { table: "names", tree: trees.live, prefixes, words } as const;
     const entries: ListedName[] = [];
     for (let last = after;;) {
       const wanted = limit - entries.length;
@@ -75,7 +118,12 @@ export async function findNames(
       if (last === undefined || entries.length === limit) return { entries, next: last ?? null };
     }
   });
-  if (indexed !== undefined) return indexed;
+}
+
+async function searchCatalog(
+  catalog: Source,
+  { prefix, words, after, limit, hidden, skips }: Search,
+): Promise<FoundNames> {
   const found: ListedName[] = [];
   let last = after;
   for (let looked = 0; looked < searchNamesMax; looked += searchNamesAtOnce) {
@@ -90,7 +138,7 @@ export async function findNames(
     for (const name of names) {
       last = name;
       const text = foldName(name);
-      if (!folded.every((word) => text.includes(word))) continue;
+      if (!words.every((word) => text.includes(word))) continue;
       found.push(...listedNames(catalog, [name]).filter((entry) => !skips(entry)));
       if (found.length === limit) return { entries: found, next: name };
     }

@@ -18,7 +18,6 @@ import type {
   DeletedFile,
   EntryPage,
   EntryQuery,
-  FilePage,
   KeptVersions,
   Pool,
   TrashPage,
@@ -51,7 +50,8 @@ export function guardedLists(pool: Pool, caller: Caller, action: "list" | "read"
     async list(query) {
       if (query.names) return await pool.list({ ...query, names: query.names.filter(lists) });
       if (lists(query.prefix)) return await pool.list(query);
-      return await files(pool, query, await below(query.prefix));
+      const allowed = await Promise.all((query.within ?? [query.prefix]).map(below));
+      return await pool.list({ ...query, within: allowed.flat() });
     },
     async entries(query) {
       if (lists(query.prefix)) return await pool.entries(query);
@@ -123,28 +123,6 @@ function foldersAfter(
 
 function within(folder: string, after: string | undefined): string | undefined {
   return after?.startsWith(folder) ? after : undefined;
-}
-
-async function files(
-  pool: Pool,
-  query: Parameters<Pool["list"]>[0],
-  folders: readonly string[],
-): Promise<FilePage> {
-  const pages: FilePage[] = [];
-  let [limit, next]: [number, string | null] = [query.limit, null];
-  for (const { folder: prefix } of foldersAfter(folders, query)) {
-    if (limit === 0) next = pages.at(-1)?.items.at(-1)?.name ?? null;
-    if (limit === 0 || next !== null) break;
-    const page = await pool.list({ ...query, prefix, limit, after: within(prefix, query.after) });
-    pages.push(page);
-    [limit, next] = [limit - page.items.length, page.next];
-  }
-  return {
-    items: pages.flatMap(({ items }) => items),
-    next,
-    stale: pages.some(({ stale }) => stale),
-    ...(query.pieces && { pieces: pages.flatMap(({ pieces = [] }) => pieces) }),
-  };
 }
 
 async function entries(

@@ -187,6 +187,28 @@ Deno.test("short words and recent changes are found beyond the first scanned nam
       names.filter((name) => words.every((word) => name.toLowerCase().includes(word))).sort(),
     );
   }
+  // The gaps between these prefixes contain matches, which a member must not get.
+  const within = ["a/scan-1", "a/scan-28", "a/scan-7", "b/Q"];
+  for (const words of [[], ["77.jpg"], ["q"], ["scan"]]) {
+    const found: string[] = [];
+    for (let after: string | null | undefined; after !== null;) {
+      const page = await node.pool.list({
+        prefix: "",
+        within,
+        words,
+        after,
+        limit: 101,
+        counted: false,
+      });
+      found.push(...page.items.map(({ name }) => name));
+      after = page.next;
+    }
+    const allowed = names.filter((name) => within.some((prefix) => name.startsWith(prefix)));
+    assert.deepEqual(
+      found,
+      allowed.filter((name) => name.toLowerCase().includes(words.join())).sort(),
+    );
+  }
   for (const since of [1, 1_500, 2_004, 2_005, 2_999]) {
     const query = { prefix: "a/", since, after: "a/scan-1600.jpg" };
     const pages = await Array.fromAsync(scanChanged({ ...node, clock: systemClock }, query));
