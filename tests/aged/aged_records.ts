@@ -18,9 +18,10 @@ import { cidOfDigest } from "../../shared/blocks/cid.ts";
 import { type Encoded, encodeEntry, noEntry } from "../../shared/files/file_entry.ts";
 import type { FileRecord } from "../../shared/files/file_record.ts";
 import { linkFolder, renameFolder, valueHeader } from "../../shared/names/own_names.ts";
+import { waitingSync } from "../http/computer_bench.ts";
 import { type Ask, asking } from "../http/team.ts";
 
-/** How many of each thing a pool has. Each user has a key, an access key and a shared folder. */
+/** How many of each thing a pool has. Each user has two keys, a computer and a shared folder. */
 export type Age = Readonly<Record<"files" | "deleted" | "links" | "renames" | "users", number>>;
 
 /** A record, and the one block of its file. */
@@ -120,8 +121,8 @@ export function* agedRecords(
 
 /** Creates the member anna, the admin boss, and their colleagues. @returns anna's id */
 export async function addAccounts(admin: Ask, { users }: Age): Promise<string> {
-  const send = async (request: string, body?: object) => {
-    const { status, text, json } = await admin(request, body && { body });
+  const send = async (request: string, body?: object, headers = {}) => {
+    const { status, text, json } = await admin(request, body && { body, headers });
     assert.ok(status < 300, `${request}: ${text}`);
     return json;
   };
@@ -134,7 +135,8 @@ export async function addAccounts(admin: Ask, { users }: Age): Promise<string> {
     const name = `user${index}`;
     const shared = { folder: `user${Math.max(0, index - 1)}/shared`, access: "read" };
     await send("POST /api/users", { name, grants: index === 0 ? grants : [shared] });
-    await send(`POST /api/users/${name}/keys`, { label: "laptop" });
+    const { secret } = await send(`POST /api/users/${name}/keys`, { label: "laptop" });
+    await send("POST /api/syncs", waitingSync, { authorization: `Bearer ${secret}` });
     await send("POST /api/access", { bucket: name });
   }
   // Only the record of a link reveals a user's id.

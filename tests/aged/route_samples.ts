@@ -101,6 +101,7 @@ const folders: readonly Sample[] = [
   ["GET /ui/undo-job?id=$id&folder=office/small/&at=$start"],
   ["GET /ui/part/undo-job?id=$id&folder=office/small/&at=$start"],
   ["POST /ui/undo", { folder: "office/small/", at: "$start" }],
+  ["POST /api/undo", { folder: "office/scans", at: "$start" }],
   ["OPTIONS /"],
   ["PROPFIND /dav/office/small/"],
   ["MKCOL /dav/$dir/drive/"],

@@ -52,7 +52,7 @@ const allowed: readonly Allowance[] = [
   [
     /^GET \/ui\/(past|part\/times) (without|for a large)/,
     /getAny|FROM catalog WHERE kind = . AND name = |revised IN .1./,
-    "its marks read each file that was replaced or deleted in the last 30 days",
+    "on the first visit, its marks read each file that was replaced or deleted in the last 30 days",
     2.5 * 10 * small.deleted,
   ],
   [

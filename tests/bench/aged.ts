@@ -23,6 +23,8 @@ export interface AgedOptions extends Pick<AgedPool, "nodes" | "memory"> {
 
 type Action = (round: number) => Promise<unknown>;
 
+/** The node caches a part of this page, so the first visit gets a row of its own. */
+const pastAction = "open the largest folder's past";
 const [warmRounds, rounds] = [5, 9];
 
 /** Adds one row for each action. */
@@ -75,6 +77,9 @@ async function measure(fleet: Fleet): Promise<Map<string, number>> {
       await admin("PUT /api/files/office/busy.txt", { body: `${round} ${name}` });
       const before = cpuMs();
       await action(round);
+      if (round === 0 && name === pastAction) {
+        costs.set("first visit of the past", [cpuMs() - before]);
+      }
       if (round >= warmRounds) costs.get(name)?.push(cpuMs() - before);
     }
   }
@@ -103,9 +108,11 @@ async function actionsOf(url: string, secret: string): Promise<Record<string, Ac
     "open Links": page("links"),
     "open Shared with me": page("shared"),
     "open the Share page": page("sharing?name=office/"),
-    "search for a name": page("files?q=report 777.txt"),
+    "search for one file": page("files?q=small/7.txt"),
+    "search that fills a page": page("files?q=report 77"),
+    "search for one file in 1,000": page("files?q=report 777.txt"),
     "search for two characters": page("files?q=qz"),
-    "open the largest folder's past": page(`past?prefix=office/&at=${Date.now()}`),
+    [pastAction]: page(`past?prefix=office/&at=${Date.now()}`),
     "plan a restore of that folder": page(`undo?folder=office/&at=${Date.now()}`),
     "list 1,000 names": () => api("GET /api/files?prefix=office/&limit=1000&copies=0"),
     "list a folder over WebDAV": () =>

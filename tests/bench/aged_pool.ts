@@ -82,7 +82,11 @@ async function untilSettled(fleet: Fleet): Promise<void> {
       assert.notEqual(index.state, "failed", index.problem);
       if (index.state !== "ready") tasks.push(`${name} index: ${index.state}`);
       for (const worker of (await admin("GET /api/status")).json.workers) {
-        if (worker.state === "running") tasks.push(`${name} ${worker.name}: ${worker.progress}`);
+        // The first record sweep reads every record, and reports itself as idle between its steps.
+        const isSweeping = worker.name === "record sweep" && /^0 passes/.test(worker.progress);
+        if (worker.state === "running" || isSweeping) {
+          tasks.push(`${name} ${worker.name}: ${worker.progress}`);
+        }
       }
     }
     quiet = tasks.length === 0 ? quiet + 1 : 0;
