@@ -65,6 +65,12 @@ const allowed: readonly Allowance[] = [
     /RecordIndex.* of . from,to /,
     "it visits the folder's renames in memory",
   ],
+  [/^GET \/ui\/(part\/)?computers .*boss/, /report,seenAt/, "a row per computer", 11 * small.users],
+  [
+    /^POST \/api\/undo /,
+    /^SELECT 1 FROM names INDEXED BY names_stamp/,
+    "choosing an index counts the pool's recent changes, up to one batch",
+  ],
   [/./, /revised IN .0, 1./, "the larger pool has just created more home folders", 2_500],
   [/^GET \/ui\/past without.* boss/, /getAny|FROM (folders|names)/, "a row per home folder", 500],
   [/sample/, /RecordIndex.all.. of . user /, "a change to an account recomputes all permissions"],

@@ -191,7 +191,8 @@ Deno.test("short words and recent changes are found beyond the first scanned nam
   const within = ["a/scan-1", "a/scan-28", "a/scan-7", "b/Q"];
   for (const words of [[], ["77.jpg"], ["q"], ["scan"]]) {
     const found: string[] = [];
-    for (let after: string | null | undefined; after !== null;) {
+    let after: string | null | undefined;
+    while (after !== null) {
       const page = await node.pool.list({
         prefix: "",
         within,
