@@ -56,8 +56,8 @@ interface Folder {
 const controlNames = [ignoreFileName, unsentListName, stateName, `${stateName}-shares`];
 /** A folder in which files never stop moving must still be synced. */
 const secondLooksMax = 8;
-/** Beyond this, one full scan is cheaper than remembering and reading each name. */
-const reportedMax = 30_000;
+/** With more reported names than this, a full scan replaces the list, which bounds its memory. */
+export const reportedMax = 10_000;
 const noStamp = { size: 0, mtime: 0, ctime: 0, inode: 0 };
 
 /** The scanner of one synced folder, for the lifetime of a process. */

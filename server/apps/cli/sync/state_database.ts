@@ -136,7 +136,9 @@ export class StateDatabase implements Disposable {
 
   /** Returns the `name` column of a query. */
   names(sql: string, ...values: SQLInputValue[]): string[] {
-    return this.rows(sql, ...values).map(({ name }) => String(name));
+    // One object per row would take several times the memory of the names.
+    const [row] = this.rows(`SELECT json_group_array(name) AS names FROM (${sql})`, ...values);
+    return JSON.parse(String(row?.["names"]));
   }
 
   /** Returns the first value of a query, or 0 if there is none. */

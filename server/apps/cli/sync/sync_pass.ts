@@ -79,7 +79,7 @@ export function createSession(
     questions: new Questions(host),
     store: new StateStore(root),
     scanner: new LocalScanner(command, root),
-    batchSize: 4_000,
+    batchSize: 1_500,
     isRestless: () => false,
     awaitRemovals: () => Promise.resolve(false),
     failures: new Map(),

@@ -13,6 +13,7 @@ import { ignoreFileName } from "../local/ignore_rules.ts";
 import { infoAt } from "../local/local_entry.ts";
 import { OutwardLink } from "../local/local_files.ts";
 import { isPartName, lastSegment } from "../local/local_name.ts";
+import { reportedMax } from "./local_scanner.ts";
 import { followPoolRenames } from "./pool_renames.ts";
 import { conditions } from "./state_database.ts";
 import { factsOf, runSteps } from "./step_runner.ts";
@@ -93,7 +94,7 @@ export async function runRounds(pass: Pass): Promise<RunResult> {
   // A file that was synced just after a write may have changed again without a new timestamp.
   database.run("INSERT OR IGNORE INTO dirty SELECT name FROM synced WHERE isRecent = 1");
   database.run("UPDATE synced SET ctime = NULL, isRecent = NULL WHERE isRecent = 1");
-  scanner.report(database.names("SELECT name FROM dirty"));
+  scanner.report(database.names("SELECT name FROM dirty LIMIT ?", reportedMax + 1));
   let isFinished = false;
   for (let sweep = 0; sweep < sweepsMax && !isFinished; sweep++) {
     rounds.failed.clear();
