@@ -7,6 +7,9 @@ import { foundFilesAnswer } from "./file_answers.ts";
 /** The longest wait of a long poll. Proxies commonly close a connection after an idle minute. */
 export const changeWaitSecondsMax = 50;
 
+/** A request header with a cursor. The write fails if its folder has been renamed since then. */
+export const unlessRenamedHeader = "skyring-unless-renamed";
+
 const folder = v.nullable(v.pipe(text, v.description("Null if it is outside the caller's view")));
 
 /** One page of changes. */

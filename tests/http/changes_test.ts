@@ -133,3 +133,25 @@ Deno.test("a cursor expires only after its issuer has been unreachable for two m
   await failsAfter(9, "not_ready");
   await failsAfter(1, "cursor_expired");
 });
+
+Deno.test("a write with a cursor is refused only if its folder has been renamed since", () =>
+  withOffice(async ({ anna, order }) => {
+    for (const name of ["a/x", "b/x", "other/x"]) await order(`PUT /api/files/anna/${name}`, "1");
+    const now = async () => ({
+      "skyring-unless-renamed": (await anna("GET /api/changes")).json.cursor,
+    });
+    const statuses = async (headers: Record<string, string>) => {
+      const move = { from: "anna/b/", to: "anna/c/b/" };
+      return [
+        await anna("PUT /api/files/anna/other/x", { headers, body: "2" }),
+        await anna("PUT /api/files/anna/a/new", { headers, body: "2" }),
+        await anna("DELETE /api/files/anna/c/x", { headers }),
+        await anna("POST /api/moves", { headers, body: move }),
+      ].map(({ status }) => status);
+    };
+    const before = await now();
+    await rename(anna, { from: "anna/a/", to: "anna/c/" });
+    assert.deepEqual(await statuses(before), [200, 412, 412, 412]);
+    assert.deepEqual(await statuses({ "skyring-unless-renamed": "x" }), [200, 412, 412, 412]);
+    assert.deepEqual(await statuses(await now()), [200, 201, 204, 200]);
+  }));

@@ -282,3 +282,31 @@ Deno.test("a folder that is moved during a scan keeps its share", () =>
     );
     assert.deepEqual(await attached("team/archive/"), [`team/archive/offers/ ${share}`]);
   }));
+
+const uploads = { "a file": [9], "a batch": [9, 10, 11], "a file in parts": [17 * 2 ** 20] };
+for (const [what, sizes] of Object.entries(uploads)) {
+  Deno.test(`${what} stays private if its folder swaps names with a share during the upload`, () =>
+    withSyncedTeam(async ({ here, sync, app, order, anna }) => {
+      for (const size of sizes) change(here, `private/new-${size}`, "x".repeat(size));
+      const swap = async () => {
+        for (const [from, to] of [["offers", "x"], ["private", "offers"], ["x", "private"]]) {
+          await order("POST /api/moves", { from: `team/${from}/`, to: `team/${to}/` });
+        }
+      };
+      const { cursor } = await order("GET /api/changes?prefix=team/private/");
+      const respond = app.fetch.bind(app);
+      let swapped: Promise<void> | undefined;
+      app.fetch = async (request, ...rest) => {
+        const isContent = request.method === "PUT" || request.url.endsWith("/api/uploads");
+        if (isContent) await (swapped ??= swap());
+        return await respond(request, ...rest);
+      };
+      await sync();
+      assert.equal(await statusFor(anna, "team/private/a.txt"), 200);
+      const shared = await order(`GET /api/changes?prefix=team/private/&cursor=${cursor}`);
+      assert.doesNotMatch(JSON.stringify(shared.items), /new-/);
+      for (const size of sizes) {
+        assert.equal((await order(`GET /api/files/team/offers/new-${size}?view=info`)).size, size);
+      }
+    }));
+}

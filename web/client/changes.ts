@@ -1,7 +1,11 @@
 // The change feed, which keeps a listing up to date without repeating it.
 
 import * as v from "valibot";
-import { changesAnswer, changeWaitSecondsMax } from "../../shared/api/change_answers.ts";
+import {
+  changesAnswer,
+  changeWaitSecondsMax,
+  unlessRenamedHeader,
+} from "../../shared/api/change_answers.ts";
 import { fieldsOf } from "../../shared/api/fields.ts";
 import { readShape } from "./answer_shape.ts";
 import type { CallOptions, Connection } from "./connection.ts";
@@ -15,6 +19,14 @@ export interface ChangeOptions extends CallOptions {
   readonly waitMs?: number | undefined;
   /** The page size, up to 1,000. */
   readonly limit?: number | undefined;
+}
+
+export interface RenameCondition {
+  /**
+   * A cursor of the change feed. The call fails with `precondition_failed` if a folder that
+   * contains the name has been renamed since then. Nodes up to 0.6.0 ignore it.
+   */
+  readonly unlessRenamed?: string | undefined;
 }
 
 /** One page of changes. */
@@ -43,6 +55,11 @@ const pageShape = v.object({
 });
 /** How long a node may stay silent after the wait has ended. */
 const responseMs = 30_000;
+
+/** The request headers for the option `unlessRenamed`. */
+export function renameHeaders(cursor: string | undefined): Record<string, string> {
+  return cursor === undefined ? {} : { [unlessRenamedHeader]: cursor };
+}
 
 /** Requests one page. @throws {SkyringError} cursor_expired, and as the connection does */
 export async function fetchChanges(

@@ -36,13 +36,19 @@ import { bodyOf, bytesIn, type Content, type Progress, type SentBody } from "./s
 import { Trash } from "./trash.ts";
 import { Undo } from "./undo.ts";
 import { batchedBytesMax, UploadBatches } from "./upload_batches.ts";
-import { type ChangeOptions, type ChangePage, fetchChanges } from "./changes.ts";
+import {
+  type ChangeOptions,
+  type ChangePage,
+  fetchChanges,
+  type RenameCondition,
+  renameHeaders,
+} from "./changes.ts";
 
 /** A header for some hundred recipients fits. Small files come whole with it. */
 const beginningBytes = 64 * 1024;
 
 /** How a name gets its content. */
-export interface WriteOptions extends CallOptions, FileAttributes {
+export interface WriteOptions extends CallOptions, FileAttributes, RenameCondition {
   /** Copies of each block, 1 to 9. Default: the pool's own number, normally 3. */
   readonly replicas?: number | undefined;
   /** The k of a code k+m, with `replicas` as m+1; 1 for whole copies. Default: the policy's. */
@@ -331,15 +337,16 @@ export class Files {
    */
   async delete(
     name: string,
-    options: CallOptions & {
+    options: CallOptions & RenameCondition & {
       readonly cid?: string;
       readonly moved?: boolean | string;
       /** An ID by which `trash.restore()` can undo exactly this deletion. */
       readonly operation?: string;
     } = {},
   ): Promise<void> {
-    const { cid, moved, operation, ...call } = options;
-    const headers: Record<string, string> = cid === undefined ? {} : { "if-match": `"${cid}"` };
+    const { cid, moved, operation, unlessRenamed, ...call } = options;
+    const headers = renameHeaders(unlessRenamed);
+    if (cid !== undefined) headers["if-match"] = `"${cid}"`;
     const to = typeof moved === "string" ? { to: await this.#hidden(moved, checkOldName) } : {};
     const fields = { ...moved && { moved: "1", ...to }, ...operation && { operation } };
     const query = String(new URLSearchParams(fields));
@@ -361,7 +368,8 @@ export class Files {
 
   async #write(
     name: string,
-    { replicas, need, onlyIf, signal, patienceMs, onWait, mtime, mode }: WriteOptions,
+    { replicas, need, onlyIf, unlessRenamed, signal, patienceMs, onWait, mtime, mode }:
+      WriteOptions,
     { query, sent, batched }: {
       readonly query: Readonly<Record<string, string | undefined>>;
       readonly sent?: Pick<LargeUpload, "body" | "onProgress" | "partBytes" | "key" | "usesBase">;
@@ -373,11 +381,9 @@ export class Files {
     const form = { replicas: replicas?.toString(), need: need?.toString() };
     const given = Object.entries({ ...query, ...attributes, ...form })
       .filter((entry): entry is [string, string] => entry[1] !== undefined);
-    const headers: Record<string, string> = onlyIf === undefined
-      ? {}
-      : onlyIf === "absent"
-      ? { "if-none-match": "*" }
-      : { "if-match": `"${onlyIf.cid}"` };
+    const headers = renameHeaders(unlessRenamed);
+    if (onlyIf === "absent") headers["if-none-match"] = "*";
+    else if (onlyIf !== undefined) headers["if-match"] = `"${onlyIf.cid}"`;
     const rules = mode !== undefined && kindOf({ mode }) === "folder" ? checkMark : checkName;
     const hidden = await this.#hidden(name, rules);
     const call = { signal, patienceMs, onWait };

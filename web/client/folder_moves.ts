@@ -4,12 +4,13 @@
 import { movedAnswer } from "../../shared/api/file_answers.ts";
 import { hasCode, SkyringError, undefinedIf } from "../../shared/base/errors.ts";
 import { readShape } from "./answer_shape.ts";
+import { type RenameCondition, renameHeaders } from "./changes.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import type { FileInfo } from "./file_info.ts";
 import { type JobProgress, runAtNode, type Stayed } from "./operations.ts";
 
 /** How a file or a folder is moved. */
-export interface MoveOptions extends CallOptions {
+export interface MoveOptions extends CallOptions, RenameCondition {
   /** Replaces a file that has the new name, and merges two folders. Default: it is refused. */
   readonly replace?: boolean | undefined;
   /**
@@ -42,7 +43,7 @@ interface FolderMove extends MoveOptions {
 /** Lets a node move the folder. @returns undefined if the node does not know how */
 export async function moveAtNode(
   connection: Connection,
-  { from, to, replace = false, confirm, onProgress, ...call }: FolderMove,
+  { from, to, replace = false, confirm, onProgress, unlessRenamed, ...call }: FolderMove,
 ): Promise<Moved | undefined> {
   let files = 0;
   const [carried, ended] = [new Set<string>(), new Set<string>()];
@@ -50,6 +51,7 @@ export async function moveAtNode(
     ...call,
     method: "POST",
     path: "/api/moves",
+    headers: renameHeaders(unlessRenamed),
     // Nodes of earlier releases refuse a field that they do not know.
     json: { from, to, replace, confirm: confirm || undefined },
     read: (value) => readShape(movedAnswer, value),

@@ -27,6 +27,7 @@ interface OperationRequest<Read> extends CallOptions {
   readonly method: string;
   readonly path: string;
   readonly query?: Readonly<Record<string, string>>;
+  readonly headers?: Readonly<Record<string, string>>;
   readonly json?: unknown;
   readonly read: (value: unknown) => Read;
   /** Gets each answer. */

@@ -137,7 +137,7 @@ export interface Services {
   readonly poolRecords: PoolRecords;
   readonly sets: Sets;
   readonly keys: Keys;
-  readonly changes: Pick<ChangeFeed, "read">;
+  readonly changes: Pick<ChangeFeed, "read" | "mayBeRenamed">;
   readonly presence: Presence;
   readonly config: HttpConfig;
   readonly log: Log;

@@ -27,6 +27,8 @@ import {
 } from "../http/requests.ts";
 import { chunksOf, urlOf } from "../http/plain_request.ts";
 import { type JsonResponse, jsonResponse } from "../http/responses.ts";
+import type { Services } from "../app/services.ts";
+import { renameCondition } from "./rename_condition.ts";
 
 const chunkSizes: ReadonlyMap<string, number> = new Map([
   ["256KiB", chunkBytesDefault],
@@ -44,9 +46,16 @@ export const formQuery: Readonly<Record<string, v.GenericSchema>> = {
 };
 
 /** Stores or links, and answers 201 or 200. @throws {SkyringError} of the request or the pool */
-export async function pushFile(request: Request, pool: Pool): Promise<JsonResponse<FileInfo>> {
+export async function pushFile(
+  request: Request,
+  services: Services,
+): Promise<JsonResponse<FileInfo>> {
+  const { pool } = services;
   const query = urlOf(request).searchParams;
-  const options = pushOptions(request, query);
+  const options = {
+    ...pushOptions(request, query),
+    finalCheck: renameCondition(request, services),
+  };
   const from = query.get("from");
   const length = contentLength(request.headers);
   if (from !== null) {

@@ -18,6 +18,7 @@ import { urlOf } from "../http/plain_request.ts";
 import { callerOf, nameFromPath, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import type { Services } from "../app/services.ts";
+import { renameCondition } from "./rename_condition.ts";
 import { thumbnailResponse } from "./thumbnail.ts";
 import { operationIn } from "./trash.ts";
 import { poolAsked, timeAsked } from "./undo.ts";
@@ -80,7 +81,7 @@ export function routeFiles(app: App, services: Services): void {
     takes: bytesType,
     gives: fileAnswer,
     statuses: [200, 201],
-    handle: (context) => pushFile(context.req.raw, pool),
+    handle: (context) => pushFile(context.req.raw, services),
   });
   // The framework routes HEAD to GET.
   route(app, "GET /api/files/*", {
@@ -124,6 +125,7 @@ export function routeFiles(app: App, services: Services): void {
       const movedTo = to && allowed(checkOldName(to));
       const reason = moved && { renamed: { to: movedTo }, isMarker: true };
       const operation = operationIn(context.req.raw);
+      await renameCondition(context.req.raw, services)?.(name);
       await pool.remove(name, { ...callerOf(context.req.raw), operation, condition, ...reason });
       return new Response(null, { status: 204 });
     },

@@ -12,6 +12,7 @@ import { queryInteger, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import { checkedFolder } from "./folders.ts";
 import { progressFields, runOrFollow, waitQuery } from "./operation_answers.ts";
+import { renameCondition } from "./rename_condition.ts";
 import { type App, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 
@@ -41,6 +42,10 @@ export function routeMoves(app: App, services: Services): void {
     handle: async ({ req: { raw } }) => {
       const { from, to, replace, confirm } = await readJson(raw, moveBody);
       const pair = { from: allowed(checkOldName(from)), to };
+      // A request that only waits for its job would be refused because of that job's own rename.
+      if (!new URL(raw.url).searchParams.has("job")) {
+        for (const name of [pair.from, to]) await renameCondition(raw, services)?.(name);
+      }
       if (!from.endsWith("/")) {
         const file = { ...pair, replaces: replace, signal: raw.signal };
         const files = Number(await transferFile(services.pool, { ...file, kind: "move" }));

@@ -22,6 +22,7 @@ import { chunksOf, urlOf } from "../http/plain_request.ts";
 import { callerOf, checkedName, contentLength, queryInteger, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import { attributesIn, formIn, formQuery, pushAnswer } from "./file_push.ts";
+import { renameCondition } from "./rename_condition.ts";
 
 /** A CID with its quotes and a comma, and room for spaces. */
 const listBytesMax = partsMax * 80;
@@ -71,10 +72,11 @@ export function routeParts(app: App, services: Services): void {
       const { raw } = req;
       const attributes = attributesIn(urlOf(raw).searchParams);
       const asked = { ...callerOf(raw), ...attributes, condition: writeCondition(raw.headers) };
+      const finalCheck = renameCondition(raw, services);
       return pushAnswer(
         await uploads.complete(req.param("id"), {
           cids: await cidsIn(raw),
-          name: (parts, file) => pool.join(parts, { ...file, ...asked }),
+          name: (parts, file) => pool.join(parts, { ...file, ...asked, finalCheck }),
         }),
       );
     },

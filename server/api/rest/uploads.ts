@@ -89,7 +89,7 @@ async function resultOf(
 ): Promise<Results["items"][number]> {
   let response: Response;
   try {
-    response = await pushFile(requestOf(upload, request), services.pool);
+    response = await pushFile(requestOf(upload, request), services);
   } catch (error) {
     if (!(error instanceof SkyringError)) throw error;
     response = problemResponse(error);

@@ -35,10 +35,16 @@ export function encodeChangeCursor(
   return `${position}.${sign(`changes\n${position}\n${scope}`, key).slice(0, signatureLength)}`;
 }
 
+/** Decodes a cursor without verifying it, so the result must not be used to reveal any name. */
+export function parseChangeCursor(text: string): ChangeCursor {
+  const [node = "", epoch = "", seq = ""] = text.split(".");
+  if (!/^\d{1,15}$/.test(seq)) throw cursorExpired("scope");
+  return { node: node as NodeId, epoch, seq: Number(seq) };
+}
+
 /** Decodes and verifies a cursor. @throws {SkyringError} cursor_expired */
 export function decodeChangeCursor(text: string, signer: CursorSigner): ChangeCursor {
-  const [node = "", epoch = "", seq = ""] = text.split(".");
-  const cursor = { node: node as NodeId, epoch, seq: Number(seq) };
+  const cursor = parseChangeCursor(text);
   if (!isSame(text, encodeChangeCursor(cursor, signer))) throw cursorExpired("scope");
   return cursor;
 }

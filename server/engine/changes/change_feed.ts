@@ -19,7 +19,12 @@ import { waitFor } from "../../../shared/peer/wait.ts";
 import { allowedBelow, type Caller, may } from "../../../shared/people/rights.ts";
 import type { Catalog } from "../names/catalog.ts";
 import type { ReadPeerChanges } from "./change_channel.ts";
-import { cursorExpired, decodeChangeCursor, encodeChangeCursor } from "./change_cursor.ts";
+import {
+  cursorExpired,
+  decodeChangeCursor,
+  encodeChangeCursor,
+  parseChangeCursor,
+} from "./change_cursor.ts";
 import {
   type ChangeSourcePorts,
   overlapsAny,
@@ -109,6 +114,31 @@ export class ChangeFeed {
       }
     } finally {
       this.#polls.delete(poll);
+    }
+  }
+
+  /**
+   * Whether a rename from or to a folder that contains a name has started or finished since a
+   * cursor. It is also true if the cursor has expired, or its node does not respond.
+   */
+  async mayBeRenamed(
+    name: string,
+    { cursor, signal }: { readonly cursor: string; readonly signal: AbortSignal },
+  ): Promise<boolean> {
+    try {
+      const { node, ...start } = parseChangeCursor(cursor);
+      for (let after = start;;) {
+        const request = { after, prefixes: [name], limit: 1, onlyRenames: true };
+        const { renames, position, more } = await this.#readLog(node, request, signal);
+        if (renames.some(({ from, to }) => name.startsWith(from) || name.startsWith(to))) {
+          return true;
+        }
+        if (!more) return false;
+        after = position;
+      }
+    } catch (error) {
+      if (!hasCode(error, "cursor_expired", "not_ready")) throw error;
+      return true;
     }
   }
 

@@ -19,6 +19,7 @@ export const sourceRequest = v.object({
   after: v.optional(position),
   prefixes: texts,
   limit: count,
+  onlyRenames: v.optional(v.boolean()),
 });
 
 /** A page of changes, or null if the log no longer covers the position. */
@@ -74,14 +75,17 @@ export function overlapsAny(folder: string, prefixes: readonly string[]): boolea
 
 async function scanLog(
   changeLog: ChangeLog,
-  { prefixes, limit, start, end }: SourceRequest & Readonly<Record<"start" | "end", number>>,
+  { prefixes, limit, onlyRenames = false, start, end }:
+    & SourceRequest
+    & Readonly<Record<"start" | "end", number>>,
 ): Promise<{ names: Set<string>; renames: SourcePage["renames"]; seq: number }> {
   const names = new Set<string>();
   const renames: SourcePage["renames"] = [];
   let characters = 0;
   for (let after = start; after < end; after += entriesPerRead) {
     const through = Math.min(end, after + entriesPerRead);
-    for (const { seq, name, oldBody, newBody } of await changeLog.read({ after, through })) {
+    const entries = await changeLog.read({ after, through }, { onlyRenames });
+    for (const { seq, name, oldBody, newBody } of entries) {
       if (newBody !== null) {
         for (const rename of renamesBetween({ oldBody, newBody })) {
           if (!overlapsAny(rename.from, prefixes) && !overlapsAny(rename.to, prefixes)) continue;

@@ -435,6 +435,7 @@ async function write(
       const stored = await store(reservation);
       await options.pendingCheck;
       await reservation.resize(stored.file.size);
+      await options.finalCheck?.(name);
       return await decideName(ports, stored, { ...options, sleptMs });
     } finally {
       reservation.release();

@@ -107,6 +107,8 @@ export interface PushOptions extends ChangeCaller, FileAttributes, ContentOption
   readonly skipsEarlyRead?: boolean;
   /** A check that runs while the content is stored. If it rejects, the name is not written. */
   readonly pendingCheck?: Promise<unknown>;
+  /** A check that starts once the content is stored. If it rejects, the name is not written. */
+  readonly finalCheck?: ((name: string) => Promise<void>) | undefined;
   /** An empty record that outlives this write. An empty upload then reuses its stored block. */
   readonly emptyRecord?: string | undefined;
   /** Called when the whole content has come. */

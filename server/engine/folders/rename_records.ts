@@ -230,6 +230,14 @@ function keysOf(record: RenameRecord): string[] {
   ];
 }
 
+/** Whether any recorded rename, finished or not, is from or to a folder that contains a name. */
+export async function hasRenameHistory(own: OwnRecords, name: string): Promise<boolean> {
+  const index = own.localIndex(renameRecords);
+  await index.preload();
+  return foldersOf(name).flatMap((folder) => [folder, targetKey + folder])
+    .some((key) => !index.at(key).next().done);
+}
+
 /** The last rename of a folder, including one that another node has just recorded. */
 export async function lastRename(own: OwnRecords, from: string): Promise<RenameRecord | undefined> {
   const read = await own.refresh() ? "peek" : "get";

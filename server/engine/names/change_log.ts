@@ -125,10 +125,13 @@ export class ChangeLog {
   }
 
   /** The entries with sequence numbers in (after, through], oldest first. */
-  read({ after, through }: Readonly<Record<"after" | "through", number>>): Promise<LoggedChange[]> {
+  read(
+    { after, through }: Readonly<Record<"after" | "through", number>>,
+    { onlyRenames = false } = {},
+  ): Promise<LoggedChange[]> {
     const sql = `SELECT seq, name, old_body AS oldBody, new_body AS newBody FROM change_log
-                   WHERE seq > ? AND seq <= ? ORDER BY seq`;
-    return this.#database.readAsync<LoggedChange>(sql, after, through);
+                   WHERE seq > ? AND seq <= ? AND (NOT ? OR new_body IS NOT NULL) ORDER BY seq`;
+    return this.#database.readAsync<LoggedChange>(sql, after, through, Number(onlyRenames));
   }
 
   /**

@@ -19,6 +19,7 @@ export function createClient(world: World, owner: string): SkyringClient {
   const shown = (file: KnownFile) => world.hasFeed ? file : { ...file, id: undefined };
   const open = request((name: string) => ({ ...pool.get(name), text: pool.textOf(name) }));
   const link = (name: string, cid: string, options: LinkOptions) => {
+    pool.requireNotRenamed(name, options);
     world.noteWrite(owner, { name, texts: [pool.texts.get(cid) ?? ""] });
     return shown(pool.link(name, cid, options));
   };
@@ -28,13 +29,18 @@ export function createClient(world: World, owner: string): SkyringClient {
     put: request((name: string, bytes: Uint8Array, options: LinkOptions) => {
       world.noteWrite(owner, { name, texts: [decoder.decode(bytes)] });
       world.noteTransfer(owner, { name, bytes: bytes.length });
+      pool.requireNotRenamed(name, options);
       return shown(pool.put(name, decoder.decode(bytes), options));
     }),
-    delete: request((name: string, { cid }: { cid: string }) => pool.delete(name, cid)),
+    delete: request((name: string, options: LinkOptions & { cid: string }) => {
+      pool.requireNotRenamed(name, options);
+      pool.delete(name, options.cid);
+    }),
     versions: request((name: string) => ({
       items: (pool.versions.get(name) ?? []).map((cid) => ({ cid })),
     })),
-    move: request(async (from: string, to: string) => {
+    move: request(async (from: string, to: string, options: LinkOptions) => {
+      for (const name of [from, to]) pool.requireNotRenamed(name, options);
       world.trace(`${owner} asks to rename ${from} to ${to}`);
       world.noteWrite(owner, {
         name: to,
@@ -42,9 +48,7 @@ export function createClient(world: World, owner: string): SkyringClient {
       });
       return { stayed: await pool.move({ from, to }) };
     }),
-    changes: request((_prefix: string, { cursor }: { cursor?: string }) =>
-      readFeed(world, { owner, cursor })
-    ),
+    changes: request((_prefix: string, { cursor }: { cursor?: string }) => readFeed(world, cursor)),
     async *list(prefix: string) {
       yield* await request(() => {
         world.noteRead(owner);
@@ -95,7 +99,7 @@ function requester(world: World, owner: string) {
 
 function readFeed(
   world: World,
-  { owner, cursor }: { readonly owner: string; readonly cursor: string | undefined },
+  cursor: string | undefined,
 ): ChangePage {
   const { log, epoch, files } = world.pool;
   if (!world.hasFeed) throw new SkyringError("not_found", "Cannot find this route");
@@ -103,7 +107,6 @@ function readFeed(
   if (issued !== epoch) throw new SkyringError("cursor_expired", "Cannot use this cursor");
   const entries = log.slice(start, start + pageSize);
   const end = start + entries.length;
-  if (end === log.length) world.noteRead(owner);
   return {
     items: entries.filter((one) => typeof one === "string")
       .map((name) => ({ name, file: files.get(name) ?? null })),

@@ -89,6 +89,16 @@ export class ModelPool {
     this.log.push(name);
   }
 
+  /** Models server/api/rest/rename_condition.ts. */
+  requireNotRenamed(name: string, { unlessRenamed: cursor }: LinkOptions): void {
+    if (cursor === undefined) return;
+    const [epoch, position] = cursor.split(".").map(Number);
+    const renamed = this.log.slice(epoch === this.epoch ? position : 0).some((one) =>
+      typeof one !== "string" && (name.startsWith(one.from) || name.startsWith(one.to))
+    );
+    if (renamed) throw new SkyringError("precondition_failed", name, { data: { renamed } });
+  }
+
   /** Starts a rename job. @returns its end, with the files that kept their names */
   move(job: Rename): Promise<{ readonly detail: string }[]> {
     const { from, to } = job;

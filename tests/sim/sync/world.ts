@@ -40,7 +40,7 @@ export class World {
     this.pool.onWrite = (name, text) => {
       const isShared = [...this.pool.shares].some((share) => name.startsWith(share));
       if (!isShared || !text.startsWith("secret")) return;
-      if (this.#raced.has(text)) this.count("write that raced a rename");
+      if (this.#raced.has(text)) this.count("write that raced a rename on 0.6.0");
       else this.violate(`audience: ${text} is readable as ${name}`);
     };
   }
@@ -68,20 +68,18 @@ export class World {
   }
 
   noteRead(owner: string): void {
-    const unfinished = this.hasFeed
-      ? []
-      : [...this.pool.jobs].map((job) =>
-        this.pool.log.findLastIndex((one) => typeof one !== "string" && one.to === job.to)
-      );
+    const unfinished = [...this.pool.jobs].map((job) =>
+      this.pool.log.findLastIndex((one) => typeof one !== "string" && one.to === job.to)
+    );
     this.#reads.set(owner, Math.min(this.pool.log.length, ...unfinished));
   }
 
   /**
-   * The API addresses files by name. A write is therefore exempt from the audience check if another
-   * folder took that name after the writer last heard from the pool.
+   * Nodes of 0.6.0 cannot refuse a write to a renamed folder. With them, a write is exempt from the
+   * audience check if another folder took its name after the writer's last listing.
    */
   noteWrite(owner: string, { name, texts }: { name: string; texts: readonly string[] }): void {
-    const isRaced = this.pool.log.slice(this.#reads.get(owner))
+    const isRaced = !this.hasFeed && this.pool.log.slice(this.#reads.get(owner))
       .some((one) => typeof one !== "string" && name.startsWith(one.to));
     if (isRaced) { for (const text of texts) this.#raced.add(text); }
   }

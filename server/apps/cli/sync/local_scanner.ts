@@ -26,8 +26,9 @@ import { isPartName, lastSegment } from "../local/local_name.ts";
 import { addIgnoreFile, type LeftOut, readChildren, twinsIn } from "../local/local_tree.ts";
 import { readUnsent, type UnsentList, unsentListName } from "../local/unsent_list.ts";
 import { conditions, type LocalRow, rangeOf, StateFailure, within } from "./state_database.ts";
+import { hasLegacyState } from "./state_file.ts";
 import { seeRoot } from "./sync_root.ts";
-import { stateName, type SyncState } from "./sync_state.ts";
+import { identityOf, stateName, type SyncState } from "./sync_state.ts";
 
 /** How much of a folder is read: the reported children, all children, or all descendants. */
 type Reach = "reported" | "children" | "descendants";
@@ -52,8 +53,10 @@ interface Folder {
   readonly reach: Reach;
 }
 
+/** The files with which `sync --all` marks a shared folder, and the folder that contains those. */
+const shareMarkers = [`${stateName}-share`, `${stateName}-shares`];
 /** These decide whether their folder's files may be uploaded, so every visit checks for them. */
-const controlNames = [ignoreFileName, unsentListName, stateName, `${stateName}-shares`];
+const controlNames = [ignoreFileName, unsentListName, stateName, ...shareMarkers];
 /** A folder in which files never stop moving must still be synced. */
 const secondLooksMax = 8;
 /** With more reported names than this, a full scan replaces the list, which bounds its memory. */
@@ -187,7 +190,7 @@ export class LocalScanner {
     const found: (LocalEntry | LeftOut)[][] = [];
     for (const path of folder.paths) {
       const children = listFolder(path, { only, habits });
-      if (above !== "" && children.some(({ name }) => name.startsWith(stateName))) return false;
+      if (above !== "" && isSyncedSeparately(scan, { name: above, path, children })) return false;
       for (const { name } of children) this.#readControl(scan, { folder: path, above, name });
       found.push(readChildren(children, { folder: path, above, rules: this.rules }));
     }
@@ -312,6 +315,22 @@ function listFolder(
     // The listing below shows whether the error concerns the folder or one name.
   }
   return [...Deno.readDirSync(path)].filter(({ name }) => keys.has(keyOf(name)));
+}
+
+/**
+ * Releases up to 0.6.0 synced a subfolder even if it had its own state, which may be a leftover.
+ * Such a subfolder stays synced until its own `sync` runs again, and so converts that state.
+ */
+function isSyncedSeparately(
+  { database: { remote, synced, folders } }: Scan,
+  { name, path, children }: { name: string; path: string; children: readonly { name: string }[] },
+): boolean {
+  if (children.some((child) => shareMarkers.includes(child.name))) return true;
+  if (!children.some((child) => child.name === stateName)) return false;
+  if (!hasLegacyState(path)) return true;
+  const { inode, born } = identityOf(path);
+  return !remote.hasWithin(name) && !synced.hasWithin(name) &&
+    folders.names("inode = ? AND born = ?", inode, born).length === 0;
 }
 
 function knownChildren(

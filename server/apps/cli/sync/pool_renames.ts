@@ -119,7 +119,7 @@ function hasSameFiles(database: StateDatabase, { from, to }: FolderRename): bool
       ) > 0;
 }
 
-/** The renamed folder may be a namesake of ours. It is ours if one of our files has moved. */
+/** Whether the renamed folder is the synced one, and not another that had the same name. */
 function isSamePoolFolder(database: StateDatabase, folder: string): boolean {
   if (!database.synced.hasWithin(folder)) return database.folders.get(folder)?.isInPool === true;
   return database.synced.names(
@@ -156,7 +156,7 @@ async function makeWay(
     place = aside;
   }
   renameInState(pass, { from: to, to: place });
-  // The pool has not made this move, so it cannot trace these folders.
+  // This rename is only local, so the pool's rename history cannot locate these folders.
   database.run(
     "UPDATE folders SET formerAt = NULL WHERE name >= ? AND name < ?",
     ...rangeOf(place),

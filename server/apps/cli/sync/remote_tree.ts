@@ -5,7 +5,7 @@ import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
 import { kindOf, modeOf } from "../../../../shared/files/file_attributes.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import { bare, isFolder } from "../../../../shared/sync/sides.ts";
-import type { ChangePage } from "../../../../web/client/changes.ts";
+import type { ChangePage, RenameCondition } from "../../../../web/client/changes.ts";
 import type { KnownFile } from "../../../../web/client/file_info.ts";
 import type { Command } from "../base/command.ts";
 import { ifKnown } from "../verbs/folder_reports.ts";
@@ -13,7 +13,7 @@ import type { SyncState } from "./sync_state.ts";
 
 /** One busy node is enough for an incomplete list, and `--once` has no later pass. */
 const retryPausesMs = [250, 1_000];
-/** No step starts with knowledge of folder renames that is older than this. */
+/** How often transfers check the feed, so that few are wasted on a folder that was renamed. */
 const renameCheckMs = 1_000;
 
 /** The remote tree during one pass. Methods throw SkyringError. */
@@ -64,6 +64,12 @@ export class RemoteTree {
       });
     }
     return this.#check;
+  }
+
+  /** Makes the pool refuse a write whose folder has been renamed since the current plan. */
+  get condition(): RenameCondition {
+    const { cursor } = this.#pages.findLast(({ renames }) => renames.length === 0) ?? this.#state;
+    return { unlessRenamed: cursor };
   }
 
   /** Makes the next update list the pool. */

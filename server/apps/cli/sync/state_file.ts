@@ -112,7 +112,7 @@ export class StateStore {
     this.#isVerified = true;
     const state = loadState(database);
     if (path === outer && (source.path !== outer || source.isUnproven)) {
-      // The new note vouches for this disk, so the doubt must be saved first.
+      // Recording this disk's identity would hide that it may be another disk, so save that first.
       if (source.isUnproven) commitState({ ...state, isUnproven: true });
       replaceText(note, JSON.stringify({ root, ...identityOf(root), inner: fingerprintOf(root) }));
     }
@@ -155,6 +155,12 @@ export function hasState(root: string): boolean {
   return infoAt(join(root, stateName)) !== undefined;
 }
 
+/** Whether a folder's state was last written by a release up to 0.6.0. */
+export function hasLegacyState(root: string): boolean {
+  const path = join(root, stateName);
+  return infoAt(path)?.isFile === true && readStart(path, 1)[0] === "{".charCodeAt(0);
+}
+
 /** Whether a folder has files, and the last one at its path could not be written. */
 export function wasReadOnly(root: string): boolean {
   return readOuter(root) !== undefined && infoAt(root) !== undefined &&
@@ -179,8 +185,7 @@ function innerSource(root: string): Source {
   const path = join(root, stateName);
   if (!infoAt(path)?.size) return {};
   // Anything but JSON goes to SQLite, whose journal can repair a header that a crash has torn.
-  const isJson = readStart(path, 1)[0] === "{".charCodeAt(0);
-  return isJson ? { text: Deno.readTextFileSync(path) } : { path };
+  return hasLegacyState(root) ? { text: Deno.readTextFileSync(path) } : { path };
 }
 
 function fingerprintOf(root: string): string {

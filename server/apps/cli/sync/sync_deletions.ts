@@ -88,8 +88,10 @@ export async function withConsent(
   }
   const advice = suspects.length > 0 ? "" : ", and --reset restores them";
   const message = `${what}; --force deletes them on the other side, too${advice}`;
+  const held = new Set(state.suspects);
+  const isHeld = (step: Step) => waiting.has(step) || step.deed === "push" && held.has(step.name);
   return {
-    allowed: withoutDeletions(steps, gone).filter((step) => !waiting.has(step)),
+    allowed: withoutDeletions(steps, gone).filter((step) => !isHeld(step)),
     losses: [],
     refusal: new CliFailure(exitCodes.failed, message + warning),
   };

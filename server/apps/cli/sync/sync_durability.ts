@@ -9,12 +9,12 @@ import { lostWriteOf } from "../../../../shared/sync/lost_writes.ts";
 import { bare, type CommonFile, type Sides, topOf } from "../../../../shared/sync/sides.ts";
 import { commonOf } from "../../../../shared/sync/sync_plan.ts";
 import { flushContents, flushesAtOnce, flushNames } from "../../../platform/disk/flush.ts";
+import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import type { Command } from "../base/command.ts";
 import { someOf } from "../base/question.ts";
 import { pathFinder } from "../local/local_disk.ts";
 import type { Pass } from "./sync_pass.ts";
 import type { SyncState } from "./sync_state.ts";
-import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 
 type Entry = readonly [name: string, file: CommonFile];
 

@@ -119,7 +119,7 @@ async function renameInPool(pass: Pass, rename: FolderRename): Promise<void> {
       throw new SkyringError("exists", "the pool has a file in its place");
     }
     const { stayed: [stayed], carried = [], ended = [] } = await command.client.files
-      .move(from, to, { confirm });
+      .move(from, to, { confirm, ...pass.remote.condition });
     if (stayed !== undefined) throw new SkyringError("conflict", stayed.detail);
     if (state.cursor === undefined) {
       state.renames.push({ ...rename, isCommitted: true, isOwn: true, activeAt: 0 });
@@ -144,6 +144,10 @@ async function renameInPool(pass: Pass, rename: FolderRename): Promise<void> {
       await move(true);
     });
   } catch (error) {
+    // Another rename came first, so the next round decides again.
+    if (hasCode(error, "precondition_failed") && error.data["renamed"]) {
+      return void state.requested.pop();
+    }
     if (!isRefusal(error) || isFailureOfPool(error)) throw error;
     state.requested.pop();
     // Nodes up to 0.6.0 cannot move a folder directly onto one that contains it.

@@ -48,7 +48,7 @@ export interface RunResult {
   /** How many files both sides have together. Counted only if `--once` has failures to report. */
   readonly count: number;
   readonly conflicts: readonly string[];
-  /** Changes when the folder or a disk inside it is another one than before. */
+  /** A fingerprint that changes when the folder is replaced, or a disk inside it changes. */
   readonly disks: string;
   /** The position in the change feed, if the node has one. */
   readonly cursor: string | undefined;
@@ -70,7 +70,7 @@ interface Rounds extends Pass {
 
 /** A conflict takes two steps of one name, and so does a concurrent change. */
 const attemptsMax = 4;
-/** The rounds of one batch, while new files keep coming. */
+/** Limits the rounds of one batch, so that a pass ends even if new files keep appearing. */
 const roundsMax = 12;
 /** Steps can dirty the names of earlier batches, so all batches are visited again. */
 const sweepsMax = 4;
@@ -94,7 +94,8 @@ export async function runRounds(pass: Pass): Promise<RunResult> {
   // A file that was synced just after a write may have changed again without a new timestamp.
   database.run("INSERT OR IGNORE INTO dirty SELECT name FROM synced WHERE isRecent = 1");
   database.run("UPDATE synced SET ctime = NULL, isRecent = NULL WHERE isRecent = 1");
-  scanner.report(database.names("SELECT name FROM dirty LIMIT ?", reportedMax + 1));
+  if (database.number("SELECT count(*) FROM dirty") > reportedMax) scanner.invalidate();
+  else scanner.report(database.names("SELECT name FROM dirty"));
   let isFinished = false;
   for (let sweep = 0; sweep < sweepsMax && !isFinished; sweep++) {
     rounds.failed.clear();

@@ -78,7 +78,7 @@ export const settingsShape = v.object({
   isCopy: flag,
   /** The state was kept outside the folder, and another disk may have been mounted there since. */
   isUnproven: flag,
-  /** Which start of which node responded in the last pass. */
+  /** The boot ID of the node in the last pass. A new one means that a rollback is possible. */
   bootId: text,
   /** Identifies the process of the last full scan. Another one may exclude different files. */
   scanId: text,

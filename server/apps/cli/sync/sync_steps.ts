@@ -2,7 +2,7 @@
 // Every change has a condition, so a file that has changed meanwhile waits for the next round. A
 // local file is hashed just before it is replaced or deleted.
 
-import { dirname } from "node:path";
+import { basename, dirname } from "node:path";
 import { hasCode } from "../../../../shared/base/errors.ts";
 import { chunkBytesOf } from "../../../../shared/blocks/file_layout.ts";
 import { kindOf } from "../../../../shared/files/file_attributes.ts";
@@ -183,7 +183,7 @@ async function deleteInPool(
   { command, remote }: Round,
   { name, cid, moved = false }: Pick<KnownFile, "name" | "cid"> & { moved?: boolean | string },
 ): Promise<void> {
-  await command.client.files.delete(name, { cid, moved });
+  await command.client.files.delete(name, { cid, moved, ...remote.condition });
   remote.record({ name, file: null });
 }
 
@@ -202,7 +202,12 @@ async function composedName(round: Round, name: string): Promise<string> {
   const [whole, file] = [`${folder}/${name}`, survey.there.get(name)];
   if (file === undefined || file.name === whole) return whole;
   const { cid, mode } = file;
-  const options = { formerly: file.name, onlyIf: "absent", mode } as const;
+  const options = {
+    formerly: file.name,
+    onlyIf: "absent",
+    mode,
+    ...round.remote.condition,
+  } as const;
   stored(round, await command.client.files.link(whole, cid, options));
   await deleteInPool(round, { ...file, moved: whole });
   return whole;
@@ -229,7 +234,7 @@ async function push(round: Round, name: string): Promise<string> {
   const onKept = (bytes: number) => void (keptBytes = bytes);
   const counting = { progress, onKept, onUnsent: () => onKept(local.size) };
   const upload = { task, encrypt: undefined, onlyIf, onRetry, isBatched: true };
-  const file = await send(command, { ...upload, ...counting }).catch(
+  const file = await send(command, { ...upload, ...counting, ...round.remote.condition }).catch(
     (error) => {
       throw infoAt(found.path) === undefined ? changedMeanwhile(found.path) : error;
     },
@@ -238,7 +243,7 @@ async function push(round: Round, name: string): Promise<string> {
   return `uploaded ${name}${round.tally.addTransfer("uploaded", { bytes: file.size, keptBytes })}`;
 }
 
-/** @returns what the line of this step says about the transfer */
+/** Downloads a file. @returns the size note for its output line, or "" */
 async function fetchInto(
   round: Round,
   { name, onPlace }: { name: string; onPlace: (path: string) => Promise<void> | void },
@@ -331,14 +336,21 @@ async function deleteThere(round: Round, name: string): Promise<string> {
   const { survey, common } = round;
   requirePresent(round);
   const [file, path] = [sideOf(survey.there, name), placeOf(round, name)];
-  // Programs save by renaming, so a file may be away for a moment. On a disk that ignores
-  // capitals, another name may answer for this one.
+  // Programs save by renaming, so a file may have been missing for only a moment.
   const isOtherKind = survey.here.has(isFolder(name) ? bare(name) : `${name}/`) ||
     foldersAbove(name).some((folder) => survey.here.has(bare(folder)));
-  if (!isOtherKind && !survey.ignoresCase(name)) requireAsFound(path, undefined);
+  if (!isOtherKind && !hasOtherCase(round, name)) requireAsFound(path, undefined);
   await deleteInPool(round, file);
   common.delete(name);
   return `moved ${name} to the pool's trash`;
+}
+
+/** Whether a name exists on a case-insensitive disk only because it matches another spelling. */
+function hasOtherCase(round: Round, name: string): boolean {
+  if (!round.survey.ignoresCase(name) || infoAt(placeOf(round, name)) === undefined) return false;
+  return [...foldersAbove(name), name].map((one) => placeOf(round, one)).some((path) =>
+    ![...Deno.readDirSync(dirname(path))].some((entry) => entry.name === basename(path))
+  );
 }
 
 interface Move {
@@ -394,7 +406,12 @@ async function moveThere(
   const attributes = isEdited
     ? { mtime: old.mtime, mode: old.mode }
     : { mtime: local.mtime, mode: modeToSend(round, { name, from }) };
-  const options = { ...attributes, formerly: old.name, onlyIf: "absent" } as const;
+  const options = {
+    ...attributes,
+    formerly: old.name,
+    onlyIf: "absent",
+    ...round.remote.condition,
+  } as const;
   const file = await client.files.link(`${folder}/${name}`, cid, options).catch((error) => {
     if (!hasCode(error, "unavailable")) throw error;
   });
@@ -435,7 +452,7 @@ async function setModeThere(round: Round, { deed, name }: Step): Promise<string>
   } else {
     const [whole, { mtime, mode }] = [await composedName(round, name), local];
     // With its own name as the old one, the file keeps the headers that S3 clients gave.
-    const same = { formerly: whole, onlyIf: { cid } };
+    const same = { formerly: whole, onlyIf: { cid }, ...round.remote.condition };
     const file = await client.files.link(whole, cid, { ...same, mtime, mode });
     note(round, { name, local, file: stored(round, file) });
   }

@@ -43,7 +43,7 @@ const unaskedLeft = new WeakMap<Command, number>();
 const attemptsMax = 3;
 
 /** How one file is pushed. */
-export interface PushOptions {
+export interface PushOptions extends Pick<WriteOptions, "unlessRenamed"> {
   readonly task: Task;
   readonly encrypt: EncryptFor | undefined;
   readonly progress: Progress;
@@ -97,6 +97,7 @@ export async function pushFile(
     mode: source.local?.mode,
     ...formOfFlags(flags),
     onlyIf: flags.has("no-overwrite") ? "absent" as const : onlyIf,
+    unlessRenamed: given.unlessRenamed,
     onWait: ({ message }: Error) => progress.wait(printable(`${name} is waiting: ${message}`)),
   };
   // Encrypted content is new each time, and blocks of another size have other hashes.

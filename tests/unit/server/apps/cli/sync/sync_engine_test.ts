@@ -11,6 +11,7 @@ import { withVerbs } from "../verb_bench.ts";
 import {
   change,
   failureOf,
+  ignoringCase,
   legacyStateOf,
   storedNames,
   syncBoth,
@@ -136,3 +137,45 @@ Deno.test("sync --reset restores deleted files, but does not upload what has rep
     for (const name of names) change(one, `${name}.locked`, undefined);
     assert.deepEqual(await bench.run(...syncOne), silence);
   }));
+
+Deno.test("a second mass deletion does not release the files held after the first", () =>
+  withVerbs(async (bench) => {
+    const one = join(bench.folder, "one");
+    for (let at = 0; at < 22; at++) change(one, `${at}.txt`, `${at}`);
+    await bench.run(...syncOne);
+    change(one, "0.txt.locked", "noise");
+    for (let at = 0; at < 22; at++) change(one, `${at}.txt`, undefined);
+    await failureOf(bench, ...syncOne);
+    await failureOf(bench, ...syncOne, "--reset");
+    for (let at = 1; at < 22; at++) change(one, `${at}.txt`, undefined);
+    assert.match(await failureOf(bench, ...syncOne), /21 of 22 files/);
+    assert.equal(storedNames(bench).length, 22);
+  }));
+
+Deno.test("a leftover state of 0.6.0 does not stop the sync of a subfolder", () =>
+  withVerbs(async (bench) => {
+    const one = join(bench.folder, "one");
+    change(one, "old/a", "a");
+    await bench.run(...syncOne);
+    for (const name of ["old/.skyring-sync", "new/.skyring-sync", "other/.skyring-sync.bak"]) {
+      change(one, name, JSON.stringify(legacyStateOf(one)));
+    }
+    for (const name of ["old/b", "new/b", "other/b"]) change(one, name, name);
+    Deno.renameSync(join(one, "old"), join(one, "moved"));
+    assert.match((await bench.run(...syncOne)).complaints, /new is skipped/);
+    assert.deepEqual(storedNames(bench), ["shared/moved/a", "shared/moved/b", "shared/other/b"]);
+  }));
+
+Deno.test("sync looks again before it sends a deletion from a case-insensitive disk", async () => {
+  let onFolderLookup = () => {};
+  await withVerbs(async ({ folder, run }) => {
+    const one = join(folder, "one");
+    for (const name of ["sub/a", "b"]) change(one, name, name);
+    await withDeno(ignoringCase(one), async () => {
+      await run(...syncOne);
+      Deno.renameSync(join(one, "sub"), join(folder, "away"));
+      onFolderLookup = () => Deno.renameSync(join(folder, "away"), join(one, "sub"));
+      assert.deepEqual(await run(...syncOne), silence);
+    });
+  }, ({ url }) => void (url.includes("/api/folders") && onFolderLookup()));
+});

@@ -1,0 +1,24 @@
+// The precondition that a name still belongs to the folder that a client last saw in the change
+// feed. Without it, an upload that runs while two folders swap names would reach the other folder.
+
+import { unlessRenamedHeader } from "../../../shared/api/change_answers.ts";
+import { SkyringError } from "../../../shared/base/errors.ts";
+import { may } from "../../../shared/people/rights.ts";
+import { hasRenameHistory } from "../../engine/folders/rename_records.ts";
+import type { Services } from "../app/services.ts";
+
+/** Returns a check of one name against the request's header, or undefined if it has none. */
+export function renameCondition(
+  request: Request,
+  { changes, own, caller }: Pick<Services, "changes" | "own" | "caller">,
+): ((name: string) => Promise<void>) | undefined {
+  const cursor = request.headers.get(unlessRenamedHeader);
+  if (cursor === null) return undefined;
+  return async (name) => {
+    // A caller without permission gets the usual 403, and learns nothing about the folder.
+    if (!may(caller, "write", name) || !await hasRenameHistory(own, name)) return;
+    if (!await changes.mayBeRenamed(name, { cursor, signal: request.signal })) return;
+    const text = `Cannot change ${name}: its folder may have been renamed since the given cursor`;
+    throw new SkyringError("precondition_failed", text, { data: { name, renamed: true } });
+  };
+}
