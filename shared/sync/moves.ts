@@ -48,6 +48,35 @@ export function pairMoves(steps: readonly Step[], sides: SidesWithCids): Step[] 
   return [...withoutMoved(steps, all), ...all];
 }
 
+/**
+ * Finds chains of renames, as in log rotation. Each step that overwrites or deletes the old name of
+ * a moved file must follow the upload of its new name. Otherwise, another computer could discard
+ * the content and then download it again. A cycle has no such order, and is omitted.
+ * @returns for each such name, the upload that it follows and its position in the chain
+ */
+export function chainedRenames(
+  steps: readonly Step[],
+  { here, common }: Sides,
+): Map<string, { readonly after: string; readonly position: number }> {
+  const uploads = steps.filter(({ deed, name }) => deed === "push" && !isFolder(name));
+  const byInode = new Map(uploads.map(({ name }) => [here.get(name)?.inode, name]));
+  const oldNames = new Map<string, string>();
+  for (const { deed, name } of steps) {
+    const base = deed === "push" || deed === "delete there" ? common.get(name) : undefined;
+    const to = base && byInode.get(base.inode);
+    if (!base || to === undefined || to === name || !isSameIdentity(base, here.get(to))) continue;
+    const isInTheWay = here.has(`${name}/`) || foldersAbove(name).some((up) => here.has(bare(up)));
+    if (!isInTheWay) oldNames.set(to, name);
+  }
+  const chained: ReturnType<typeof chainedRenames> = new Map();
+  for (let after of new Set(oldNames.keys()).difference(new Set(oldNames.values()))) {
+    for (let position = 1, name; (name = oldNames.get(after)) !== undefined; after = name) {
+      chained.set(name, { after, position: position++ });
+    }
+  }
+  return chained;
+}
+
 function withoutMoved(steps: readonly Step[], moves: readonly Step[]): Step[] {
   const moved = new Set(moves.flatMap(({ name, from }) => [name, from]));
   return steps.filter(({ name }) => !moved.has(name));

@@ -29,7 +29,7 @@ export class Computer implements Disposable {
       if (path.includes("/.skyring-")) return;
       if (world.fault("lost event", 0.2)) return void (this.hasLostEvents = true);
       const scanner = this.#process?.session.scanner;
-      void world.clock.turn(name).then(() => scanner?.report([path.slice(name.length + 2)]));
+      void world.clock.turn(name).then(() => scanner?.reportMoved(path.slice(name.length + 2)));
     };
   }
 

@@ -17,7 +17,7 @@ export const syncMutants: Readonly<Record<string, Patch & { invariant: string; s
     from: "encrypt: undefined, onlyIf,",
     to: "encrypt: undefined,",
     invariant: "loss",
-    seed: 67,
+    seed: 70,
   },
   "skip-flush": {
     file: "sync_durability.ts",

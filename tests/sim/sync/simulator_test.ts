@@ -6,9 +6,11 @@ import { simulateSync } from "./run.ts";
 
 /** A change to the engine changes every interleaving, so a recorded seed is only the first try. */
 const searchedSeedsMax = 1_000;
+/** Seeds that have found bugs in the handling of moved files and folders. */
+const regressionSeeds = [799950280, 799950524, 799950622, 799950669];
 
 Deno.test("sync keeps its invariants in the simulator", async () => {
-  for (let seed = 1; seed <= 40; seed++) {
+  for (const seed of [...Array.from({ length: 40 }, (_, at) => at + 1), ...regressionSeeds]) {
     const { violations } = await simulateSync(seed);
     assert.deepEqual(violations, [], `deno task sim:sync --seed ${seed} --trace`);
   }

@@ -78,6 +78,8 @@ export class LocalScanner {
   /** The ignore files and unsent lists that `rules` and `unsent` were built from, by path. */
   readonly #controls = new Map<string, { readonly name: string; readonly hash: string }>();
   #reported = new Set<string>();
+  /** The reported names whose descendants must be read too. */
+  readonly #moved = new Set<string>();
   /** The identity of the root at the last full scan; undefined if another one is needed. */
   #scanned: string | undefined;
 
@@ -98,10 +100,17 @@ export class LocalScanner {
     if (this.#reported.size > reportedMax) this.invalidate();
   }
 
+  /** Also reads all below the name: a folder that was moved away and back may have any change. */
+  reportMoved(name: string): void {
+    this.#moved.add(name);
+    this.report([name]);
+  }
+
   /** Makes the next update read everything. */
   invalidate(): void {
     this.#scanned = undefined;
     this.#reported.clear();
+    this.#moved.clear();
   }
 
   /** How the disk that is mounted at a path treats names and permissions. */
@@ -131,6 +140,7 @@ export class LocalScanner {
       this.invalidate();
       throw error;
     }
+    this.#moved.clear();
   }
 
   #scanAll(state: SyncState, root: string): void {
@@ -200,12 +210,14 @@ export class LocalScanner {
       const entries = twins.filter((one): one is LocalEntry => !("kind" in one));
       const skipped = twins.find((one) => "kind" in one) ??
         (entries.length > 1 ? twinsIn(entries)[0] : undefined);
+      const { changes } = this;
       const name = skipped
         ? this.#storeSkipped(scan, skipped)
         : this.#storeEntry(scan, { folder, entries });
       if (name === undefined) continue;
       present.add(name);
-      if (!known.has(name) && entries[0]) scan.sawMove ||= isKnownElsewhere(scan, entries[0]);
+      const isNew = !known.has(name) || !isFolder(name) && this.changes !== changes;
+      if (isNew && entries[0]) scan.sawMove ||= isKnownElsewhere(scan, entries[0]);
     }
     for (const name of known.difference(present)) this.#forget(scan, name);
     return true;
@@ -241,7 +253,7 @@ export class LocalScanner {
     const isOther = old?.inode !== entry.inode || old.born !== entry.born || old.device !== device;
     if (isOther && old !== undefined) scan.sawMove = true;
     const hasChanged = folder.reach === "children" && old && !isSameStamp(entry, old);
-    const reach = isOther || folder.reach === "descendants"
+    const reach = this.#moved.delete(bare(name)) || isOther || folder.reach === "descendants"
       ? "descendants"
       : hasChanged || scan.targets.has(bare(name))
       ? "children"
@@ -283,9 +295,11 @@ export class LocalScanner {
 
   #forget(scan: Scan, name: string): void {
     const { local, synced } = scan.database;
+    // In a folder that was just renamed, a synced file is still recorded under its old name.
+    scan.sawMove ||= isFolder(name) || synced.has(name) ||
+      isKnownElsewhere(scan, { ...noStamp, ...local.get(name), inner: name });
     if (isFolder(name)) local.deleteWhere(...within(name));
     else local.delete(name);
-    scan.sawMove ||= isFolder(name) || synced.has(name);
     this.changes++;
   }
 }
@@ -346,7 +360,10 @@ function knownChildren(
   );
 }
 
-function isKnownElsewhere({ database, isFull }: Scan, { inner, inode, born }: LocalEntry): boolean {
+function isKnownElsewhere(
+  { database, isFull }: Scan,
+  { inner, inode, born }: Pick<LocalEntry, "inner" | "inode" | "born">,
+): boolean {
   const tree = isFolder(inner) ? database.folders : database.synced;
   return !isFull && inode !== 0 &&
     tree.names("inode = ? AND born = ? AND name != ? LIMIT 1", inode, born ?? 0, inner).length > 0;

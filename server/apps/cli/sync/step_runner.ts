@@ -2,6 +2,7 @@
 
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { formatCount } from "../../../../shared/base/units.ts";
+import { chainedRenames } from "../../../../shared/sync/moves.ts";
 import {
   bare,
   foldersAbove,
@@ -18,7 +19,14 @@ import { entryAt, reasonOf } from "../local/local_entry.ts";
 import { listIgnored } from "../local/pattern_changes.ts";
 import { DownloadSources } from "./local_content.ts";
 import type { Pass } from "./sync_pass.ts";
-import { carryOut, hasSameFolders, isMeanwhile, type Round, turnOf } from "./sync_steps.ts";
+import {
+  carryOut,
+  hasSameFolders,
+  isMeanwhile,
+  lastTurn,
+  type Round,
+  turnOf,
+} from "./sync_steps.ts";
 import type { Survey } from "./sync_survey.ts";
 import { patternChanges } from "./sync_unsent.ts";
 
@@ -43,10 +51,13 @@ export async function runSteps(
   },
 ): Promise<void> {
   const { command, root, scanner, state: { database, common } } = pass;
+  const [chained, postponed] = [chainedRenames(steps, survey), new Set<string | undefined>()];
   const sized = steps.map((step) => {
     const isFetched = step.deed === "pull" || step.deed === "keep both";
     const side = step.deed === "push" ? survey.here : isFetched ? survey.there : undefined;
-    return { ...step, size: side?.get(step.name)?.size ?? 0, turn: turnOf(step, survey) };
+    const position = chained.get(step.name)?.position;
+    const turn = position === undefined ? turnOf(step, survey) : lastTurn + position;
+    return { ...step, size: side?.get(step.name)?.size ?? 0, turn };
   });
   const progress = trackProgress(pass, sized);
   using sources = new DownloadSources(steps, { root, database, survey });
@@ -55,6 +66,7 @@ export async function runSteps(
   const changes = patternChanges(steps, survey);
   const work = async (step: Step) => {
     if (await pass.remote.hasNewRenames()) return;
+    if (postponed.has(chained.get(step.name)?.after)) return void postponed.add(step.name);
     const attempt = (attempts.get(step.name) ?? 0) + 1;
     attempts.set(step.name, attempt);
     scanner.report([step.name, step.from ?? step.name]);
@@ -73,6 +85,7 @@ export async function runSteps(
       if (!isMeanwhile(cause) && hasSameFolders(round, step.name)) {
         throw recordFailure(round, { step, cause });
       }
+      postponed.add(step.name);
       if (cause instanceof SkyringError && attempt === attemptsBeforeListing) {
         pass.remote.distrust();
       }

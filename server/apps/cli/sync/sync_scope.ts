@@ -54,12 +54,24 @@ export function namesOfBatch(database: StateDatabase, { after, through }: Batch)
     UNION SELECT name FROM dirty CROSS JOIN remote USING (name) WHERE +id IN (SELECT id FROM gone)
     UNION SELECT name FROM remote WHERE cid IN (SELECT cid FROM gone)`,
   );
+  const mayOverwrite = (after !== "" || through !== undefined) &&
+    (gone.length > 0 || dirty.some((name) => database.synced.has(name)));
+  // A file that moved must be handled before a batch overwrites its content under the old name.
+  const moved = !mayOverwrite ? [] : database.names(
+    `SELECT new.name FROM dirty CROSS JOIN local AS new USING (name)
+      CROSS JOIN synced AS old ON old.inode = new.inode AND old.born = new.born
+      WHERE new.inode AND new.born AND old.name != new.name
+      AND NOT EXISTS (SELECT 1 FROM local WHERE name = old.name AND inode = old.inode)
+    UNION SELECT name FROM remote WHERE cid IN (
+      SELECT synced.cid FROM dirty CROSS JOIN synced USING (name) CROSS JOIN remote USING (name)
+      WHERE remote.cid != synced.cid AND synced.size > 0)`,
+  );
   // The newest unchanged file shows how far back the pool can have been rolled (lost_versions.ts).
   const newest = database.names(
     `SELECT name FROM synced CROSS JOIN remote USING (name, cid, modifiedAt)
     ORDER BY synced.modifiedAt DESC LIMIT 1`,
   );
-  return [...dirty, ...gone, ...partners, ...newest];
+  return [...dirty, ...gone, ...partners, ...moved, ...newest];
 }
 
 /** The synced files that seem deleted, but have been moved into one of these folders. */

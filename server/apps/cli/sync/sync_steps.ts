@@ -52,6 +52,8 @@ export interface Round extends Pass {
 
 /** What everybody may do with a folder that is no longer private. */
 const permissionsOfPublic = 0o055;
+/** The highest result of turnOf(). */
+export const lastTurn = 5;
 
 /**
  * Steps of one turn may run at once. Moves and deletions make place for what comes, a private
@@ -61,7 +63,7 @@ export function turnOf({ deed, name }: Step, { there }: Survey): number {
   if (deed.startsWith("move") || deed === "respell") return 0;
   if (deed.startsWith("delete")) return isFolder(name) ? 2 : 1;
   if (isFolder(name) || deed === "set aside") return 3;
-  return deed !== "push" && kindOf(there.get(name) ?? {}) === "link" ? 5 : 4;
+  return deed !== "push" && kindOf(there.get(name) ?? {}) === "link" ? lastTurn : 4;
 }
 
 /** Whether a step failed because one side has changed since it was planned. */

@@ -144,7 +144,8 @@ export class SyncWatch {
     if (name.split("/").some(isOwnName) && basename(path) !== unsentListName) return;
     const isIgnored = (one: string) => one !== "" && this.#last?.rules.ignores(one);
     if (isIgnored(parentFolder(name))) return;
-    this.#synced.scanner?.report([name]);
+    if (kind === "modify") this.#synced.scanner?.report([name]);
+    else this.#synced.scanner?.reportMoved(name);
     // An ignored log may be written all the time, so it waits for the next pass.
     if (isIgnored(name) && isIgnored(`${name}/`)) return;
     if (kind === "remove") {

@@ -179,3 +179,13 @@ Deno.test("sync looks again before it sends a deletion from a case-insensitive d
     });
   }, ({ url }) => void (url.includes("/api/folders") && onFolderLookup()));
 });
+
+Deno.test("in a chain of renames, each file gets its new name before it loses the old one", () =>
+  withVerbs(async ({ folder, run }) => {
+    const path = (number: number) => join(folder, `one/${number}`);
+    for (const number of [1, 2, 3]) change(folder, `one/${number}`, `text ${number}`);
+    await run(...syncOne);
+    for (const number of [3, 2, 1]) Deno.renameSync(path(number), path(number + 1));
+    const { said } = await run(...syncOne);
+    assert.equal(said, "uploaded 4\nuploaded 3\nuploaded 2\nmoved 1 to the pool's trash");
+  }));
