@@ -13,6 +13,7 @@ const fieldNames = {
 };
 
 type Kind = keyof typeof fieldNames;
+type Credentials = Partial<Record<Kind, string | undefined>>;
 type Field = readonly [name: string, value: string];
 
 const comment = /^(#|;|\/\/|::|@?rem(\s|$))/i;
@@ -20,7 +21,13 @@ const blockComment = /^[ \t]*(<#[^]*?#>|\/\*[^]*?\*\/)/gm;
 /** What precedes a variable's name in sh, fish, cmd.exe, PowerShell, Dockerfiles and YAML lists. */
 const commandPrefix =
   /^[\s,;&{$>*-]*(@?(export|setx?|setenv|declare|env|aws configure set)\s+([-/]\w+\s+)*|env:)?/i;
-const assignment = /^["']?([\w .-]+?)["']?\s*[=:]\s*("[^"]*"|'[^']*'|[^\s"',;{]*)/;
+const assignment = /^["']?([\w .-]+?)["']?\s*[=:]\s*("[^"]*"|'[^']*'|[^\s"'{]*)/;
+/** Where an unquoted value ends. Any other `;`, `&`, `,` or `#` is part of the secret. */
+const statementEnd =
+  /(;|&&)($|\$env:|(export|setx?)$|\w*(key|id|token|region|url|endpoint)=)|,+($|\w+[=:])|^#$/i;
+const dotNetAssignment = /^\[[\w.]+\]::SetEnvironmentVariable\(\s*["'](\w+)["']\s*,/i;
+const providerPrefix = /^(s3|b2|r2|scw|minio(?!root))/;
+const anyAssignment = /([\w ]+?)"?\s*[=:][ \t]*(["'][^"'\n]*|[^\s"',{]+)/g;
 const labelAndValue = /^["']?([\w -]+?)["']?[\s,;|]+("[^"]*"|'[^']*'|[^\s,;]+)(\s+\/m|[\s,;]*)$/i;
 
 /**
@@ -30,7 +37,7 @@ const labelAndValue = /^["']?([\w -]+?)["']?[\s,;|]+("[^"]*"|'[^']*'|[^\s,;]+)(\
 export function credentialsIn(
   text: string,
   source = "--secret-file",
-): Partial<Record<Kind, string | undefined>> {
+): Credentials {
   const refuse = (why: string): Error => misuse(`Cannot use ${source}: ${why}`);
   if (text.startsWith("{\\rtf")) throw refuse("it is rich text; save it as plain text");
   const plain = trimmed(text).replace(/[“”„]/g, '"').replace(/[‘’]/g, "'").replace(/\p{Zs}/gu, " ");
@@ -47,13 +54,18 @@ export function credentialsIn(
   if (ids.length === 0 && linesOf(plain).length <= 1 && !namesSecret.test(plain)) {
     return { secret: unquoted(text) };
   }
-  if (new Set(secrets).size > 1 || new Set(ids).size > 1) {
-    throw refuse("it contains several keys; keep only the one for this store");
-  }
   const [secret] = secrets;
-  if (secret !== undefined) return { id: ids[0], secret, token: valuesOf("token")[0] };
+  const isAmbiguous = new Set(secrets).size > 1 || new Set(ids).size > 1;
+  const embedded = embeddedKey(plain, lines);
+  if (secret !== undefined && !isAmbiguous) {
+    return { id: ids[0] ?? embedded?.id, secret, token: valuesOf("token")[0] };
+  }
+  if (embedded !== undefined) return embedded;
+  if (isAmbiguous) throw refuse("it contains several keys; keep only the one for this store");
   const active = lines.join("\n");
-  if (namesSecret.test(`${active}\n`)) throw refuse("its secret key has no value");
+  if (namesSecret.test(`${active}\n`)) {
+    throw refuse("its secret key has no value, or is not in a form such as secret_key = SECRET");
+  }
   if (ids.length === 0 && /^[^\s[]\S*$/.test(active.trim())) return { secret: unquoted(active) };
   if (namesSecret.test(plain)) throw refuse("its secret key is commented out");
   throw refuse(
@@ -61,12 +73,35 @@ export function credentialsIn(
   );
 }
 
+/**
+ * Finds a key anywhere in other text, such as source code or an env file with unrelated secrets.
+ * Release 0.6.0 accepted such files. Returns undefined if a comment would change the result.
+ */
+function embeddedKey(text: string, activeLines: readonly string[]): Credentials | undefined {
+  const scan = (part: string): Credentials | undefined => {
+    const matches = [...part.matchAll(anyAssignment)];
+    const valuesOf = (kind: Kind): string[] =>
+      matches.filter(([, name = ""]) =>
+        !/\b(s3|b2|r2|scw|minio)/i.test(name) && kindOf(name.replace(/^export /i, "")) === kind
+      )
+        .map(([, , value = ""]) => value.replace(/^["']/, "").replaceAll("\\/", "/").trim());
+    const [secret, other] = valuesOf("secret");
+    if (!secret || other !== undefined) return undefined;
+    return { id: valuesOf("id")[0], secret, token: valuesOf("token")[0] };
+  };
+  const key = scan(activeLines.join("\n").replace(/\s(#|;|\/\/).*/g, ""));
+  return JSON.stringify(key) === JSON.stringify(scan(text)) ? key : undefined;
+}
+
 function linesOf(text: string): string[] {
   return text.split(/[\r\n]+/).filter((line) => line.trim() !== "");
 }
 
 function kindOf(name: string): Kind | undefined {
-  const plain = name.replace(/^.*\./, "").toLowerCase().replace(/[\W_]/g, "");
+  const plain = name.replace(/^.*\./, "").toLowerCase().replace(/[\W_]/g, "").replace(
+    providerPrefix,
+    "",
+  );
   return (Object.keys(fieldNames) as Kind[]).find((kind) => fieldNames[kind].test(plain));
 }
 
@@ -119,11 +154,17 @@ function lineFields(lines: readonly string[]): Field[] {
 
 function fieldsInLine(line: string): Field[] {
   // cmd.exe and Compose put the quotes around the whole assignment.
-  const rest = line.replace(commandPrefix, "").replace(/^(["'])(\w+)=/, "$2=$1");
+  const rest = line.replace(dotNetAssignment, "$1=").replace(commandPrefix, "").replace(
+    /^(["'])(\w+)=/,
+    "$2=$1",
+  );
   const [, label = "", word = ""] = labelAndValue.exec(rest) ?? [];
   if (kindOf(label) !== undefined && !/^[=:]/.test(word)) return [[label, word]];
-  const [whole, name = "", value = ""] = assignment.exec(rest) ?? [];
+  const [whole, name = "", written = ""] = assignment.exec(rest) ?? [];
   if (whole === undefined) return [];
-  const after = rest.slice(whole.length);
+  const value = /^["']/.test(written)
+    ? written
+    : written.slice(0, statementEnd.exec(written)?.index);
+  const after = rest.slice(whole.length - written.length + value.length);
   return [[name, value.replaceAll("\\/", "/")], ...fieldsInLine(after.replace(/^\s+;.*/, ""))];
 }

@@ -66,6 +66,41 @@ Deno.test("credentialsIn() reads the files that providers and their tools write"
   for (const [text, why] of refused) assert.throws(() => credentialsIn(text), why, text);
 });
 
+Deno.test("credentialsIn() reads the files that 0.6.0 accepted", () => {
+  const [id, secret] = ["AKIA1", "pass;word#1"];
+  const variables = `AWS_ACCESS_KEY_ID=${id}\nAWS_SECRET_ACCESS_KEY=${secret}\n`;
+  const files = [
+    variables,
+    variables.replace("\n", ";"),
+    `MINIO_ROOT_USER=root\nMINIO_ROOT_PASSWORD=other\n${variables}`,
+    `${variables}ID=7`,
+    `S3_ACCESS_KEY=other\nS3_SECRET_KEY=other\n${variables}`,
+    `new S3({ accessKeyId: "${id}", secretAccessKey: "${secret}" })`,
+    `new S3({ accessKeyId: "${id}",\n  secretAccessKey: "${secret}" })`,
+    `:s3,access_key_id=${id},secret_access_key=${secret}`,
+    `Access Key:  ${id}  Secret Key:  ${secret}`,
+  ];
+  for (const text of files) {
+    assert.deepEqual(credentialsIn(text), { id, secret, token: undefined }, text);
+  }
+  assert.throws(() => credentialsIn(`access_key = ${id} # secret_key = old`), /Cannot use/);
+  assert.throws(() => credentialsIn(`access_key = A\n#secret_key = a\n${variables}`), /several/);
+});
+
+Deno.test("credentialsIn() separates a value from the syntax around it", () => {
+  const dotNet = '[Environment]::SetEnvironmentVariable("AWS_';
+  const files = [
+    "set AWS_ACCESS_KEY_ID=A&& set AWS_SECRET_ACCESS_KEY=a,b",
+    "S3_ACCESS_KEY=A,\nS3_SECRET_KEY=a,b",
+    "B2_APPLICATION_KEY_ID=A\nB2_APPLICATION_KEY=a,b",
+    `${dotNet}ACCESS_KEY_ID", "A", "User")\r\n${dotNet}SECRET_ACCESS_KEY", "a,b", "User")`,
+  ];
+  for (const text of files) {
+    assert.deepEqual(credentialsIn(text), { id: "A", secret: "a,b", token: undefined }, text);
+  }
+  assert.throws(() => credentialsIn("access_key=A\nsecret_key= # none"), /has no value/);
+});
+
 Deno.test("proxyFor() follows the variables, and leaves out loopback and NO_PROXY", () => {
   const variables: Record<string, string> = {
     https_proxy: "tls:3128",
