@@ -29,6 +29,7 @@ export const nodeCalls = {
     output: v.array(v.object({
       flag: text,
       help: text,
+      allowed: text,
       /** The value saved in the dashboard; empty if there is none. */
       saved: text,
       /** The value in effect and its source; both null for a default. */
@@ -41,7 +42,7 @@ export const nodeCalls = {
     })),
   },
   "settings.save": {
-    input: v.object({ flag: text, value: v.pipe(text, v.maxLength(128)) }),
+    input: v.object({ flag: text, value: v.pipe(text, v.maxLength(128)), isConfirmed: flag }),
     output: nothing,
   },
   "restart.state": {
@@ -49,7 +50,7 @@ export const nodeCalls = {
     input: nothing,
     output: v.object({ bootId: text, isReady: flag, seesAll: flag, hasJob: flag }),
   },
-  /** Restarts only the start `bootId`, so repeating the call is harmless. */
+  /** Restarts the node only if `bootId` is its current boot ID, so the call is idempotent. */
   "restart.now": { input: v.object({ bootId: text }), output: nothing },
   "restart.job": { input: v.object({ node: v.optional(text) }), output: nothing },
   "backup.status": {

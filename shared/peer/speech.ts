@@ -80,8 +80,8 @@ function isOutdated({ version }: Speaks, { admits = "" }: Speaks): boolean {
 }
 
 /**
- * What a program says when it refuses `other`. Old releases do not read `admits`, so it is also
- * sent as a feature that they lack. They then ask to be upgraded, and do not expel the newer node.
+ * The version information sent to a refused peer. Old releases ignore `admits`, so this adds a
+ * feature that they lack. They then ask to be upgraded, and do not expel the newer node.
  */
 export function refusalSpeech(own: Speaks, other: Speaks = silent): Speaks {
   return isOutdated(other, own) ? needing(own, ["a-newer-release"]) : own;

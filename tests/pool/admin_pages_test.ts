@@ -54,6 +54,13 @@ async function savedSettings(pool: LocalPool): Promise<void> {
     assert.match(await save(flag, "1"), /Cannot change .* here/);
   }
   assert.match(await save("away", "soon"), /expected a duration/);
+  for (const [flag, value] of Object.entries({ "keep-versions": "1d", "versions-share": "5" })) {
+    assert.match(await save(flag, value), /permanently deleted.*Lower it to/s);
+    assert.doesNotMatch(await page("settings"), /to apply/);
+    await post(admin, "/ui/node/settings", { node, flag, value, confirmed: "1" });
+    assert.match(await page("settings"), new RegExp(`to apply ${flag}`));
+    assert.equal(await save(flag, ""), "");
+  }
   assert.match(await page("log"), /Turn on debug lines/);
   for (const [flag, value] of Object.entries({ "log-level": "debug", away: "9d", keep: "2d" })) {
     assert.equal(await save(flag, value), "");

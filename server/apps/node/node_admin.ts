@@ -23,10 +23,10 @@ interface AdminParts extends Omit<NodeFacesOptions, "http" | "callNode"> {
 
 /** Lets the reply, and the page that follows it, leave the node before it stops. */
 const restartDelayMs = 1_000;
-/** Extreme values of these could make the pool drop the copies of locked versions. */
+/** Extreme values of these settings could make the pool drop the copies of locked versions. */
 const lockSensitive = ["replicas", "grace", "away", "keep"];
 
-/** The caller starts and stops `backups`. */
+/** Creates the call router and the backup scheduler. The caller starts and stops the scheduler. */
 export function makeAdmin(
   parts: AdminParts,
 ): { readonly callNode: CallNode; readonly backups: NodeBackups } {
@@ -112,7 +112,7 @@ async function startRestart(
     .sort((one, other) => Number(one.id === self) - Number(other.id === self));
   if (nodes.length === 0) throw new SkyringError("not_found", "Cannot find that node");
   const starts = await Promise.all(nodes.map(async ({ id }) => {
-    // No start has an empty ID, so this only checks the permission.
+    // An empty boot ID restarts nothing, so this only checks that the node permits a restart.
     await callNode(id, "restart.now", { bootId: "" });
     return `${id}:${(await callNode(id, "restart.state", {})).bootId}`;
   }));

@@ -33,7 +33,7 @@ const origin = "the dashboard";
 
 type Saved = Readonly<Record<string, string | undefined>>;
 
-/** The saved settings of one start of a node. */
+/** A node's dashboard settings: the values in effect, and those that wait for a restart. */
 export class SavedSettings {
   readonly #base: Config;
   readonly #path: string;
@@ -64,6 +64,7 @@ export class SavedSettings {
     return editable.flatMap((key) =>
       settings.filter(({ flag }) => flag === settingTable[key].flag).map((setting) => ({
         ...setting,
+        allowed: settingTable[key].allowed,
         saved: this.#saved[setting.flag] ?? "",
         isFixed: isPinned(setting),
         needsRestart: key !== "logLevel",
@@ -72,8 +73,11 @@ export class SavedSettings {
     );
   }
 
-  /** An empty value removes the saved one. @throws {SkyringError} bad_setting, forbidden */
-  async save({ flag, value }: CallInput<"settings.save">): Promise<void> {
+  /**
+   * Saves a setting, or resets it if `value` is empty.
+   * @throws {SkyringError} bad_setting, forbidden; conflict if it needs confirmation
+   */
+  async save({ flag, value, isConfirmed }: CallInput<"settings.save">): Promise<void> {
     const setting = this.list().find((one) => one.flag === flag);
     if (setting === undefined || setting.isFixed) {
       const why = setting ? `it is set by ${setting.origin}` : "set it on the node's machine";
@@ -82,13 +86,18 @@ export class SavedSettings {
     const release = await this.#turn.take();
     try {
       const saved = { ...this.#saved, [flag]: value || undefined };
-      const { logLevel } = this.#configWith(saved);
+      const next = this.#configWith({ ...this.#active, [flag]: saved[flag] });
+      const loss = isConfirmed ? undefined : describeLoss(this.config(), next);
+      if (loss !== undefined) {
+        const text = `Cannot lower ${flag} without confirmation: after a restart, ${loss}`;
+        throw new SkyringError("conflict", text, { data: { needs: "confirmation" } });
+      }
       const bytes = new TextEncoder().encode(`${JSON.stringify(saved, null, 2)}\n`);
       await writeDurably(this.#path, bytes, { mode: 0o600 });
       this.#saved = saved;
       if (!setting.needsRestart) this.#active = { ...this.#active, [flag]: saved[flag] };
       this.#log.info("setting_saved", { flag, value });
-      this.#log.setLevel(logLevel);
+      this.#log.setLevel(next.logLevel);
     } finally {
       release();
     }
@@ -107,4 +116,15 @@ export class SavedSettings {
     }
     return config;
   }
+}
+
+/** Describes the data that a change of settings would purge, if any. */
+function describeLoss(before: Config, after: Config): string | undefined {
+  const purged = "earlier versions and files in the trash are permanently deleted";
+  if (after.keepVersionsMs < before.keepVersionsMs) {
+    return `${purged} once they are older than the new limit, even during a hold`;
+  }
+  return after.versionsShare < before.versionsShare
+    ? `${purged} until they fit in the new limit`
+    : undefined;
 }

@@ -52,7 +52,9 @@ export function routeCalls({ self, control, nodes, handlers }: RouterPorts): Cal
     const timeoutMs = "isRead" in nodeCalls[name] ? readMsMax : changeMsMax;
     const request = { kind: "call", name, json: JSON.stringify(input) } as const;
     const reply = await control.ask(asNodeId(id), request, { timeoutMs }).catch((error) => {
-      if (hasCode(error, "unreachable", "timeout", "stopped")) throw refuse("it is not responding");
+      if (hasCode(error, "unreachable", "timeout", "stopped", "busy")) {
+        throw refuse("it is not responding");
+      }
       if (!hasCode(error, "bad_message")) throw error;
       const text = `Cannot do this on ${node.name}: it runs version ${node.version}; upgrade it`;
       throw new SkyringError("conflict", text);

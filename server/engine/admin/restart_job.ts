@@ -13,7 +13,7 @@ import type { JobRun } from "./jobs.ts";
 type Named = { readonly id: string; readonly name: string };
 type NodeState = CallOutput<"restart.state">;
 
-/** What a restart needs. */
+/** The dependencies of the restart job. */
 export interface RestartPorts {
   readonly call: CallNode;
   readonly nodes: () => readonly Named[];
@@ -21,6 +21,7 @@ export interface RestartPorts {
 }
 
 const pollMs = 500;
+const attemptsMax = 5;
 /** A node with a large database on a hard disk may need minutes to start. */
 const waitMsMax = 15 * 60_000;
 
@@ -29,12 +30,16 @@ export async function runRestart(ports: RestartPorts, run: JobRun): Promise<void
   const starts = String(run.params["starts"]).split(",").map((start) => start.split(":"));
   for (const [index, [id = "", bootId = ""]] of starts.entries()) {
     const node = ports.nodes().find((one) => one.id === id) ?? { id, name: id };
-    if (starts.length > 1) {
-      const isDone = (state: NodeState): boolean => state.isReady && state.seesAll;
-      await waitUntil(ports, { run, nodes: ports.nodes(), isDone, note: "waiting for" });
+    // The restart request or its reply may be lost. The boot ID makes a retry safe.
+    for (let attempt = 0; attempt < attemptsMax; attempt++) {
+      await waitUntil(ports, {
+        run,
+        nodes: starts.length > 1 ? ports.nodes() : [node],
+        isDone: (state) => starts.length === 1 || state.isReady && state.seesAll,
+        note: "waiting for",
+      });
+      if (await undefinedIf("unavailable", ports.call(id, "restart.now", { bootId }))) break;
     }
-    // The reply may be lost when the node closes its connections.
-    await undefinedIf("unavailable", ports.call(id, "restart.now", { bootId }));
     await waitUntil(ports, {
       run,
       nodes: [node],

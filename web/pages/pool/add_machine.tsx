@@ -10,26 +10,27 @@ import type { PoolView } from "../base/pool_view.ts";
 import { NodeCard } from "./node_card.tsx";
 import { caDownloadCommand, type PoolCaView } from "../access/trust_steps.tsx";
 
-/** What the commands need. `known` identifies the nodes that were members before. */
+/** The values in the install and join commands. `known` lists the existing members. */
 export interface Invitation {
   readonly token: string;
   readonly packageUrl: string;
   readonly ca: PoolCaView | undefined;
+  readonly hasLanHttps: boolean;
   readonly known: string;
   /** Whether other machines cannot reach this pool. */
   readonly isLocal: boolean;
   readonly start: "node" | "cluster";
 }
 
-interface MachineView extends FormOutcome, Record<"system" | "data" | "capacity", string> {
+interface MachineView extends FormOutcome, Record<"system" | "name" | "data" | "capacity", string> {
   readonly invitation: Invitation | null;
 }
 
 const systems = { linux: "Linux", macos: "macOS", windows: "Windows" };
 
-/** The form, or after it the commands. */
+/** Asks about the new machine, and then shows the commands to run on it. */
 export function AddMachinePage({ view, frame }: PageProps<MachineView>) {
-  const { system, data, capacity, invitation } = view;
+  const { system, name, data, capacity, invitation } = view;
   return (
     <Page view={frame} title="Add a machine" page="nodes" look="narrow">
       <Head
@@ -59,6 +60,12 @@ export function AddMachinePage({ view, frame }: PageProps<MachineView>) {
               />
             </div>
             <TextField
+              label="Node name, if not the machine's name"
+              name="name"
+              value={name}
+              placeholder="attic"
+            />
+            <TextField
               label="Data folder, if not the default"
               name="data"
               value={data}
@@ -74,7 +81,7 @@ export function AddMachinePage({ view, frame }: PageProps<MachineView>) {
 }
 
 function Steps(
-  { system, data, capacity, token, packageUrl, ca, known, isLocal, start }:
+  { system, name, data, capacity, token, packageUrl, ca, hasLanHttps, known, isLocal, start }:
     & MachineView
     & Invitation,
 ) {
@@ -89,7 +96,7 @@ function Steps(
     : isWindows
     ? `set "NODE_EXTRA_CA_CERTS=%USERPROFILE%\\skyring-ca.pem" && `
     : `env NODE_EXTRA_CA_CERTS="$HOME/skyring-ca.pem" `;
-  const flags = Object.entries({ host: "0.0.0.0", data, capacity, join: token })
+  const flags = Object.entries({ host: "0.0.0.0", name, data, capacity, join: token })
     .flatMap(([flag, value]) => value === "" ? [] : `--${flag} ${quote(value)}`).join(" ");
   return (
     <div class="stack">
@@ -111,7 +118,9 @@ function Steps(
         <li>
           Join the pool, and run the node as a service. This command contains the pool's secret, so
           keep it private:
-          <Command text={`${sudo}skyring service install ${flags}`} />
+          <Command
+            text={`${sudo}skyring service install ${hasLanHttps ? "--https-lan " : ""}${flags}`}
+          />
           If the machine has no service manager, replace <code>service install</code> with{" "}
           <code>node</code>.
         </li>

@@ -66,11 +66,13 @@ export function NodeSettings(
 interface EditView extends FormOutcome {
   readonly node: { readonly id: string; readonly name: string };
   readonly settings: CallOutput<"settings.read">;
+  /** A change that would purge data, and is saved only once the admin confirms it. */
+  readonly unconfirmed: Record<"flag" | "value", string> | undefined;
 }
 
 /** One form for each editable setting. */
 export function EditSettingsPage({ view, frame }: PageProps<EditView>) {
-  const { node: { id, name }, settings } = view;
+  const { node: { id, name }, settings, unconfirmed } = view;
   const pending = settings.filter(({ isPending }) => isPending).map(({ flag }) => flag);
   return (
     <Page view={frame} title={`Settings of ${name}`} page="nodes" look="narrow">
@@ -80,17 +82,27 @@ export function EditSettingsPage({ view, frame }: PageProps<EditView>) {
         says="Leave a field empty to use skyring.json or the default. Addresses, credentials and paths can only be set on the node's machine."
       />
       <Outcome {...view} />
+      {unconfirmed && (
+        <form method="post" action="/ui/node/settings" class="acts block-end">
+          <Hidden node={id} confirmed="1" {...unconfirmed} />
+          <button type="submit" class="btn btn-risk">
+            {unconfirmed.value === "" ? "Reset it" : `Lower it to ${unconfirmed.value}`}
+          </button>
+          <a class="btn" href={`/ui/node/settings?node=${id}`}>Cancel</a>
+        </form>
+      )}
       {pending.length > 0 && (
         <Notice sign="suspect" tone="wanted">
           <p>Restart {name} to apply {listed(pending)}.</p>
           <a class="btn" href={`/ui/node/restart?node=${id}`}>Restart…</a>
         </Notice>
       )}
-      {settings.map(({ flag, help, value, origin, saved, isFixed, needsRestart }) => (
+      {settings.map(({ flag, help, allowed, value, origin, saved, isFixed, needsRestart }) => (
         <form method="post" action="/ui/node/settings" class="setting" id={flag}>
           <Hidden node={id} flag={flag} />
           <div>
             <p>{capital(help)}</p>
+            {!isFixed && <p class="caption">Allowed: {allowed}.</p>}
             <p class="caption said">
               {value === null ? "The default is in effect." : (
                 <>

@@ -14,7 +14,7 @@ interface RestartView extends FormOutcome {
   readonly relay: string | undefined;
 }
 
-/** The whole page. */
+/** Asks the admin to confirm the restart of one node, or of all nodes. */
 export function RestartPage({ view, frame }: PageProps<RestartView>) {
   const [{ node }, warning] = [view, warningOf(view)];
   return (

@@ -14,6 +14,8 @@ import { deviceAddress, packagePath } from "../access/devices.ts";
 import { fieldOf, formPage } from "../base/form_page.ts";
 import { part, type Ui } from "../base/page_routes.ts";
 
+const fieldNames = ["system", "name", "data", "capacity"];
+
 /** Adds the page, its form, and the part that shows new nodes. */
 export function routeAddMachine(app: App, ui: Ui): void {
   const { services, views } = ui;
@@ -22,11 +24,10 @@ export function routeAddMachine(app: App, ui: Ui): void {
     path: "/ui/node/add",
     done: {},
     render({ frame, outcome, fields, secret: invitation }) {
-      const [system = "", data = "", capacity = ""] = ["system", "data", "capacity"].map((name) =>
-        fieldOf({ fields }, name)
-      );
+      const [system = "", name = "", data = "", capacity = ""] = fieldNames
+        .map((field) => fieldOf({ fields }, field));
       return Promise.resolve(
-        AddMachinePage({ frame, view: { ...outcome, system, data, capacity, invitation } }),
+        AddMachinePage({ frame, view: { ...outcome, system, name, data, capacity, invitation } }),
       );
     },
   });
@@ -53,6 +54,7 @@ export function routeAddMachine(app: App, ui: Ui): void {
       known: services.nodes().map(({ id }) => idEnding(id)).join(),
       isLocal: host === undefined && services.config.publicUrl === undefined,
       start: link.start,
+      hasLanHttps: (link.ca ?? services.config.poolCaFor?.(url.hostname)) !== undefined,
       ca: link.ca &&
         {
           ...link.ca,

@@ -11,10 +11,10 @@ import { logLevels } from "../../../platform/work/log.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { wordsOf } from "../../rest/file_views.ts";
-import { fieldOf, formPage } from "../base/form_page.ts";
+import { type Asked, fieldOf, formPage } from "../base/form_page.ts";
 import { refusalText, routeLive, type Ui } from "../base/page_routes.ts";
 
-/** Adds the pages. */
+/** Adds the routes for a node's log, settings and restart. */
 export function routeNodeUpkeep(app: App, ui: Ui): void {
   const { services } = ui;
   const { callNode } = services;
@@ -24,16 +24,20 @@ export function routeNodeUpkeep(app: App, ui: Ui): void {
     ui,
     path: "/ui/node/settings",
     done: { saved: "The setting was saved." },
-    async render({ frame, outcome, fields }) {
+    async render({ frame, outcome, fields, error }) {
       const node = nodeIn(services, fields);
       const settings = await callNode(node.id, "settings.read", {});
-      return EditSettingsPage({ frame, view: { ...outcome, node, settings } });
+      const unconfirmed = error?.data["needs"] === "confirmation"
+        ? changeIn({ fields })
+        : undefined;
+      return EditSettingsPage({ frame, view: { ...outcome, node, settings, unconfirmed } });
     },
   }).form("/ui/node/settings", async (asked) => {
     const { id, name } = nodeIn(services, asked.fields);
-    const [flag, value] = [fieldOf(asked, "flag"), fieldOf(asked, "value")];
+    const { flag, value } = changeIn(asked);
+    const change = { flag, value, isConfirmed: asked.fields.has("confirmed") };
     const deed = { action: "node.setting", subject: name, detail: `${flag} ${value || "unset"}` };
-    await withAudit(services, deed, () => callNode(id, "settings.save", { flag, value }));
+    await withAudit(services, deed, () => callNode(id, "settings.save", change));
     return `/ui/node/settings?node=${id}&done=saved`;
   });
   const chosenIn = (fields: URLSearchParams): NodeSnapshot | undefined =>
@@ -57,6 +61,10 @@ export function routeNodeUpkeep(app: App, ui: Ui): void {
     );
     return "/ui/jobs";
   });
+}
+
+function changeIn(form: Pick<Asked, "fields">): Record<"flag" | "value", string> {
+  return { flag: fieldOf(form, "flag"), value: fieldOf(form, "value") };
 }
 
 /** The node that a form or query names; by default the one that serves the page. */

@@ -22,5 +22,8 @@ Deno.test("saved settings override skyring.json, but not a flag or a variable", 
     const settings = new SavedSettings(base, { folder, log: new RecentLog(() => output, "info") });
     const { awayMs, graceMs, keepMs } = settings.config();
     assert.deepEqual([awayMs, graceMs, keepMs], [1_000, 2_000, 9_000]);
-    await assert.rejects(settings.save({ flag: "grace", value: "5s" }), /SKYRING_GRACE/);
+    await assert.rejects(
+      settings.save({ flag: "grace", value: "5s", isConfirmed: false }),
+      /SKYRING_GRACE/,
+    );
   }));

@@ -4,11 +4,19 @@ import assert from "node:assert/strict";
 import type { JobRun } from "../../../../../server/engine/admin/jobs.ts";
 import { runRestart } from "../../../../../server/engine/admin/restart_job.ts";
 import type { CallNode } from "../../../../../shared/admin/node_calls.ts";
+import { SkyringError } from "../../../../../shared/base/errors.ts";
 
-/** Each node needs so long to become ready. `restarts` receives the time of each restart. */
-function roll(startMs: Record<string, number>, restarts: Map<string, number>): Promise<void> {
+/** Restarts three nodes that need `startMs` to become ready, and records when each restarted. */
+function roll(
+  startMs: Record<string, number>,
+  restarts: Map<string, number>,
+  lostRequests = 0,
+): Promise<void> {
   let now = 0;
   const call = (id: string, name: string): Promise<unknown> => {
+    if (name === "restart.now" && lostRequests-- > 0) {
+      return Promise.reject(new SkyringError("unavailable", "lost"));
+    }
     if (name === "restart.now") restarts.set(id, now);
     const at = restarts.get(id);
     const isReady = at === undefined || now >= at + (startMs[id] ?? 0);
@@ -25,6 +33,12 @@ function roll(startMs: Record<string, number>, restarts: Map<string, number>): P
     clock: { now: () => now, sleep: (ms) => Promise.resolve(void (now += ms)) },
   }, run as JobRun);
 }
+
+Deno.test("runRestart() repeats a request that was lost", async () => {
+  const restarts = new Map<string, number>();
+  await roll({}, restarts, 2);
+  assert.deepEqual([...restarts.keys()], ["a", "b", "c"]);
+});
 
 Deno.test("runRestart() waits for each node, and stops at one that does not return", async () => {
   const restarts = new Map<string, number>();
