@@ -1,5 +1,5 @@
 // The schedule and retention of a backup that a node runs. Anyone with the admin token can edit
-// them, so these rules ensure that a stolen token cannot remove runs in less than a week.
+// them, so a shorter retention is delayed by a week, in case the token was stolen.
 
 import * as v from "valibot";
 import { listed } from "../base/words.ts";
@@ -71,7 +71,7 @@ export function retentionAt({ keep, pending }: Retention, now: number): Retentio
     : { keep, pending };
 }
 
-/** Whatever `wanted` adds applies at once, and whatever it removes only after the delay. */
+/** Changes the retention rule. Higher counts apply at once, and lower ones after a week. */
 export function changeRetention(
   before: Retention,
   { wanted, now }: { readonly wanted: string; readonly now: number },

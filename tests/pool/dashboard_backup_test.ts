@@ -3,6 +3,13 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
+import { pruneBackup } from "../../server/apps/cli/backup/backup_prune.ts";
+import { lockBackup } from "../../server/apps/cli/backup/backup_target.ts";
+import type { Command } from "../../server/apps/cli/base/command.ts";
+import { createTerminal } from "../../server/apps/cli/base/terminal.ts";
+import { folderStore } from "../../server/apps/cli/packs/folder_store.ts";
+import { retentionDelayMs } from "../../shared/backup/backup_plan.ts";
+import { SkyringClient } from "../../web/client/skyring_client.ts";
 import { until } from "../e2e/until.ts";
 import { asking } from "../http/team.ts";
 import { testToken } from "../http/token_fetch.ts";
@@ -34,9 +41,8 @@ Deno.test({
       },
     );
     await scene.post("settings/notify", { url: `http://127.0.0.1:${receiver.addr.port}/` });
-    for (
-      const step of [reminder, badTargets, setUp, retention, restore, interrupt, turnOff, friend]
-    ) {
+    const onDisk = [badTargets, setUp, retention, restore, interrupt, turnOff, pruneAfterWeek];
+    for (const step of [reminder, ...onDisk, friend]) {
       if (!await test.step(step.name, () => step(scene))) break;
     }
   },
@@ -152,6 +158,7 @@ async function retention(scene: Scene): Promise<void> {
     "the old address to be notified",
     () => /keep only 1 daily/.test(scene.notices.join()),
   );
+  assert.match(scene.notices.join(), /notification address was removed/);
   await see(/last backup succeeded.*keeps 1 daily runs.*Back up now/);
   assert.equal((await runsOnDisk(scene)).length, 2, "it caught up, and kept this week's first run");
 }
@@ -176,7 +183,12 @@ async function interrupt(scene: Scene): Promise<void> {
   await post("backup/start", { id });
   await see(/The backup is running.* · [\d.]+/);
   assert.match(await post("backup/start", { id }), /is in use/);
+  const lastRunAt = (): number =>
+    JSON.parse(Deno.readTextFileSync(join(scene.pool.node(1).folder, "backups/plans.json")))
+      .plans[id].lastRunAt;
+  const before = lastRunAt();
   await post("backup/cancel", { id });
+  assert.equal(lastRunAt(), before, "the next scheduled run is not postponed");
   await see(/A backup has failed.*It was cancelled/);
   await until("a warning", async () => (await problemsOf(scene)).includes("backup_failed"));
   await post("backup/start", { id });
@@ -197,6 +209,25 @@ async function turnOff(scene: Scene): Promise<void> {
   assert.equal((await runsOnDisk(scene)).length, 3);
 }
 
+async function pruneAfterWeek(scene: Scene): Promise<void> {
+  const [, second = 0, third] = (await runsOnDisk(scene)).sort();
+  const command = {
+    args: { flags: new Map() },
+    client: new SkyringClient(scene.url, { token: testToken }),
+    terminal: createTerminal({ json: false, quiet: true }),
+    signal: new AbortController().signal,
+  } as unknown as Command;
+  const now = second + retentionDelayMs - 1;
+  await using locked = await lockBackup(command, {
+    key: join(scene.pool.folder, "key"),
+    store: () => folderStore(join(scene.pool.folder, "usb/pool"), undefined),
+    isForPrune: true,
+    now,
+  });
+  await pruneBackup(command, { ...locked, keep: { d: 1 }, keptAgeMs: retentionDelayMs, now });
+  assert.deepEqual((await runsOnDisk(scene)).sort(), [second, third]);
+}
+
 /** The friend runs the commands that the page shows, and the admin pastes their output. */
 async function friend(scene: Scene): Promise<void> {
   await using other = await LocalPool.start({ nodes: 1 });
@@ -209,6 +240,9 @@ async function friend(scene: Scene): Promise<void> {
   ) {
     credentials = await run(line);
   }
+  const body = new URLSearchParams({ flag: "keep", value: "0s" });
+  const refused = await other.node(0).fetch("/ui/node/settings", { method: "POST", body });
+  assert.match(await refused.text(), /Cannot change keep: bucket backup has object lock/);
   const { page } = await create(scene, {
     kind: "friend",
     target: `${url}/backup/pool`,

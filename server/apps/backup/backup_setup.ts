@@ -31,8 +31,10 @@ const draftsMax = 16;
 export class BackupSetup {
   readonly #backups: NodeBackups;
   readonly #drafts = new Map<string, Draft>();
-  /** Each test starts a worker, so this limits their memory. */
+  /** Each test starts a worker, so limiting concurrent tests bounds memory use. */
   readonly #tests = new Semaphore(() => 2);
+  /** Two concurrent set-ups of one target would both succeed, and one would replace the other's key. */
+  readonly #creations = new Semaphore(() => 1);
 
   constructor(backups: NodeBackups) {
     this.#backups = backups;
@@ -58,7 +60,12 @@ export class BackupSetup {
     return { draft: id, target, recoveryFile: file, notes: [...found, ...notes] };
   }
 
-  async create({ draft, key }: CallInput<"backup.create">): Promise<void> {
+  async create(proof: CallInput<"backup.create">): Promise<void> {
+    const release = await this.#creations.take();
+    await this.#create(proof).finally(release);
+  }
+
+  async #create({ draft, key }: CallInput<"backup.create">): Promise<void> {
     const { exists, notes: _, ...tested } = this.#get(draft);
     if (keyDigitsIn(key) !== tested.key) {
       const text = "Cannot start the backup: that is not its recovery key. Save the key first, " +
@@ -66,7 +73,7 @@ export class BackupSetup {
       throw new SkyringError("bad_setting", text);
     }
     await this.#requireUnused(tested);
-    const { plans, ports: { own, self: node } } = this.#backups;
+    const { plans, ports: { own, nodes, self: node } } = this.#backups;
     const [id, now] = [backupIdOf(tested.name), Date.now()];
     // An existing backup may be needed for a restore, so it is neither added to nor pruned at once.
     const plan: Plan = exists
@@ -77,7 +84,7 @@ export class BackupSetup {
         ...changeRetention({ keep: "all" }, { wanted: tested.keep, now }),
       }
       : { ...tested, id, lastRunAt: 0, task: { kind: "run" } };
-    await announcePlan(own, { ...plan, node, now, claim: exists ? "existing" : "new" });
+    await announcePlan(own, { ...plan, node, nodes, now, claim: exists ? "existing" : "new" });
     await plans.update(id, { edit: () => plan, describe: () => describePlan(plan, "was set up") });
     for (const [other, one] of this.#drafts) if (one.key === plan.key) this.#drafts.delete(other);
     this.#backups.reset(id);

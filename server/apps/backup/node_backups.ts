@@ -173,13 +173,15 @@ export class NodeBackups {
   }
 
   async #advance(id: string): Promise<void> {
-    const { own, self: node } = this.ports;
-    await announcePlan(own, { ...this.plans.get(id), node, now: Date.now() }).catch(this.#warn);
+    const { own, nodes, self: node } = this.ports;
+    await announcePlan(own, { ...this.plans.get(id), node, nodes, now: Date.now() }).catch(
+      this.#warn,
+    );
     const plan = this.plans.get(id);
     const { task } = plan;
     if (this.#running.has(id)) return;
     if (task?.kind === "restore") {
-      // Resuming it, possibly days later, could overwrite what users have changed since.
+      // Resuming an interrupted restore, possibly days later, could overwrite newer changes.
       const lines = ["The node stopped during the restore. Start it again to continue"];
       const result = { task, at: Date.now(), isOk: false, lines };
       await this.#amend(id, { task: undefined, result });
@@ -188,10 +190,8 @@ export class NodeBackups {
     }
   }
 
-  #nextRunAt({ id, lastRunAt, everyMs }: Plan): number {
-    // A last run in the future means that the clock was wrong, which must not delay the next one.
-    const dueAt = lastRunAt > Date.now() ? 0 : lastRunAt + everyMs;
-    return this.#failures.get(id)?.retryAt ?? dueAt;
+  #nextRunAt(plan: Plan): number {
+    return this.#failures.get(plan.id)?.retryAt ?? dueTimeOf(plan);
   }
 
   async #perform(
@@ -207,7 +207,7 @@ export class NodeBackups {
     const [isRun, now] = [task.kind !== "restore", Date.now()];
     const mustRetry = error !== undefined && !running.isCancelled;
     if (isRun) {
-      // The delay also applies if saving the result fails, or the run would repeat at every tick.
+      // Set the retry delay first: if the result cannot be saved, the run must not repeat at once.
       const count = (this.#failures.get(id)?.count ?? 0) + 1;
       this.#failures.set(id, { count, retryAt: now + retryDelayMs(count) });
       if (error === undefined) this.#closeReader(id);
@@ -215,7 +215,9 @@ export class NodeBackups {
     }
     const fields = { target: plan.name, result: outcome.lines.join("; ") };
     this.ports.log[outcome.isOk ? "info" : "warn"](`backup_${task.kind}`, fields);
-    const lastRunAt = isRun && !mustRetry ? startedAt : plan.lastRunAt;
+    // Cancelling a scheduled run skips it. Cancelling an extra one must not postpone the next.
+    const isSkipped = running.isCancelled && startedAt >= dueTimeOf(plan);
+    const lastRunAt = isRun && (error === undefined || isSkipped) ? startedAt : plan.lastRunAt;
     await this.#amend(id, { task: undefined, lastRunAt, result: { ...outcome, task, at: now } });
     if (isRun && !mustRetry) this.#failures.delete(id);
   }
@@ -228,4 +230,9 @@ export class NodeBackups {
     this.#readers.get(id)?.thread[Symbol.dispose]();
     this.#readers.delete(id);
   }
+}
+
+function dueTimeOf({ lastRunAt, everyMs }: Plan): number {
+  // A last run in the future means that the clock was wrong, which must not delay the next one.
+  return lastRunAt > Date.now() ? 0 : lastRunAt + everyMs;
 }

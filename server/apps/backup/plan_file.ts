@@ -37,7 +37,7 @@ const stateShape = v.object({
 export type Plan = v.InferOutput<typeof planShape>;
 type State = v.InferOutput<typeof stateShape>;
 
-/** What the file needs from its node. */
+/** The dependencies of PlanFile. */
 export interface PlanFilePorts {
   readonly dataFolder: string;
   readonly log: Log;
@@ -122,13 +122,23 @@ export class PlanFile {
     }
   }
 
-  /** A replaced address is notified for another week, since an attacker would replace it first. */
+  /**
+   * An attacker would replace the notification address first. The previous address is therefore
+   * told of its replacement, and receives backup changes for another week.
+   */
   async #trackReceivers(): Promise<void> {
     const [url, now] = [await this.#ports.notifyUrl(), Date.now()];
-    await this.#save(({ receivers }) => {
+    await this.#save(({ plans, receivers, outbox }) => {
       const earlier = receivers.filter((one) => one.url !== url && now < (one.until ?? Infinity))
         .map((one) => ({ url: one.url, until: one.until ?? now + retentionDelayMs }));
-      return { receivers: url === undefined ? earlier : [...earlier, { url }] };
+      const detail = `The notification address was ${url === undefined ? "removed" : "replaced"}.` +
+        " This address will stop receiving backup changes in a week.";
+      const notices = receivers.filter((one) => one.url !== url && one.until === undefined)
+        .map((one) => ({ url: one.url, detail, at: now }));
+      return {
+        receivers: url === undefined ? earlier : [...earlier, { url }],
+        outbox: Object.keys(plans).length > 0 ? [...outbox, ...notices] : outbox,
+      };
     });
   }
 

@@ -4,11 +4,16 @@ import { randomBytes } from "node:crypto";
 import { basename, dirname, join, resolve, sep } from "node:path";
 import { hasCode } from "../../../shared/base/errors.ts";
 import { sinceText } from "../../../shared/base/words.ts";
-import { statIfThere } from "../../platform/disk/durable_file.ts";
+import { namesIn, statIfThere } from "../../platform/disk/durable_file.ts";
+import { isPlainBackup } from "../cli/backup/backup_folder.ts";
+import { isEncryptedFolder } from "../cli/backup/backup_target.ts";
 import { misuse } from "../cli/base/cli_failure.ts";
 import type { PackBackup } from "../cli/packs/pack_backup.ts";
 
-/** Resolves a path against `--backup-folder`. @throws {SkyringError} if it leads outside */
+/**
+ * Resolves a disk target against `--backup-folder`.
+ * @throws {SkyringError} if it is outside that folder, or inside another backup or a data folder
+ */
 export async function allowedPath(path: string, allowed: string | undefined): Promise<string> {
   if (allowed === undefined) {
     throw misuse("Cannot back up to a disk: this node was started without --backup-folder");
@@ -17,11 +22,27 @@ export async function allowedPath(path: string, allowed: string | undefined): Pr
     throw misuse(`Cannot find the folder ${allowed}: check that its disk is mounted`);
   }
   const target = resolve(allowed, path);
-  const isInside = (inner: string, outer: string): boolean =>
-    join(inner, sep).startsWith(join(outer, sep));
+  const root = await Deno.realPath(allowed);
+  const refuse = (why: string): Error => misuse(`Cannot back up to ${target}: ${why}`);
   const real = isInside(target, allowed) && await realPathOf(target).catch(() => undefined);
-  if (real && isInside(real, await Deno.realPath(allowed))) return target;
-  throw misuse(`Cannot back up to ${target}: this node may only use folders inside ${allowed}`);
+  if (!real || !isInside(real, root)) {
+    throw refuse(`this node may only use folders inside ${allowed}`);
+  }
+  // Even testing a target creates files, which could damage a backup or a node that surrounds it.
+  for (let inner = real; inner.length > root.length; inner = dirname(inner)) {
+    const outer = dirname(inner);
+    if (isEncryptedFolder(outer) || isPlainBackup(outer)) {
+      throw refuse(`it is inside the backup ${outer}`);
+    }
+    if (["identity", "blocks"].every((name) => namesIn(outer).includes(name))) {
+      throw refuse(`it is inside the data folder ${outer}`);
+    }
+  }
+  return target;
+}
+
+function isInside(inner: string, outer: string): boolean {
+  return join(inner, sep).startsWith(join(outer, sep));
 }
 
 /** Follows the links in a path whose last parts may not exist yet. */

@@ -239,8 +239,8 @@ function requireRights({ isSystem }: Order): void {
 }
 
 async function prepareAccount(
-  { account, logs }: Order,
-  { home, folders, command, keyFiles = [] }: Service,
+  { account, logs, terminal }: Order,
+  { home, folders, backupFolder, command, keyFiles = [] }: Service,
 ): Promise<void> {
   if (account.ids !== undefined) {
     const scripts = isSingleFile ? [] : [partFile("server/skyring_main.ts")];
@@ -258,6 +258,13 @@ async function prepareAccount(
   }
   for (const path of [home, ...folders, ...logs === undefined ? [] : [logs]]) {
     await makeFolderFor(account, path);
+  }
+  // The backup folder is not created: if its disk is unplugged, backups would fill the system disk.
+  if (backupFolder !== undefined && !await mayUse(account, { test: "-w", path: backupFolder })) {
+    terminal.warn(
+      `the backup folder ${backupFolder} is missing, or ${account.name} cannot write to it. ` +
+        "Fix that and restart the service before you back up to it",
+    );
   }
 }
 

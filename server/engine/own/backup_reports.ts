@@ -52,20 +52,23 @@ export async function removeBackupReport(own: OwnRecords, id: string): Promise<v
 
 /**
  * Records which node runs a backup, and how often. This recreates a deleted report, so a plan
- * cannot be hidden. Only a `claim` takes the report from another node; `new` also clears its runs.
+ * cannot be hidden. Only a `claim` takes the report from another member; `new` also clears its runs.
  */
-export async function announcePlan(own: OwnRecords, { name, node, everyMs, now, claim }: {
+export async function announcePlan(own: OwnRecords, { name, node, nodes, everyMs, now, claim }: {
   readonly name: string;
   readonly node: string;
+  readonly nodes: () => readonly { readonly id: string }[];
   readonly everyMs: number;
   readonly now: number;
   readonly claim?: "new" | "existing";
 }): Promise<void> {
   const id = backupIdOf(name);
   const known = own.localIndex(backupRecords).all().find((one) => one.id === id)?.value;
-  if (!claim && known?.node !== undefined && (known.node !== node || known.everyMs === everyMs)) {
-    return;
-  }
+  // A node keeps its plans when it gets a new ID, so it must reclaim the reports of the former ID.
+  const isSettled = known?.node === node
+    ? known.everyMs === everyMs
+    : nodes().some((one) => one.id === known?.node);
+  if (isSettled && !claim) return;
   const heard = { news: { target: name, everyMs }, now };
   await own.change(urgentRecords, {
     id,

@@ -8,6 +8,7 @@ import {
   type ReportedRun,
   runsAt,
 } from "../../../shared/backup/backup_report.ts";
+import { recoveryFileName } from "../../../shared/backup/recovery_key.ts";
 import { formatDuration, formatSize } from "../../../shared/base/units.ts";
 import type { Sign, Tone } from "../../charts/glyph.ts";
 import { Head, Live, Page, type PageProps } from "../base/frame.tsx";
@@ -146,6 +147,15 @@ function Backup({ report, now }: { report: ListedBackup; now: number }) {
       {plan
         ? <PlanPanel plan={plan} now={now} nodeName={nodeName} fault={fault?.error} />
         : node && <Refusal text={error ?? orphaned} />}
+      {plan && [fault?.error, ...plan.result?.lines ?? []].some((line) =>
+        line?.includes(" --")
+      ) && (
+        <p class="caption">
+          The flags above belong to the command line, which opens this backup with your saved
+          recovery key:{" "}
+          <code>{asInstalled(`skyring backup TARGET --key-file ${recoveryFileName}`)}</code>
+        </p>
+      )}
       {!node && conditionOf(report, now) === "overdue" && (
         <Notice sign="suspect" tone="risk">
           <p>

@@ -108,8 +108,8 @@ function Preparation({ kind, nodes }: Pick<SetupView, "kind" | "nodes">) {
     <>
       <p>
         <b>No online node has a backup folder.</b>{" "}
-        On the machine with the disk, add this flag to the command that starts the node or installs
-        its service. Then reload this page.
+        On the machine with the disk, create a folder for backups, and add this flag to the command
+        that starts the node or installs its service. Then reload this page.
       </p>
       <Command text="--backup-folder /mnt/usb/backups" />
     </>

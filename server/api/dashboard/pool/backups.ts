@@ -33,7 +33,7 @@ const done = {
   removed: "The backup was turned off. Its runs are still at the target.",
 };
 
-/** Adds the pages. */
+/** Adds the routes that list, set up, edit and restore backups. */
 export function routeBackupPages(app: App, ui: Ui): void {
   const { services } = ui;
   const { own, callNode } = services;

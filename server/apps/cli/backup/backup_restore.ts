@@ -38,7 +38,7 @@ import { BlockSender, type SenderPorts } from "./restored_blocks.ts";
 interface RestoreOptions {
   /** With `--replace`, restores deleted files but leaves changed ones as they are. */
   readonly keepsChanged?: boolean;
-  /** Words the summary for readers other than a terminal. */
+  /** Formats the restore's summary line. The default is written for a terminal. */
   readonly summarize?: (counts: Record<"files" | "equal" | "changed", number>) => string;
 }
 

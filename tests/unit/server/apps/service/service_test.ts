@@ -328,6 +328,12 @@ Deno.test({
     const linked = await read(plan(["--data=/ssd"], { isLink, mountPointOf: large }));
     assert.match(linked, /ReadWritePaths: .* \/ssd\/blocks /);
     assert.match(linked, /ExecStartPre=\+findmnt .*--mountpoint \/mnt\/large/);
+
+    const backup = await read(
+      plan(["--data=/ssd", "--backup-folder=/mnt/a/my backups"], { mountPointOf }),
+    );
+    assert.match(backup, /ReadWritePaths: .* -\/mnt\/a\/my backups /);
+    assert.doesNotMatch(backup, /--mountpoint/, "the node starts without its backup disk");
   },
 });
 

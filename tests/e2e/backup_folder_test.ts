@@ -1,0 +1,80 @@
+// A node with only the launcher's permissions backs up to a --backup-folder behind a symbolic link.
+
+import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { allowedPath } from "../../server/apps/backup/target_probe.ts";
+import { asking } from "../http/team.ts";
+import { testToken } from "../http/token_fetch.ts";
+import { inFolder } from "../temp_folder.ts";
+import { freePort } from "./free_port.ts";
+import { checkout } from "./node_child.ts";
+import { until } from "./until.ts";
+
+Deno.test("a node backs up to its backup folder, but not into a backup or a data folder", () =>
+  inFolder(async (folder) => {
+    const [usb, port] = [join(folder, "usb"), freePort()];
+    await Deno.mkdir(join(folder, "my disk"));
+    await Deno.symlink(join(folder, "my disk"), usb);
+    const flags = [
+      ...[`--data=${folder}/node`, `--backup-folder=${usb}`, `--token=${testToken}`, "--no-mdns"],
+      ...[`--port=${port}`, `--p2p-port=${freePort()}`, `--group=backup-${port}`],
+    ];
+    await using node = new Deno.Command(Deno.execPath(), {
+      args: ["run", "-q", "--no-check", "-A", "server/skyring_main.ts", "node", ...flags],
+      cwd: checkout,
+      env: { SKYRING_HOME: join(folder, "home") },
+      stdin: "null",
+      stdout: "null",
+    }).spawn();
+    try {
+      await backUpAndRestore(`http://127.0.0.1:${port}`);
+    } finally {
+      node.kill();
+      await node.status;
+    }
+    assert.ok(!existsSync(join(usb, "pool/index/inner")));
+    await assert.rejects(allowedPath("node/renewing", folder), /inside the data folder/);
+  }));
+
+async function backUpAndRestore(url: string): Promise<void> {
+  const ask = asking(url, { authorization: `Bearer ${testToken}` });
+  const get = async (path: string): Promise<string> => (await ask(`GET ${path}`)).text;
+  const see = async (path: string, pattern: RegExp): Promise<string> => {
+    let text = "";
+    await until(String(pattern), async () => pattern.test(text = await get(path)), {
+      detail: () => text,
+    });
+    return text;
+  };
+  await until("a ready node", async () => (await ask("GET /ready")).status === 200);
+  const node = JSON.parse(await get("/api/status")).id;
+  const post = async (path: string, fields: Record<string, string>): Promise<string> => {
+    const body = new URLSearchParams({
+      node,
+      kind: "disk",
+      everyMs: "86400000",
+      keep: "7d",
+      ...fields,
+    });
+    return (await ask(`POST /ui/backup/${path}`, { body })).text;
+  };
+  await ask("PUT /api/files/docs/a", { body: "content" });
+  const pages = [await post("new", { target: "pool" }), await post("new", { target: "pool" })];
+  const replies = await Promise.all(pages.map((page) =>
+    post("create", {
+      draft: /name="draft" value="(.*?)"/.exec(page)?.[1] ?? assert.fail(page),
+      key: /(\w{8}-){7}\w{8}/.exec(page)?.[0] ?? "",
+    })
+  ));
+  assert.equal(replies.filter((text) => text.includes("already backs up there")).length, 1);
+  await see("/ui/part/backup", /The last backup succeeded.*Back up now/s);
+  assert.match(await post("new", { target: "pool/index/inner" }), /inside the backup/);
+
+  const [{ id }] = JSON.parse(await get("/api/backups")).items;
+  const [, at = ""] = /at=(\d+)/.exec(await see(`/ui/backup/browse?id=${id}`, /at=\d+/)) ?? [];
+  await ask("DELETE /api/files/docs/a");
+  await post("restore", { id, at, name: "" });
+  await see("/ui/part/backup", /The restore of all files succeeded/);
+  assert.equal(await get("/api/files/docs/a"), "content");
+}
