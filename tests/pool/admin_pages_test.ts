@@ -15,7 +15,7 @@ Deno.test({
     await using pool = await LocalPool.start({ nodes: 1 });
     await pool.add(["--capacity=2GiB", `--read-token=${readToken}`]);
     await pool.formed();
-    for (const step of [settings, savedSettings, maintenance, notifications, newToken]) {
+    for (const step of [settings, maintenance, notifications, savedSettings, newToken]) {
       await test.step(step.name, () => step(pool));
     }
   },
@@ -102,7 +102,10 @@ async function notifications(pool: LocalPool): Promise<void> {
   const host = `127.0.0.1:${receiver.addr.port}`;
   assert.match((await post(first, "/ui/settings/notify/test")).text, /no address is set/);
   assert.equal((await post(first, "/ui/settings/notify", { url: "ntfy.sh/topic" })).status, 422);
-  await post(first, "/ui/settings/notify", { url: `http://${host}/hidden-topic` });
+  const saved = await post(first, "/ui/settings/notify", { url: `http://${host}/hidden-topic` });
+  assert.equal(saved.status, 303, saved.text);
+  // A write waits only briefly for other nodes' catalogs, so a busy node can learn of it later.
+  await until("the address", async () => (await second("GET /ui/settings")).text.includes(host));
   const failed = await post(second, "/ui/settings/notify/test");
   assert.match(`${failed.status} ${failed.text}`, /^422 .*Cannot .*500/s);
   status = 204;
