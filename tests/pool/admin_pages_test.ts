@@ -15,7 +15,7 @@ Deno.test({
     await using pool = await LocalPool.start({ nodes: 1 });
     await pool.add(["--capacity=2GiB", `--read-token=${readToken}`]);
     await pool.formed();
-    for (const step of [settings, maintenance, notifications, savedSettings, newToken]) {
+    for (const step of [settings, notifications, savedSettings, maintenance, newToken]) {
       await test.step(step.name, () => step(pool));
     }
   },
@@ -70,6 +70,7 @@ async function savedSettings(pool: LocalPool): Promise<void> {
   await restart(["--away=8d", "--control=self"]);
   assert.match(await page("settings"), /2d<\/b> is in effect, from the dashboard/);
   assert.match(await page("settings"), /8d<\/b> is in effect, from the command line/);
+  assert.match((await admin("GET /ui/node/settings")).text, /n1<\/a> uses 2d/);
   assert.match(await save("keep", ""), /--control self/);
   assert.match((await post(admin, "/ui/node/restart", { node: "all" })).text, /--control self/);
   await Deno.writeTextFile(`${other.folder}/settings.json`, '{"away": "soon"}');

@@ -33,7 +33,7 @@ export class BackupSetup {
   readonly #drafts = new Map<string, Draft>();
   /** Each test starts a worker, so limiting concurrent tests bounds memory use. */
   readonly #tests = new Semaphore(() => 2);
-  /** Two concurrent set-ups of one target would both succeed, and one would replace the other's key. */
+  /** Serializes set-ups: two at once for one target would overwrite each other's key. */
   readonly #creations = new Semaphore(() => 1);
 
   constructor(backups: NodeBackups) {

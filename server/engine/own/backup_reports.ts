@@ -52,7 +52,7 @@ export async function removeBackupReport(own: OwnRecords, id: string): Promise<v
 
 /**
  * Records which node runs a backup, and how often. This recreates a deleted report, so a plan
- * cannot be hidden. Only a `claim` takes the report from another member; `new` also clears its runs.
+ * cannot be hidden. Only a `claim` takes the report from another member; `new` clears its runs.
  */
 export async function announcePlan(own: OwnRecords, { name, node, nodes, everyMs, now, claim }: {
   readonly name: string;

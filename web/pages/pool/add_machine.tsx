@@ -142,6 +142,11 @@ export function Arrivals(
       {nodes.map((node) => (
         <>
           <h2>{node.name} has joined the pool.</h2>
+          <p>
+            It does not inherit settings such as the retention of deleted files, so{" "}
+            <a href={`/ui/node/settings?node=${node.id}`}>compare its settings</a>{" "}
+            with the other nodes.
+          </p>
           <NodeCard node={node} view={view} />
         </>
       ))}

@@ -66,6 +66,7 @@ export function NodeSettings(
 interface EditView extends FormOutcome {
   readonly node: { readonly id: string; readonly name: string };
   readonly settings: CallOutput<"settings.read">;
+  readonly others: readonly (EditView["node"] & Pick<EditView, "settings">)[];
   /** A change that would purge data, and is saved only once the admin confirms it. */
   readonly unconfirmed: Record<"flag" | "value", string> | undefined;
 }
@@ -114,6 +115,7 @@ export function EditSettingsPage({ view, frame }: PageProps<EditView>) {
                 ? "A change needs a restart."
                 : "A change applies at once."}
             </p>
+            <Differences others={view.others} flag={flag} value={value} />
           </div>
           {isFixed ? <code>{flag}</code> : (
             <>
@@ -130,5 +132,23 @@ export function EditSettingsPage({ view, frame }: PageProps<EditView>) {
         capacity, <a href={`/ui/node?node=${id}&order=resize`}>resize the node</a>.
       </p>
     </Page>
+  );
+}
+
+/** Links to each node that has another value for a setting. */
+function Differences(
+  { others, flag, value }: Pick<EditView, "others"> & { flag: string; value: string | null },
+) {
+  return (
+    <>
+      {others.flatMap(({ id, name, settings }) =>
+        settings.filter((one) => one.flag === flag && one.value !== value).map((one) => (
+          <p class="caption said">
+            <b>Differs:</b> <a href={`/ui/node/settings?node=${id}#${flag}`}>{name}</a> uses{" "}
+            {one.value ?? "the default"}.
+          </p>
+        ))
+      )}
+    </>
   );
 }
