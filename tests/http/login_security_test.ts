@@ -140,6 +140,17 @@ Deno.test("codes work once, expire, and cannot be guessed without limit", () =>
     assert.equal((await logIn()).status, 303);
   }));
 
+Deno.test("revoking all sessions with a key does not allow more guesses at codes", () =>
+  withAnna(async ({ anna, admin, logIn }) => {
+    await enroll(anna);
+    const { challenge } = (await logIn()).json;
+    for (let guess = 0; guess < 10; guess++) await logIn({ challenge, code: "1" });
+    assert.equal((await anna("DELETE /api/users/anna/logins")).status, 204);
+    assert.equal((await logIn({ code: "1" })).json.reason, "locked");
+    await admin("PATCH /api/users/anna", { body: { password } });
+    assert.equal((await logIn({ code: "1" })).json.reason, "wrong_code");
+  }));
+
 Deno.test("a required second factor is set up at the next login, and an admin can reset it", () =>
   withAnna(async ({ anna, admin, stranger, logIn, browserOf }) => {
     const earlier = browserOf(await logIn());
@@ -262,6 +273,23 @@ Deno.test("an account allows 100 consecutive wrong passwords, even in parallel a
     assert.match((await logIn()).json.detail, /Ask an admin to reset your password/);
     await admin("PATCH /api/users/anna", { body: { password } });
     assert.equal((await logIn()).status, 303);
+  }));
+
+Deno.test("a failure counts once while its write waits for other nodes", () =>
+  withAnna(async ({ accounts }) => {
+    const { own } = accounts.options;
+    const user = (await accounts.directory()).users.get("anna") ?? assert.fail();
+    const [visible, change] = [Promise.withResolvers<void>(), own.change.bind(own)];
+    const slow = {
+      peek: own.peek.bind(own),
+      change: (...args: Parameters<typeof change>) =>
+        change(...args).then(visible.resolve).then(() => new Promise(() => {})),
+    };
+    const node = new GuessLimits({ ...accounts.options, own: slow as unknown as typeof own });
+    const guess = () =>
+      node.check({ user, factor: "code", source: "unknown" }, () => Promise.resolve(false));
+    for (let count = 0; count < 10; count++) await guess().then(() => visible.promise);
+    await assert.rejects(guess(), /too many failed attempts/);
   }));
 
 Deno.test("a restricted key learns no other folder names, and cannot manage devices or logins", () =>

@@ -10,13 +10,13 @@ const border = 4;
 export const qrCharactersMax = 600;
 
 /** The picture as SVG. */
-export function qrCode(address: string): string {
+export function qrCode(address: string, subject: "link" | "setup key" = "link"): string {
   const { size, data } = encode(address, { ecc: "M", border });
   const runs = data.flatMap((row, y) =>
     [...row.map(Number).join("").matchAll(/1+/g)]
       .map(({ index, 0: { length } }) => `M${index} ${y}h${length}v1h-${length}z`)
   );
-  return `<svg class="qr" viewBox="0 0 ${size} ${size}" role="img" aria-label="The link as a QR ` +
-    `code" shape-rendering="crispEdges"><path fill="#fff" d="M0 0h${size}v${size}H0z"/>` +
+  return `<svg class="qr" viewBox="0 0 ${size} ${size}" role="img" aria-label="The ${subject} ` +
+    `as a QR code" shape-rendering="crispEdges"><path fill="#fff" d="M0 0h${size}v${size}H0z"/>` +
     `<path fill="#000" d="${runs.join("")}"/></svg>`;
 }

@@ -297,7 +297,7 @@ function logInWithToken(
   }
   // The user opened a used address again, and is logged in already.
   if (tokenSessionsIn(headers, { tokens, now }).length > 0) return goTo(next, []);
-  // Another site could embed such URLs to get its visitors banned, so they are logged apart.
+  // fail2ban must not match a wrong login URL: another site could embed one to get visitors banned.
   if (method === "GET") log.info("credential_refused", { address });
   else logLogin(log, { address, method: "token", reason: "wrong_token" });
   throw loginRefused("wrong_token");

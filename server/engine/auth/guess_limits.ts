@@ -12,14 +12,16 @@ import { ownFolders } from "../../../shared/names/own_names.ts";
 import { assertMayGuess, type Failures } from "../../../shared/people/attempts.ts";
 import type { Log } from "../../platform/work/log.ts";
 import type { OwnRecords } from "../own/own_records.ts";
-import { sessionKeyMark, type SessionOwner } from "./credentials.ts";
+import { hashOf, sessionKeyMark, type SessionOwner } from "./credentials.ts";
 
-/** By user ID. The counters expire with the session key, so a password reset clears them. */
+/** By user ID. A counter applies only while its `epoch` equals epochOf(). */
 const guessRecords = {
   folder: `${ownFolders.secret}login-failures/`,
   shape: v.object({
-    keyMark: v.string(),
-    counters: v.record(v.string(), v.object({ count: v.number(), lastAt: v.number() })),
+    counters: v.record(
+      v.string(),
+      v.object({ epoch: v.string(), count: v.number(), lastAt: v.number() }),
+    ),
   }),
   isUrgent: true,
 } as const;
@@ -27,9 +29,14 @@ const guessRecords = {
 /** A browser without a device cookie, one with it, or a caller who is already authenticated. */
 export type GuessSource = "unknown" | "device" | "session";
 
+type Account = SessionOwner["stored"] & {
+  readonly password?: string | undefined;
+  readonly secondFactor?: { readonly secret: string } | undefined;
+};
+
 /** Identifies a counter. A name without an account has no `stored`, and is limited all the same. */
 interface Guess {
-  readonly user: { readonly name: string; readonly stored?: SessionOwner["stored"] };
+  readonly user: { readonly name: string; readonly stored?: Account };
   readonly factor: "password" | "code";
   readonly source: GuessSource;
 }
@@ -45,6 +52,8 @@ interface LocalFailures {
   count: number;
   lastAt: number;
   running: number;
+  /** The failures that the running write adds, and the count that it stores. */
+  writing?: { readonly added: number; readonly total: number } | undefined;
   /** The last queued write. Writes run in order, so a reset never overtakes a failure. */
   write: Promise<void>;
 }
@@ -66,22 +75,22 @@ export class GuessLimits {
    * @returns the result of `verify` @throws {SkyringError} busy
    */
   async check(guess: Guess, verify: () => Promise<boolean>): Promise<boolean> {
+    const local = this.#localOf(guess);
+    const { writing } = local;
     const stored = await this.stored(guess);
-    const [local, now] = [this.#localOf(guess), this.#ports.now()];
+    if (writing !== local.writing) return await this.check(guess, verify);
+    // A write is visible here before it completes, and its failures must not count twice meanwhile.
+    const overlap = writing !== undefined && stored.count >= writing.total ? writing.added : 0;
+    const now = this.#ports.now();
     assertMayGuess({
-      count: stored.count + local.count + local.running,
+      count: stored.count + local.count - overlap + local.running,
       lastAt: local.running > 0 ? now : Math.max(stored.lastAt, local.lastAt),
     }, { factor: guess.factor, now });
     local.running++;
     try {
       if (await verify()) return await this.clear(guess).then(() => true);
       [local.count, local.lastAt] = [local.count + 1, now];
-      this.#enqueue(guess, async () => {
-        const added = local.count;
-        if (added === 0) return;
-        await this.#store(guess, ({ count }) => ({ count: count + added, lastAt: local.lastAt }));
-        local.count = Math.max(0, local.count - added);
-      });
+      this.#enqueue(guess, () => this.#flush(guess, local));
       return false;
     } finally {
       local.running--;
@@ -101,8 +110,8 @@ export class GuessLimits {
   async stored({ user: { stored }, factor, source }: Guess): Promise<Failures> {
     if (stored === undefined) return none;
     const record = (await this.#ports.own.peek(guessRecords, stored.id))?.value;
-    if (record?.keyMark !== sessionKeyMark(stored)) return none;
-    return record.counters[`${factor} ${source}`] ?? none;
+    const counter = record?.counters[`${factor} ${source}`];
+    return counter?.epoch === epochOf(stored, factor) ? counter : none;
   }
 
   /** Deletes the record of a removed user. */
@@ -111,7 +120,7 @@ export class GuessLimits {
   }
 
   #localOf({ user: { name, stored }, factor, source }: Guess): LocalFailures {
-    const key = [factor, source, stored?.sessionKey, name.slice(0, 64)].join(" ");
+    const key = [factor, source, stored && epochOf(stored, factor), name.slice(0, 64)].join(" ");
     const local = this.#local.get(key) ?? { ...none, running: 0, write: Promise.resolve() };
     this.#local.set(key, local);
     return local;
@@ -124,18 +133,43 @@ export class GuessLimits {
       .catch((error) => this.#ports.log.debug("login_failures_not_stored", { error }));
   }
 
+  async #flush(guess: Guess, local: LocalFailures): Promise<void> {
+    const added = local.count;
+    if (added === 0) return;
+    try {
+      await this.#store(guess, ({ count }) => {
+        local.writing = { added, total: count + added };
+        return { count: count + added, lastAt: local.lastAt };
+      });
+      local.count = Math.max(0, local.count - added);
+    } finally {
+      local.writing = undefined;
+    }
+  }
+
   async #store(
     { user: { stored }, factor, source }: Guess,
     update: (failures: Failures) => Failures,
   ): Promise<void> {
     if (stored === undefined) return;
-    const [keyMark, key] = [sessionKeyMark(stored), `${factor} ${source}`];
+    const [epoch, key] = [epochOf(stored, factor), `${factor} ${source}`];
     await this.#ports.own.change(guessRecords, {
       id: stored.id,
       edit(record) {
-        const counters = record?.keyMark === keyMark ? record.counters : {};
-        return { keyMark, counters: { ...counters, [key]: update(counters[key] ?? none) } };
+        const old = record?.counters[key];
+        const counter = { ...update(old?.epoch === epoch ? old : none), epoch };
+        return { counters: { ...record?.counters, [key]: counter } };
       },
     });
   }
+}
+
+/**
+ * A value whose change resets a counter. Revoking all sessions resets the count of wrong passwords,
+ * because it also forgets the user's known browsers. It must not reset that of wrong codes: any
+ * unrestricted key can revoke sessions, so its holder could guess codes without a limit.
+ */
+function epochOf(account: Account, factor: Guess["factor"]): string {
+  if (factor === "password") return sessionKeyMark(account);
+  return hashOf(`${account.password} ${account.secondFactor?.secret}`).slice(0, 16);
 }

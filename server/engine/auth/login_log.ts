@@ -36,7 +36,7 @@ export function logLogin(
 ): void {
   const fields = { address, method, user, reason };
   if (reason === undefined) log.info("login_succeeded", fields);
-  // These happen to users who know their password, and must not get their address banned.
+  // A pending or expired second step is not a guess, so it must not trigger a ban.
   else if (reason === "code_required" || reason === "expired") log.info("login_incomplete", fields);
   else log.warn("login_failed", fields);
 }

@@ -3,7 +3,7 @@
 
 /** zxcvbn gives this score from an estimated 10^8 guesses. */
 const scoreMin = 3;
-/** The estimate blocks the event loop, and its cost grows quickly with both of these. */
+/** Limits zxcvbn's work on a long password, because it blocks the event loop. */
 const effort = { maxLength: 64, l33tMaxSubstitutions: 16 };
 const productWords = ["skyring", "pool", "admin", "member"];
 

@@ -1,4 +1,4 @@
-// Tells who a visitor is, by a key or a session. One of these serves a whole node.
+// Authenticates visitors by a key or a session. Each node has one instance.
 //
 // Invariant: the answer follows this node's catalog. A change of a user ends only when all members
 // that answer have it, and a node that has just started knows nobody before it has caught up.
@@ -291,7 +291,7 @@ export class Accounts implements Visitors {
   ): Promise<boolean> {
     if (await this.logins.hasEnded(owner, id)) return true;
     if (!await this.idleSessions.check({ owner, id, isActivity })) return false;
-    // Otherwise a longer timeout would later revive the session.
+    // Revoke the idle session, so that raising the timeout later does not make it valid again.
     await this.logins.end(owner, [id])
       .catch((error) => this.options.log.debug("idle_session_not_revoked", { error }));
     return true;

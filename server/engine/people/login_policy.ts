@@ -35,7 +35,7 @@ export async function changeLoginPolicy(
       edit(stored = defaultLoginPolicy) {
         const policy = apply(stored);
         const isShorter = (policy.idleMinutes ?? Infinity) < (stored.idleMinutes ?? Infinity);
-        // Activity was recorded too coarsely for a shorter timeout, or not at all.
+        // A shorter timeout counts from now, since earlier activity was not recorded often enough.
         return { ...policy, idleSince: isShorter ? ports.now() : stored.idleSince };
       },
     }));

@@ -109,7 +109,7 @@ function NewKey() {
         <input class="input" name="folder" placeholder="All your folders" autocapitalize="none" />
       </label>
       <label class="field">
-        <span>Right</span>
+        <span>Permission</span>
         <select class="select" name="access">
           <KeyLevels />
         </select>

@@ -27,7 +27,7 @@ export function ChallengePage({ style, challenge, secret, uri, next, refusal }: 
             Scan this with an authenticator app, such as Aegis, Google Authenticator or your
             password manager. Each login will then need a code from that app.
           </p>
-          {raw(qrCode(uri))}
+          {raw(qrCode(uri, "setup key"))}
           <p class="caption">
             If the app is on this device, <a href={uri}>open it</a> or enter this key:
           </p>
