@@ -1,19 +1,30 @@
 // Quotes the commands that Skyring prints for people to paste. They contain names that other users
-// chose, so no part of a name may be expanded or executed. The output means the same in sh, bash,
-// zsh and fish.
+// chose, so no part of a name may be expanded or executed.
 
 /** zsh expands a leading `=`, and fish a leading `%`. */
 const plainWord = /^[\w./:@+,-][\w./:@+,=%-]*$/;
 
-/** Quotes `text` as one argument, unless it needs no quotes. */
+/** Quotes `text` as one argument for sh, bash, zsh and fish, unless it needs no quotes. */
 export function shellWord(text: string): string {
   // Backslashes go outside the quotes, because fish treats them as escapes inside.
   return plainWord.test(text) ? text : `'${text.replace(/['\\]/g, "'\\$&'")}'`;
 }
 
 /**
- * Builds a command from trusted text and quoted arguments. If an operand looks like a flag, the
- * flags come first and `--` precedes the operands.
+ * Quotes `text` as one argument for cmd.exe and PowerShell. They have no escape character in
+ * common, so text that either could expand is replaced by a placeholder for the user to fill in.
+ */
+export function windowsWord(text: string): string {
+  if (/^[\w./:-]+$/.test(text)) return text;
+  // PowerShell also treats typographic quotes as quotes.
+  if (/["“”„%`\p{Cc}]|\$(?![\\/ ]|$)/u.test(text)) return "<NAME>";
+  // Unless they are doubled, trailing backslashes escape the closing quote.
+  return `"${text.replace(/\\+$/, "$&$&")}"`;
+}
+
+/**
+ * Builds a command for this computer's shell from trusted text and quoted arguments. If an operand
+ * looks like a flag, the flags come first and `--` precedes the operands.
  * @example shellCommand("skyring mv", ["a b", "c"], ["--force"]) // skyring mv 'a b' c --force
  */
 export function shellCommand(
@@ -24,5 +35,6 @@ export function shellCommand(
   const words = operands.some((operand) => operand.startsWith("-"))
     ? [...flags, "--", ...operands]
     : [...operands, ...flags];
-  return [command, ...words.map(shellWord)].join(" ");
+  const quote = globalThis.navigator?.platform === "Win32" ? windowsWord : shellWord;
+  return [command, ...words.map(quote)].join(" ");
 }

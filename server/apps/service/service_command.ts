@@ -35,7 +35,7 @@ import {
   mountPointOf,
   npmSetup,
 } from "./this_machine.ts";
-import { shellWord } from "../../../shared/base/shell.ts";
+import { shellCommand } from "../../../shared/base/shell.ts";
 
 const help = `Usage: skyring service install [node] [FLAGS OF A NODE]
        skyring service install sync DIR [FOLDER] [FLAGS OF SYNC]
@@ -185,10 +185,9 @@ async function install(order: Order): Promise<void> {
 function foregroundCommand({ words }: Order, { kind, secrets }: Service): string {
   const shown = (words[0] === kind ? words.slice(1) : words).map((word) => {
     const secret = Object.values(secrets).find((text) => text !== "" && word.endsWith(text));
-    const text = secret === undefined ? word : `${word.slice(0, -secret.length)}SECRET`;
-    return shellWord(text);
+    return secret === undefined ? word : `${word.slice(0, -secret.length)}SECRET`;
   });
-  return ["skyring", kind, ...shown].join(" ");
+  return shellCommand(`skyring ${kind}`, [], shown);
 }
 
 function serviceOf({ flags, words, account, home }: Order): Service {

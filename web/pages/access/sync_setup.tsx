@@ -1,5 +1,6 @@
 // The commands that set up `sync` on each operating system, and the computers that have done so.
 
+import { shellWord, windowsWord } from "../../../shared/base/shell.ts";
 import { Command, Section } from "../base/picture.tsx";
 import { type ComputersView, ComputerTable } from "./computers.tsx";
 
@@ -15,6 +16,7 @@ export interface SyncView extends ComputersView {
 
 /** npm's own global folder usually belongs to root, and ~/.local/bin may not be on the PATH. */
 const unix = {
+  quote: shellWord,
   prefix: " --prefix ~/.local",
   program: "~/.local/bin/skyring",
   folder: "~/Skyring",
@@ -27,6 +29,7 @@ const systems = [
     agents: /Windows/,
     terminal: "Command Prompt (not PowerShell)",
     prefix: "",
+    quote: windowsWord,
     program: "skyring",
     folder: '"%USERPROFILE%\\Skyring"',
     makeFolder: 'mkdir "%USERPROFILE%\\Skyring" &',
@@ -54,20 +57,22 @@ export function SyncSteps({ url, packagePath, userAgent }: SyncView) {
           </label>
         ))}
       </fieldset>
-      {systems.map(({ label, terminal, prefix, program, folder, makeFolder }) => (
+      {systems.map(({ label, terminal, prefix, program, folder, makeFolder, quote }) => (
         <ol class="steps system-steps">
           <li>
             Install <a href="https://nodejs.org" rel="noreferrer">Node.js</a> 20 or later. Then open
             {" "}
             {terminal} and install Skyring, which needs access to the npm registry:
             <Command
-              text={`npm install --global --allow-remote=all${prefix} ${origin}${packagePath}`}
+              text={`npm install --global --allow-remote=all${prefix} ${
+                quote(origin + packagePath)
+              }`}
             />
             {label === "Windows" && <WindowsCaveat />}
           </li>
           <li>
             Log in, and paste this device's key when asked:
-            <Command text={`${program} login ${origin}`} />
+            <Command text={`${program} login ${quote(origin)}`} />
           </li>
           <li>
             Sync your files, and the folders that are shared with you, into the Skyring folder
