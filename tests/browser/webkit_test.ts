@@ -14,7 +14,7 @@ import { dropFiles } from "./in_page.ts";
 
 /** Removes the APIs that Safari 16 lacks. */
 const asSafari16 = "delete AbortSignal.any; delete Promise.withResolvers; delete URL.canParse; " +
-  "delete Map.groupBy; delete Object.groupBy;";
+  "delete Map.groupBy; delete Object.groupBy; delete URLSearchParams.prototype.size;";
 
 /** WebKit gives a scripted drop file system entries that cannot be read, so they are hidden. */
 const drop = `DataTransferItem.prototype.webkitGetAsEntry = () => null; (${dropFiles})`;

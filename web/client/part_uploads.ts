@@ -324,7 +324,8 @@ export class PartUploads {
       query.set("base", `${begun.base?.cid}`);
       query.set("keep", kept.map((range) => `${range.start}-${range.end - 1}`).join(","));
     }
-    const path = `${begun.path}/${number}${query.size > 0 ? `?${query}` : ""}`;
+    const search = String(query); // Safari 16 lacks URLSearchParams.size.
+    const path = `${begun.path}/${number}${search && `?${search}`}`;
     try {
       const { value } = await this.#connection.askJson(method, path, {
         ...ask,
