@@ -111,14 +111,25 @@ Deno.test(needing(needs, "with --https-lan, the commands of Connect a device wor
   }
   const visit = { host, origin: node.url, adminUrl: node.url, trust: "true" };
   await inviteAnna(visit);
+  const invitation = await fetchWithToken(`${node.url}/api/users/anna/invitation`, {
+    method: "POST",
+  });
+  const { url: path, address } = await invitation.json();
+  assert.equal(address, node.url + path);
   for (const origin of entrances) {
+    const secure = origin.replace("http", "https");
+    const ready = new RegExp(`https_ready.*${secure}.*?((?:\\w\\w:){31}\\w\\w)`);
+    const fingerprint = await until("the fingerprint", () => ready.exec(detail())?.[1], { detail });
+    const invited = await browserOf({ ...visit, origin })(path);
+    assert.ok(invited.includes(fingerprint.replaceAll(":", " ")));
+    assert.ok(invited.includes(`href="${secure}${path}"`));
     const page = await browserOf({ ...visit, origin })("/ui/devices");
     const download = copied(page, /sha256sum/);
     assert.notEqual((await host.run(download.replace(/\w{64}/, "0".repeat(64)))).code, 0);
     await mustRun(host, `${download} && ${copied(page, /bashrc/)}`);
     await mustRun(
       host,
-      `curl -fsS --cacert skyring-ca.pem ${origin.replace("http", "https")}/health`,
+      `curl -fsS --cacert skyring-ca.pem ${secure}/health`,
     );
   }
   await connectComputer({ ...visit, trust: ". ~/.bashrc" });

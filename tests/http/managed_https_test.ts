@@ -7,6 +7,8 @@ import { connect, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { join } from "node:path";
 import { createHttpServer } from "../../server/api/http/server.ts";
+import { maySocketOpen } from "../../server/api/http/socket_origins.ts";
+import { visitorAddress } from "../../server/api/app/gateway_word.ts";
 import { ManagedCertificate } from "../../server/engine/https/managed_certificate.ts";
 import { createCa, signLeaf } from "../../server/engine/https/pool_ca.ts";
 import { until } from "../e2e/until.ts";
@@ -36,14 +38,19 @@ async function startServer(names: readonly string[], limits = {}) {
     publicPorts: [publicPort],
     publicHost: "127.0.0.1",
   };
+  const clients: string[] = [];
   const server = createHttpServer(
-    async (request, connection) => await app.fetch(request, connection),
+    async (request, connection) => {
+      clients.push(visitorAddress(request, { peer: connection.remoteAddress, config: {} }));
+      return await app.fetch(request, connection);
+    },
     { host: "127.0.0.1", port: 0, log, https, limits },
   );
   const [port, client] = [await server.start(), Deno.createHttpClient({ caCerts: [ca.cert] })];
   return {
     port,
     publicPort,
+    clients,
     http: server,
     plain: `http://127.0.0.1:${port}`,
     secure: `https://127.0.0.1:${port}`,
@@ -133,4 +140,26 @@ Deno.test("a public port upgrades only over TLS, and a stop closes its connectio
   assert.equal(await statusOf(sockets[2], ""), "200");
   await server.http.stop();
   await Promise.all(closed);
+});
+
+Deno.test("a client of a public port is not trusted as local, even through a tunnel", async () => {
+  await using server = await startServer(["127.0.0.1"]);
+  const host = "127.0.0.1";
+  const node = { host, port: server.port, allowHosts: [], hasSecret: false, members: () => [] };
+  const admitted: boolean[] = [];
+  server.http.node.on("upgrade", ({ headers }, socket) => {
+    admitted.push(maySocketOpen(headers, node));
+    socket.end("HTTP/1.1 101 OK\r\n\r\n");
+  });
+  for (const port of [server.port, server.publicPort]) {
+    const headers = { "x-forwarded-for": "192.0.2.1" };
+    await headersOf(`https://${host}:${port}/health`, { ...server.init, headers });
+    const socket = connectTls({ host, port, ca: ca.cert }).resume();
+    socket.write(
+      `GET / HTTP/1.1\r\nHost: ${host}\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n`,
+    );
+    await once(socket, "close");
+  }
+  assert.deepEqual(server.clients, ["192.0.2.1", host]);
+  assert.deepEqual(admitted, [true, false]);
 });

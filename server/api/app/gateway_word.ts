@@ -9,14 +9,17 @@ import { isInRanges } from "../../platform/net/address_ranges.ts";
 import { isLoopback, isProxied } from "../../platform/net/loopback.ts";
 import { isSame } from "../../engine/auth/signing.ts";
 import { sealOf } from "../http/token_seal.ts";
-import { adminTokens, type HttpConfig, originOf } from "../http/auth.ts";
+import { adminTokens, type HttpConfig, originOf, placeOf } from "../http/auth.ts";
 import { urlOf } from "../http/plain_request.ts";
 
 /** Name of the header. */
 export const gatewayHeader = "skyring-gateway";
 
+const originShape = v.pipe(v.string(), v.regex(/^https?:\/\/[^/\s?#@]{1,255}$/));
 const word = v.object({
-  origin: v.pipe(v.string(), v.regex(/^https?:\/\/[^/\s?#@]{1,255}$/)),
+  origin: originShape,
+  /** The gateway's public HTTPS origin, if it has one. */
+  httpsOrigin: v.optional(originShape),
   poolCa: v.optional(v.pipe(v.string(), v.regex(/^[0-9A-F:]{95}$/))),
   client: v.pipe(v.string(), v.maxLength(64)),
   cluster: v.nullable(v.object({
@@ -58,6 +61,12 @@ export function readWord(
 /** The origin at which the visitor reached the pool, here or at a gateway. */
 export function visitedOrigin(request: Request, config: HttpConfig): string {
   return readWord(request.headers, config)?.origin ?? ownOrigin(request, config);
+}
+
+/** The path of a link or invitation, and the URL at which people on other machines can open it. */
+export function shareableUrl(path: string, { headers }: Request, config: HttpConfig) {
+  const origin = readWord(headers, config)?.httpsOrigin ?? config.publicUrl ?? config.lanUrl?.();
+  return placeOf(path, { publicUrl: origin ?? undefined });
 }
 
 /** The origin at which the visitor reached this process, directly or through a proxy. */

@@ -46,6 +46,8 @@ export interface HttpConfig {
   readonly isPublic: boolean;
   /** The address that people use, from --https or --advertise. */
   readonly publicUrl?: string | undefined;
+  /** With --https-lan, the node's address on the LAN. It is HTTP, since new devices lack the CA. */
+  readonly lanUrl?: (() => string | null) | undefined;
   /** The fingerprint of the pool CA, if it certifies this server for `host` (--https-lan). */
   readonly poolCaFor?: ((host: string) => string | undefined) | undefined;
 }

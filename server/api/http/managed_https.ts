@@ -6,6 +6,7 @@
 
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { ManagedCertificate } from "../../engine/https/managed_certificate.ts";
+import { isLoopback } from "../../platform/net/loopback.ts";
 import { hostName } from "./auth.ts";
 import { isHost } from "./target.ts";
 
@@ -31,6 +32,16 @@ const challengePath = /^\/\.well-known\/acme-challenge\/([\w-]{1,256})$/;
  */
 const trustCookie = "skyring-https=1";
 
+/**
+ * Keeps a request on a public port from getting the trust of a local one. A TCP tunnel, such as
+ * `ssh -R`, connects from loopback, but all headers are still those of the remote client.
+ */
+export function markAsRemote({ headers, socket }: IncomingMessage): void {
+  // A pool without a secret admits loopback peers, unless they carry a forwarding header.
+  headers["x-forwarded-proto"] = "https";
+  if (isLoopback(socket.remoteAddress ?? "")) delete headers["x-forwarded-for"];
+}
+
 /** Returns a response if the request must not reach the routes. Adds headers to any response. */
 export async function interceptForHttps(
   { incoming, outgoing }: { readonly incoming: IncomingMessage; readonly outgoing: ServerResponse },
@@ -40,6 +51,8 @@ export async function interceptForHttps(
   const { headers, method, url = "", socket } = incoming;
   const isNavigation = method === "GET" && headers.accept?.includes("text/html") &&
     headers.authorization === undefined && headers["upgrade-insecure-requests"] === "1";
+  const isPublicPort = publicPorts.includes(socket.localPort ?? 0);
+  if (isPublicPort) markAsRemote(incoming);
   if (encrypted) {
     // Routes learn the scheme in the same way as behind a proxy that terminates TLS.
     headers["x-forwarded-proto"] = "https";
@@ -60,7 +73,7 @@ export async function interceptForHttps(
     const location = origin.origin + (/^\/[!-~]*$/.test(url) ? url : "/");
     return new Response(null, { status, headers: { location, "content-length": "0" } });
   };
-  if (publicPorts.includes(socket.localPort ?? 0)) return redirect(308);
+  if (isPublicPort) return redirect(308);
   const isTrusted = certificate.pair !== undefined &&
     (publicUrl !== undefined || headers.cookie?.includes(trustCookie));
   // The signature of a presigned S3 URL covers the port, so a redirect would invalidate it.

@@ -22,7 +22,7 @@ import { type HttpSocket, keepSockets } from "./http_sockets.ts";
 import { createListener, type FetchHandler, type ListenerOptions } from "./adapter.ts";
 import { createRequestEnd, type RequestEnd } from "./request_end.ts";
 import { ServedCertificate, type TlsSource } from "./served_certificate.ts";
-import type { ManagedHttps } from "./managed_https.ts";
+import { type ManagedHttps, markAsRemote } from "./managed_https.ts";
 import { managePorts } from "./server_ports.ts";
 
 const headerCheckMs = 500;
@@ -89,9 +89,12 @@ export function createHttpServer(handler: FetchHandler, options: HttpServerOptio
     // Two Host headers are then one wrong value, and not the first of them.
     joinDuplicateHeaders: true,
     // Clients may offer another protocol, such as h2c. The server ignores the offer.
-    shouldUpgradeCallback: ({ headers, socket }: IncomingMessage) => {
-      const needsTls = https?.publicPorts.includes(socket.localPort ?? 0);
-      if (needsTls && !connectionOf(socket).encrypted) return false;
+    shouldUpgradeCallback: (incoming: IncomingMessage) => {
+      const { headers, socket } = incoming;
+      if (https?.publicPorts.includes(socket.localPort ?? 0)) {
+        if (!connectionOf(socket).encrypted) return false;
+        markAsRemote(incoming);
+      }
       const taken = headers.upgrade?.toLowerCase() === "websocket" &&
         node.listenerCount("upgrade") > 0;
       if (taken) connectionOf(socket).release();

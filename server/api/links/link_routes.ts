@@ -15,7 +15,7 @@ import {
 } from "../../engine/links/link_list.ts";
 import { createLink } from "../../engine/links/new_links.ts";
 import { sharedFilesMax } from "../../engine/links/picked_files.ts";
-import { placeOf } from "../http/auth.ts";
+import { shareableUrl } from "../app/gateway_word.ts";
 import { encodeCursor, pageOf, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import { staleHeader } from "../rest/file_pull.ts";
@@ -64,7 +64,8 @@ export function routeLinks(app: App, services: Services): void {
       const names = "names" in body ? body.names : [body.name];
       const link = await create({ kind: "files", names, expires: body.expires }, raw);
       const { id, url, subject: cid, expiresAt: expires } = link;
-      return jsonResponse({ ...placeOf(url, services.config), id, cid, expires }, created(link));
+      const place = shareableUrl(url, raw, services.config);
+      return jsonResponse({ ...place, id, cid, expires }, created(link));
     },
   });
   route(app, "POST /api/links", {
@@ -75,7 +76,7 @@ export function routeLinks(app: App, services: Services): void {
     statuses: [201],
     handle: async ({ req: { raw } }) => {
       const link = await create(await readJson(raw, linkBody), raw);
-      return jsonResponse(answerOf(link, services), created(link));
+      return jsonResponse(answerOf(link, raw, services), created(link));
     },
   });
   routeExistingLinks(app, services);
@@ -91,7 +92,10 @@ function routeExistingLinks(app: App, services: Services): void {
     handle: async ({ req }) => {
       const asked = { ...pageOf(req.url), ...ownerOf(services) };
       const { items, next, stale } = await listLinks(ports, asked);
-      const page = { items: items.map((one) => answerOf(one, services)), next: encodeCursor(next) };
+      const page = {
+        items: items.map((one) => answerOf(one, req.raw, services)),
+        next: encodeCursor(next),
+      };
       return jsonResponse(page, { headers: staleHeader({ stale }) });
     },
   });
@@ -105,7 +109,10 @@ function routeExistingLinks(app: App, services: Services): void {
         ...ownerOf(services),
         ...await readJson(req.raw, findBody),
       });
-      return jsonResponse({ items: links.map((one) => answerOf(one, services)), next: null });
+      return jsonResponse({
+        items: links.map((one) => answerOf(one, req.raw, services)),
+        next: null,
+      });
     },
   });
   route(app, "PATCH /api/links/:id", {
@@ -116,7 +123,8 @@ function routeExistingLinks(app: App, services: Services): void {
     handle: async ({ req }) => {
       const request = { link: req.param("id"), signal: req.raw.signal, ...ownerOf(services) };
       const expiresAt = timeOf((await readJson(req.raw, changeBody)).expires);
-      return jsonResponse(answerOf(await changeExpiry(ports, { ...request, expiresAt }), services));
+      const link = await changeExpiry(ports, { ...request, expiresAt });
+      return jsonResponse(answerOf(link, req.raw, services));
     },
   });
   route(app, "DELETE /api/links/:id", {
@@ -139,12 +147,16 @@ function created({ url }: ListedLink): { status: number; headers: Record<string,
   return { status: 201, headers: { location: url } };
 }
 
-function answerOf(link: ListedLink, { config }: Services): Shaped<typeof linkAnswer> {
+function answerOf(
+  link: ListedLink,
+  request: Request,
+  { config }: Services,
+): Shaped<typeof linkAnswer> {
   const { id, kind, names, files, bytes, bytesMax = null, hasPassword, createdAt } = link;
   return {
     id,
     kind,
-    ...link.url === "" ? { url: "" } : placeOf(link.url, config),
+    ...link.url === "" ? { url: "" } : shareableUrl(link.url, request, config),
     names,
     files,
     bytes,

@@ -17,7 +17,7 @@ export function routeCertificates(app: App, { caller, certificates }: Services):
     body: certificateRequestShape,
     gives: certificateAnswer,
     handle: async ({ req: { raw } }) => {
-      // A private key would stay useful to an admin whose account is later removed.
+      // The response contains a private key. Only gateways need it, and they use the admin token.
       if (caller.kind !== "token") {
         throw new SkyringError("forbidden", "Access denied: this requires the admin token");
       }

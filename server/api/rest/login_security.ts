@@ -20,10 +20,9 @@ import {
   renewRecoveryCodes,
   resetSecondFactor,
 } from "../../engine/people/second_factor.ts";
-import { addressOf } from "../app/gateway_word.ts";
+import { addressOf, shareableUrl } from "../app/gateway_word.ts";
 import { type App, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
-import { placeOf } from "../http/auth.ts";
 import type { Connection } from "../http/http_sockets.ts";
 import { readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
@@ -53,7 +52,7 @@ export function routeLoginSecurity(app: App, services: Services): void {
       return new Response(null, { status: 204 });
     },
   });
-  // These are not options of the invitation route, where an older node would silently ignore them.
+  // A separate route, because older nodes would ignore revocation options on the invitation route.
   route(app, "POST /api/users/:name/password-reset", {
     summary: "Creates an invitation link, and optionally revokes the user's sessions and keys",
     body: passwordResetShape,
@@ -62,7 +61,8 @@ export function routeLoginSecurity(app: App, services: Services): void {
     handle: async ({ req }) => {
       const reset = await readJson(req.raw, passwordResetShape);
       const { path, expires } = await inviteUser(services, req.param("name"), reset);
-      return jsonResponse({ ...placeOf(path, services.config), expires }, { status: 201 });
+      const link = shareableUrl(path, req.raw, services.config);
+      return jsonResponse({ ...link, expires }, { status: 201 });
     },
   });
 }

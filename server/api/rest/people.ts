@@ -41,7 +41,7 @@ import { listUserKeys, makeUserKey, revokeUserKey } from "../../engine/people/us
 import { changeUser, findUser, listUsers } from "../../engine/people/users.ts";
 import { removeUser } from "../../engine/folders/user_removal.ts";
 import { addUser } from "../../engine/folders/reused_names.ts";
-import { placeOf } from "../http/auth.ts";
+import { shareableUrl } from "../app/gateway_word.ts";
 import { encodeCursor, pageOf, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import { visitedOrigin } from "../app/gateway_word.ts";
@@ -123,7 +123,8 @@ function routeUsers(app: App, services: Services): void {
     statuses: [201],
     handle: async ({ req }) => {
       const { path, expires } = await inviteUser(services, req.param("name"));
-      return jsonResponse({ ...placeOf(path, services.config), expires }, { status: 201 });
+      const link = shareableUrl(path, req.raw, services.config);
+      return jsonResponse({ ...link, expires }, { status: 201 });
     },
   });
 }

@@ -4,7 +4,7 @@
 
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { type Config, settingsHelp } from "../launch/config.ts";
-import { ensureSecret } from "../../platform/disk/secret_file.ts";
+import { ensureSecret, readSecret } from "../../platform/disk/secret_file.ts";
 import { createProcessLog } from "../launch/process_output.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import { untilAborted } from "../../platform/work/until_aborted.ts";
@@ -25,14 +25,18 @@ import { bypassProxy } from "../launch/proxy_bypass.ts";
 const parentPollMs = 500;
 
 /** The common token and secret of all nodes. The data folder `founder` keeps them. */
-async function shareSecrets(
+export async function shareSecrets(
   config: Config,
   founder: string,
 ): Promise<Config & { readonly token: string }> {
   const beyond = !isLoopback(config.host);
   await Deno.mkdir(founder, { recursive: true, mode: 0o700 });
+  // Adding a secret to an existing pool would break its links, so --https does not.
+  const isExistingWithoutSecret = await readSecret(founder, "secret") === undefined &&
+    (config.join.length > 0 || await readSecret(founder, "token") !== undefined);
+  const needsSecret = beyond || (config.https.length > 0 && !isExistingWithoutSecret);
   const secrets = config.secrets ??
-    (beyond ? [(await ensureSecret(founder, "secret")).text] : undefined);
+    (needsSecret ? [(await ensureSecret(founder, "secret")).text] : undefined);
   if (config.token !== undefined) return { ...config, secrets, token: config.token };
   const token = await ensureSecret(founder, "token");
   if (token.made && beyond) console.log(`token ${token.text} (shown once)`);

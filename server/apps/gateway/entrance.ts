@@ -62,7 +62,9 @@ export async function answerAtEntrance(
   if (isData) return await pass(undefined, request);
   const origin = ownOrigin(request, desk.config);
   const poolCa = desk.config.poolCaFor?.(hostName(url.host));
-  const word = () => sealWord({ origin, poolCa, client, cluster }, desk.config.token);
+  const { publicUrl } = desk.config;
+  const httpsOrigin = publicUrl?.startsWith("https:") ? new URL(publicUrl).origin : undefined;
+  const word = () => sealWord({ origin, httpsOrigin, poolCa, client, cluster }, desk.config.token);
   const isTokenOrder = ["PUT /api/token", `POST ${tokenFormPath}`].includes(
     `${method} ${url.pathname}`,
   );

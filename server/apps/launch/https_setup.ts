@@ -6,9 +6,12 @@ import { hostName } from "../../api/http/auth.ts";
 import type { ManagedHttps } from "../../api/http/managed_https.ts";
 import { ManagedCertificate } from "../../engine/https/managed_certificate.ts";
 import { isPrivateName } from "../../engine/https/private_names.ts";
+import { localUrl } from "../../platform/net/http_address.ts";
+import { isLoopback } from "../../platform/net/loopback.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { type Config, httpsUrlOf, publicUrlOf } from "./config.ts";
 import { diskNumberVariable } from "./disk_plan.ts";
+import { isForPerson, tellPerson } from "./process_output.ts";
 import { supervisedVariable } from "./supervisor.ts";
 
 /** Returns undefined unless one of the two flags is set. The certificate is not started. */
@@ -26,6 +29,18 @@ export function managedHttpsOf(config: Config, { folder, port, ownsPublicPorts, 
     names: () => publicUrl ? config.https : lanNames(config),
     cachePath: join(folder, "https.json"),
     log,
+    onReady(fingerprint) {
+      const url = publicUrl ?? localUrl({ host: lanHost(config), port, isSecure: true });
+      if (!isForPerson(config)) return log.info("https_ready", { url, fingerprint });
+      // The processes of a cluster, or of several disks, share one terminal.
+      if (!ownsPublicPorts) return;
+      tellPerson(`HTTPS is ready at ${url}`);
+      if (fingerprint === undefined) return;
+      tellPerson(
+        "Each device must trust the pool CA; invitations show how. Send members its SHA-256 " +
+          `fingerprint: ${fingerprint.replaceAll(":", " ")}`,
+      );
+    },
   });
   const skipped = publicUrl ? [] : configuredNames(config).filter((name) => !isPrivateName(name));
   if (skipped.length > 0) {
@@ -41,10 +56,20 @@ export function managedHttpsOf(config: Config, { folder, port, ownsPublicPorts, 
   return { certificate, publicUrl, publicPorts: [...ports], publicHost };
 }
 
-/** False for a node whose cluster's gateway, or whose first disk's node, has ports 80 and 443. */
+/**
+ * Whether this node opens ports 80 and 443. In a cluster, the gateway opens them instead. With
+ * several disks, only the first disk's node does.
+ */
 export function isPrimaryNode(): boolean {
   return Deno.env.get(supervisedVariable) !== "1" &&
     (Deno.env.get(diskNumberVariable) ?? "1") === "1";
+}
+
+/** The host name or address by which other devices are most likely to reach this server. */
+function lanHost(config: Config): string {
+  if (!["0.0.0.0", "::"].includes(config.host)) return config.host;
+  return [...configuredNames(config), ...Deno.networkInterfaces().map(({ address }) => address)]
+    .find((name) => isPrivateName(name) && !isLoopback(name)) ?? config.host;
 }
 
 function lanNames(config: Config): readonly string[] {

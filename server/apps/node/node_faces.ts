@@ -190,7 +190,9 @@ function makeServices(options: NodeFacesOptions): Omit<Services, "operations" | 
   };
 }
 
-function httpConfigOf({ config, seat, tokens, network }: NodeFacesOptions): Services["config"] {
+function httpConfigOf(
+  { config, seat, tokens, network, view }: NodeFacesOptions,
+): Services["config"] {
   return {
     version,
     port: seat.port,
@@ -207,6 +209,7 @@ function httpConfigOf({ config, seat, tokens, network }: NodeFacesOptions): Serv
     tls: config.tlsCert !== undefined,
     isPublic: config.public,
     publicUrl: network.http.https?.publicUrl ?? publicUrlOf(config),
+    lanUrl: config.httpsLan ? () => view.status().http : undefined,
     poolCaFor: network.http.https?.certificate.poolCaFor,
   };
 }

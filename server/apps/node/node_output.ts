@@ -7,7 +7,7 @@ import { type PoolLook, PoolNews } from "../../../shared/health/pool_news.ts";
 import type { NodeSnapshot } from "../../../shared/membership/status.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import type { Log } from "../../platform/work/log.ts";
-import { type Config, httpsUrlOf } from "../launch/config.ts";
+import type { Config } from "../launch/config.ts";
 import { banner, isForPerson, isRelayed, newsMark, tellPerson } from "../launch/process_output.ts";
 import { supervisedVariable } from "../launch/supervisor.ts";
 import type { Seat } from "./seat.ts";
@@ -42,6 +42,12 @@ interface Place {
 /** Says that the node runs, and tells a person its news from then on. @returns what ends that */
 export function announce(node: NodeFace, place: Place & { readonly log: Log }): () => void {
   const { seat: { name, lock }, config, log } = place;
+  if (config.https.length > 0 && place.seat.secrets === undefined) {
+    log.warn("https_without_secret", {
+      why: "the pool is public but has no secret, so a read token can decrypt its private keys",
+      help: "set --secret on all nodes; this invalidates existing links and generated S3 keys",
+    });
+  }
   if (isForPerson(config)) {
     if (!isRelayed()) console.log(nodeBanner(node, place));
     return tellNews(node, place);
@@ -79,8 +85,6 @@ function nodeBanner(node: NodeFace, { seat, config }: Place): string {
     title: `Skyring ${version}: node ${seat.name} is running.`,
     rows: {
       Data: seat.lock.folder,
-      ...config.https.length > 0 && { HTTPS: `${httpsUrlOf(config)}` },
-      ...config.httpsLan && { HTTPS: 'on the same port; see "Connect a device" in the dashboard' },
       ...token === undefined ? {} : { Token: token },
       ...isLocal ? { "More nodes": local } : {},
     },

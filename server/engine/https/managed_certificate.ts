@@ -19,6 +19,8 @@ interface ManagedOptions extends Pick<CertificateRequest, "acme"> {
   readonly names: () => readonly string[];
   readonly cachePath: string;
   readonly log: Log;
+  /** Called once, when the pool has issued a certificate or confirmed the cached one. */
+  readonly onReady?: (poolCaFingerprint: string | undefined) => void;
 }
 
 type AskPool = (request: CertificateRequest, signal: AbortSignal) => Promise<CertificateStatus>;
@@ -50,6 +52,7 @@ export class ManagedCertificate {
   #askAt = 0;
   #errors = 0;
   #isRestart = true;
+  #isAnnounced = false;
 
   constructor(options: ManagedOptions) {
     this.#options = options;
@@ -136,7 +139,7 @@ export class ManagedCertificate {
 
   async #ask(): Promise<void> {
     if (this.#askPool === undefined) return;
-    const { acme, cachePath, log } = this.#options;
+    const { acme, onReady } = this.#options;
     const [names, { signal }] = [this.#names, this.#stopping];
     const current = this.#current?.names === names.join() ? this.#current.pair.cert : undefined;
     this.#askAt = Infinity;
@@ -146,11 +149,20 @@ export class ManagedCertificate {
     this.#askAt = Math.min(this.#askAt, Date.now() + askAgainMs);
     [this.#thumbprint, this.#errors, this.#isRestart] = [thumbprint, 0, false];
     this.#report(failure);
-    if (pair === undefined) return;
-    const cached = { pair, names: names.join(), directory: acme?.directory };
+    if (pair !== undefined) await this.#install({ pair, names: names.join() });
+    if (this.#isAnnounced || failure !== undefined || (pair ?? current) === undefined) return;
+    this.#isAnnounced = true;
+    onReady?.(this.poolCa?.fingerprint256);
+  }
+
+  async #install(
+    { pair, names }: { readonly pair: TlsPair; readonly names: string },
+  ): Promise<void> {
+    const { acme, cachePath, log } = this.#options;
+    const cached = { pair, names, directory: acme?.directory };
     this.#use(cached);
     const until = new Date(validityOf(pair.cert).to).toISOString();
-    log.info("certificate_renewed", { names: cached.names, until });
+    log.info("certificate_renewed", { names, until });
     await writeDurably(cachePath, utf8Of(JSON.stringify(cached)), { mode: 0o600 })
       .catch((error) => log.warn("certificate_not_cached", { error }));
   }

@@ -2,7 +2,7 @@
 //
 // Servers with the same public names share one ACME certificate, because CAs limit duplicates. Its
 // record also contains the claim of the node that is ordering, and the backoff. So the whole pool
-// places one order at a time, and a crash loop cannot exhaust the CA's rate limits. Certificates
+// places one order at a time, and a restart reuses the certificate that was issued. Certificates
 // from the pool CA cost nothing, so each server gets its own, and only the CA is stored.
 
 import { createHash, createPublicKey, generateKeyPairSync } from "node:crypto";

@@ -4,7 +4,7 @@
 import { isIP } from "node:net";
 import { isInRanges } from "../../platform/net/address_ranges.ts";
 
-/** Domains that are not in the public DNS. A bare host name could be a top-level domain. */
+/** Domains outside the public DNS. Bare host names are excluded, since one could be a TLD. */
 export const privateDomains: readonly string[] = [
   "local",
   "lan",

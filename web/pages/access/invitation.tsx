@@ -3,9 +3,12 @@
 import { displayNameLengthMax, passwordLengthMin } from "../../../shared/people/account_forms.ts";
 import { LoneBox } from "../base/lone_page.tsx";
 import { Outcome } from "../base/outcome.tsx";
+import { TrustSteps } from "./trust_steps.tsx";
 
 /** The whole document. `name` is null if the invitation does not work. */
-export function InvitationPage({ style, name, displayName, refusal }: {
+export function InvitationPage({ style, name, displayName, refusal, trust }: {
+  /** Set over plain HTTP, if the server also has a certificate from the pool CA. */
+  readonly trust: Parameters<typeof TrustSteps>[0] | undefined;
   readonly displayName: string;
   readonly style: string;
   readonly name: string | null;
@@ -28,6 +31,12 @@ export function InvitationPage({ style, name, displayName, refusal }: {
   return (
     <LoneBox title="Invitation" heading={`Welcome, ${name}. Choose a password.`} style={style}>
       <Outcome told={null} refusal={refusal} />
+      {trust && (
+        <details>
+          <summary>This connection is not encrypted. Switch to HTTPS first</summary>
+          <TrustSteps {...trust} />
+        </details>
+      )}
       <p class="soft">You will log in with the name {name} and this password.</p>
       <form method="post">
         <DisplayNameField label="Your name, as others see it (optional)" value={displayName} />

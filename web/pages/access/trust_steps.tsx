@@ -19,9 +19,11 @@ interface SystemSteps {
 
 /** Shows the fingerprint, and opens the steps for the visitor's system. */
 export function TrustSteps(
-  { ca, url, userAgent }: {
+  { ca, url, userAgent, path = "ui/devices" }: {
     readonly ca: PoolCaView;
     readonly url: string;
+    /** The page to continue on, relative to `url`. */
+    readonly path?: string;
     readonly userAgent: string;
   },
 ) {
@@ -50,8 +52,7 @@ export function TrustSteps(
         </details>
       ))}
       <p>
-        Then continue at{" "}
-        <a href={`${url}ui/devices`}>{url}</a>, which should open without a warning.
+        Then continue at <a href={url + path}>{url}</a>, which should open without a warning.
       </p>
     </Section>
   );

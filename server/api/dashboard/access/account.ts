@@ -18,6 +18,7 @@ import { queryInteger } from "../../http/requests.ts";
 import { addressOf, visitedOrigin } from "../../app/gateway_word.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
+import { poolCaAt } from "../base/address.ts";
 import { type Asked, fieldOf, type FormPage, formPage } from "../base/form_page.ts";
 import { visitorPage } from "../../links/link_visit.ts";
 import { challengePage, loggedIn, recoveryCodesPage } from "../../app/login.ts";
@@ -162,17 +163,30 @@ async function logInAs(
 
 /** Adds the page behind an invitation. Strangers reach it, so it shows nothing of the pool. */
 export function routeInvitation(app: App, services: Services): void {
-  const show = async (code: string, error?: SkyringError, typed?: string): Promise<Response> => {
+  const show = async (
+    { code, request }: { readonly code: string; readonly request: Request },
+    error?: SkyringError,
+    typed?: string,
+  ): Promise<Response> => {
     const name = await invitedBy(services, code) ?? null;
     const { users } = await services.accounts.directory();
     const displayName = typed ?? users.get(name ?? "")?.stored.displayName ?? "";
     const refusal = error === undefined ? null : `${error.message}.`;
     const status = name === null ? 404 : error === undefined ? 200 : statusOf(error.code);
-    return visitorPage(InvitationPage({ style: styleSheet.text, name, displayName, refusal }), {
-      status,
-    });
+    const origin = visitedOrigin(request, services.config);
+    // Trusting the CA before choosing a password keeps that password off the network.
+    const secure = origin.startsWith("http:")
+      ? poolCaAt(origin, request, services.config)
+      : undefined;
+    const userAgent = request.headers.get("user-agent") ?? "";
+    const trust = secure && { ...secure, userAgent, path: `invitation/${code}` };
+    const html = InvitationPage({ style: styleSheet.text, name, displayName, refusal, trust });
+    return visitorPage(html, { status });
   };
-  openTo(app, "public").get("/invitation/:code{.*}", ({ req }) => show(req.param("code")));
+  openTo(app, "public").get(
+    "/invitation/:code{.*}",
+    ({ req }) => show({ code: req.param("code"), request: req.raw }),
+  );
   openTo(app, "public").post("/invitation/:code{.*}", async ({ req, env }) => {
     const [code, request] = [req.param("code"), req.raw];
     let displayName: string | undefined;
@@ -180,7 +194,7 @@ export function routeInvitation(app: App, services: Services): void {
       const fields = await readForm(request);
       displayName = fields.get("displayName") ?? "";
       const name = await invitedBy(services, code);
-      if (name === undefined) return await show(code);
+      if (name === undefined) return await show({ code, request });
       const password = await newPasswordIn({ request, fields }, { services, name });
       const user = await acceptInvitation(services, { code, password, displayName });
       return await logInAs(user, {
@@ -192,7 +206,7 @@ export function routeInvitation(app: App, services: Services): void {
       });
     } catch (error) {
       if (!isRefusal(error)) throw error;
-      return await show(code, error, displayName);
+      return await show({ code, request }, error, displayName);
     }
   });
 }

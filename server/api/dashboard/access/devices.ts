@@ -8,13 +8,10 @@ import { ownerOf, recordIdOf } from "../../../engine/people/computer_records.ts"
 import { makeUserKey } from "../../../engine/people/user_keys.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
-import { linkTo } from "../base/address.ts";
+import { linkTo, poolCaAt } from "../base/address.ts";
 import { fieldOf, formPage } from "../base/form_page.ts";
 import type { Ui } from "../base/page_routes.ts";
 import { userNameOf } from "./account.ts";
-import { readWord } from "../../app/gateway_word.ts";
-import { hostName } from "../../http/auth.ts";
-import { poolCaPath } from "../../http/managed_https.ts";
 
 /** Adds the page and its forms. */
 export function routeDevicesPage(app: App, ui: Ui): void {
@@ -52,14 +49,8 @@ export function routeDevicesPage(app: App, ui: Ui): void {
 
 /** The URL for other devices. With the pool CA it is HTTPS, even if this visit is not. */
 export function deviceAddress(request: Request, ui: Ui) {
-  const [link, { config }] = [linkTo("/", request, ui), ui.services];
-  const { host, hostname, port, protocol } = new URL(link.url);
-  const gateway = readWord(request.headers, config);
-  const fingerprint = gateway ? gateway.poolCa : config.poolCaFor?.(hostName(host));
-  if (fingerprint === undefined) return { ...link, ca: undefined };
-  const authority = `${hostname}:${port || (protocol === "https:" ? 443 : 80)}`;
-  const ca = { fingerprint, downloadUrl: `http://${authority}${poolCaPath}` };
-  return { ...link, ca, url: new URL(`https://${authority}`).href };
+  const link = linkTo("/", request, ui);
+  return { ...link, ca: undefined, ...poolCaAt(link.url, request, ui.services.config) };
 }
 
 /** The path at which every node of the pool serves its program. */

@@ -79,6 +79,7 @@ async function login(command: Command): Promise<void> {
   const isInClear = (url: string) => url.startsWith("http:") && !isLoopback(new URL(url).hostname);
   if (urls.some(isInClear)) {
     terminal.remark("http:// does not encrypt the token; use it only on a network that you trust");
+    terminal.remark("if the node has --https or --https-lan, log in again with https://");
   }
   if (Deno.env.get("SKYRING_NODE")) {
     terminal.warn("SKYRING_NODE is set, and overrides the saved login");

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { SkyringError } from "../../../../../shared/base/errors.ts";
 import { gatewayHeader, readWord, sealWord } from "../../../../../server/api/app/gateway_word.ts";
 import { sealOf } from "../../../../../server/api/http/token_seal.ts";
-import { createFixture, node } from "../../../../http/app_fixture.ts";
+import { createFixture, node, now } from "../../../../http/app_fixture.ts";
 import { createFakeActions } from "../../../../http/fake_actions.ts";
 import { testToken } from "../../../../http/token_fetch.ts";
 
@@ -141,4 +141,19 @@ Deno.test("a link that is made through a gateway begins with the gateway's origi
     },
   });
   assert.match(await answer.text(), /value="https:\/\/pool\.example\/s\//);
+});
+
+Deno.test("a new link has the gateway's HTTPS name, or else the node's LAN address", async () => {
+  const { ask, pool } = createFixture({ lanUrl: () => "http://192.168.1.2:8080" });
+  await pool.push(new Blob(["a"]).stream(), { name: "a.txt" });
+  const originOf = async (path: string, more = {}) => {
+    const body = JSON.stringify({ name: "a.txt", expires: now + 1_000 });
+    const headers = { "content-type": "application/json", ...more };
+    const { address } = await (await ask(path, { method: "POST", body, headers })).json();
+    return address && new URL(address).origin;
+  };
+  const word = sealWord({ ...said, httpsOrigin: "https://files.example" }, testToken);
+  assert.equal(await originOf("/api/shares", { [gatewayHeader]: word }), "https://files.example");
+  assert.equal(await originOf("/api/shares"), "http://192.168.1.2:8080");
+  assert.equal(await originOf("/api/logins"), undefined, "the admin's own login stays on loopback");
 });
