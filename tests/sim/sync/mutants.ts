@@ -32,14 +32,14 @@ export const syncMutants: Readonly<Record<string, Patch & { invariant: string; s
     from: "to !== null && await applyRename",
     to: "next.isOwn && await applyRename",
     invariant: "audience",
-    seed: 31,
+    seed: 47,
   },
   "no-second-look": {
     file: "local_scanner.ts",
     from: "const secondLooksMax = 8;",
     to: "const secondLooksMax = 0;",
     invariant: "share",
-    seed: 12,
+    seed: 67,
   },
   "no-local-content": {
     file: "sync_steps.ts",

@@ -189,12 +189,16 @@ function renameOnDisk(pass: Pass, rename: FolderRename): boolean {
   }
   try {
     const path = pathFinder(root)(bare(to));
-    if (infoAt(path) !== undefined) return false;
+    if (infoAt(path) !== undefined) throw changedMeanwhile(path);
     // Patterns that name the old folder no longer match its ignored files.
     if (skipped.length + away.length > 0) listIgnored(command, { root, folders: [from], away });
     Deno.mkdirSync(dirname(path), { recursive: true });
     Deno.renameSync(source.path, path);
   } catch {
+    // If the user has just taken the new name, moving the files one by one would merge two folders.
+    scanner.update(pass.state);
+    const isTaken = !here.has(to) && database.local.has(to);
+    if (isTaken) throw changedMeanwhile(source.path);
     return false; // The steps for single files report what is wrong.
   }
   removeEmptyFolders(pass, foldersAbove(from).filter((name) => !database.remote.hasWithin(name)));
