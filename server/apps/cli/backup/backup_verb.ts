@@ -57,7 +57,7 @@ export const backupVerb: Verb = {
     "--prune": "prunes according to --keep, without a new run",
     "--force":
       "backs up even if the target has another pool's runs; with --prune, prunes even if runs " +
-      "are damaged, the pool has shrunk or the key cannot list versions",
+      "are damaged or the pool has shrunk",
     "--forget": "stops the pool from warning about this backup",
     "--restore": "restores the pool or one FOLDER; keeps changes made since the backup",
     "--replace": "also restores changed and deleted files, as new versions",
