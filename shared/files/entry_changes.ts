@@ -50,7 +50,7 @@ export interface Deletion extends NewVersion {
 export interface Renamed {
   /** True if the file and its earlier versions do not go to the trash. */
   readonly skipsTrash: boolean;
-  /** Versions from former folders of the same name. They always stay in this record. */
+  /** Versions that belong to earlier folders of the same name, so the rename leaves them here. */
   readonly remaining?: readonly ExpiringVersion[];
   /** The headers of such a tombstone. */
   readonly headers?: FileRecord["headers"];

@@ -96,8 +96,9 @@ function decodeBody(body: Uint8Array): DecodedBody {
 }
 
 /**
- * Each version's fate (its initial) and link expiry are stored beside the list, because nodes of
- * 0.6.0 would reject the null fields needed to append them to a version.
+ * Decodes a file's earlier versions. The first letter of each `fate` and each link expiry come from
+ * separate record fields: storing them inside a version would need null padding, which nodes of
+ * 0.6.0 reject.
  */
 function decodeVersions(
   list: readonly unknown[],

@@ -22,11 +22,11 @@ export type Provenance =
     readonly movesWithFolder?: boolean | undefined;
   };
 
-/** A change of a record, as far as it affects the file's ID. */
+/** The details of a write or deletion that determine the file's ID. */
 interface IdChange {
   readonly name: string;
   readonly provenance: Provenance;
-  /** The file's new name, if the change deletes the old name of a rename. */
+  /** The file's new name. Set only when a rename deletes the old name. */
   readonly movedTo: string | undefined;
   /** A random ID, used if the change creates a file. */
   readonly newId: string;
@@ -40,8 +40,8 @@ export const fileIdBytes = 12;
 const backupName = /(~|\.(tmp|bak)|___jb_old___|^[0-9A-F]{8})$|^\.?~|\.sb-\w+-\w+(\/|$)/i;
 
 /**
- * The ID of a name's current file. Releases before 0.7.0 store none, so it is then derived from the
- * record, and the next change stores that value.
+ * Returns the ID of a name's current file. Releases before 0.7.0 store no ID, so their files get
+ * one derived from the CID, date and name. The next write stores that derived ID.
  */
 export function fileIdOf(name: string, file: FileRecord, changedAt: number): string {
   if (file.fileId !== undefined) return file.fileId;
@@ -49,14 +49,20 @@ export function fileIdOf(name: string, file: FileRecord, changedAt: number): str
   return toHex(sha256Text(`${file.cid} ${date} ${name}`).subarray(0, fileIdBytes));
 }
 
-/** Adds the derived ID to a record of an earlier release, before a change alters its inputs. */
+/**
+ * Gives a file from an earlier release the ID that fileIdOf() derives. Call this before a write
+ * changes the CID, date or name from which the ID is derived.
+ */
 export function withDerivedId(name: string, entry: FileEntry): FileEntry {
   const { current, changedAt } = entry;
   if (current === undefined || current.fileId !== undefined) return entry;
   return { ...entry, current: { ...current, fileId: fileIdOf(name, current, changedAt) } };
 }
 
-/** Only versions of the last deleted file restore its ID. Those of earlier files get a new one. */
+/**
+ * Decides whether restoring a version also restores the file's ID. Only versions of the most
+ * recently deleted file do; a version of an older file with this name becomes a new file.
+ */
 export function provenanceOfVersion({ gone, expiring }: FileEntry, cid: Cid): Provenance {
   const [restored, deleted] = [cid, gone?.cid].map((wanted) =>
     expiring.find((version) => version.cid === wanted)?.headers?.[endHeader]
@@ -94,14 +100,20 @@ function chooseId(before: FileEntry, { name, provenance, newId, now }: IdChange)
   return source === undefined || isEditorBackup(source.from, name) ? newId : source.fileId;
 }
 
-/** Editors write new content beside a document or in a temporary subfolder, and then rename it. */
+/**
+ * Whether `draft` may be an editor's temporary file for `document`. Editors save to a file beside
+ * the document or in a temporary subfolder, and then rename that file over the document.
+ */
 function mayBeEditorDraft(draft: string, document: string): boolean {
   const path = draft.slice(document.lastIndexOf("/") + 1);
   return staysInFolder(document, draft) &&
     (!path.includes("/") || path.startsWith(".") || backupName.test(path));
 }
 
-/** Whether a rename moves a document aside during a save. The ID then stays with the old name. */
+/**
+ * Whether a rename looks like an editor moving a document to a backup name during a save. In that
+ * case, the file ID stays with the document's original name.
+ */
 function isEditorBackup(from: string, to: string): boolean {
   const start = from.lastIndexOf("/") + 1;
   return staysInFolder(from, to) && backupName.test(to.slice(start)) &&

@@ -11,9 +11,12 @@ export const moveHeader = "skyring-move";
 export const movedHeader = "skyring-moved-to";
 /** In the same tombstone: the earlier versions that went along (renames.ts). */
 export const movedVersionsHeader = "skyring-moved-versions";
-/** When a version's file left the name. It is a header so that nodes of 0.6.0 keep and obey it. */
+/**
+ * The header that records when a version's file was deleted or moved away. The time is stored as a
+ * header so that nodes of 0.6.0 preserve and use it too.
+ */
 export const endHeader = "skyring-trace";
-/** When a version came with a renamed file. Only 0.6.0 writes it (legacy_fates.ts). */
+/** The header for the time at which a rename brought a version here. Only 0.6.0 writes it. */
 export const arrivalHeader = "skyring-arrived";
 /** On the empty file that a drive creates before it sends the content. */
 const placeholderHeader = "skyring-placeholder";

@@ -6,7 +6,7 @@ import type { FileEntry } from "./file_entry.ts";
 import { staysInFolder } from "./renames.ts";
 import { isDeletion, noFile } from "./timeline.ts";
 
-/** How the current file got its name; undefined if it was saved or copied there. */
+/** Whether the current file was renamed or moved to `name`; undefined if saved or copied. */
 export function arrivalOf(
   name: string,
   { current, timeline = [] }: FileEntry,
@@ -14,13 +14,14 @@ export function arrivalOf(
   const [state, ...earlier] = timeline;
   if (current === undefined || state?.other === undefined || state.isCopy) return undefined;
   if (!staysInFolder(name, state.other)) return "moved";
-  // An editor's save by rename gives new content to a file that already had this name.
+  // Report no rename if the same file already had this name with other content: an editor has saved
+  // it by renaming a temporary file.
   const previous = earlier.find(({ fileId }) => fileId !== undefined && fileId === current.fileId);
   if (previous !== undefined && previous.content !== state.content) return undefined;
   return staysInFolder(state.other, name) ? "renamed" : "moved";
 }
 
-/** Whether a name lost its file by a rename. Its trash may still contain a trace. */
+/** Whether a name's last file was renamed away, even if a copy remains in the name's trash. */
 export function wasMovedAway({ timeline: [state] = [] }: FileEntry): boolean {
   return state?.content === noFile && !isDeletion(state);
 }

@@ -47,9 +47,9 @@ export interface ExpiringVersion extends FileContent, FileLabels {
   readonly replacedAt: number;
   /** The user who deleted it. */
   readonly deletedBy?: string | undefined;
-  /** Absent in records of releases before 0.7.0 (legacy_fates.ts). */
+  /** Whether this version's file was overwritten, deleted or moved. Not stored before 0.7.0. */
   readonly fate?: Fate | undefined;
-  /** When the last link to it expires (linked_versions.ts). */
+  /** When the last link to this version expires (linked_versions.ts). */
   readonly linkedUntil?: number | undefined;
 }
 
@@ -90,7 +90,7 @@ export interface FileRecord extends FileContent, FileLabels, VersionLock {
    * nodes of 0.5.0 may drop it. Read it with contentAuthorOf().
    */
   readonly author?: string | undefined;
-  /** When the content was stored, if the file has since moved with its folder. For display only. */
+  /** The content's original write time, set when a folder rename moves the file. Display only. */
   readonly storedAt?: number | undefined;
   /** Name of the node that took the write. */
   readonly writer: string;

@@ -54,7 +54,10 @@ function withoutName(file: FileRecord): FileRecord {
   return { ...file, ...labelsOfContent(file), ...renamed };
 }
 
-/** The file that the trash shows for a tombstone, given its visible, unexpired versions. */
+/**
+ * Picks the version that represents a deleted file in the trash, and its deletion time. `versions`
+ * must contain only the visible, unexpired versions.
+ */
 export function deletedVersionOf(
   { gone }: FileEntry,
   versions: readonly ExpiringVersion[],
@@ -101,7 +104,7 @@ function thinned(
     for (let at = 1; at < kept.length - 1; at++) {
       const [newer = 0, own = 0, older = 0] = kept.slice(at - 1, at + 2)
         .map(({ replacedAt }) => replacedAt);
-      // A linked version is evicted only if all others are linked too.
+      // Evict a version that a link points to only if every other candidate has a link too.
       const isLinked = (kept[at]?.linkedUntil ?? 0) > now;
       const gap = isLinked ? Number.MAX_VALUE : (newer - older) / Math.max(1, now - own);
       if (gap < least && kept[at]?.cid !== keeps) [least, place] = [gap, at];

@@ -1,5 +1,5 @@
-// The invariants of IDs, timelines and fates, asserted before each write of a file's record. They
-// cover only what a change itself stores, so that an odd old record cannot make its name read-only.
+// Invariants of a file's ID and version history, asserted before each write of its record. They
+// check only the data that the write adds, so that an inconsistent old record stays writable.
 
 import { assert } from "../base/assert.ts";
 import type { FileEntry } from "./file_entry.ts";

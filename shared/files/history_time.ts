@@ -11,7 +11,7 @@
 /** More than the clocks of nodes that accept writes can differ. */
 export const clockSkewMsMax = 60_000;
 
-/** Whether a time is too far ahead for clock skew, so a clock was wrong and has been corrected. */
+/** Whether a timestamp is further in the future than the allowed clock skew can explain. */
 export function isFromWrongClock(time: number, now: number): boolean {
   return time > now + clockSkewMsMax;
 }

@@ -1,6 +1,6 @@
-// Converts records written by 0.6.0 or earlier, which do not store the fates of their versions
-// (version_fates.ts). It applies that release's rules, so an upgrade changes nobody's access. The
-// next change of the record stores the result.
+// Converts records of 0.6.0 and earlier, which do not store whether each version's file was
+// overwritten, deleted or moved (its "fate"). Fates are inferred by the rules of 0.6.0, so an
+// upgrade changes nobody's access. The next write of the record stores the result.
 
 import type { FileEntry } from "./file_entry.ts";
 import { arrivalHeader, endHeader } from "./file_labels.ts";
@@ -20,7 +20,9 @@ export interface Place {
 /** How far a version's timestamp from 0.6.0 or earlier can be ahead of its timeline entry. */
 const stampLeadMsMax = 60_000;
 
-/** Returns the entry with a fate for every earlier version. */
+/**
+ * Infers, for versions that do not record it, whether their file was replaced, deleted or moved.
+ */
 export function withLegacyFates(entry: FileEntry, place: Place): FileEntry {
   if (entry.expiring.every(({ fate }) => fate !== undefined)) return entry;
   const expiring = entry.expiring.map((version) =>
@@ -48,7 +50,10 @@ function inferEnd(
   return end && { fate: isDeletion(end) ? "deleted" : "moved", at: end.from };
 }
 
-/** The timeline index of the state that had a version, or of the rename that brought it; or -1. */
+/**
+ * Returns the index of the timeline state in which a version was current, or in which a rename
+ * brought the version to this name. Returns -1 if there is no such state.
+ */
 function findState(entry: FileEntry, { cid, replacedAt, headers }: ExpiringVersion): number {
   const timeline = timelineOf(entry);
   const index = timeline.findIndex(({ content }) => content === shortCid(cid));

@@ -11,9 +11,9 @@ import { assert } from "../base/assert.ts";
 export interface FolderMove {
   readonly from: string;
   readonly to: string;
-  /** When the last file had left the old name, as a logical timestamp (history_time.ts). */
+  /** The logical time (history_time.ts) by which all files had moved to the new folder name. */
   readonly movedAt: number;
-  /** Who renamed it. Unknown for the admin token, and for releases before 0.7.0. */
+  /** Who renamed the folder. Not recorded for the admin token, or by releases before 0.7.0. */
   readonly by?: string | undefined;
 }
 
@@ -45,7 +45,7 @@ export class Lineage {
     this.#index = Symbol.iterator in moves ? indexOf(inTimeOrder(moves)) : moves;
   }
 
-  /** All renames, the oldest first. For those of the whole pool, prefer a query by name. */
+  /** All renames, oldest first. A whole pool can have many, so prefer the lookups by name. */
   get moves(): readonly FolderMove[] {
     return this.#all ??= inTimeOrder(this.#index.below(""));
   }
@@ -78,7 +78,7 @@ export class Lineage {
     return mayRead(parent) && this.reveals(mayRead, parent, move.movedAt + 1);
   }
 
-  /** When a folder rename last turned one name into the other; undefined if none did. */
+  /** The time of the last folder rename that changed the path `from` into `to`, if any. */
   timeOfMove(
     { from, to }: { readonly from: string; readonly to: string | undefined },
   ): number | undefined {
@@ -99,13 +99,16 @@ export class Lineage {
       .flatMap((moves) => moves.at(-1)?.movedAt ?? []);
   }
 
-  /** The prefix itself, and each earlier prefix whose files are now below it. */
+  /** Returns `prefix`, and each former prefix whose files were moved below `prefix` by renames. */
   formerPrefixes(prefix: string): readonly FormerPrefix[] {
     const found = this.#walkBack(prefix, (former) => this.touching(former));
     return [...new Map(found.map((one) => [`${one.former}\0${one.current}`, one])).values()];
   }
 
-  /** The name itself, and its earlier names. Use currentName() to check one for a given time. */
+  /**
+   * Returns `name` and the names that it had before folder renames. To check whether a former name
+   * applied at a given time, use currentName().
+   */
   formerNames(name: string): readonly string[] {
     const found = this.#walkBack(name, (former) => foldersOf(former).flatMap(this.#index.to));
     return [...new Set(found.map(({ former }) => former))];
@@ -117,12 +120,14 @@ export class Lineage {
     return names.length === 1 ? [] : [...new Set(names.flatMap((name) => this.#above(name)))];
   }
 
-  /** The renames whose old or new name contains a prefix, or is below it. */
+  /** The renames whose source or destination is `prefix`, or a folder above or below `prefix`. */
   touching(prefix: string): readonly FolderMove[] {
     return [...new Set([...this.#above(prefix), ...this.#index.below(prefix)])];
   }
 
-  /** The renames since a time that can affect the past of a prefix. */
+  /**
+   * The renames since `since` that are needed to reconstruct the history of files under `prefix`.
+   */
   concerning(prefix: string, since: number): Lineage {
     const found = new Set<FolderMove>();
     this.#walkBack(prefix, (former) => {
@@ -134,8 +139,9 @@ export class Lineage {
   }
 
   /**
-   * Follows renames backwards. A rename counts only if its folder was still at the new name when
-   * the next one happened. Otherwise each reuse of a name would double the result.
+   * Finds the former names of a prefix by following renames backwards. It chains A -> B to a later
+   * B -> C only if B was not renamed in between. Otherwise, each reuse of a folder name would
+   * double the number of results.
    */
   #walkBack(prefix: string, candidates: (former: string) => readonly FolderMove[]): FormerPrefix[] {
     const found = [{ former: prefix, current: prefix, until: Infinity }];

@@ -18,8 +18,9 @@ export function retainedFrom(
 }
 
 /**
- * Records on each earlier version until when a link needs it. Only a version in `own` can be kept:
- * a trace must expire before the pool forgets the rename that hides it.
+ * Stores on each earlier version the expiry of the links to it, which delays its deletion. Only
+ * versions in `own` qualify. Copies that a rename left under the old name must expire on time,
+ * because they stay hidden only while the pool remembers the rename.
  */
 export function withLinkedVersions(
   entry: FileEntry,

@@ -1,5 +1,5 @@
-// Which trash entries may be purged without asking when a move is undone. This purge overrides
-// holds and ownership, so it covers only content that came from the place to which it has returned.
+// Decides which trash entries are purged automatically when a move is undone. This purge overrides
+// holds and folder ownership, so it covers only content that is back at its original location.
 
 import type { Cid } from "../base/ids.ts";
 import type { FileEntry } from "./file_entry.ts";
@@ -11,7 +11,10 @@ import { timelineOf } from "./timeline_changes.ts";
 /** How long a move can be undone. After that, its files belong to the destination folder. */
 export const undoKeptMs = 7 * 86_400_000;
 
-/** The contents in a deleted name's trash that `user` moved there, and that `origin` has again. */
+/**
+ * After a move from `origin` to `name` is undone, returns the CIDs in the trash of `name` that are
+ * safe to purge: those that `user` moved, and that are stored under `origin` again.
+ */
 export function leftoversOf(
   name: string,
   { origin, user, now, lineage, entryOf }: {
@@ -24,15 +27,15 @@ export function leftoversOf(
 ): Cid[] {
   const [entry, source] = [entryOf(name), entryOf(origin)];
   const states = timelineOf(entry);
-  // A full timeline may have dropped the state that shows whose file this was.
+  // Purge nothing if the timeline is at its size limit: it may have dropped another user's write.
   if (entry.current !== undefined || states.length >= statesMax) return [];
   const isOwnArrival = (state: NameState) =>
     isArrival(state) && state.other === origin && state.by === user &&
     now - state.from < undoKeptMs;
   const hasTrashMoved = timelineOf(source).some(({ keptAt }) => keptAt === name);
   if (!states.some(isOwnArrival) && !hasTrashMoved) return [];
-  // A rename brings earlier versions that the timeline does not list. If any other file or folder
-  // was renamed to this name, its versions cannot be told from those of the undone move.
+  // Purge nothing if another file or folder was also renamed to this name. The timeline does not
+  // list the versions that a rename brings, so they could be mistaken for those of the undone move.
   const others = states.filter((state) => !isOwnArrival(state));
   if (others.some((state) => isArrival(state) || state.content === unknownFile)) return [];
   const formerNames = lineage.touching(name).filter(({ to }) => name.startsWith(to))

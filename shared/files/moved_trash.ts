@@ -25,15 +25,15 @@ export function visibleVersions(
   return expiring.filter((version) => {
     const endedAt = endTimeOf(version);
     if (endedAt === undefined) return true;
-    // Access to the folder's new name does not cover versions that the rename left behind.
+    // Ignore access to the file's new path: it must not reveal versions left under the old path.
     const current = lineage.currentName(name, endedAt);
     return lineage.reveals((one) => one !== current && mayRead(one), name, endedAt);
   });
 }
 
 /**
- * Whether visibleVersions() hides nothing below a prefix. That is so if the caller may read an
- * enclosing folder whose name was never vacated by a rename.
+ * Whether the caller may see every earlier version below `prefix`. This is true if the caller may
+ * read an enclosing folder, and no folder at that path was ever renamed away.
  */
 export function seesAllVersions(
   prefix: string,
@@ -58,8 +58,9 @@ export function moveAfter(
 }
 
 /**
- * The deleted versions that a rename takes along. It includes traces that a wrong clock dated in
- * the future: they stay, but need an earlier time, or a later folder of this name would show them.
+ * Returns the trashed versions that a folder rename must move. It also returns copies left by
+ * earlier moves if a wrong clock dated them in the future. Those copies stay in place but must be
+ * backdated, or they would be visible in a later folder of the same name.
  */
 export function versionsToMove(
   entry: FileEntry,
@@ -67,7 +68,8 @@ export function versionsToMove(
 ): readonly ExpiringVersion[] {
   return withLegacyFates(entry, { name, lineage }).expiring.filter((version) => {
     const endedAt = endTimeOf(version);
-    // Release 0.6.0 stored no end time for deleted files that an earlier rename had moved.
+    // Move a deleted file's versions even if they have no deletion time. Release 0.6.0 stored none
+    // for trash that an earlier rename had moved.
     if (endedAt === undefined) return entry.current === undefined;
     if (isFromWrongClock(endedAt, now)) return true;
     return version.fate === "deleted" && endedAt <= move.movedAt &&
@@ -75,7 +77,7 @@ export function versionsToMove(
   });
 }
 
-/** Adds a renamed folder's deleted versions to the entry of their new name. */
+/** Adds trashed versions from a renamed folder to `target`, the record at their new path. */
 export function withMovedVersions(
   target: FileEntry,
   { source, versions, move, now }: {

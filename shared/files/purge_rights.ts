@@ -16,7 +16,10 @@ export interface PurgeState {
 export const foreignWords =
   "the folder's owner keeps a copy, which only they or an admin can delete permanently";
 
-/** The caller's user name, if they are neither an admin nor the owner of a file's folder. */
+/**
+ * Returns the user name of a caller who is neither an admin nor the owner of the file's folder, and
+ * whose purges are therefore restricted. Returns undefined for other callers.
+ */
 export function purgeLimitOf(caller: Caller, name: string): string | undefined {
   return controls(caller, name) ? undefined : caller.name;
 }

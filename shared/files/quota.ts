@@ -22,7 +22,10 @@ export function quotaFolderOf(name: string): string | undefined {
   return isOwnName(name) ? undefined : topFolderOf(name);
 }
 
-/** The prefix under which a name's bytes are totaled: its top folder, or that folder's uploads. */
+/**
+ * Returns the prefix under which a file's size is counted for quotas: its top-level folder or, for
+ * an unfinished upload, that folder's internal upload prefix.
+ */
 export function quotaPrefixOf(name: string): string | undefined {
   const folder = quotaFolderOf(name);
   return folder && `${isOwnName(name) ? ownFolders.uploads : ""}${folder}/`;

@@ -31,7 +31,10 @@ const plainLink = v.pipe(
   }),
 );
 
-/** A node of 0.6.0 would drop the ID of a followed file, and ignore a changed expiry. */
+/**
+ * Matches link records that a node of 0.6.0 would mishandle: it would drop the ID of the file that
+ * a link follows, and ignore a changed expiry.
+ */
 const liveLink = v.pipe(
   v.string(),
   v.parseJson(),
@@ -52,7 +55,7 @@ const limitedKeys = v.pipe(
   ]),
 );
 
-/** A user whom a node of 0.6.0 would wrongly let in with the password alone. */
+/** Matches users who are suspended or need a second factor. Nodes of 0.6.0 ignore both. */
 const guardedUser = v.pipe(
   v.string(),
   v.parseJson(),

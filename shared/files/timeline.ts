@@ -13,7 +13,7 @@ import { modeMax, mtimeMax } from "./file_attributes.ts";
 /** Who began a state, and how. */
 export interface Cause {
   readonly by?: string | undefined;
-  /** The user's key or browser session (credentialOf()). Nodes of 0.5.0 drop it. */
+  /** The ID of the key or browser session that made the change. Nodes of 0.5.0 drop this field. */
   readonly keyId?: string | undefined;
   /** The ID of the command or job that made the change. Nodes of 0.6.0 drop it. */
   readonly operation?: string | undefined;
@@ -70,8 +70,8 @@ export function placeAt(timeline: readonly NameState[], at: number): number {
 }
 
 /**
- * The record fields of a timeline. Nodes of 0.6.0 reject more than `statesMax` states, so they see
- * a gap in place of the oldest ones, which are stored in `z`.
+ * Encodes a timeline as record fields. Nodes of 0.6.0 reject more than `statesMax` states in `p`,
+ * so the oldest states overflow into `z`, and `p` ends with an "unknown" placeholder.
  */
 export function wireOfTimeline(
   timeline: readonly NameState[],

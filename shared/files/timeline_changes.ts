@@ -25,13 +25,14 @@ export interface TimedChange {
   readonly name: string;
   readonly cause: Cause;
   readonly now: number;
-  /** The timestamps of the states under other names that the change follows (history_time.ts). */
+  /** Timestamps from other files' histories that this change must be dated after. */
   readonly follows: readonly number[];
   /** When the folders that contain the name were last renamed. */
   readonly moveTimes: readonly number[];
   /**
-   * When the folder rename that removes this file was committed. Versions left behind get that
-   * time, which hides them from a later folder of this name even if the rename never finishes.
+   * The commit time of the folder rename that is moving this file, if any. Versions left under the
+   * old name get this time, which hides them from a later folder of that name even if the rename
+   * never finishes.
    */
   readonly folderMovedAt: number | undefined;
   /** The time that the record gets, if it is known. It may be ahead of `now`. */
@@ -42,7 +43,7 @@ export interface TimedChange {
   readonly heldSince: number | undefined;
 }
 
-/** Bounds the timeline of a name that hundreds of files have passed through. */
+/** The size limit of a timeline, for a name that hundreds of files have used in turn. */
 const timelineBytesMax = 64 * 1024;
 
 /** A version ends, and the next one begins, by two readings of a clock. */
@@ -90,7 +91,8 @@ export function withTimeline(before: FileEntry, after: FileEntry, change: TimedC
     first?.from === writtenAt && from === wallTime;
   if (first === undefined || isPlain) return { ...after, timeline: undefined };
   const timeline = [{ ...first, mtime: undefined, mode: undefined, fileId: undefined }, ...earlier];
-  // A hold that starts with this state must also cover the version that the state replaced.
+  // Date the replacement no earlier than this change, so that a hold that starts with this change
+  // also protects the replaced version.
   const versions = after.expiring.map((one) =>
     one === replaced && one.replacedAt < from ? { ...one, replacedAt: from } : one
   );
@@ -189,8 +191,8 @@ function shortened(states: NameState[], change: TimedChange): readonly NameState
 }
 
 /**
- * How many states a timeline may keep. A file that moved to another folder still has its versions
- * there, so its states do not count against the limit for the name's next file.
+ * Returns how many states a timeline may keep. The limit grows with each file that was recently
+ * moved from this name to another folder, because that file's versions still exist.
  */
 function stateLimit(states: readonly NameState[], { name, now }: TimedChange): number {
   const movedFiles =

@@ -24,7 +24,7 @@ export interface TrashRow<File> {
   readonly file: File | undefined;
 }
 
-/** A folder of the trash, or a search in it. */
+/** What a trash page lists: a folder's deleted files, optionally filtered by search words. */
 export interface TrashPlace {
   readonly folder: string;
   readonly words: readonly string[];
@@ -39,7 +39,10 @@ export function trashRowName(name: string, { folder, words, home = "" }: TrashPl
   return slash < 0 ? name : name.slice(0, slash + 1);
 }
 
-/** Adds up rows into at most one. A folder with one deleted file is shown as that file. */
+/**
+ * Merges trash rows into one row of totals, or none if `rows` is empty. A folder with a single
+ * deleted file is shown as that file.
+ */
 export function joinTrashRows<File extends Deleted>(
   name: string,
   rows: readonly TrashRow<File>[],
@@ -85,7 +88,7 @@ export interface TrashSelection {
   readonly since?: number | undefined;
   /** Only files that this author deleted. "" stands for the admin token, which has no name. */
   readonly by?: string | undefined;
-  /** Only files that this operation deleted. It overrides `since` and `by`. */
+  /** Selects only files deleted by the operation with this ID, ignoring `since` and `by`. */
   readonly operation?: string | undefined;
 }
 

@@ -1,6 +1,6 @@
-// Each earlier version records what became of its file, and when that file left the name. Several
-// files and folders can use one name in turn, and this time decides whose version it is
-// (moved_trash.ts).
+// Each earlier version records its "fate": whether its file was overwritten, deleted or moved. A
+// deletion or move also records an "end time". Several files and folders can use one name in turn,
+// and the end time shows which of them a version belongs to (moved_trash.ts).
 //
 // Invariant: an end time is written once, and changes only if the version moves to another record.
 
@@ -9,19 +9,22 @@ import type { FileEntry } from "./file_entry.ts";
 import { endHeader, labelsOfContent } from "./file_labels.ts";
 import type { ExpiringVersion, Fate } from "./file_record.ts";
 
-/** How and when a file left its name. `at` is a logical timestamp (history_time.ts). */
+/** Whether a file was deleted or moved away, and at which logical time (history_time.ts). */
 export interface FileEnd {
   readonly fate: Exclude<Fate, "replaced">;
   readonly at: number;
 }
 
-/** When a version's file left the name; undefined for a version of the current file. */
+/** When a version's file was deleted or moved away; undefined for a version of the current file. */
 export function endTimeOf({ fate, headers }: ExpiringVersion): number | undefined {
   assert(fate !== undefined, "a version's fate is known before its visibility is checked");
   return fate === "replaced" ? undefined : Number(headers?.[endHeader] ?? 0);
 }
 
-/** Sets the end of a version's file. Without one, the version belongs to the current file. */
+/**
+ * Records on a version how and when its file was deleted or moved. If `end` is undefined, the
+ * version is marked as an overwritten version of the current file.
+ */
 export function withEnd(version: ExpiringVersion, end: FileEnd | undefined): ExpiringVersion {
   const { headers } = labelsOfContent(version);
   if (end === undefined) return { ...version, headers, fate: "replaced" };
@@ -29,8 +32,9 @@ export function withEnd(version: ExpiringVersion, end: FileEnd | undefined): Exp
 }
 
 /**
- * Records the fates of the versions that a change adds or orphans. `end` is given if the name has
- * no file after the change.
+ * Marks versions as overwritten, deleted or moved after a change. This affects newly added
+ * versions, and all versions of a file that the change removes. `end` describes the deletion or
+ * move, and is undefined if the name has a file afterwards.
  */
 export function recordFates(
   versions: readonly ExpiringVersion[],
@@ -44,15 +48,19 @@ export function recordFates(
   );
 }
 
-/** Prepares versions from another name for the record `target`, giving them a new end or none. */
+/**
+ * Prepares versions that a rename moves into the record `target`. They are marked as deleted or
+ * moved according to `end`; without `end`, they become versions of the current file.
+ */
 export function arrivingVersions(
   target: FileEntry,
   versions: readonly ExpiringVersion[],
   end?: FileEnd,
 ): readonly ExpiringVersion[] {
   return versions.map((version) => {
-    // A record keeps only the latest entry for each content. The arriving one must win, because
-    // the listed one may belong to an earlier folder and be hidden from this file's readers.
+    // A record keeps only the newest version per CID, so give the incoming version the newer dates.
+    // The existing duplicate may belong to an earlier folder, and be hidden from this file's
+    // readers.
     const listed = target.expiring.find(({ cid }) => cid === version.cid) ?? version;
     const { writtenAt, replacedAt } = listed.replacedAt > version.replacedAt ? listed : version;
     const linkedUntil = Math.max(version.linkedUntil ?? 0, listed.linkedUntil ?? 0) || undefined;

@@ -13,8 +13,8 @@ import { type Attachment, renamed, topOf } from "./attachment.ts";
 type Field = keyof BucketSettings;
 
 /**
- * The id of the attachment with which each setting follows a renamed folder. A setting with `null`
- * is not carried over. The type requires this decision for every new setting.
+ * Maps each folder setting to the ID of the attachment that moves it when the folder is renamed, or
+ * to null if it does not move. The type forces an entry for every new setting.
  */
 const idsByField = {
   policy: "public",

@@ -1,8 +1,9 @@
-// What a page and its node exchange to keep uploads in a folder that may be renamed meanwhile.
+// The message with which the dashboard asks a node for an upload folder's current name, in case the
+// folder is renamed during the upload.
 
 /** A folder's name, with its last slash. */
 export interface TrackedFolder {
   readonly folder: string;
-  /** A logical timestamp before any rename of this folder. Only the node can choose it. */
+  /** The logical time from which to follow renames. Clients copy it from the last response. */
   readonly since?: number | undefined;
 }

@@ -37,7 +37,7 @@ function adviceOn(hold: Hold): string {
       `revoke the key and undo the change. If it was intended, accept it with \`${accept}\`.`;
   }
   const at = new Date(hold.since - 1).toISOString();
-  // Every reader of the folder gets this text, so it must not name a user's key.
+  // Omit the undo command if it would name a user's key: every reader of the folder sees this text.
   const undo = hold.keyId === undefined
     ? `undo it with \`${undoCommand(hold, { by: culpritOf(hold), at })}\``
     : "`skyring holds` shows how to undo it";

@@ -104,10 +104,10 @@ export interface Room {
   readonly limitedBy: string | null;
 }
 
-/** Data that would not yet survive the loss of a zone, although its placement is meant to. */
+/** Data that should survive the loss of a zone, but has not been copied to other zones yet. */
 export interface ZoneBacklog {
   readonly bytes: number;
-  /** Null while the backlog is not shrinking. */
+  /** The estimated time until the backlog is cleared; null while it is not shrinking. */
   readonly catchUpSeconds: number | null;
   readonly isGrowing: boolean;
 }
@@ -126,7 +126,7 @@ export interface HealthReport {
   readonly room: Room;
   /** Blocks with too few copies; null while the members count. */
   readonly blocksShort: number | null;
-  /** Null while the members count, or one of them is offline. */
+  /** Data not yet copied to other zones; null while nodes are counting blocks or one is offline. */
   readonly zoneBacklog: ZoneBacklog | null;
 }
 

@@ -48,7 +48,7 @@ export function surveyOf(facts: PoolFacts): Survey {
   };
 }
 
-/** The sum of the members' counts; undefined while any of them is outdated. */
+/** Sums the block copy counts that the nodes report; undefined while any report is outdated. */
 export function copiesOf(
   { roster, members, hasFiles }: Pick<PoolFacts, "roster" | "members" | "hasFiles">,
 ): PoolCopies | undefined {

@@ -6,7 +6,10 @@ import { formatSize } from "../base/units.ts";
 import { sinceText } from "../base/words.ts";
 import { type Problem, problem, type ZoneBacklog } from "./problem.ts";
 
-/** The backlog is growing if its minimum rose over three such periods in a row. */
+/**
+ * The period for trend detection. The backlog counts as growing if its minimum size rose across
+ * three consecutive periods.
+ */
 const periodMs = 20 * 60_000;
 const sampleEveryMs = 10_000;
 /** The time to catch up is extrapolated from at most this much history. */
@@ -14,7 +17,7 @@ const recentMs = 10 * 60_000;
 
 /** Whether the backlog is growing or shrinking. */
 export interface BacklogTrend {
-  /** How fast it shrinks, after new uploads; 0 if it does not. */
+  /** The net rate at which the backlog shrinks, counting new uploads; 0 if it is not shrinking. */
   readonly shrinkBytesPerSecond: number;
   readonly isGrowing: boolean;
 }
@@ -24,7 +27,7 @@ export class BacklogHistory {
   #samples: { readonly at: number; readonly bytes: number }[] = [];
   #sampledAt = -Infinity;
 
-  /** Calls `measure` if a sample is due. It returns undefined while the backlog is unknown. */
+  /** Records the backlog's size if a sample is due. `measure` returns the size, if known. */
   sample(now: number, measure: () => number | undefined): void {
     if (now - this.#sampledAt < sampleEveryMs) return;
     this.#sampledAt = now;

@@ -18,11 +18,14 @@ export interface OrderState {
   readonly failures: number;
 }
 
-/** An order that takes longer is abandoned. */
+/** The timeout of one ACME certificate order. */
 export const orderMsMax = 120_000;
-/** After this time, another node may take over the order of one that crashed. */
+/** How long a node's claim on a certificate order lasts before another node may take over. */
 const claimMs = orderMsMax + 30_000;
-/** Doubling from here stays within Let's Encrypt's five failed validations per hour. */
+/**
+ * The first retry delay after a failed certificate order. Doubling it after each failure stays
+ * within Let's Encrypt's limit of five failed validations per hour.
+ */
 const retryMsMin = 120_000;
 const retryMsMax = 3_600_000;
 const warnMsMax = 21 * 86_400_000;
@@ -32,7 +35,7 @@ export function renewalTime({ from, to }: Validity): number {
   return Math.floor(to - (to - from) / 3);
 }
 
-/** Returns the expiry time if it is so near that the certificate should have been renewed. */
+/** Returns a certificate's expiry time if its renewal is overdue, and otherwise undefined. */
 export function nearExpiry({ from, to }: Validity, now: number): number | undefined {
   return to - now < Math.min(warnMsMax, (to - from) / 5) ? to : undefined;
 }

@@ -10,9 +10,12 @@ import type { Liveness } from "./status.ts";
 export interface ListingPeer {
   readonly id: NodeId;
   readonly state: Liveness | undefined;
-  /** It was late for an earlier listing, and has not responded since. */
+  /** Whether the peer missed the deadline of an earlier listing, and has not responded since. */
   readonly isSilent: boolean;
-  /** It is distant, and the votes of the other members cover all its unseen changes. */
+  /**
+   * Whether a listing may skip this peer: the peer is distant, and any of its changes that this
+   * node has not seen can be found in the other members' votes.
+   */
   readonly isSkippable: boolean;
 }
 
@@ -37,7 +40,8 @@ export function planListing(
   const planFor = (chosen: readonly ListingPeer[]): ListingPlan => {
     const omitted = others.filter((peer) => !chosen.includes(peer));
     const unheard = omitted.filter(({ state }) => state !== "alive").map(({ id }) => id);
-    // Require a live council majority, or this node may be in a partition that the pool expelled.
+    // A listing is complete only if a majority of the nodes that vote on the roster are alive.
+    // Otherwise this node may be cut off, and the rest of the pool may have removed it.
     const heard = council.filter((id) => !unheard.includes(id));
     const isCovered = omitted.length < Math.max(2, majority(voters)) && chosen.length > 0 ||
       unheard.length === omitted.length;

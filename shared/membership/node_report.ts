@@ -11,7 +11,7 @@ import * as v from "valibot";
 export const reportedNodesMax = 6;
 /** Characters of another node's version. */
 export const reportedVersionMax = 24;
-/** Characters of the reason why a certificate was not issued. */
+/** The maximum length of the certificate error message in a node's report. */
 export const reportedFailureCharactersMax = 240;
 /** Access keys that a report names. */
 export const reportedKeysMax = 3;
@@ -84,7 +84,7 @@ export const nodeReportShape = v.object({
   slowDisk: fact(v.object({ syncMs: count })),
   /** Present while the file system has no space, whatever the node's capacity says. */
   diskFull: fact(v.literal(true)),
-  /** Present while its file index cannot be used or completed. */
+  /** True while the node's file index cannot be used or completed; otherwise absent. */
   indexFailed: fact(v.literal(true)),
   /** Present while there is not even space for votes. */
   cannotVote: fact(v.literal(true)),

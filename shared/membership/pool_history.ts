@@ -29,7 +29,7 @@ export type Incident =
     /** The name of the last one. */
     readonly name: string;
     readonly deleted: boolean;
-    /** Set if the files only got new names. */
+    /** Whether the files were renamed or moved; absent for other changes. */
     readonly arrival?: Arrival;
     /** The user who did it. */
     readonly by?: string;

@@ -61,7 +61,7 @@ export interface SwimOptions {
   /** Persisted counter of starts, from 1. It makes facts of a new start newer than old ones. */
   readonly boot: number;
   readonly prng: Prng;
-  /** Without it, all members are assumed to be on the LAN. */
+  /** The measured latency of each peer. If omitted, all members are assumed to be on the LAN. */
   readonly timing?: SwimTiming;
   /** Members that had said goodbye before this start, with their incarnations. */
   readonly left?: ReadonlyMap<NodeId, number>;

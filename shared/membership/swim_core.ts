@@ -49,7 +49,7 @@ export interface MemberView {
   heardClock: number;
   /** By `clock`. */
   pace: Pace;
-  /** The `clock` of the last routine probe, and of the last full exchange. */
+  /** When this member was last routinely probed, as a value of `SwimCore.clock`. */
   probedClock: number;
   exchangedClock: number;
 }

@@ -21,20 +21,20 @@ export interface FolderRow {
   readonly changedAt: number;
   /** Who stored that file. */
   readonly by?: string | undefined;
-  /** Set while the file index is being built: the figures may be too low. */
+  /** True if the folder's totals may be too low, because the file index is still being built. */
   readonly isPartial?: true;
 }
 
 export interface FolderLevel {
   readonly folders: readonly FolderRow[];
   readonly files: readonly NamedFile[];
-  /** False if rows may be missing, or counted in part. */
+  /** Whether the listing is complete. If false, rows may be missing or their totals too low. */
   readonly isWhole: boolean;
 }
 
-/** Which rows of a level to read. Folders come before files. */
+/** Selects one page of a folder's direct children. Subfolders come before files. */
 export interface LevelQuery {
-  /** By default "name". */
+  /** The sort order. Default: "name". */
   readonly order?: LevelOrder;
   /** The number of rows to skip. */
   readonly from?: number;
@@ -45,7 +45,7 @@ export interface LevelQuery {
 export interface LevelPage extends FolderLevel {
   readonly folderCount: number;
   readonly fileCount: number;
-  /** Includes the contents of subfolders. */
+  /** The folder's file count and size, including all subfolders. */
   readonly total: { readonly files: number; readonly bytes: number };
 }
 
@@ -84,7 +84,8 @@ export class LevelCount {
 
 /** Adds a file or subfolder to the totals of a folder. */
 export function addToFolder(sum: FolderRow, part: Omit<FolderRow, "prefix">): FolderRow {
-  // Sharing rewrites a folder's marker, so its date counts only if the folder has no files.
+  // Prefer the dates of files to the date of a folder's placeholder record, because sharing the
+  // folder rewrites that record.
   const isNewest = (part.files > 0) === (sum.files > 0)
     ? part.changedAt >= sum.changedAt
     : part.files > 0;
@@ -126,7 +127,7 @@ export function sortLevel(level: FolderLevel, order: LevelOrder): FolderLevel {
   };
 }
 
-/** Each part of a path is compared separately, so that a folder's name cannot affect ties. */
+/** Builds a path's sort key segment by segment, so that paths compare one segment at a time. */
 function keyOf(path: string): string {
   return path.split("/").map(sortKeyOf).join("\0");
 }

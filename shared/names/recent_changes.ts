@@ -15,7 +15,7 @@ export interface FileChange {
 export interface RecentChange {
   readonly folder: string;
   readonly by: string | undefined;
-  /** Set if the files only got new names. */
+  /** Whether the files were renamed or moved; absent for other changes. */
   readonly arrival?: Arrival;
   readonly files: number;
   /** The last few of them, the newest first. */
@@ -26,10 +26,10 @@ export interface RecentChange {
 
 /** The rename of a folder. */
 export interface RecentRename {
-  /** Undefined if the viewer cannot read the place that it came from. */
+  /** The folder's old name; undefined if the viewer may not read the old location. */
   readonly from: string | undefined;
   readonly to: string;
-  /** Its name after any later renames. */
+  /** The folder's current name, after any later renames. */
   readonly current: string;
   readonly by: string | undefined;
   readonly at: number;

@@ -72,11 +72,14 @@ const smallPayloadBytesMax = 1_024;
 const idCount = 2 ** 32;
 /** Too many unanswered requests: the peer does not work, or wants to fill our memory. */
 const givenUpMax = 4 * exchangePendingMax;
-/** Deadlines are created after this delay, so most requests finish without the cost of one. */
+/** The delay before requests get a deadline. Most finish sooner, and so avoid that overhead. */
 const watchAfterMs = 100;
-/** A request that this many later transfers have overtaken is stuck, such as on a bad sector. */
+/** How many later transfers may finish before a pending request counts as stuck. */
 const overtakenMax = 64;
-/** Reserves some request slots for queries, so that puts to a slow disk cannot take them all. */
+/**
+ * Block writes wait while this many requests are pending. The remaining slots are reserved for
+ * queries, which writes to a slow disk could otherwise starve.
+ */
 const pendingBeforePutMax = exchangePendingMax - 32;
 
 /** The requests of one stream. It closes with the stream and cannot be used again. */
@@ -153,7 +156,7 @@ export class BlockAsker {
     return this.#asks.size;
   }
 
-  /** False for releases up to 0.6.0, which are silent while they receive a block. */
+  /** Whether the peer reports progress while it receives a block. Releases up to 0.6.0 do not. */
   get reportsProgress(): boolean {
     return this.#reportsProgress;
   }
@@ -224,7 +227,8 @@ export class BlockAsker {
     const id = this.#nextId;
     this.#nextId = this.#nextId % (idCount - 1) + 1;
     const giveUp = () => {
-      // A put cannot be recalled once it is sent, and it occupies the connection until its answer.
+      // Do not cancel a block write that is already being sent: it cannot be recalled, and it
+      // occupies the connection until the peer responds.
       if (ask.put === undefined || this.#puts.includes(ask)) this.#giveUp(id);
     };
     options.signal?.addEventListener("abort", giveUp, { once: true });
@@ -258,7 +262,7 @@ export class BlockAsker {
     this.#timer = undefined;
     const asks = this.#asks.items();
     const transfersMax = this.#transfers + asks.length + overtakenMax;
-    // An older node is silent until it has stored a whole block.
+    // Allow extra time during writes to an older node, which sends nothing until a block is stored.
     const isBlind = !this.#reportsProgress && asks.some(({ put }) => put !== undefined);
     for (const ask of asks) {
       let seenAt = this.#progressAt;

@@ -4,9 +4,12 @@
 import type { NodeId } from "../base/ids.ts";
 import type { PeerTiming, ReplyDeadline } from "./peer_timing.ts";
 
-/** A peer that still responds to probes gets this many timeouts: its disk may be spinning up. */
+/** The timeout multiplier for a peer that still answers probes, as its disk may be spinning up. */
 export const livePeerTimeouts = 3;
-/** An untrusted peer could otherwise keep a request open by sending a few bytes at a time. */
+/**
+ * The maximum number of timeout periods that a request to or from a browser tab may last. Without
+ * this limit, an untrusted peer could keep a request open by trickling bytes.
+ */
 const untrustedTimeoutsMax = 6;
 
 /** Calls `expire` when a request has failed. @returns a function that cancels the deadline */

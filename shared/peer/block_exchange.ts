@@ -26,9 +26,9 @@ export interface ExchangeOptions {
   readonly timeoutMs: number;
   /** Cancels the request. A put that is already being sent still completes. */
   readonly signal?: AbortSignal | undefined;
-  /** Identifies the upload of a put, whose blocks share a place in the queue. */
+  /** Identifies the upload that a block belongs to. Its blocks share a turn in the send queue. */
   readonly upload?: object;
-  /** Makes a want yield to other traffic. `bytes` is the block's size, or 0 if unknown. */
+  /** Marks a fetch as low-priority repair traffic. `bytes` is the block's size, or 0 if unknown. */
   readonly repair?: { readonly bytes: number } | undefined;
 }
 

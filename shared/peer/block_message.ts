@@ -38,8 +38,9 @@ export const blockFrame = {
 } as const;
 
 /**
- * The id of a zero credit that reports progress: a put is still arriving. A server that sends such
- * reports also sends one when the stream opens. Releases up to 0.6.0 ignore the id of a credit.
+ * The ID that marks a zero-byte flow-control credit as a progress report, meaning that a block is
+ * still being received. A server announces support by sending one report when the stream opens.
+ * Releases up to 0.6.0 ignore the ID of a credit message.
  */
 export const progressId = 2 ** 32 - 1;
 

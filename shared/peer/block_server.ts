@@ -83,7 +83,9 @@ export interface BlockServerOptions {
   readonly askPace?: Pick<AskPace, "take"> | undefined;
   /** The tabs of this node, for members. Without it, seek and relay are refused. */
   readonly tabs?: TabCopies | undefined;
-  /** Told when a put begins to arrive, and when it is stored or has failed. */
+  /**
+   * Callbacks for when an incoming block starts to arrive, and when its write succeeds or fails.
+   */
   readonly incoming?: { begin(): void; end(): void } | undefined;
   readonly onFailure: (error: unknown) => void;
   /** Called when the peer sent wrong bytes. */
@@ -166,7 +168,7 @@ class BlockServer {
     return this.#mayStore && this.#options.getPart !== undefined;
   }
 
-  /** The sender cannot see how much of a put has left its socket buffers, so we report it. */
+  /** Tells the sender that its block is still arriving, which its socket buffers hide from it. */
   #reportProgress(): void {
     this.#progressDueAt = performance.now() + progressEveryMs;
     if (this.#servesParts) this.#say(blockFrame.credit, progressId, encodeCredit(0));
@@ -336,7 +338,7 @@ class BlockServer {
     const { header, head } = put;
     const said = decodePutHeader(head);
     const bytes = await put.block?.finish();
-    // Return flow-control credit before the fsync, so that more blocks can arrive and share it.
+    // Return flow-control credit early, so that more blocks can arrive and share one fsync.
     const regrantsEarly = this.#options.store.wantsMorePuts?.() === true;
     if (regrantsEarly) this.#regrant(header.payloadBytes - putHeaderBytes);
     let outcome: StoredOutcome = "refused";
@@ -423,7 +425,7 @@ class BlockServer {
     if (header.payloadBytes < least || header.payloadBytes > most) return false;
     const isPut = header.kind === blockFrame.put;
     if (isPut) this.#putCredit -= header.payloadBytes - putHeaderBytes;
-    // An empty put needs no credit, so the role is checked too.
+    // Also check that the peer may store blocks, since an empty block passes the credit check.
     if (this.#putCredit < 0 || isPut && !(this.#mayStore && this.#link.open)) return false;
     if (isPut) {
       this.#progressDueAt = performance.now() + progressEveryMs;

@@ -21,7 +21,10 @@ const slowAnswerMs = windowMs / 2;
 /** Peers share the line to their relay. One that does not answer holds the others up so long. */
 const overdueMs = 2_000;
 const measureEveryMs = 10_000;
-/** The minimum round trips between bandwidth measurements. Each idles the connection for one. */
+/**
+ * The minimum interval between bandwidth measurements, in round trips. Each measurement leaves the
+ * connection idle for one round trip.
+ */
 const measureEveryRoundTrips = 200;
 /** Fewer bytes tell nothing about a line: providers let short bursts through at any speed. */
 const measuredBytesMin = 256 * KiB;
@@ -68,7 +71,7 @@ export class LineWindow {
 
   #untilRoomMs({ peer, bytes }: Pick<Transfer, "peer" | "bytes">, now: number): number {
     const [oldest] = this.#transfers;
-    // Queue extra round trips of data: TCP grows its congestion window only while it is full.
+    // Queue a few extra round trips of data, because TCP only grows a fully used congestion window.
     const aheadMs = leadMs + 3 * this.#roundTripMs();
     const coveredMs = Math.max(windowMs, this.#quickestMs + aheadMs);
     const window = Math.max(blockBytesMax, this.#bytesPerMs * coveredMs);

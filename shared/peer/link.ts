@@ -13,7 +13,10 @@ import { messageOf } from "../base/errors.ts";
 import { frameDeadlineMs, joinedFramesBytesMax, KiB } from "../base/limits.ts";
 import { createFrameScanner, type FrameScanner, type FrameSink } from "./frame.ts";
 
-/** A frame must grow by this much in each deadline, so that a trickle cannot hold its buffer. */
+/**
+ * The minimum bytes of a partly received frame that must arrive per timeout period. This stops a
+ * peer from tying up the frame's buffer by trickling data.
+ */
 const progressBytesMin = 16 * KiB;
 
 /** What a stream tells its reader and writer. */

@@ -12,24 +12,36 @@ import type { NodeId } from "../base/ids.ts";
 import { KiB } from "../base/limits.ts";
 import { type RoundTrip, RoundTripEstimator } from "../base/round_trip.ts";
 
-/** The interval of tick() while there is work, and so the precision of deadlines. */
+/** The interval between tick() calls while timing is active. It limits deadline precision. */
 export const timingTickMs = 50;
 const stepMsMax = 2 * timingTickMs;
 const probeEveryMs = 250;
 const probesPendingMax = 256;
-/** Receiving this much triggers a probe. An idle peer takes many seconds to send it. */
+/**
+ * The bytes received from a peer that trigger a probe. Idle traffic takes many seconds to reach
+ * this amount.
+ */
 const probeAfterBytes = 8 * KiB;
-/** The first samples of a connection are inflated by its handshakes, so several are taken. */
+/** The number of initial probes on a connection. Handshakes inflate the first few samples. */
 const firstProbes = 8;
-/** Probing continues while the timeout exceeds twice the latest sample by more than this. */
+/**
+ * The tolerance for a stale estimate: a peer is probed again while its estimated timeout exceeds
+ * twice the latest round trip plus this margin.
+ */
 const outdatedMs = 100;
-/** TCP doubles its timer after each loss, so this many timeouts cover two losses in a row. */
+/**
+ * The number of retransmission timeouts added to a deadline. TCP doubles its timer after each loss,
+ * so four cover two consecutive losses.
+ */
 const allowedTimeouts = 4;
-/** Another program can fill a home router's queue faster than probes can measure it. */
+/**
+ * Extra time in deadlines for distant peers, because other traffic can fill a home router's queue
+ * faster than probes can detect the delay.
+ */
 const suddenQueueMs = 3_000;
-/** LAN deadlines already include this much slack for a busy peer. */
+/** The slack that LAN deadlines already include. It is subtracted from each deadline extension. */
 const lanSlackMs = 400;
-/** A peer first measured at LAN latency counts as distant while its round trip stays above this. */
+/** The sustained round-trip time from which even a LAN peer is treated as distant. */
 const delayedMsMin = 50;
 const allowanceMsMax = 60_000;
 /** The rate assumed for a large request: an eighth of a 1 Mbit/s connection. */
@@ -41,23 +53,23 @@ export interface ReplyDeadline {
   readonly workMs: number;
   /** The size of the request. A large one gets extra time unless the peer has stalled. */
   readonly sentBytes?: number;
-  /** Called at each tick. Returning true restarts the deadline. */
+  /** Reports, at each tick, whether the request has made progress. True restarts the deadline. */
   readonly isProgressing?: () => boolean;
 }
 
-/** Estimates and deadlines for all peers. Each `on` method returns a function that cancels it. */
+/** Round-trip estimates and deadlines for all peers. The `on…` methods return a cancel function. */
 export interface PeerTiming {
-  /** Undefined until the peer has responded to a probe on its current connection. */
+  /** The peer's round-trip estimate; undefined until it answers a probe on this connection. */
   roundTrip(peer: NodeId): RoundTrip | undefined;
-  /** The current round trip to a distant or congested peer, for ranking. Zero on a LAN. */
+  /** The round trip to a distant or congested peer, used to prefer closer peers. Zero on a LAN. */
   distanceMs(peer: NodeId): number;
   /** Requests one probe, so that the estimate and isStalled() become current. */
   refresh(peer: NodeId): void;
   /** The time to add to a LAN deadline for one exchange with the peer. Zero on a LAN. */
   allowanceMs(peer: NodeId): number;
-  /** Whether the peer has sent nothing since a probe, for `baseMs` plus its allowance. */
+  /** Whether the peer has been silent after a probe for `baseMs` plus allowanceMs(). */
   isStalled(peer: NodeId, baseMs: number): boolean;
-  /** Probes the peer, and calls back once it has sent nothing for `baseMs` plus its allowance. */
+  /** Probes the peer, and calls back once the peer is silent for `baseMs` plus allowanceMs(). */
   onStall(peer: NodeId, baseMs: number, callback: () => void): () => void;
   /** Calls back once a response is overdue, even if the peer still sends other data. */
   onOverdue(peer: NodeId, deadline: ReplyDeadline, callback: () => void): () => void;

@@ -25,7 +25,7 @@ export const speaksShape = v.object({
   protocol: protocolNumber,
   newest: v.exactOptional(protocolNumber),
   version: versionText,
-  /** The oldest release that it admits. */
+  /** The oldest release that the sending node accepts as a peer. */
   admits: v.exactOptional(versionText),
   knows: v.exactOptional(featureNames),
   needs: v.exactOptional(featureNames),
@@ -48,7 +48,7 @@ export interface VersionClash {
   /** The other program's version; "" if it does not tell. */
   readonly version: string;
   readonly mustUpgrade: "it" | "this node";
-  /** The features that the older one lacks. Empty if it is simply too old. */
+  /** The features that the older node lacks. Empty if it is refused only for its version number. */
   readonly lacks: readonly string[];
 }
 
@@ -80,8 +80,9 @@ function isOutdated({ version }: Speaks, { admits = "" }: Speaks): boolean {
 }
 
 /**
- * The version information sent to a refused peer. Old releases ignore `admits`, so this adds a
- * feature that they lack. They then ask to be upgraded, and do not expel the newer node.
+ * Returns the version information to send to a refused peer. Old releases ignore the minimum
+ * version in `admits`, so this also requires a made-up feature. The old peer then asks to be
+ * upgraded, instead of removing the newer node from the pool.
  */
 export function refusalSpeech(own: Speaks, other: Speaks = silent): Speaks {
   return isOutdated(other, own) ? needing(own, ["a-newer-release"]) : own;

@@ -6,7 +6,10 @@
 // This sets a private field (`recvWindow`), because the library has no option for one stream and
 // its initial window must be equal on both sides. Streams of other muxers stay unchanged.
 
-/** Small enough that a sender always keeps nearly all of its window. */
+/**
+ * The minimum size of a flow-control window update. It is small, so that delaying updates costs the
+ * sender little of its window.
+ */
 const updateBytesMin = 8 * 1024;
 
 interface Windowed {

@@ -18,7 +18,10 @@ const perTarget = { free: 5, everyMs: 60_000 };
 const perClient = { free: 50, everyMs: 10_000 };
 const keptMax = 20_000;
 
-/** After the free guesses, one is allowed per period. Source of `max`: NIST SP 800-63B, 3.2.2 */
+/**
+ * The limits on wrong guesses per account: `free` guesses without delay, then one per `everyMs`,
+ * and none after `max`. Source of `max`: NIST SP 800-63B, 3.2.2
+ */
 const perAccount = { free: { password: 30, code: 10 }, everyMs: 15 * 60_000, max: 100 };
 
 /** Consecutive wrong guesses at an account, and the time of the last one in ms. */

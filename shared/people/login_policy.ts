@@ -3,10 +3,12 @@
 import * as v from "valibot";
 import type { Role } from "./rights.ts";
 
-/** Keeps out nodes that would ignore second factors, suspensions and the login policy. */
+/**
+ * The pool feature that excludes nodes that ignore second factors, suspensions and login policy.
+ */
 export const loginRulesFeature = "login-rules";
 
-/** Whose password logins need a second factor. */
+/** The policy's choices for which users need a second factor when they log in with a password. */
 export const secondFactorRules = ["optional", "admins", "all"] as const;
 
 /** The limits of the inactivity timeout. The upper one is the lifetime of a session. */

@@ -136,7 +136,8 @@ function withoutForms(body: Uint8Array): Uint8Array {
   const { current, expiring, objectVersions: [newest] } = decodeEntry({ body });
   return encodeEntry({
     ...noEntry,
-    // The first change of a record from an earlier release also adds its ID and fates.
+    // Ignore the file ID and each version's `fate` in the comparison, because any write adds them
+    // to a record from an earlier release.
     current: current && { ...current, ...plain, fileId: undefined },
     expiring: expiring.map((one) =>
       withEnd({ ...one, ...plain, linkedUntil: undefined }, undefined)

@@ -71,8 +71,9 @@ export function contentsOfKept(item: HistoryItem): readonly Content[] {
 }
 
 /**
- * Earlier versions of a file that must stay: those whose retention period starts after `since`.
- * Their `replacedAt` is that start, in ms since the epoch. @throws never
+ * Returns the earlier versions of a file whose retention period started after `since`. In the
+ * result, `replacedAt` is the start of that period, in ms since the epoch.
+ * @throws never
  */
 export function pastContentsOf({ key, value }: Entry, since: number): readonly Content[] {
   if (key.kind !== "file") return [];

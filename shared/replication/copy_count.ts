@@ -32,8 +32,8 @@ export interface CopyCount {
   /** Leaves among those without a copy that have k shards with the ones at foreign points. */
   readonly foreign?: number;
   /**
-   * Bytes that still depend on a single zone. Omitted if no block is short, while a member is
-   * offline, and by releases up to 0.6.0.
+   * Bytes that would not yet survive the loss of a zone. Omitted if no block lacks copies, while a
+   * member is offline, and by releases up to 0.6.0.
    */
   readonly zoneBacklog?: number;
 }
@@ -46,7 +46,10 @@ export interface PoolCopies {
   readonly ticks: Uint8Array;
   readonly narrow?: NarrowCount;
   readonly foreign?: number;
-  /** Undefined unless every member with short blocks has reported its part. */
+  /**
+   * The pool's total bytes that would not yet survive the loss of a zone. Undefined unless every
+   * node with under-replicated blocks has reported its figure.
+   */
   readonly zoneBacklog?: number;
 }
 

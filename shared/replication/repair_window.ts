@@ -7,30 +7,38 @@ import { creditWindowBytes, KiB } from "../base/limits.ts";
 
 /** The queueing delay that repair may cause. */
 const targetDelayMs = 50;
-/** One TLS record. A block of at most this size is not split. */
+/** The smallest part in which repair fetches a block. It is the size of one TLS record. */
 export const partBytesMin = 16 * KiB;
 const windowBytesMin = 2 * partBytesMin;
 const partsPerWindow = 32;
 const burstMs = 5;
-/** The base delay is the minimum of two such periods, so that it follows a change of route. */
+/**
+ * The period for measuring the base delay (the round trip without queueing). Only the last two
+ * periods count, so the estimate adapts when the network route changes.
+ */
 const basePeriodMs = 300_000;
 
-/** A part that has arrived. Times are milliseconds of one clock. */
+/** The size and timing of a received part of a block. Both times are in ms, from the same clock. */
 export interface ReceivedPart {
   readonly bytes: number;
   readonly startedAt: number;
   readonly now: number;
-  /** Whether more parts are waiting. A window that is not used up must not grow. */
+  /** Whether requests are waiting on the limit of bytes in flight. Only then may it grow. */
   readonly isWindowFull: boolean;
 }
 
-/** The window for one peer. No method throws. */
+/** The congestion window that limits repair bytes in flight from one peer. No method throws. */
 export class RepairWindow {
   #bytes = windowBytesMin;
-  /** The window doubles until it first causes a queue, as in TCP's slow start. */
+  /**
+   * True during slow start, in which the congestion window doubles until queueing delay appears.
+   */
   #isStarting = true;
   #base = { currentMs: Infinity, previousMs: Infinity, since: -Infinity };
-  /** The fastest response since the last adjustment. Slower ones may be due to a disk seek. */
+  /**
+   * Measurements since the congestion window was last resized. Only the fastest response time is
+   * kept, because slower responses may include a disk seek.
+   */
   #round = { fastestMs: Infinity, bytes: 0, since: -Infinity };
 
   /** How many bytes may be in flight. */
@@ -47,17 +55,20 @@ export class RepairWindow {
   received({ bytes, startedAt, now, isWindowFull }: ReceivedPart): void {
     if (now - this.#base.since >= basePeriodMs) {
       this.#base = { currentMs: Infinity, previousMs: this.#base.currentMs, since: now };
-      // Repair's own queue must drain, or it would become part of the base delay.
+      // Shrink the congestion window so that repair's queue drains. Otherwise, the next measurement
+      // of the idle round trip would include that queue.
       this.#bytes = partBytesMin;
       this.#isStarting = true;
       this.#round = { fastestMs: Infinity, bytes: 0, since: now };
     }
-    // Exclude short parts from the base delay: they arrive faster, so full parts would seem queued.
+    // Measure the idle round trip only with full-size parts. Smaller parts arrive faster, and would
+    // make normal responses look delayed.
     if (bytes >= partBytesMin) {
       this.#base.currentMs = Math.min(this.#base.currentMs, now - startedAt);
     }
     const round = this.#round;
-    // Ignore the first requests after a window change, which do not yet see its queueing delay.
+    // Ignore requests sent just after the congestion window was resized: their response times do
+    // not reflect the new size yet.
     if (startedAt < round.since + burstMs) return;
     round.fastestMs = Math.min(round.fastestMs, now - startedAt);
     round.bytes += bytes;

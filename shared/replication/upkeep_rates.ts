@@ -4,7 +4,9 @@
 import { KiB, MiB, scrubAgainMs, sweepEveryMs, trimApartMs } from "../base/limits.ts";
 
 const daySeconds = 86_400;
-/** Maintenance runs this much faster when nothing else keeps the disk from spinning down. */
+/**
+ * The factor by which maintenance speeds up on an otherwise idle disk, so the disk can spin down.
+ */
 const restingSpeedUp = 16;
 
 /** The pauses of a round take two thirds of its week. Reading takes the rest. */

@@ -35,14 +35,14 @@ export function foldersOf(names: Iterable<string>): Set<string> {
   return foldersAround(all).union(new Set(all.filter(isFolder)));
 }
 
-/** The name that a folder has while it makes way for another one. */
+/** The temporary name of a folder that is moved aside so that another folder can take its name. */
 export function temporaryName(folder: string): string {
   return `${bare(folder)} (renaming)/`;
 }
 
 /**
- * Orders renames that describe only a start and an end state, such as a swap, so that they can be
- * applied one by one. Those that overlap another go through a temporary name.
+ * Turns simultaneous renames, such as a swap, into a sequence that can be applied one by one.
+ * Renames whose paths overlap go through a temporary name.
  */
 export function inSequence(renames: readonly FolderRename[]): FolderRename[] {
   const names = renames.flatMap(({ from, to }) => [from, to]);

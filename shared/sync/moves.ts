@@ -49,10 +49,10 @@ export function pairMoves(steps: readonly Step[], sides: SidesWithCids): Step[] 
 }
 
 /**
- * Finds chains of renames, as in log rotation. Each step that overwrites or deletes the old name of
- * a moved file must follow the upload of its new name. Otherwise, another computer could discard
- * the content and then download it again. A cycle has no such order, and is omitted.
- * @returns for each such name, the upload that it follows and its position in the chain
+ * Finds chains of renames, as in log rotation. A moved file must be uploaded under its new name
+ * before its old name is overwritten or deleted. Otherwise, another computer could discard the
+ * content and then download it again. Cycles cannot be ordered, and are omitted.
+ * @returns for each old name, the upload that must come first and the position in the chain
  */
 export function chainedRenames(
   steps: readonly Step[],

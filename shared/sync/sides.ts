@@ -52,9 +52,9 @@ export interface CommonFile extends Content, FileIdentity {
   readonly isRecent?: boolean | undefined;
   /** Nobody watched the name for a while, so its absence on one side is no deletion. */
   readonly wasIgnored?: boolean | undefined;
-  /** Flushing the local file failed, so its content may exist only in the page cache. */
+  /** True if fsync failed for the local file, so its content may exist only in the page cache. */
   readonly isUnflushed?: boolean | undefined;
-  /** Its folder was renamed, so `modifiedAt` dates from when it had another name. */
+  /** True if the file's folder was renamed, so `modifiedAt` refers to the file's old path. */
   readonly wasMoved?: boolean | undefined;
 }
 
@@ -76,10 +76,13 @@ export interface Sides {
   readonly unplanned?: UnplannedFiles | undefined;
 }
 
-/** Summarizes the synced files that a round does not plan, to judge the size of a deletion. */
+/**
+ * A summary of the synced files that a sync pass does not examine. It is needed to judge what
+ * fraction of all files a deletion affects.
+ */
 export interface UnplannedFiles {
   readonly files: number;
-  /** The pool's time of the newest synced file. */
+  /** The latest modification time of any synced file, as recorded by the pool. */
   readonly newestAt: number;
 }
 

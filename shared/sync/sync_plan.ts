@@ -138,7 +138,8 @@ function fileDeed(name: string, sides: CheckedSides): Deed | "nothing" {
     here !== undefined && content !== undefined && kindOf(here) === kindOf(content) &&
     ((content.cid === base?.cid && isSameStamp(here, base)) ||
       sides.cids.get(name)?.includes(content.cid) === true);
-  // A second fsync would succeed without writing anything, so the file must be downloaded again.
+  // After a failed fsync, download the file again. Retrying the fsync would report success without
+  // writing the data.
   if (base?.isUnflushed === true && there !== undefined) {
     return here === undefined || has(base) ? "pull" : "keep both";
   }

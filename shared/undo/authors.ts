@@ -27,14 +27,14 @@ export function sessionIdOf(credential: string): string | undefined {
   return /^session:(.+):/.exec(credential)?.[1];
 }
 
-/** The author that selects exactly the changes of one operation. */
+/** Returns the `author` filter for isMadeBy() that matches only the changes of one operation. */
 export function operationAuthor(operation: string): string {
   return `job:${operation}`;
 }
 
 /**
- * Whether `author` made a change. An author is a user, a key ID, a session, an operation or a name
- * from a record, or several of these separated by commas.
+ * Whether `author` made a change. `author` is a comma-separated list of user names, key IDs,
+ * sessions, operations, or author names exactly as file records store them.
  */
 export function isMadeBy({ by, keyId, operation, isRoutine }: Cause, author: string): boolean {
   return [author, ...author.split(",")].some((one) => {

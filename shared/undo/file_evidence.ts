@@ -1,6 +1,6 @@
-// Compares a file before and after a change, to tell ransomware from ordinary work. The evidence is
-// a loss of structure, or changed content of about the same size under an appended extension. A
-// file that its client has encrypted on purpose proves nothing.
+// Compares a file before and after a change, to distinguish ransomware from ordinary edits. A
+// change is suspicious if it breaks the file's format, or if it appends an extension and replaces
+// the content at about the same size. Deliberate client-side encryption is not evidence.
 
 import { isText, type Sample, structureOf } from "./file_formats.ts";
 import { extensionOf } from "./mass_change.ts";
@@ -53,14 +53,15 @@ export function evidenceOf(samples: Samples): Evidence {
   const growth = after.size - before.size;
   const isAppended = after.name.startsWith(`${before.name}.`);
   if (extensionOf(after.name) !== extensionOf(before.name) && isConversionName(after.name)) {
-    // Some ransomware appends a common extension. Its stored key adds more bytes than gzip would.
+    // Some ransomware appends a common extension. Detect it by the file's growth: the embedded
+    // encryption key adds more bytes than gzip's overhead would.
     const isDisguised = is === "binary" && isAppended && growth >= 64 && hasSimilarSize(samples);
     return isDisguised ? "encrypted" : "opaque";
   }
   if (is === "binary" && isAppended && hasSimilarSize(samples)) return "encrypted";
   if (!["known format", "text", "base64"].includes(was)) return "opaque";
   if (is === "base64" || !isGuess) return "encrypted";
-  // An unknown compressed format looks random too, but is smaller than its source.
+  // Do not flag a file that has shrunk: an unknown compression format also looks random.
   const isCompressed = !isAppended && after.size < 0.9 * before.size;
   return is === "binary" && !isCompressed && looksRandom(after.head) ? "encrypted" : "opaque";
 }
@@ -71,7 +72,8 @@ function evidenceOfFormat(samples: Samples): Evidence {
   if (was === undefined || was.signature !== is?.signature) return "intact";
   if (was.hasValidHeader && !is.hasValidHeader) return "encrypted";
   const hasLostEnd = was.hasValidEnd && !is.hasValidEnd;
-  // Cameras and editors append data too, such as the video of a motion photo, but much more of it.
+  // Flag only files that grew slightly or not at all. Cameras and editors also append data, such as
+  // a motion photo's video, but far more than ransomware does.
   if (!hasSimilarSize(samples)) return hasLostEnd ? "opaque" : "intact";
   const isTagged = after.name.startsWith(`${before.name}.`) && !isConversionName(after.name);
   if (hasLostEnd || isTagged) return "encrypted";

@@ -2,7 +2,7 @@
 // the signature intact, so the most common formats also have checks for their header and their end.
 // deno-lint-ignore-file no-control-regex
 
-/** Three windows of a file as Latin-1 text. They overlap in a small file. */
+/** Excerpts from a file's start, middle and end, as Latin-1 text. They overlap in a small file. */
 export interface Sample {
   readonly size: number;
   readonly head: string;
@@ -10,7 +10,7 @@ export interface Sample {
   readonly tail: string;
 }
 
-/** The format of a file. A check is undefined if the format has none. */
+/** A file's format signature and validity checks. Checks that the format lacks are undefined. */
 export interface Structure {
   readonly signature: string;
   readonly hasValidHeader: boolean | undefined;
@@ -50,7 +50,7 @@ const checks: Readonly<Record<string, readonly [header: Check, end?: Check]>> = 
   ],
 };
 
-/** Reads the windows of a file. They start at multiples of four, to keep UTF-32 aligned. */
+/** Reads a file's start, middle and end. Offsets are multiples of four, to keep UTF-32 aligned. */
 export async function takeSample(
   size: number,
   read: (range: { readonly start: number; readonly end: number }) => Promise<Uint8Array>,
@@ -71,7 +71,7 @@ export function structureOf(sample: Sample): Structure | undefined {
   return { signature, hasValidHeader: header?.(sample), hasValidEnd: end?.(sample) };
 }
 
-/** Whether a window is text in an 8-bit or multibyte encoding, EBCDIC, UTF-16 or UTF-32. */
+/** Whether a file excerpt is text in an 8-bit or multibyte encoding, EBCDIC, UTF-16 or UTF-32. */
 export function isText(window: string): boolean {
   if (!/[\0-\x06\x10-\x19\x1c-\x1f]/.test(window) || /^[\x05\r\x15%@-\xfe]{32,}$/.test(window)) {
     return true;
@@ -85,12 +85,13 @@ export function isText(window: string): boolean {
 function isWideText(units: readonly number[]): boolean {
   if (units.some((unit) => unit < 9 || unit > 0x10ffff)) return false;
   const text = String.fromCodePoint(...units);
-  // Random bytes soon yield a lone surrogate. A window may cut a real pair at either edge.
+  // Reject lone surrogates, which are common in random bytes. Allow them at either end, where the
+  // excerpt may have split a valid pair.
   return !/\p{Cs}/u.test(text.replace(/^\p{Cs}|\p{Cs}$/gu, "")) &&
     (units.length >= 512 || /[ \n\ufeff]/.test(text));
 }
 
-/** Follows the segment lengths up to the image data, or to the end of the window. */
+/** Whether a JPEG's segment chain is valid up to the image data or the end of the sampled bytes. */
 function hasJpegSegments({ head }: Sample): boolean {
   if (/^...[\xe0\xe1]..(?![A-Za-z]{3})/s.test(head)) return false;
   for (let at = 2; at + 4 <= head.length; at += 2 + bigEndian(head.slice(at + 2, at + 4))) {

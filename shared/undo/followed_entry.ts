@@ -82,7 +82,7 @@ function versionsLeftBehind(
   return mayRead(name) ? visibleVersions(entry, { name, lineage, mayRead }) : [];
 }
 
-/** Applies the followed renames to the other names in a state of `name`. */
+/** Updates the paths in a timeline state (`other` and `keptAt`) for later folder renames. */
 function withCurrentNames(
   state: NameState,
   { name, followed, recordOf }: Following & { readonly name: string },
@@ -90,8 +90,9 @@ function withCurrentNames(
   const { from, other } = state;
   const keptAt = state.keptAt && followed.currentName(state.keptAt, from);
   if (other === undefined) return { ...state, keptAt };
-  // A rename of the destination's folder is dated after the file's arrival there, but a slow clock
-  // can date it before the file's departure here.
+  // With clock skew, a rename of the destination folder can seem to precede the file's move into
+  // that folder. In that case, use the arrival time in the destination's record, which is always
+  // ordered correctly.
   const isAmbiguous = !hasFile(state) &&
     followed.departureTimes(other).some((time) => time < from && from - time < clockSkewMsMax);
   const arrival = isAmbiguous
@@ -102,7 +103,7 @@ function withCurrentNames(
   return { ...state, keptAt, other: followed.currentName(other, arrival?.from ?? from) };
 }
 
-/** Removes the states that only record the rename of a folder: those with the same current name. */
+/** Removes the timeline states that record only a rename of the file's folder. */
 function withoutFolderMoves(states: readonly NameState[], name: string): NameState[] {
   const mapped = states.filter((state) => hasFile(state) || state.other !== name);
   // A deleted file that arrives with its folder's trash also begins a state.

@@ -19,9 +19,11 @@ const grades = ["encrypted", "ordinary"] as const;
 export interface FoundChange extends MassChange {
   /** Absent if a node of 0.5.0 has recorded the change. */
   readonly grade?: typeof grades[number] | undefined;
-  /** True if it is an alarm only because the same key or session raised one in another folder. */
+  /**
+   * True if this change is an alarm only because its key or session raised one in another folder.
+   */
   readonly isRelated?: boolean | undefined;
-  /** Suspicious files that `sync` has not uploaded, and the folder that it syncs. */
+  /** The synced folder, and the number of suspicious files in it that `sync` refused to upload. */
   readonly withheld?: { readonly folder: string; readonly files: number } | undefined;
   /** Ordinary work that the same author did just before this change. */
   readonly earlier?: MassChange;
@@ -48,7 +50,7 @@ const shape = v.object({
   acceptedAt: v.number(),
   /** The same for single authors. */
   accepted: v.optional(v.array(v.object({ by: author, at: v.number() }))),
-  /** The latest reports of withheld files. `sync` repeats them, but each raises only one alarm. */
+  /** The IDs of recent reports of suspicious files from `sync`, so that repeats raise no alarm. */
   reports: v.optional(v.array(v.string())),
   /** Ordered by `since`. `until` identifies each, since nodes of 0.5.0 drop unknown fields. */
   changes: v.array(v.object({
@@ -114,12 +116,12 @@ export function isAlarm({ grade }: { readonly grade?: string | undefined }): boo
   return grade !== "ordinary";
 }
 
-/** Whether a change is an alarm that has not been undone. */
+/** Whether a mass change has raised an alarm and has not been undone yet. */
 export function isUrgent(hold: Hold): boolean {
   return isAlarm(hold) && hold.undoneAt === null;
 }
 
-/** The keys and sessions of a user that made a change, the main one first. */
+/** The IDs of the keys and sessions with which a user made a mass change, the main one first. */
 export function credentialsOf(change: Pick<MassChange, "keyId" | "otherKeyIds">): string[] {
   return [change.keyId ?? [], change.otherKeyIds ?? []].flat();
 }
@@ -129,7 +131,7 @@ export function keyIdsOf(change: Pick<MassChange, "keyId" | "otherKeyIds">): str
   return credentialsOf(change).filter((id) => sessionIdOf(id) === undefined);
 }
 
-/** The author to undo: the keys or sessions of a change if they are known, or else its user. */
+/** Returns the author filter for undoing a mass change: its keys or sessions, or else its user. */
 export function culpritOf(change: Pick<MassChange, "by" | "keyId" | "otherKeyIds">): string {
   return change.keyId === undefined
     ? change.by?.replace(/^key /, "") ?? tokenAuthor

@@ -25,7 +25,7 @@ export interface Amount {
 export interface Author {
   /** A user, or `key ID` for an access key; null if the records name nobody. */
   readonly by: string | null;
-  /** The user's key or browser session. */
+  /** The ID of the key or browser session with which the user made the change. */
   readonly keyId?: string | undefined;
 }
 
@@ -69,7 +69,7 @@ export interface Counted {
   readonly counts: (by: string | null, at: number) => boolean;
   /** Whether a content of a name was stored in another folder, under the same last part. */
   readonly wasCopied: (name: string, content: string) => boolean;
-  /** Whether hidden and temporary files count too. */
+  /** Whether hidden and temporary files count toward a mass change. */
   readonly includesTemporary?: boolean;
 }
 
@@ -232,7 +232,7 @@ function sizeOf(entry: FileEntry, state: NameState): number {
 
 /** The repositories of git and restic in a folder, and when their program was at work. */
 export class Repositories {
-  /** Earlier changes are irrelevant to the repositories. */
+  /** The time of the earliest change that can show relevant git or restic activity. */
   readonly from: number;
   readonly #work = new Map<string, { git: number[]; prune: number[] }>();
   readonly #damaged = new Set<string>();

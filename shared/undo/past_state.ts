@@ -160,8 +160,8 @@ export function versionsBefore(
 }
 
 /**
- * Yields a name, and then the names to which its files have moved since the time. The search is
- * depth-first from the earliest rename, which is normally the path of the wanted file.
+ * Yields `start`, and then each name to which a file has moved from it since `look.at`. The search
+ * is depth-first from the earliest rename, which usually leads to the file of that time.
  */
 function* laterPlaces(start: Named, look: Look): Generator<Named> {
   const seen = new Set<string>();

@@ -11,10 +11,13 @@ export interface Addition {
 }
 
 const noteName = /read.?me|decrypt|recover|restore|how.?to|instruction|ransom|unlock/i;
-/** Fewer files with a new extension may be ordinary work. */
+/** The minimum number of new files with the same new extension that counts as suspicious. */
 const newExtensionFilesMin = 10;
 
-/** Moves a start time back over the suspicious changes that lead up to it, given newest first. */
+/**
+ * Moves a recovery's start time back to include the suspicious changes that directly precede it.
+ * `changes` must be sorted newest first.
+ */
 export function startBeforeDamage(
   start: number,
   changes: readonly { readonly at: number; readonly evidence: Evidence | "deleted" | "unread" }[],
@@ -29,11 +32,14 @@ export function startBeforeDamage(
   return start;
 }
 
-/** Moves a start time back over the ransom notes and encrypted copies that directly precede it. */
+/**
+ * Moves a recovery's start time back to include the ransom notes and encrypted copies that were
+ * created just before it.
+ */
 export function startBeforeAdditions(
   start: number,
   { additions, lostNames }: {
-    /** The newest first. */
+    /** The files that the suspected author created, newest first. */
     readonly additions: readonly Addition[];
     readonly lostNames: ReadonlySet<string>;
   },
@@ -46,7 +52,7 @@ export function startBeforeAdditions(
     const isSuspicious = noteName.test(lastPart(name)) || byName.has(lastPart(name)) ||
       lostNames.has(name.slice(0, -extension.length)) ||
       (byExtension.get(extension)?.length ?? 0) >= newExtensionFilesMin;
-    // A file that was damaged afterwards is a victim, even if it is called README.
+    // A file that the attack later damaged is not a ransom note, even if it is called README.
     if (!isSuspicious || lostNames.has(name) || start - at > pauseMs) break;
     start = Math.min(start, at - 1);
   }

@@ -12,7 +12,10 @@ export function authorWords(
     : `${by} (${keyIds.length > 1 ? "keys" : "key"} ${listed(keyIds)})`;
 }
 
-/** The author of changes that a restore keeps, without the keys whose changes it undoes. */
+/**
+ * Describes the author of changes that a restore keeps. The text omits any of the author's keys
+ * whose changes the restore undoes.
+ */
 export function keptAuthorWords(
   { by, keyIds }: Parameters<typeof authorWords>[0],
   plan: Pick<UndoPlan, "by">,

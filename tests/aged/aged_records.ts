@@ -21,10 +21,10 @@ import { linkFolder, renameFolder, valueHeader } from "../../shared/names/own_na
 import { waitingSync } from "../http/computer_bench.ts";
 import { type Ask, asking } from "../http/team.ts";
 
-/** How many of each thing a pool has. Each user has two keys, a computer and a shared folder. */
+/** The size of a generated pool. Each user also gets two keys, a computer and a shared folder. */
 export type Age = Readonly<Record<"files" | "deleted" | "links" | "renames" | "users", number>>;
 
-/** A record, and the one block of its file. */
+/** A generated file record, with the single block that contains the file's content. */
 export interface AgedRecord extends Encoded {
   readonly name: string;
   readonly changedAt: number;
@@ -139,7 +139,7 @@ export async function addAccounts(admin: Ask, { users }: Age): Promise<string> {
     await send("POST /api/syncs", waitingSync, { authorization: `Bearer ${secret}` });
     await send("POST /api/access", { bucket: name });
   }
-  // Only the record of a link reveals a user's id.
+  // Create a link as anna to learn her user ID, which the API exposes only in link records.
   const { secret } = await send("POST /api/users/anna/keys", { label: "laptop" });
   await admin("POST /api/links", {
     headers: { authorization: `Bearer ${secret}` },

@@ -8,7 +8,8 @@ import { waitingSync } from "../http/computer_bench.ts";
 import { password } from "./aged_records.ts";
 
 /**
- * A request, its body (a form, unless it is for the API), and the variables to take from its JSON.
+ * A sample request, its body, and the variables to save from its JSON response. Outside the API,
+ * the body is sent as a form.
  */
 export type Sample = readonly [
   request: string,
@@ -219,10 +220,10 @@ const buckets: readonly Sample[] = [
   ["DELETE /api/buckets/$new-empty"],
 ];
 
-/** They run in this order, for a member and for an admin. */
+/** All sample requests. They run in this order, once as a member and once as an admin. */
 export const samples: readonly Sample[] = [...files, ...folders, ...links, ...accounts, ...buckets];
 
-/** Signed with the caller's key. */
+/** Sample S3 requests, which are signed with the test user's key. */
 export const s3Samples: readonly string[] = [
   "GET /",
   "HEAD /office",
@@ -236,7 +237,7 @@ export const s3Samples: readonly string[] = [
   "DELETE /$dir/object",
 ];
 
-/** The routes that need no successful request, by the reason. */
+/** Patterns of the routes that the test need not measure, keyed by the reason for the exemption. */
 export const unmeasured: Readonly<Record<string, RegExp>> = {
   "accepts only the admin token, and reads two records by name": /^POST \/api\/certificates$/,
   "the fixture fakes the management of nodes":

@@ -1,11 +1,11 @@
-// Counts the rows that this thread reads, from SQLite and from the caches in front of it. SQLite
-// does not report the rows that a query skips, so each WHERE clause gets a condition that counts.
+// Counts the rows that this thread reads from SQLite and from in-memory caches. SQLite does not
+// report rows that a query scans and rejects, so a counting condition is added to each WHERE.
 
 import { DatabaseSync } from "node:sqlite";
 import { Catalog } from "../../server/engine/names/catalog.ts";
 import { RecordIndex } from "../../server/engine/own/record_index.ts";
 
-/** Counts until it is disposed. It must exist before the statements are prepared. */
+/** Counts row reads until disposed. Create the counter before any SQL statement is prepared. */
 export class RowCounter {
   #counts = new Map<string, number>();
   readonly #restore = new DisposableStack();

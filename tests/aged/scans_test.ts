@@ -18,7 +18,10 @@ import {
 } from "./route_samples.ts";
 import { RowCounter } from "./row_counter.ts";
 
-/** Large enough to fill a page of any listing, which would otherwise seem to grow. */
+/**
+ * The size of the smaller pool. It must fill a page of every listing, or the larger pool's fuller
+ * pages would be mistaken for a scan.
+ */
 const small: Age = { files: 1_200, deleted: 600, links: 120, renames: 120, users: 10 };
 const isGrowth = (rows: number, before: number) => rows > 1.5 * before + 60;
 
@@ -103,7 +106,7 @@ class Pass {
       const filled = path.replace(/\*|:\w+(\{.*\})?/g, (part) => pathValues[part] ?? "none");
       await this.#saveAsColleague();
       for (const [target, query] of Object.entries(targets)) {
-        // For these pages, those targets would only repeat the slow request without a query.
+        // Skip the file and search queries on these slow pages, which ignore those parameters.
         if (/^\/ui\/(past|part\/times)$/.test(path) && /file|search/.test(target)) continue;
         await this.#measure(browser, [`GET ${filled}?${query}`], `GET ${path} ${target}`);
       }
@@ -124,7 +127,7 @@ class Pass {
     }
   }
 
-  /** In a real pool, somebody's change has usually invalidated any cached result. */
+  /** Writes a file as another user to invalidate cached results, as happens in a busy pool. */
   async #saveAsColleague(): Promise<void> {
     const name = `office/busy/${this.#variables["me"]}-${this.results.size}`;
     await this.#team.admin(`PUT /api/files/${name}`, { body: name });
@@ -185,7 +188,7 @@ async function measurePool(age: Age) {
   await withTeam(async (team) => {
     await fill(team, age);
     for (const { method, path } of team.app.routes) routes.add(`${method} ${path}`);
-    // These requests build the indexes, which a node does once.
+    // Warm up the node's indexes, so that the one-time cost of building them is not measured.
     for (const body of ["old", "new"]) await team.admin("PUT /api/files/office/saved", { body });
     for (
       const path of ["/api/folders?name=office/", "/ui/files", "/ui/trash", "/api/buckets/office"]

@@ -1,5 +1,6 @@
-// The CPU time of a member's everyday actions in pools of different sizes, and each node's peak
-// memory. A hundred times the files have ten times the trash, links, renames, users and shares.
+// Measures the CPU time of a member's everyday actions, and each node's peak memory, in pools of
+// different sizes. Trash, links, renames, users and shares grow with the square root of the file
+// count.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -13,7 +14,7 @@ import { quantile } from "./report.ts";
 import type { Bench } from "./scenarios.ts";
 
 export interface AgedOptions extends Pick<AgedPool, "nodes" | "memory"> {
-  /** The numbers of files. */
+  /** The number of files in each pool to measure. */
   readonly counts: readonly number[];
   /** Where the pools are kept for later runs. */
   readonly kept: string | undefined;
@@ -23,11 +24,11 @@ export interface AgedOptions extends Pick<AgedPool, "nodes" | "memory"> {
 
 type Action = (round: number) => Promise<unknown>;
 
-/** The node caches a part of this page, so the first visit gets a row of its own. */
+/** The action whose first run is reported separately, because later runs use the node's cache. */
 const pastAction = "open the largest folder's past";
 const [warmRounds, rounds] = [5, 9];
 
-/** Adds one row for each action. */
+/** Measures each everyday action at each pool size, and adds one report row per action. */
 export async function agedCosts(
   { report, folder, flags }: Bench,
   options: AgedOptions,
@@ -130,7 +131,7 @@ async function actionsOf(url: string, secret: string): Promise<Record<string, Ac
   };
 }
 
-/** A refused request would look cheap. */
+/** Wraps `ask` to assert success, so that a refused request is not measured as a fast one. */
 function checked(ask: Ask): Ask {
   return async (request: string, asked?: Asked) => {
     const response = await ask(request, asked);

@@ -29,16 +29,16 @@ import { markOf } from "../../shared/names/catalog_entry.ts";
 import { contentsOf, pastContentsOf } from "../../shared/replication/contents.ts";
 import type { AgedRecord } from "../aged/aged_records.ts";
 
-/** Higher than any segment and root that the nodes created while the pool was formed. */
+/** The first segment and root IDs for generated data, above any that the nodes have used. */
 const [firstSegment, firstRoot] = [10, 1_000_000];
 
-/** Fills the first folder, and copies its new rows to the others. */
+/** Writes the records to the first node's data folder, and copies the rows to the other nodes. */
 export function writeRecords(folders: readonly string[], records: Iterable<AgedRecord>): void {
   const [first = "", ...others] = folders;
   {
     using database = openForImport(first);
     const prepare = cacheStatements(database);
-    // Every record takes a ballot that this pool has really used.
+    // Reuse a real consensus ballot of this pool as the version of every generated record.
     const row = prepare("SELECT accepted FROM register_row WHERE accepted IS NOT NULL").get();
     const version = ballotOf(row?.["accepted"] as Uint8Array);
     assert.ok(version);

@@ -16,7 +16,7 @@ export interface AgedPool {
   readonly folder: string;
   readonly files: number;
   readonly nodes: number;
-  /** Each node's memory. With a cgroup directory to create groups in, the kernel enforces it. */
+  /** The memory limit per node. The kernel enforces it if `cgroup` names a parent cgroup. */
   readonly memory: { readonly bytes: number; readonly cgroup: string | undefined } | undefined;
   /** Flags for `deno run`. */
   readonly flags: readonly string[];
@@ -30,7 +30,7 @@ export function adminOf({ nodes }: Fleet): Ask {
   return asking(nodes[0]?.url ?? "", { authorization: `Bearer ${testToken}` });
 }
 
-/** Builds the pool, unless its folder already has it. */
+/** Builds the pool, unless an earlier run has left a complete one in `pool.folder`. */
 export async function buildAgedPool(pool: AgedPool): Promise<void> {
   const { folder, files, nodes } = pool;
   assert.ok(nodes === 1 || nodes === 3, "an aged pool has 1 or 3 nodes");
@@ -82,7 +82,7 @@ async function untilSettled(fleet: Fleet): Promise<void> {
       assert.notEqual(index.state, "failed", index.problem);
       if (index.state !== "ready") tasks.push(`${name} index: ${index.state}`);
       for (const worker of (await admin("GET /api/status")).json.workers) {
-        // The first record sweep reads every record, and reports itself as idle between its steps.
+        // Treat the record sweep as busy until its first pass ends: it reports idle between steps.
         const isSweeping = worker.name === "record sweep" && /^0 passes/.test(worker.progress);
         if (worker.state === "running" || isSweeping) {
           tasks.push(`${name} ${worker.name}: ${worker.progress}`);
@@ -96,7 +96,7 @@ async function untilSettled(fleet: Fleet): Promise<void> {
   }
 }
 
-/** @returns anna's id */
+/** Forms the pool, and creates its accounts and shares. @returns the ID of the user anna */
 async function formPool(
   pool: AgedPool,
   { age, shares }: { age: Age; shares: number },
@@ -117,7 +117,7 @@ function limitMemory(pid: number, bytes: number, cgroup: string): () => void {
   const path = join(cgroup, `skyring-bench-${pid}`);
   Deno.mkdirSync(path);
   const file = existsSync(join(path, "memory.max")) ? "memory.max" : "memory.limit_in_bytes";
-  // An ordinary directory has neither file, and must not pass for a limit.
+  // `create: false` makes this fail outside a cgroup, instead of silently setting no limit.
   Deno.writeTextFileSync(join(path, file), String(bytes), { create: false });
   Deno.writeTextFileSync(join(path, "cgroup.procs"), String(pid), { create: false });
   return () => Deno.removeSync(path);

@@ -24,7 +24,7 @@ interface Options {
 }
 
 interface Store extends Pick<S3Store, "name" | "door" | "cpuSeconds" | "stop"> {
-  /** The first drive belongs to the node that receives the requests. */
+  /** One drive per node. The first belongs to the node that receives the requests. */
   readonly drives: readonly Drive[];
   readonly pool?: NodePool;
 }
@@ -38,10 +38,10 @@ const comparedRows: Record<string, (store: Store, options: Options) => Promise<F
   latency: measureSlowFsync,
   idle: measureIdle,
 };
-/** These rows mostly wait, so all stores run them at the same time. */
+/** The benchmarks that run on all stores at once, because they spend most of their time waiting. */
 const concurrentRows = ["stall", "latency", "idle"];
 
-/** Measures the named rows; by default, all. */
+/** Runs the disk benchmarks named in `options.rows`, or all of them by default. */
 export async function diskCosts(
   { report, folder }: { readonly report: Report; readonly folder: string },
   options: Options,
@@ -109,7 +109,10 @@ async function put(store: Store, bytes: number): Promise<string> {
   return path;
 }
 
-/** Runs `work` on drives with these settings. @returns its duration, and the mean of a counter */
+/**
+ * Runs `work` with `settings` applied to the store's drives.
+ * @returns the duration, and a function that gives a drive counter's mean increase per node
+ */
 async function costOf(
   { drives }: Store,
   settings: Parameters<Drive["set"]>[0],
@@ -148,7 +151,7 @@ async function measureSmallPuts(store: Store): Promise<Figures> {
 
 async function measureLargePut(store: Store): Promise<Figures> {
   const [bytes, perGiB] = [128 * MiB, 8];
-  // A store may adapt to its disks.
+  // Warm up with an unmeasured upload, because a store may adapt to the speed of its disks.
   await costOf(store, hardDisk, () => put(store, 24 * MiB));
   const { ms, perNode } = await costOf(store, hardDisk, () => put(store, bytes));
   return [
@@ -164,7 +167,7 @@ async function measureStall(store: Store): Promise<Figures> {
   await drive.evict();
   drive.stall(stallMs);
   const requests = Promise.allSettled([ask(store, { method: "GET", path }), put(store, 4 * KiB)]);
-  // Garage has no health route on its S3 port, so its refusal is timed instead.
+  // Garage has no health route on its S3 port, so the benchmark times its error response instead.
   const health = store.name === "MinIO" ? "/minio/health/live" : "/health";
   let [slowestMs, deaths] = [0, 0];
   const repeat = async (probe: () => Promise<void>) => {
@@ -204,7 +207,10 @@ async function measureSlowFsync(store: Store): Promise<Figures> {
   return figures;
 }
 
-/** Waits as long as it measures. Work that follows the last upload takes up to six minutes. */
+/**
+ * Measures an idle store's disk and CPU use. It first waits at least `idleMs`, because background
+ * work can continue for up to six minutes after the last upload.
+ */
 async function measureIdle(store: Store, { idleMs }: Options): Promise<Figures> {
   await waitFor(Math.max(65_000, idleMs));
   const cpuBefore = store.cpuSeconds();
@@ -217,7 +223,7 @@ async function measureIdle(store: Store, { idleMs }: Options): Promise<Figures> 
   ];
 }
 
-/** Skyring only: the others would take many minutes to store these files. */
+/** Measures Skyring's startup with many files. MinIO and Garage would take too long to fill. */
 async function measureStart(report: Report, program: Program): Promise<void> {
   const [files, perRequest, size] = [30_000, 60, 100];
   await using drive = await Drive.create();

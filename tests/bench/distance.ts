@@ -22,7 +22,7 @@ import { areInstalled } from "./rival_process.ts";
 type Figures = (readonly [name: string, value: number, unit: string])[];
 type Row = (sites: Sites) => Promise<Figures>;
 
-/** Concurrent uploads, and the uplink that they cross. */
+/** A benchmark case: the number and size of concurrent uploads, and the uplink's properties. */
 interface UploadCase {
   readonly count: number;
   readonly bytes: number;
@@ -167,7 +167,7 @@ async function measureIdle(sites: Sites): Promise<Figures> {
   return [["idle home node", (await total() - before) / seconds * 30 * 86_400 / 1e9, "GB a month"]];
 }
 
-/** Skyring only: the workload restarts a node and reads its metrics. */
+/** Measures repair over a slow connection. Skyring only, since it restarts and queries a node. */
 async function measureRepair(sites: Sites): Promise<Figures> {
   if (sites.nodes.length === 0) return [];
   const { bytesPerByte, rate } = await repairHome(sites, 40 * MiB);

@@ -6,13 +6,16 @@ import type { NodeChild } from "../e2e/node_child.ts";
 import { siteRoundTripMs, type Sites } from "../lab/sites.ts";
 import { quantile } from "./report.ts";
 
-/** Operations that run in order. Those of one pass get the same unique name to work on. */
+/** Named operations that run in order. In each pass, all get the same new name to work on. */
 type Operations = Readonly<Record<string, (name: string) => Promise<unknown>>>;
 
 const passes = 4;
 const smallFile = () => ({ body: randomBytes(4_096) });
 
-/** Each operation's time with delay minus its time without, which cancels CPU and disk time. */
+/**
+ * Estimates each operation's round trips from its duration with and without network delay. Taking
+ * the difference cancels out CPU and disk time.
+ */
 export async function addedRoundTrips(
   sites: Sites,
   operations: Operations,

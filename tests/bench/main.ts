@@ -73,13 +73,14 @@ const { values: args } = parseArgs({
     objects: { type: "string", default: "100000,1000000" },
     keep: { type: "string" },
     rest: { type: "string", default: "40" },
-    /** For folders and sync: the numbers of files, and whether to measure the last release. */
+    /** The file counts to measure in the `folders` and `sync` benchmarks, separated by commas. */
     sizes: { type: "string", default: "10000,100000" },
     "last-release": { type: "boolean", default: false },
     /**
-     * For aged, which also takes --sizes, --keep and --nodes (1 or 3): the minutes for which the
-     * last pool keeps running, and the memory that no node may exceed. With --cgroup, the kernel
-     * enforces that in new groups below this directory; otherwise the peak is only checked.
+     * Options of the `aged` benchmark, which also takes --sizes, --keep and --nodes (1 or 3).
+     * --browse keeps the last pool running for that many minutes. --memory-mb limits each node's
+     * memory. The kernel enforces the limit if --cgroup names a parent cgroup; otherwise the
+     * benchmark only checks the peak.
      */
     browse: { type: "string", default: "0" },
     "memory-mb": { type: "string" },
@@ -88,7 +89,7 @@ const { values: args } = parseArgs({
     pools: { type: "string", default: "3,12,25" },
     /** For crowd: the size of the class. */
     visitors: { type: "string", default: "30" },
-    /** For versus, crowd and distance: which rows. For versus: the length of a round of reads. */
+    /** Which measurements to run, in benchmarks such as `versus`, `crowd` and `distance`. */
     rows: { type: "string" },
     /** The rate of the connection. For changed: 20, or 0 for no limit. For crowd: 1. */
     mbit: { type: "string" },

@@ -63,7 +63,10 @@ export function isInstalled(name: StoreName): Promise<boolean> {
   return areInstalled("setpriv", ...rivals, ...name.endsWith("TLS") ? ["openssl"] : []);
 }
 
-/** Starts a new store below a folder. A rival keeps the data of its nodes on `disks`, if given. */
+/**
+ * Starts an S3 store in a new folder under `below`. If `disks` is given, stores other than Skyring
+ * keep their nodes' data in those directories.
+ */
 export async function startStore(
   name: StoreName,
   below: string,

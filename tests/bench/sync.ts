@@ -21,11 +21,11 @@ interface SyncBenchOptions {
 
 const sides = ["a", "b"] as const;
 const filesPerFolder = 100;
-/** The folder that is renamed and copied has so many files of 1 MiB. */
+/** The number of 1 MiB files in the folder that the benchmark renames and copies. */
 const largeFiles = 10;
 const saves = 3;
 const patience = { withinMs: 1_800_000, everyMs: 50 };
-/** The computers count as idle once they use less than this much CPU time in this period. */
+/** The computers count as idle once they use less than `quietCpuMs` of CPU within `quietMs`. */
 const [quietCpuMs, quietMs] = [60, 3_000];
 
 export async function syncCosts(bench: Bench, options: SyncBenchOptions): Promise<void> {

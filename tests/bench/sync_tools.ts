@@ -73,7 +73,7 @@ async function createSyncthing({ folder, cleanup }: Site): Promise<SyncTool> {
   }
   for (const [side, port] of Object.entries(ports)) {
     const options = { ...offline, listenAddress: `tcp://127.0.0.1:${port}`, setLowPriority: false };
-    // Only b knows an address, so the one connection passes through the relay.
+    // Give only device b its peer's address, so that all traffic crosses the byte-counting relay.
     const config = `<configuration version="36">
       <folder id="bench" path="${join(folder, side)}" rescanIntervalS="3600"
         fsWatcherEnabled="true" fsWatcherDelayS="10">

@@ -41,7 +41,9 @@ export interface VersusOptions {
   /** All by default. */
   readonly rows: readonly string[] | undefined;
   readonly roundMs: number;
-  /** Adds three nodes of the last release to the rows that have rivals. */
+  /**
+   * Whether the comparisons with other stores also include a three-node pool of the last release.
+   */
   readonly withLastRelease: boolean;
 }
 

@@ -1,4 +1,4 @@
-// What a new admin does in the browser. The pages come from n0, and the work is done on n1.
+// Browser workflows of a new admin. Node n0 serves the dashboard, and node n1 runs the tasks.
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
@@ -159,7 +159,7 @@ export async function restartWithSetting(page: Page, pool: NodePool): Promise<vo
   await expectPage(page, "restart", /The pool stays writable/);
   const before = await bootIds();
   await press(page, "Restart");
-  // Without patience, a write fails unless some node accepts it at the first attempt.
+  // Disable retries, so that a write fails unless some node accepts it at the first attempt.
   const { files } = new SkyringClient(pool.nodes.map((one) => one.url), {
     token: testToken,
     patienceMs: 0,
@@ -190,7 +190,10 @@ export async function restartWithSetting(page: Page, pool: NodePool): Promise<vo
   await seen(page, "a new line", ".log-lines", /flag=away value=9d/);
 }
 
-/** Search results show whole names, typed slashes are refused, and Back shows no deleted file. */
+/**
+ * Checks that search results show untruncated names, that forms reject names with slashes, and that
+ * the Back button does not show a deleted file.
+ */
 export async function useFileList(page: Page, url: string): Promise<void> {
   const folder = "Documents/Insurance and pensions/Correspondence with the broker/";
   await put(url, `${folder}renewal.txt`, new Uint8Array(1));
@@ -217,7 +220,7 @@ export async function useFileList(page: Page, url: string): Promise<void> {
     });
     assert.match(await answer.text(), /cannot contain a slash/, path);
   }
-  // Without its interval timers, the list cannot be corrected by the next poll.
+  // Disable polling, which would refresh a stale file list and so hide the bug under test.
   await page.addInitScript("setInterval = () => 0");
   await page.goto(`${url}/ui/backup`);
   await (await fetchWithToken(`${url}/api/files/${folder}renewal.txt`, { method: "DELETE" }))

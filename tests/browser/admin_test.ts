@@ -1,5 +1,5 @@
-// An admin on a phone maintains node processes, which have a node's restricted permissions.
-// tests/soak/dashboard_backup_test.ts repeats the backup with MinIO, at both screen sizes.
+// Tests admin tasks in a phone-sized browser, against node processes with production permissions.
+// tests/soak/dashboard_backup_test.ts repeats the backup with MinIO, at phone and desktop size.
 
 import { NodePool } from "../e2e/node_pool.ts";
 import { needing } from "../gate/needs.ts";

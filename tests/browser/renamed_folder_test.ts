@@ -20,7 +20,7 @@ Deno.test({
     await put(admin, { "team/a/first.txt": "first" });
     await withBrowser((browser) =>
       withPage(browser, {}, async ({ page }) => {
-        // Without polls, the page keeps showing the first name.
+        // Block the page's polling, so that it keeps showing the folder's original name.
         await page.route("**/ui/part/files*", () => undefined);
         await page.goto(`${url}/ui/files?prefix=team/a/`);
         await move(admin, "team/a/", "team/b/");

@@ -60,7 +60,9 @@ export class WebKit implements AsyncDisposable {
     await until(`${pattern} in WebKit`, matches, { detail: () => text });
   }
 
-  /** The sum of the peak memory of the page and of the network process, which stores its Blobs. */
+  /**
+   * The summed peak memory of WebKit's page process and its network process, which stores Blobs.
+   */
   async peakBytes(): Promise<number> {
     const args = ["-o", "pid=,comm=", "-s", String(this.#driver.pid)];
     const list = new TextDecoder().decode((await new Deno.Command("ps", { args }).output()).stdout);

@@ -16,7 +16,10 @@ import { dropFiles } from "./in_page.ts";
 const asSafari16 = "delete AbortSignal.any; delete Promise.withResolvers; delete URL.canParse; " +
   "delete Map.groupBy; delete Object.groupBy; delete URLSearchParams.prototype.size;";
 
-/** WebKit gives a scripted drop file system entries that cannot be read, so they are hidden. */
+/**
+ * A script that simulates dropping files. It disables webkitGetAsEntry(), because WebKit returns
+ * unreadable entries for a simulated drop.
+ */
 const drop = `DataTransferItem.prototype.webkitGetAsEntry = () => null; (${dropFiles})`;
 
 Deno.test(

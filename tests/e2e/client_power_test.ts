@@ -62,7 +62,8 @@ Deno.test({
           assert.ok(code === 0 || wasCut, text);
           await drive.cutPower();
           if (code !== 0) {
-            // The cut may come after a command has completed its output, which it never overwrites.
+            // Repeat the command. It may refuse to overwrite output that was complete before the
+            // power cut.
             const again = await run(folder, words(id));
             assert.ok(again.code === 0 || /exists|empty folder/.test(again.text), again.text);
             await drive.cutPower();

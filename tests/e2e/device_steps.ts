@@ -59,12 +59,12 @@ export async function logInWithSecondFactor(visit: Visit): Promise<void> {
   await mustRun(visit.host, "rm jar");
   const prompt = await browse("/login", { name: "anna", password });
   assert.doesNotMatch(await browse("/ui/devices"), /Create its key/);
-  // The current code is used up, but that of the next period is already accepted.
+  // Use the next period's code, which is already valid, because the setup used the current one.
   const code = app.generate({ timestamp: Date.now() + 30_000 });
   await browse("/login", { challenge: challengeIn(prompt), code });
 }
 
-/** The last text with a Copy button that matches. Linux comes last on the page. */
+/** Returns the last Copy button text that matches `pattern`, as the Linux steps come last. */
 export function copied(page: string, pattern: RegExp): string {
   const entities: Record<string, string> = { amp: "&", quot: '"', "#39": "'", gt: ">", lt: "<" };
   const text = [...page.matchAll(/data-copy="([^"]*)"/g)]

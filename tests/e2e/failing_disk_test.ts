@@ -13,7 +13,10 @@ import { NodePool } from "./node_pool.ts";
 const marked = (bytes: number) =>
   Buffer.concat([bytesOf(1, bytes), Buffer.from(failureMarker), bytesOf(2, bytes)]);
 
-/** A file's content is written to a segment, and its name to SQLite's log. */
+/**
+ * Uploads that trigger a write failure: in a block segment through the file's content, and in
+ * SQLite's log through the file's name.
+ */
 const uploads = [
   { path: "/api/files/report.pdf", body: marked(50_000), file: "blocks/segments/1" },
   { path: `/api/files/${failureMarker}`, body: bytesOf(3, 10), file: "skyring.db" },

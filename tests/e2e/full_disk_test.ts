@@ -30,8 +30,9 @@ async function fill(node: NodeChild, beforeEach = async () => {}): Promise<numbe
 }
 
 /**
- * Waits until no database log has changed for three seconds. Linux kills a process that touches
- * SQLite's mapped `-shm` file while a btrfs quota has no byte left. The manual lists this limit.
+ * Waits until no SQLite write-ahead log has changed for three seconds. This avoids a documented
+ * limitation: Linux kills a process that touches SQLite's memory-mapped `-shm` file while a btrfs
+ * quota is exhausted.
  */
 async function databasesIdle(node: NodeChild): Promise<void> {
   const logs = [...Deno.readDirSync(node.data)].filter(({ name }) => name.endsWith("-wal"));

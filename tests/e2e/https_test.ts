@@ -145,7 +145,7 @@ async function servedBy({ address: host }: LabHost): Promise<string | undefined>
 }
 
 async function renewDuringDownload(server: LabHost): Promise<void> {
-  // Larger than the socket buffers, so the node is still sending while the client does not read.
+  // The file exceeds the socket buffers, so the download stays active while the client pauses.
   const [body, path] = [randomBytes(40 * MiB), "/api/files/film"];
   await (await fetchWithToken(`http://${server.address}:8080${path}`, { method: "PUT", body }))
     .text();

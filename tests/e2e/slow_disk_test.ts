@@ -1,5 +1,5 @@
-// A node whose disk has spun down, with nothing of it in the page cache. Each stall lasts until the
-// test ends it, so a node that blocks fails the test however fast or busy the machine is.
+// Tests a node whose disk has spun down and whose data is not in the page cache. The disk stalls
+// until the test releases it, so a node that blocks on it fails regardless of the machine's speed.
 
 import assert from "node:assert/strict";
 import { waitFor } from "../../shared/peer/wait.ts";
@@ -66,13 +66,15 @@ Deno.test({
         await Promise.all([peer, pool.add()].map((other) => other.start()));
         await pool.formed();
         await settled();
-        // A node reads its own share of a handover on the main thread.
+        // Wait until records are handed over to the new nodes, since that reads the disk on the
+        // main thread.
         await until("the end of the handover's writes", async () => {
           const before = drive.counts();
           await waitFor(2_500);
           return drive.counts(before).flushes === 0;
         });
-        // A commit empties SQLite's own cache.
+        // Write a key, because the commit clears SQLite's cache and so forces later reads to the
+        // disk.
         await statusOf(node, "/api/kv/key", { method: "PUT", body: "value" });
         await drive.evict();
         const reads = [
@@ -87,7 +89,7 @@ Deno.test({
           statusOf(peer, "/api/files/a/popular", { method: "PUT", body: bytesOf(2, 20_000) }),
           statusOf(node, "/api/files/a/old", { method: "DELETE" }),
         ], async () => {
-          // Most background loops run in this time.
+          // Keep checking for 5.5 seconds, which is long enough for most background loops to run.
           for (const end = performance.now() + 5_500; performance.now() < end; await waitFor(250)) {
             assert.equal((await node.json("/health")).ok, true);
           }

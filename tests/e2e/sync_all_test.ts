@@ -17,7 +17,7 @@ import { until } from "./until.ts";
 
 const adminAt = (url: string): Ask => asking(url, { authorization: `Bearer ${testToken}` });
 
-/** Syncs a share in both directions while the key is replaced, and then runs `check`. */
+/** Syncs a shared folder in both directions, replacing the login key midway, then runs `check`. */
 async function syncThrough(url: string, check: () => Promise<unknown>): Promise<void> {
   await using temp = await tempFolder();
   const [admin, home] = [adminAt(url), join(temp.path, "home")];

@@ -37,7 +37,7 @@ export const waitingSync = {
 
 export interface ComputerBench extends VerbBench {
   readonly office: Office;
-  /** Dora can write team/offers/. */
+  /** The test user, who has write access to team/offers/. */
   readonly dora: Person;
   readonly browser: Ask;
   readonly root: string;

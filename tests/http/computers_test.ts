@@ -42,7 +42,8 @@ Deno.test("only the owner's browser answers a question, and the answer counts on
 
     await dora("POST /api/syncs", reportWith({ questions: [], isStarting: true }));
     assert.equal((await poll()).instructions.answers.length, 1, "it survives a restart of sync");
-    // Another folder's long first pass must not keep a settled question open.
+    // An answered question must be cleared even while another folder is still in its first sync
+    // pass.
     for (const progress of [{}, { isStarting: true, finished: [shareKey("dora")] }]) {
       assert.equal(await submit(browser, "computer/answer", answer), 303);
       await dora("POST /api/syncs", reportWith({ questions: [], ...progress }));

@@ -158,7 +158,7 @@ Deno.test("an Undo stops before its commit if its user loses access", () =>
     const body = new URLSearchParams("pick=anna/p/&into=team/offers");
     const { text } = await anna("POST /ui/files/move", { body });
     const { rename } = pool;
-    // A job rechecks permissions only once it has run long enough to publish its progress.
+    // Delay the job until it publishes its progress, because only then does it recheck permissions.
     const isListed = async () => /moved back 0 of/.test((await anna("GET /api/jobs")).text);
     pool.rename = async (file, options) => {
       pool.rename = rename;

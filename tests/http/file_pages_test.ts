@@ -42,7 +42,7 @@ Deno.test("Markdown runs nothing, and loads pictures only from the pool", async 
   for (const [text, html] of cases) {
     assert.equal((await renderMarkdown(text, "in/notes.md"))?.trim(), html);
   }
-  // markdown-it limits how often references repeat a long URL or title, which would give 2 MB here.
+  // Repeated references to a long URL or title would expand to 2 MB without markdown-it's limit.
   const long = "x".repeat(10_000);
   for (const target of [`https://a.test/${long}`, `a.png "${long}"`]) {
     for (const use of ["[a] ", "![a] ", "[a]\n\n", "^[[a]] "]) {

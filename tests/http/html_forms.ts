@@ -12,7 +12,7 @@ export function fieldsOfForm(html: string, action: string): URLSearchParams {
   return new URLSearchParams(inputs.map(([, name = "", value = ""]) => [name, value]));
 }
 
-/** Posts that form. */
+/** Submits the first form in `html` that posts to `action`, with its default field values. */
 export function submit(ask: Ask, html: string, action: string): ReturnType<Ask> {
   return ask(`POST ${action}`, { body: fieldsOfForm(html, action) });
 }

@@ -206,7 +206,8 @@ Deno.test("a suspension stops sessions, keys and links, and reinstating restores
     for (const path of ["links", "access"]) {
       assert.equal((await admin(`GET /api/${path}`)).json.items.length, 1, path);
     }
-    // Creating a key prunes the revoked ones, and a rename must move even a suspended link.
+    // A suspended user's keys and links must survive two events: the pruning of revoked keys that
+    // creating a key triggers, and a rename of the linked folder.
     assert.equal((await bob("POST /api/users/bob/keys", { body: { label: "b" } })).status, 201);
     const destination = `${endpoint}/dav/team/new/`;
     assert.equal((await admin("MOVE /dav/team/old/", { headers: { destination } })).status, 201);

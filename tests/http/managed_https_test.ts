@@ -29,7 +29,7 @@ async function startServer(names: readonly string[], limits = {}) {
   await until("the cached certificate", () => Deno.stat(options.cachePath).catch(() => undefined));
   first.stop();
   assert.equal(Deno.statSync(options.cachePath).mode, 0o100600);
-  // This one cannot reach the pool, as after a restart without a quorum.
+  // The second instance gets no certificate from the pool, as after a restart without a quorum.
   const certificate = new ManagedCertificate(options);
   const publicPort = freePort();
   const https = {

@@ -28,7 +28,8 @@ Deno.test("a folder's readers follow its old name, but not a file's private one"
     assert.deepEqual(await follows(bob), [true, true, true, true, true]);
     assert.deepEqual(await follows(anna), [true, true, true, true, false]);
     assert.deepEqual(await follows(carl), [false, false, false, false, false]);
-    // Clients of 0.6.0 rely on access to the new name being enough.
+    // Access to the new name must be enough to follow a rename, since clients of 0.6.0 rely on
+    // that.
     await share(bob, "bob/review/", "carl");
     assert.deepEqual(await follows(carl), [true, true, true, true, false]);
   }));

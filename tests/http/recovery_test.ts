@@ -17,11 +17,14 @@ import { moment, put, share, textOf } from "./past_steps.ts";
 import { type Ask, asking } from "./team.ts";
 
 const folders = ["anna", "team/offers", "carl/project"];
-/** No folder reaches the threshold of 100 files on its own. */
+/** The number of files in each folder. Each is below the mass change threshold of 100. */
 const counts = [3, 60, 42];
 const clean = /no damaged files and nothing left behind/;
 
-/** This fixture runs no watch, but a request to accept a change first scans the folder. */
+/**
+ * Triggers a scan for mass changes, which this fixture does not run in the background. A request to
+ * accept a nonexistent change scans the folder as a side effect.
+ */
 async function look({ admin }: Office): Promise<void> {
   for (const top of ["team", "carl", "anna"]) {
     await admin(`DELETE /api/holds?folder=${top}&change=none`);

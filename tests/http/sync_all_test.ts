@@ -279,7 +279,8 @@ Deno.test("a running sync --all follows shares and answers, and wakes only the c
     const { root, shared, run, once, grant, requests, warnings, office: { order } } = bench;
     for (let index = 0; index < 30; index++) change(root, `docs/${index}`, `${index}`);
     await once();
-    // Sync rechecks files that are under two seconds old, which would look like a needless wakeup.
+    // Wait until the files are two seconds old. Sync rechecks newer files, and this test would
+    // count that as a needless wakeup.
     const downloadedAt = Date.now();
     await until("the files to age", () => Date.now() - downloadedAt > 2_100);
     const running = run("sync", "--all", root);

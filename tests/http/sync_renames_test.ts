@@ -213,7 +213,7 @@ for (const source of ["the change feed", "a listing"]) {
   Deno.test(`unsent files follow two folders that swap names, according to ${source}`, () =>
     withSyncedTeam(async (scene) => {
       const { here, order, sync, anna } = scene;
-      // The state of 0.6.0 has no cursor.
+      // Force a full listing by using a state file of 0.6.0, which has no change feed cursor.
       if (source === "a listing") {
         change(here, ".skyring-sync", JSON.stringify(legacyStateOf(here)));
       }

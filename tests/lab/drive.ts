@@ -16,14 +16,14 @@ import {
   noFaults,
 } from "./drive_state.ts";
 
-/** For `needing()`. */
+/** The system requirements of an emulated drive. Tests pass them to `needing()`. */
 export const driveNeeds: readonly Need[] = ["mkfs.ext4", "fuse"];
 
 export interface DriveOptions {
   readonly bytes?: number;
-  /** Decides which unflushed pages survive a power cut. */
+  /** The random seed that decides which unflushed pages survive a power cut. */
   readonly seed?: number;
-  /** For example `commit=600`, with which ext4 commits its journal only when a program syncs. */
+  /** Extra ext4 mount options, such as `commit=600` to postpone periodic journal commits. */
   readonly mountOptions?: readonly string[];
 }
 
@@ -115,7 +115,8 @@ export class Drive implements AsyncDisposable {
     this.set(noFaults);
     const boot = ++this.#boots;
     this.bootWrapper.splice(0, Infinity, "unshare", "--time", `--boottime=${1_000 * boot}`);
-    // Under the same name, `mount` could reuse a loop device that another namespace keeps open.
+    // Use a new device file for each boot. Otherwise, `mount` could reuse a loop device that
+    // another mount namespace keeps open.
     const device = `${this.#folder}/device-${boot}`;
     await Deno.writeTextFile(device, "");
     const main = fileURLToPath(new URL("./drive_main.ts", import.meta.url));
@@ -147,7 +148,7 @@ export class Drive implements AsyncDisposable {
     if (server === undefined) return;
     this.#server = undefined;
     this.stall(0);
-    // Unmounting writes nothing while another mount namespace has a copy of the mount.
+    // Sync explicitly, because unmounting flushes nothing while another namespace has the mount.
     await this.sync();
     try {
       await command("umount", ["--lazy", this.path]);

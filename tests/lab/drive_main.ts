@@ -12,12 +12,12 @@ import { createPrng } from "../../shared/base/prng.ts";
 import { failureMarker, mapDriveState } from "./drive_state.ts";
 
 const opcodes = { getattr: 3, setattr: 4, open: 14, read: 15, write: 16, fsync: 20, init: 26 };
-/** FORGET, INTERRUPT and BATCH_FORGET. */
+/** The FUSE opcodes that get no reply: FORGET, INTERRUPT and BATCH_FORGET. */
 const opcodesWithoutReply = [2, 36, 42];
 const [EIO, ENOSYS] = [5, 38];
 const requestBytesMax = 2 ** 20;
 const pageBytes = 4_096;
-/** A real cache is finite too: older writes reach the medium without a flush. */
+/** The number of writes that the drive's cache holds. Older ones become durable without a flush. */
 const cachedWritesMax = 256;
 /** A read this close to the previous one is served by the drive's read-ahead. */
 const nearby = { behind: 2 ** 16, ahead: 2 ** 20 };
@@ -47,7 +47,7 @@ try {
   serve();
 } finally {
   closeSync(fuse);
-  // A test that was killed has not unmounted its file system. The flag is MNT_DETACH.
+  // Unmount here in case the test was killed before it could do so. Flag 2 is MNT_DETACH.
   for (const path of [mountPath, devicePath]) libc.umount2(cString(path), 2);
 }
 if (state.isOff) loseUnflushedPages();
@@ -148,7 +148,7 @@ function loseUnflushedPages(): void {
 function spend(latencyMs: number, bytes: number): void {
   const ms = latencyMs + (state.bytesPerSecond > 0 ? 1_000 * bytes / state.bytesPerSecond : 0);
   state.busyMs += ms;
-  // A shorter sleep would take several times as long as requested.
+  // Skip delays of up to 0.2 ms, for which usleep() would take several times too long.
   if (ms > 0.2) libc.usleep(Math.round(1_000 * ms));
 }
 

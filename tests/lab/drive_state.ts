@@ -7,7 +7,7 @@ import { closeSync, ftruncateSync, openSync } from "node:fs";
 /** A write that contains this text fails while `markedFailures` is positive. */
 export const failureMarker = "the drive rejects this write";
 
-/** Zero switches a setting off. */
+/** The latencies and faults of an emulated drive. A value of zero disables a setting. */
 export interface DriveSettings {
   /** The duration of a cache flush. An fsync that commits ext4's journal flushes twice. */
   flushMs: number;
@@ -18,9 +18,9 @@ export interface DriveSettings {
   stalledUntil: number;
   /** The number of upcoming writes that fail with EIO; may be Infinity. */
   writeFailures: number;
-  /** The same, counting only writes that contain `failureMarker`. */
+  /** The number of upcoming writes containing `failureMarker` that fail with EIO. */
   markedFailures: number;
-  /** Power fails instead of the flush that would raise `flushes` to this number. */
+  /** The number of the flush, as counted by `flushes`, just before which the power fails. */
   powerOffAtFlush: number;
   /** 1 once power has failed. Every request then fails with EIO. */
   isOff: number;

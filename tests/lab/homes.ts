@@ -7,8 +7,9 @@ import { formPool, labSecret, untilWhole } from "./lab_pool.ts";
 import type { LinkShape } from "./link_queue.ts";
 
 /**
- * Makes the hosts, and waits until their nodes are one pool. `router` is that of `home`. `link`
- * shapes the connections of all three sites.
+ * Creates a server and two hosts behind home routers, and waits until their nodes form a pool. The
+ * returned `router` is in front of the host `home`. `link` sets the speed, delay and loss of all
+ * three connections.
  */
 export async function formHomes(
   lab: Lab,

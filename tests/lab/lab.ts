@@ -107,7 +107,8 @@ export class Lab implements AsyncDisposable {
     await ip(["-n", network, "link", "set", port, "master", "lan", "up"]);
     await ip(["-n", space, "addr", "add", `${address}/24`, "dev", "eth0"]);
     await ip(["-n", space, "link", "set", "eth0", "up"]);
-    // Most systems use CUBIC, which fills queues and slows down on loss. This kernel may not.
+    // Select CUBIC congestion control, which most systems use but this kernel may not default to.
+    // CUBIC fills queues and slows down on packet loss.
     const cubic = ["dev", "eth0", "congctl", "cubic"];
     await ip(["-n", space, "route", "replace", `${net}.0/24`, ...cubic]);
     await ip(["-n", space, "route", "add", "default", "via", `${net}.1`, ...cubic]);

@@ -36,7 +36,10 @@ const directions = [
   { from: inner, to: outer, queue: new LinkQueue("upMbit") },
   { from: outer, to: inner, queue: new LinkQueue("downMbit") },
 ];
-/** Three `struct pollfd`. The kernel sets the upper half of each second word. */
+/**
+ * The `struct pollfd` array for stdin and both tap devices. The kernel writes `revents` to the
+ * upper 16 bits of each struct's second word.
+ */
 const polled = Int32Array.of(0, POLLIN, inner, POLLIN, outer, POLLIN);
 const buffer = Buffer.alloc(2_048);
 

@@ -49,24 +49,24 @@ export class Machine {
     await ip(["-n", this.#socket.network, "link", "set", this.#socket.port, "master", "lan"]);
   }
 
-  /** Changes the given properties of its connection, and keeps the others. */
+  /** Changes the given properties of the machine's network connection, and keeps the others. */
   async shape(shape: Partial<LinkShape>): Promise<void> {
     this.#emulator ??= await insertEmulator(this.#socket);
     this.#socket = { ...this.#socket, port: this.#emulator.port };
     await this.#emulator.change(shape);
   }
 
-  /** Bytes that its connection has delivered to it, including packet headers. */
+  /** The bytes that this machine has received, including packet headers. */
   receivedBytes(): Promise<number> {
     return bytesReceivedAt({ network: this.space, port: "eth0" });
   }
 
-  /** Bytes that its connection has delivered to the switch. The first shape() resets the count. */
+  /** The bytes from this machine that reached the switch. The first shape() resets the count. */
   sentBytes(): Promise<number> {
     return bytesReceivedAt(this.#socket);
   }
 
-  /** Stops its processes. */
+  /** Stops the machine's processes. */
   async end(): Promise<void> {
     await this.#emulator?.stop();
     this.#emulator = undefined;

@@ -8,14 +8,17 @@ import type { LabHost } from "./lab_host.ts";
 
 /** A running CA. Each start creates a new root, and forgets all accounts. */
 export interface Pebble {
-  /** The file with the root of the certificates that it issues. */
+  /** The path of the root certificate that verifies the certificates that Pebble issues. */
   readonly rootFile: string;
-  /** The number of certificates that it has issued. */
+  /** The number of certificates that Pebble has issued. */
   issued(): number;
   stop(): Promise<void>;
 }
 
-/** Creates the certificate of Pebble's own API. @returns the variables that point Skyring at it */
+/**
+ * Creates the TLS certificate for Pebble's own API.
+ * @returns the environment variables that make Skyring use Pebble as its CA
+ */
 export async function preparePebble(host: LabHost): Promise<string> {
   const { code, text } = await host.run(
     "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=pebble " +

@@ -27,7 +27,7 @@ export async function uploadAtOnce(
   { count, bytes }: { readonly count: number; readonly bytes: number },
 ): Promise<TransferCost & { readonly failures: readonly string[] }> {
   const failures: string[] = [];
-  // Counted at the receivers, since a store may have one of them pass the third copy to the other.
+  // Count bytes at the two receiving hosts, because one may forward the third copy to the other.
   const received = async () =>
     await sites.host(1).receivedBytes() + await sites.host(2).receivedBytes();
   const [before, startedAt] = [await received(), performance.now()];
@@ -81,7 +81,7 @@ export async function requestBehindFullQueue(sites: Sites, seconds: number) {
   return { failures, durationsMs };
 }
 
-/** Stores a file while the home node of an office is stopped, and measures how it catches up. */
+/** Stores a file while the remote home node is stopped, and measures that node's later repair. */
 export async function repairHome(sites: Sites, bytes: number): Promise<TransferCost> {
   const [host, node] = [sites.host(2), sites.node(2)];
   const usedBefore = await usedBytes(node);

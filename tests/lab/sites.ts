@@ -9,7 +9,10 @@ import { Lab } from "./lab.ts";
 import type { LabHost } from "./lab_host.ts";
 import { formPool, labSecret } from "./lab_pool.ts";
 
-/** "three sites" are all distant. In an "office", hosts 0 and 1 share a LAN, and 2 is at a home. */
+/**
+ * The network topology. With "three sites", all hosts are far apart. With "office", hosts 0 and 1
+ * share a LAN, and host 2 is on a remote home connection.
+ */
 export type Layout = "three sites" | "office";
 
 /** The initial round trip between two sites. */

@@ -105,7 +105,7 @@ async function notifications(pool: LocalPool): Promise<void> {
   assert.equal((await post(first, "/ui/settings/notify", { url: "ntfy.sh/topic" })).status, 422);
   const saved = await post(first, "/ui/settings/notify", { url: `http://${host}/hidden-topic` });
   assert.equal(saved.status, 303, saved.text);
-  // A write waits only briefly for other nodes' catalogs, so a busy node can learn of it later.
+  // Poll the second node: if it is busy, it may see the setting only after the write has returned.
   await until("the address", async () => (await second("GET /ui/settings")).text.includes(host));
   const failed = await post(second, "/ui/settings/notify/test");
   assert.match(`${failed.status} ${failed.text}`, /^422 .*Cannot .*500/s);

@@ -21,7 +21,7 @@ export interface TestedBucket {
   readonly restricted: StoreKey & {
     readonly code: number;
     readonly says: RegExp;
-    /** The health report warns even though the run succeeds. */
+    /** Whether the health report is expected to warn even though the backup run succeeds. */
     readonly warns?: boolean;
     /** It may do everything but delete, so only the prune fails. */
     readonly onlyAdds?: true;

@@ -51,7 +51,7 @@ for (const [release, sql] of Object.entries(histories)) {
 
 Deno.test("no node claims a complete listing until the voters recover", inProcess, async () => {
   await using pool = await LocalPool.start({ nodes: 3 });
-  // The last node has nothing to recover, like one that does not vote on these names.
+  // Clear the last node's vote log, so that it acts like a non-voter with nothing to recover.
   await loseCatalogCommits(pool, (node) => node === pool.node(2) ? "DELETE FROM vote_log" : "");
   const { read } = Records.prototype;
   Records.prototype.read = function (key, options) {

@@ -64,7 +64,7 @@ function sceneOf(pool: LocalPool) {
   return { ...operate(pool), ...state, pool, get, post, see };
 }
 
-/** Completes both steps of the form, and updates the scene's `id` and `key`. */
+/** Creates a backup through the two-step form, and stores its ID and recovery key in `scene`. */
 async function create(scene: Scene, fields: Fields): Promise<{ page: string; draft: string }> {
   const page = await scene.post("backup/new", fields);
   const [, draft = ""] = /name="draft" value="(.*?)"/.exec(page) ?? assert.fail(page);
@@ -228,7 +228,10 @@ async function pruneAfterWeek(scene: Scene): Promise<void> {
   assert.deepEqual((await runsOnDisk(scene)).sort(), [second, third]);
 }
 
-/** The friend runs the commands that the page shows, and the admin pastes their output. */
+/**
+ * Tests a backup to a friend's pool. The friend runs the commands that the setup page shows, and
+ * the admin pastes the output into the form.
+ */
 async function friend(scene: Scene): Promise<void> {
   await using other = await LocalPool.start({ nodes: 1 });
   const { run, url } = operate(other);

@@ -35,7 +35,7 @@ export class LocalNode {
   readonly log: string[] = [];
   /** What later starts use in place of the configuration, for values that have no flag. */
   overrides: Partial<Config> = {};
-  /** Wraps later starts, for example to give the node its own clock. */
+  /** A hook that wraps each start of the node, for example to give the node its own clock. */
   aroundStart = (start: () => Promise<RunningNode>): Promise<RunningNode> => start();
   readonly #args: readonly string[];
   #started: { readonly node: RunningNode; readonly seat: Seat } | undefined;

@@ -8,10 +8,13 @@ import { teamAt } from "../http/team.ts";
 import { inProcess, type LocalNode, LocalPool } from "./local_pool.ts";
 import { Crash } from "./stories/crash.ts";
 
-/** The writes between two crash points. Set it to 1 to try all; each restart takes seconds. */
+/** The number of writes between tested crash points. 1 tests every point, but is slow. */
 const stride = 3;
 
-/** Starts a job, and waits for its end. @returns false if it needed too few writes to crash */
+/**
+ * Starts a job, crashes the node after `writes` writes, restarts it, and waits for the job.
+ * @returns false if the job finished before the crash point
+ */
 async function crashInside(
   node: LocalNode,
   writes: number,

@@ -1,4 +1,4 @@
-// A node in another zone catches up under a repair limit that changes while it runs.
+// A node in another zone fetches its missing copies, while the repair bandwidth limit is changed.
 
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
@@ -26,7 +26,8 @@ Deno.test({
       return (await home.json("/api/repair/limit")).bytesPerSecond === 64 * KiB;
     });
     await home.stop();
-    // At the limit, this takes over six minutes.
+    // At the 64 KiB/s repair limit, copying this file to the other zone would take over six
+    // minutes.
     await office.json("/api/files/film", { method: "PUT", body: randomBytes(24 * MiB) });
     await home.start();
     const bytes = await until("a backlog", async () => await backlog() > 16 * MiB && backlog());

@@ -1,5 +1,5 @@
-// The command line and client library of earlier releases work with current nodes. They get an
-// empty pool, because the one of stored_data_test.ts has object lock and so refuses `invite`.
+// The command line and client library of earlier releases work with current nodes. This test uses
+// an empty pool, because the pool in stored_data_test.ts has object lock and so refuses `invite`.
 
 import { join } from "node:path";
 import { NodePool } from "../e2e/node_pool.ts";

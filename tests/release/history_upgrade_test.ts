@@ -62,7 +62,10 @@ async function addPeople(url: string): Promise<People> {
   };
 }
 
-/** @returns a time before the mass change */
+/**
+ * Overwrites enough files to trigger a hold, and then renames their folder.
+ * @returns a time before the files were overwritten
+ */
 async function renameDuringHold({ admin, bob }: People): Promise<number> {
   const writeAll = async (letter: string) => {
     for (const name of [...fileNames, ..."abcdefghij"]) {
@@ -78,7 +81,10 @@ async function renameDuringHold({ admin, bob }: People): Promise<number> {
   return at;
 }
 
-/** Renames team/draft/ twice, and gives carl a third folder of that name. @returns earlier times */
+/**
+ * Fills and renames team/draft/ twice, and then lets carl read a third folder of that name.
+ * @returns a time before each rename
+ */
 async function reuseNames({ admin, bob }: People, round: number): Promise<number[]> {
   const times: number[] = [];
   await grantCarl(admin, { folder: "team/draft/", access: "none" });

@@ -38,7 +38,7 @@ export const secondRelease: Release = {
   cli: "server/apps/cli/main.ts",
 };
 
-/** For tests that need a node without the additions of 0.6.0, such as jobs or crowd links. */
+/** Release 0.5.0, for tests that need a node without 0.6.0's features, such as jobs. */
 export const thirdRelease: Release = {
   commit: "59fe9565e2593ced0030261b8790abf4d3bacaf5",
   version: "0.5.0",

@@ -100,7 +100,7 @@ async function storeAndOpen(
   });
 }
 
-/** A node that is upgraded beside nodes that are too old refuses them, and says why. */
+/** Upgrades one node, and checks that it refuses its outdated peers and reports the reason. */
 async function meetOldNodes(pool: NodePool, release: Release): Promise<void> {
   const node = pool.node(2);
   await node.stop();

@@ -35,7 +35,7 @@ export async function loadBroken(options: {
   }
 }
 
-/** Imports that lead out of the copied folders are redirected to the real files. */
+/** Copies a source folder. Imports of files that are not copied are redirected to the originals. */
 async function copyFolder(
   folder: string,
   { copy, folders }: { readonly copy: string; readonly folders: readonly string[] },

@@ -108,7 +108,8 @@ function reusesBallot(stage: Stage): void {
 /** The old configuration left a value with a high round at one decider. It must stay beaten. */
 function ballotWithoutEpoch(stage: Stage): void {
   const [a, b, c, d, p, fresh] = [1, 2, 3, 4, 5, 6];
-  // An operation that reaches nobody raises the round. a and c promise the next, and a accepts it.
+  // Drop all prepares of one operation to raise the proposer's round. For the next operation,
+  // voters a and c promise, and only voter a accepts.
   const deaf = stage.drop(letters(stage, ["prepare"], { from: [p] }));
   stage.answered(p);
   deaf();

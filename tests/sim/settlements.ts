@@ -17,7 +17,7 @@ const everyMs = 250;
 export function startSettlement(world: World, until: number): Settlement[] {
   const found: Settlement[] = [];
   const { delayMax, slowMax } = world.profile.network;
-  /** The longest time that an attempt and its last messages take. */
+  /** The maximum duration of a consensus attempt, including the delivery of its last messages. */
   const lifeMs = world.settings.attemptMsMax +
     2 * (Math.max(delayMax, slowMax) + (world.profile.slowness?.delayMsMax ?? 0));
   /** When no node waited for its disk. Older outputs have been sent by then. */

@@ -51,9 +51,9 @@ export interface SimNode {
   startedAt: number;
   /** How far its wall clock is ahead. */
   clockOffMs: number;
-  /** The one-way delay of its connection, added to each message that it sends or receives. */
+  /** The one-way network delay that is added to each message that this node sends or receives. */
   delayMs: number;
-  /** The time added to each of its fsyncs. */
+  /** The latency that is added to each fsync on this node. */
   fsyncMs: number;
   fsyncs: number;
   isPaused: boolean;

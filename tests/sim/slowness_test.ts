@@ -29,7 +29,8 @@ Deno.test("a write costs each voter one fsync per phase at any latency, from the
     for (const fsyncMs of [30, 400, 1_000, 2_000]) {
       for (const [isNew, phases] of [[true, 1], [false, 2]] as const) {
         const stage = stageOf(seed);
-        // TCP keeps messages in order, so a promise precedes the reply to its retransmission.
+        // Use a constant delay to keep messages in order, as TCP does. A voter's promise then
+        // arrives before its reply to a retransmitted prepare.
         stage.world.network.faults = { ...calmNetwork, delayMin: seed, delayMax: seed };
         const nodes = voters.map(stage.node);
         for (const node of nodes) Object.assign(node, { fsyncMs, fsyncs: 0 });

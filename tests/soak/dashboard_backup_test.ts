@@ -21,7 +21,8 @@ for (const width of [1_280, 390]) {
                 const store = { ...root, target: `${endpoint}/backups/pool` };
                 const keyPath = await journeys.setUpBackup(page, { pool, store });
                 await journeys.restorePurgedFolder(page, pool);
-                // The gate covers these two at phone size.
+                // Run these two workflows only at desktop width; tests/browser covers them at phone
+                // width.
                 if (width > 390) {
                   await journeys.addMachine(page, pool);
                   await journeys.restartWithSetting(page, pool);

@@ -20,7 +20,7 @@ import type { LabHost } from "../lab/lab_host.ts";
 import { siteFlags, siteKey, Sites } from "../lab/sites.ts";
 
 const uploadMsMax = 600_000;
-/** Ten parts of 8 MiB, which the AWS CLI sends all at once. */
+/** The size of the AWS CLI's upload: ten parts of 8 MiB, which it sends concurrently. */
 const awsBytes = 80 * MiB;
 
 const cases: Readonly<Record<string, () => Promise<void>>> = {

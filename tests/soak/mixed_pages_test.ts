@@ -1,4 +1,4 @@
-// Shares, tabs and the admin's pages in a pool that has a node of the last release.
+// Tests shares, browser peers and admin pages in a pool that has a node of the last release.
 
 import assert from "node:assert/strict";
 import { NodePool } from "../e2e/node_pool.ts";

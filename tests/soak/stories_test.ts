@@ -62,7 +62,7 @@ for (const nodes of renameSizes) {
   });
 }
 
-/** Runs consecutive seeds until the time is up. `tell` returns the report of a failure. */
+/** Runs `tell` with consecutive seeds until time is up. It returns a report if its seed fails. */
 async function trySeeds(tell: (seed: number) => Promise<string | undefined>): Promise<void> {
   const endsAt = performance.now() + seconds * 1_000;
   const failed: number[] = [];

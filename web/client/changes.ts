@@ -1,4 +1,5 @@
-// The change feed, which keeps a listing up to date without repeating it.
+// The client for the change feed, which keeps a file list up to date without listing all files
+// again.
 
 import * as v from "valibot";
 import {
@@ -34,8 +35,8 @@ export interface ChangePage {
   /** The current state of each changed name. `file` is null if the name has no file now. */
   readonly items: readonly { readonly name: string; readonly file: KnownFile | null }[];
   /**
-   * Folder renames that have started (`movedAt` is null) or finished. A name that you cannot access
-   * is null. The moved files are reported in `items` too.
+   * Folder renames that have started (`movedAt` is null) or finished. `from` or `to` is null if you
+   * cannot access that folder. The moved files are reported in `items` too.
    */
   readonly renames: readonly {
     readonly from: string | null;
@@ -61,7 +62,7 @@ export function renameHeaders(cursor: string | undefined): Record<string, string
   return cursor === undefined ? {} : { [unlessRenamedHeader]: cursor };
 }
 
-/** Requests one page. @throws {SkyringError} cursor_expired, and as the connection does */
+/** Fetches one page of changes. @throws {SkyringError} cursor_expired, or any request error */
 export async function fetchChanges(
   connection: Connection,
   { prefix, cipher, cursor, waitMs = 0, limit, ...call }: ChangeOptions & {
@@ -71,7 +72,7 @@ export async function fetchChanges(
 ): Promise<ChangePage> {
   const wait = Math.min(changeWaitSecondsMax, Math.ceil(waitMs / 1_000));
   const query = new URLSearchParams({
-    // Only whole segments can be encrypted, so the rest of the prefix is matched here.
+    // Names are encrypted per path segment, so send whole segments and filter the rest locally.
     prefix: cipher?.hide(prefix.slice(0, prefix.lastIndexOf("/") + 1)) ?? prefix,
     ...cursor !== undefined && { cursor, wait: String(wait) },
     ...limit !== undefined && { limit: String(limit) },

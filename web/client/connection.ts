@@ -160,7 +160,7 @@ function defined(ask: Ask): Ask {
 export function bothOf(one?: AbortSignal, other?: AbortSignal): AbortSignal | undefined {
   if (one === undefined || other === undefined) return one ?? other;
   if (typeof AbortSignal.any === "function") return AbortSignal.any([one, other]);
-  // Safari before 17.4 lacks any(), and some iPhones cannot be updated beyond 16.
+  // A fallback for Safari before 17.4, which lacks AbortSignal.any(). Some iPhones stay on iOS 16.
   const either = new AbortController();
   for (const source of [one, other]) {
     if (source.aborted) return source;
@@ -177,7 +177,8 @@ async function askAny(nodes: Nodes, given: Request): Promise<WholeAnswer> {
     let last: Failure | undefined;
     const bases = nodes.inOrder(request.except);
     for (const base of bases) {
-      // Extend a read's timeout only on the last node: one with a hung disk also reports "pending".
+      // Extend a read's timeout only if no other node is left to try, because a node with a hung
+      // disk also reports the request as pending.
       const mayExtend = !isRead(request) || base === bases.at(-1);
       const answer = await askOne(base, request, { mayExtend });
       if ("response" in answer) {

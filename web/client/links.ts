@@ -24,7 +24,7 @@ export interface LinkInfo {
   readonly bytes: number;
   readonly bytesMax: number | null;
   readonly hasPassword: boolean;
-  /** Whether it serves the current version of one file. Older nodes do not report it. */
+  /** Whether the link always serves its file's latest version. Older nodes omit this field. */
   readonly follow?: boolean | undefined;
   /** Set if the link is inactive because the file that it follows is deleted. */
   readonly isFileDeleted?: boolean | undefined;
@@ -86,7 +86,7 @@ export class Links {
     }
   }
 
-  /** The links to at most 1,000 current or deleted files, among those that list() returns. */
+  /** Returns the links from list() that point to `names`: up to 1,000 current or deleted files. */
   async find(names: readonly string[], call: CallOptions = {}): Promise<LinkInfo[]> {
     if (this.#hidesNames || names.length === 0) return [];
     const { value } = await this.#connection.askJson("POST", "/api/links/find", {

@@ -18,7 +18,7 @@ const pieceBytes = 256 * KiB;
 /** Some bytes of a body. */
 export interface CutPart {
   readonly pieces: readonly Uint8Array[];
-  /** Replaces `pieces` for a part of a browser's file, which stays on disk. */
+  /** The part's content as a slice of a browser file, not loaded into memory. Replaces `pieces`. */
   readonly blob?: Blob;
   readonly size: number;
   readonly isLast: boolean;

@@ -141,7 +141,8 @@ export class PartUploads {
 
   async #attempt(upload: LargeUpload & { readonly partBytes: number }): Promise<unknown> {
     const { body, partBytes, sendWhole } = upload;
-    // Only a comparison with the replaced version needs the bytes of a browser's file.
+    // In a browser, send file slices without reading them, unless the upload must compare the bytes
+    // with the version that it replaces.
     const file = isBrowser && !upload.usesBase ? body.blob : undefined;
     let parts = file ? blobPartsOf(file, partBytes) : partsOf(body, partBytes);
     if (body.size === undefined) {

@@ -5,7 +5,10 @@ import { pendingHeader, requestIdHeader } from "../../shared/api/pending_request
 /** Resolves with true if the node is still working on the request. @throws never */
 export type PendingProbe = (signal: AbortSignal) => Promise<boolean>;
 
-/** The probe of each response, for the code that reads its body. */
+/**
+ * Maps a response to the function that asks whether the node is still working on the request. It is
+ * used while the response body is read.
+ */
 export const probeOfResponse: WeakMap<Response, PendingProbe> = new WeakMap();
 
 /** Creates the headers that label one request to the node at `base`, and the probe for it. */

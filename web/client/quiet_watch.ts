@@ -5,7 +5,7 @@ import { SkyringError } from "../../shared/base/errors.ts";
 import type { PendingProbe } from "./pending_probe.ts";
 
 const probeEveryMs = 15_000;
-/** Bounds the wait for a node that confirms a request but never completes it. */
+/** The maximum wait for a node that keeps reporting a request as pending without completing it. */
 const pendingMsMax = 30 * 60_000;
 
 /** A signal that aborts after a time without progress, or with the caller's own signal. */
@@ -18,8 +18,9 @@ export interface QuietWatch {
 }
 
 /**
- * Starts a watch. Without `quietMs`, it never times out. During a long silence it calls
- * `isPending`, and a node's confirmation restarts the timeout. @throws never
+ * Starts an inactivity timeout of `quietMs`, or none if that is undefined. During a long silence it
+ * calls `isPending`, and restarts if the node is still working on the request.
+ * @throws never
  */
 export function startWatch(
   quietMs: number | undefined,

@@ -61,7 +61,8 @@ export class Trash {
   async restore(folder = "", options: TrashOptions = {}): Promise<TrashChange> {
     const { operation, signal } = options;
     if (operation === undefined) return await this.#changeAll("POST", folder, options);
-    // A node of 0.6.0 would ignore the ID and restore everything. It lists no IDs either.
+    // Restore only if the trash lists a file with this operation ID. A node of 0.6.0 lists no IDs,
+    // and would ignore the filter and restore everything.
     for await (const file of this.list(folder, { signal })) {
       if (file.operation === operation) return await this.#changeAll("POST", folder, options);
     }

@@ -49,7 +49,7 @@ export interface HeldChange {
   readonly undoBy?: string | undefined;
   /** True if the evidence for the alarm is in another folder. */
   readonly isRelated?: boolean | undefined;
-  /** Suspicious files that `sync` has not uploaded. */
+  /** The synced folder, and the number of suspicious files in it that `sync` refused to upload. */
   readonly withheld?: { readonly folder: string; readonly files: number } | undefined;
   /** When its hold expires. */
   readonly until: number;
@@ -103,9 +103,12 @@ export interface RestorePlan {
   readonly keptFolders?:
     | readonly { readonly from: string; readonly to: string; readonly reason: string }[]
     | undefined;
-  /** Side effects, such as exposed files. They need `confirm` unless also in `warnings`. */
+  /**
+   * Side effects of the restore, such as exposing files to more readers. The restore requires
+   * `confirm` if any of them is not also listed in `warnings`.
+   */
   readonly obstacles?: readonly string[] | undefined;
-  /** The obstacles that need no confirmation, such as names that would clash. */
+  /** The entries of `obstacles` that need no confirmation, such as name conflicts. */
   readonly warnings?: readonly string[] | undefined;
   /** Why the restore cannot run, such as a quota. */
   readonly refusal?: string | undefined;

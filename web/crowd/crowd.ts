@@ -173,7 +173,8 @@ class CrowdPage {
 
   #statusOf({ source, isInRoom }: CrowdProgress): string {
     if (this.#state === "saved") {
-      // A page cannot tell whether the browser has blocked saving the file.
+      // Always add advice over plain HTTP, since a page cannot detect that its download was
+      // blocked.
       const outcome = isSecureContext
         ? "Download complete."
         : "Received. If your browser blocks the file, choose “Keep” in its list of downloads.";

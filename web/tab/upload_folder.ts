@@ -3,7 +3,7 @@
 
 import type { TrackedFolder } from "../../shared/folders/tracked_folder.ts";
 
-/** A failed lookup must not hold up an upload, which then uses the last known name. */
+/** The timeout for looking up the folder's current name. Uploads then use the last known name. */
 const lookupMsMax = 10_000;
 
 /** The destination of files that were dropped together. */
@@ -13,19 +13,20 @@ export class UploadFolder {
   #next: Promise<void> | undefined;
   #first: Promise<void> | undefined;
 
-  /** @param folder "" for the top level */
+  /** @param folder the path of the destination folder, or "" for the top level */
   constructor(folder: string) {
     this.#known = { folder: folder && folder.replace(/\/?$/, "/") };
   }
 
-  /** Its last known name, with a slash at the end. */
+  /** The folder's last known name, with a trailing slash. */
   get name(): string {
     return this.#known.folder;
   }
 
   /**
-   * Sends a file to a path within the folder. If the folder is renamed during the transfer, the
-   * file is moved after it. @returns the result of `send`, with the file's final name
+   * Uploads a file to a path within the folder. If the folder is renamed during the transfer, the
+   * file is then moved into the renamed folder.
+   * @returns the result of `send`, with the file's final name
    */
   async upload<Result extends { readonly status: number }>(
     path: string,
@@ -37,13 +38,15 @@ export class UploadFolder {
     if (result.status !== 0) await this.#refresh();
     const to = (this.name + path).normalize("NFC");
     if (to === from) return { ...result, name: from };
-    // The uploader's permission has moved with the folder.
+    // After a 403, retry under the new name: the uploader's permission has moved with the folder.
     if (result.status === 403) return await this.upload(path, send);
     const isStored = result.status === 200 || result.status === 201;
     return { ...result, name: isStored && await moveFile({ from, to }) ? to : from };
   }
 
-  /** Waits for a lookup that starts after the call. Concurrent uploads share it. */
+  /**
+   * Looks up the folder's name after any running lookup ends. Concurrent calls share one request.
+   */
   #refresh(): Promise<void> {
     return this.#next ??= this.#running.then(() => {
       this.#next = undefined;
@@ -61,10 +64,10 @@ export class UploadFolder {
   }
 }
 
-/** @returns false if the file stays, for example because the new name is taken */
+/** Moves a file. @returns false if the move failed, for example because the new name is taken */
 function moveFile(pair: Readonly<Record<"from" | "to", string>>): Promise<boolean> {
   const headers = { "content-type": "application/json" };
   return fetch("/api/moves", { method: "POST", headers, body: JSON.stringify(pair) })
-    // A 404 means that the rename itself has taken the file along.
+    // Treat a 404 as success: the folder rename has already moved the file.
     .then(({ ok, status }) => ok || status === 404, () => false);
 }

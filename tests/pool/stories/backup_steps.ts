@@ -58,7 +58,7 @@ const backUp: Step = {
   },
 };
 
-/** The backup is turned off again, so that its schedule does not run during later steps. */
+/** Runs one backup from the dashboard, then disables it so that it cannot run in later steps. */
 const backUpInDashboard: Step = {
   name: "back up in the dashboard",
   weight: 0.3,

@@ -60,7 +60,10 @@ export async function checkFiles({ admin, model, survey, names }: Scene): Promis
   await checkIndex(admin, { files: [...filesBelow(model)].map(([name]) => name), names });
 }
 
-/** The total of a changed file's top folder, and a search for its name, agree with the model. */
+/**
+ * Checks the file index for one changed file: its top-level folder must have the model's file
+ * count, and a search must find the file.
+ */
 async function checkIndex(
   { admin }: Visitor,
   { files, names }: Record<"files" | "names", readonly string[]>,

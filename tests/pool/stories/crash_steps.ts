@@ -221,7 +221,10 @@ function laterChange(
   return { name, content, allowed, original: act.renames && filesBelow(model).get(source) };
 }
 
-/** Performs an act, crashes its node, and lets the pool finish. All nodes run again afterwards. */
+/**
+ * Starts an operation, crashes the node that serves it, and lets the pool finish the operation. All
+ * nodes are running again afterwards.
+ */
 export async function playCrash(
   visitor: Visitor,
   plot: Omit<Plot, "act"> & { readonly act: Pick<Act, "perform" | "renames"> },
@@ -252,7 +255,8 @@ export async function playCrash(
   }
   // Without a record in the pool the operation is over, and only a repeat can finish it.
   const isOpen = (plot.isJob ? crash.openJobs : crash.openCommands).size > 0;
-  // The manual protects a change only if its timestamp is later than the start of the job.
+  // Wait out the clock skew: a job preserves a concurrent change only if that change's timestamp is
+  // later than the job's start.
   if (isOpen && plot.later) await stage.pause();
   const later = isOpen && plot.later && await change(as(token), plot.later) || undefined;
   const ending = isOpen ? plot.ending : "repeat";

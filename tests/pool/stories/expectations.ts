@@ -18,7 +18,7 @@ export type SeenNames = Map<string, Set<string>>;
 /** The pool and the model after a step, and what that step was. */
 interface Aftermath extends Scene {
   readonly before: Model;
-  /** Before a restore: the contents that the pool had under each name. */
+  /** The IDs of the contents stored under each name before this step. Set only for a restore. */
   readonly stored: ReadonlyMap<string, readonly string[]> | undefined;
   /** undefined if the pool refused the step. */
   readonly done: Act | undefined;
@@ -130,7 +130,7 @@ async function renameKeepsPast(step: Aftermath, lines: string[]): Promise<string
   const query = queryOf({ prefix, at: stage.timeOf(point.step), limit: "1000" });
   const { items } = await new Visitor(stage, { who, url, lines }).get(`/api/files${query}`);
   const expected = Map.groupBy(rows.filter(({ folder }) => folder === prefix), ({ name }) => name);
-  // After a merge, a name has several pasts, and shows one of them.
+  // After a folder merge, several past files can map to one name. Accept any one of them.
   for (const [name, pasts] of expected) {
     const [found] = await contentsIn(
       admin,
@@ -141,7 +141,10 @@ async function renameKeepsPast(step: Aftermath, lines: string[]): Promise<string
   }
 }
 
-/** How each file of a point appears in the past view of each of its (renamed) folders. */
+/**
+ * Returns the rows expected when browsing folders as of an earlier time: one row for each file and
+ * enclosing folder, under the folder's current name.
+ */
 function rowsOfPastViews(model: Model, { files, renames }: Point) {
   return [...files].flatMap(([oldName, { content: { id } }]) => {
     const currentName = renames.reduce(follow, oldName);
@@ -195,7 +198,7 @@ function restoreNamesReaders(step: Aftermath): string | undefined {
   }
 }
 
-/** Whether a reader could get a content before the restore. */
+/** Whether `reader` had access to the content with this `id` before the restore. */
 function couldRead(
   { before, stored }: Aftermath,
   { reader, id }: { reader: Reader; id: string },

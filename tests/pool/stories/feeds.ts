@@ -18,7 +18,10 @@ interface Mirror {
 /** The mirrors of one story, by the id of their credential. */
 export type Mirrors = Map<string, Mirror>;
 
-/** Updates a `share` of the mirrors. @throws {Violation} if one then differs from the model */
+/**
+ * Updates a random fraction (`share`) of the clients' file lists from the change feed.
+ * @throws {Violation} if an updated list differs from the model
+ */
 export async function checkFeeds(
   { admin, model }: Scene,
   { mirrors, dice, share }: { mirrors: Mirrors; dice: Dice; share: number },
@@ -33,7 +36,8 @@ export async function checkFeeds(
       if (!(await visitor.api("GET", `/api/changes${query}`)).ok) continue;
       throw new Violation("ended", `${who.title} still gets changes`, visitor.lines);
     }
-    // A cursor waits for the node that issued it, and must work again once that node is back.
+    // Skip this client while the node that issued its cursor is down. Keep the cursor, which must
+    // work again once that node is back.
     const issuer = mirror?.cursor.split(".")[0];
     if (issuer && !admin.stage.pool.running.some(({ running }) => running.id === issuer)) continue;
     if (!mirror || !await catchUp(visitor, { mirror, model })) mirror = await list(visitor);
@@ -59,7 +63,10 @@ async function list(visitor: Visitor): Promise<Mirror> {
   return { cursor, files: new Map(items.map(({ name, cid }) => [name, cid])) };
 }
 
-/** @returns false if the cursor has expired for a reason that the manual allows */
+/**
+ * Applies all pending changes from the feed to `mirror`.
+ * @returns false if the cursor has expired for a documented reason
+ */
 async function catchUp(
   visitor: Visitor,
   { mirror, model }: { mirror: Mirror; model: Model },

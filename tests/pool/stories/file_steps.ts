@@ -90,7 +90,8 @@ const move: Step = {
     );
     // Clients of earlier releases give the new name, and then delete the old one.
     const isSplit = way === "api" && outcome === "done" && dice.chance("split", 0.4);
-    // Otherwise, a client could exceed a quota without limit by never deleting the old names.
+    // If this content already has an unfinished rename, another rename may count twice toward the
+    // quota. Otherwise, a client could bypass the quota by never deleting the old names.
     const mayCountTwice = (isSplit || way === "sync") && outcome === "done" &&
       model.files.values().some(({ unfinishedRename }) => unfinishedRename === content.id);
     const fitsTwice = !mayCountTwice ||

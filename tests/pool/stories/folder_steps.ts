@@ -272,12 +272,13 @@ export function byAttachments(model: Model, { from, to, who, way }: Pair & Actor
     versions.every(({ lockedUntil }) => lockedUntil <= model.now),
     !mayStrandVersions || "either",
     isAdmin(model, who) || mayMemberMove(model, { from, to, who }),
-    // The model does not know whether a name that was in use still has a marker or trash.
+    // Accept either outcome if it depends on whether the destination still has an empty folder or
+    // trash from earlier use, which the model does not track.
     (hasAttachments(model, from) ? isUnused : isMerge || !hasAttachments(model, to)) || "either",
   );
 }
 
-/** Whether a key, a link or a new permission would move to the new name. */
+/** Whether renaming the folder would bring a key, a link or an additional permission to `to`. */
 function bringsAccess(model: Model, { from, to }: Pair): boolean {
   return credentialsOn(model, from).length > 0 ||
     allGrants(model).some((grants) =>
@@ -291,7 +292,10 @@ function bringsAccess(model: Model, { from, to }: Pair): boolean {
     );
 }
 
-/** Members move their own attachments anywhere, and those of others only by a rename in place. */
+/**
+ * Whether a non-admin may move a folder with its keys, links and permissions. Users may move their
+ * own anywhere, but those of other users only by a rename within the same parent folder.
+ */
 function mayMemberMove(model: Model, { from, to, who }: Pair & Pick<Actor, "who">): boolean {
   const credentials = credentialsOn(model, from);
   const hasSettings = Object.values(model.buckets.get(from) ?? {}).some(Boolean);

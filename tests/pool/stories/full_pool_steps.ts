@@ -44,7 +44,7 @@ export const fullPoolSteps: Step[] = Object.entries(purposes).map(([purpose, nam
 /** Makes each node count its capacity as used, which is much faster than uploading that much. */
 async function whileFull<Result>(stage: Stage, work: () => Promise<Result>): Promise<Result> {
   const { totals } = BufferedIndex.prototype;
-  // A full pool also purges versions, at a moment that the model cannot predict.
+  // Pause version purging, which a full pool would start at a time that the model cannot predict.
   const setPurging = (verb: string) =>
     Promise.all(
       stage.pool.running.map((node) =>

@@ -38,7 +38,7 @@ export const loginSteps: Step[] = [{
         const started = await visitor.json("POST", path, { password });
         if (!started.ok) return started;
         const { challenge, secret } = JSON.parse(started.text);
-        // The challenge expires 15 minutes ahead of the node's clock, which may be skewed.
+        // The node's clock may be skewed, so derive its time from the challenge's 15-minute expiry.
         const code = totpCode(secret, Number(challenge.split("~")[2]) - 15 * 60_000);
         const answer = await visitor.json("PUT", path, { challenge, code });
         if (!answer.ok) return answer;

@@ -62,7 +62,7 @@ export interface Entry {
   /** The user who deleted it; "" for an admin. */
   deletedBy?: string | undefined;
   isEmptied?: boolean;
-  /** The content of a two-request rename to this name, whose client never sent the delete. */
+  /** The content ID of a file that a client renamed to this name without deleting the old name. */
   unfinishedRename?: string;
   /** A file was once renamed to this name. */
   hasArrival?: boolean;
@@ -137,7 +137,10 @@ export interface Model {
   readonly nodes: number;
   stoppedNode?: number | undefined;
   readonly files: Map<string, Entry>;
-  /** A user with a second factor has `recoveryCodes`: the variables of their unused codes. */
+  /**
+   * The users by name. For a user with a second factor, `recoveryCodes` names the story variables
+   * that contain the unused recovery codes.
+   */
   readonly users: Map<string, Holder & { hasPassword: boolean; recoveryCodes?: string[] }>;
   readonly groups: Map<string, Holder & { readonly members: Set<string> }>;
   membersShare: boolean;

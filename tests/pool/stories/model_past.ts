@@ -56,8 +56,8 @@ export function addPoint(model: Model, who: Credential): void {
 }
 
 /**
- * Whether a story waits out the clock skew after a step. Only then is there one time that separates
- * it from the next step on all nodes. The steps between two such pauses overlap by the clocks.
+ * Whether the story pauses after this step for longer than the clock skew. Only such a pause gives
+ * a timestamp that separates the step from the next one on every node's clock.
  */
 export function hasExactTime({ nodes }: Model, step: number): boolean {
   return nodes === 1 || step % 5 === 0;

@@ -15,7 +15,8 @@ export class MovedClock {
 
   constructor() {
     const [RealDate, realFetch] = [Date, fetch];
-    // Nodes pass `Date.now` around, so each such function keeps the skew of the node that took it.
+    // Capture the node's skew when `Date.now` is accessed, since the function may be called
+    // elsewhere.
     const clockOfCaller = () => {
       const skewMs = this.#skewMs.getStore() ?? 0;
       return () => RealDate.now() + this.aheadMs + skewMs;
@@ -58,7 +59,10 @@ export class MovedClock {
     return this.#skews.get(socket);
   }
 
-  /** The runtime carries the async context through promises and timers, but not socket events. */
+  /**
+   * Makes an emitter's listeners run with the current node's clock skew. The runtime propagates
+   * async context through promises and timers, but not through socket events.
+   */
   #bindEvents(emitter: EventEmitter): void {
     const [skewMs, emit] = [this.#skewMs.getStore(), emitter.emit.bind(emitter)];
     if (skewMs === undefined) return;

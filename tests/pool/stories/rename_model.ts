@@ -16,17 +16,17 @@ interface Slot {
   readonly past: Set<number>;
 }
 
-/** Contents that a move may have left under an old name. */
+/** Copies of versions that a move may have left in the trash of a file's old name. */
 interface Trace {
   readonly name: string;
   readonly sizes: readonly number[];
-  /** What folder renames have turned `name` into. */
+  /** The value of `name` after applying all later folder renames. */
   currentName: string;
-  /** The folders and names whose readers may see it, each with its current name. */
+  /** The paths whose readers may see these leftover versions, before and after later renames. */
   readonly audiences: { readonly name: string; currentName: string }[];
 }
 
-/** The files at one time, each with the name that folder renames have given it since. */
+/** The files that existed at time `at`. `currentName` is a file's path after later renames. */
 export interface Snapshot {
   readonly at: number;
   readonly files: { readonly name: string; readonly size: number; currentName: string }[];
@@ -57,19 +57,20 @@ export class RenameModel {
     slot.current = file;
   }
 
-  /** Moves a file with its versions, or the trash of a name. */
+  /** Moves a name's current file, if any, along with its earlier and deleted versions. */
   move({ from, to }: Pair): void {
     const { current, past } = this.slot(from);
     const replaces = this.slot(to).current !== undefined;
     for (const size of past) this.slot(to).past.add(size);
     if (current) this.set(to, current);
     this.slots.set(from, { past: new Set() });
-    // A visible trace is a version like any other, so it may go along.
+    // Copies that earlier moves left under the source name may move too, like any other version.
     const carried = this.#traces.filter((one) => one.currentName === from).flatMap((one) =>
       one.sizes
     );
     this.#addTrace(to, carried);
-    // A move leaves a trace if some readers lose access, or if it may push out versions.
+    // A move leaves copies in the old name's trash only if readers may lose access, or if replacing
+    // the destination may evict versions.
     if (topOf(from) === topOf(to) && !replaces) return;
     this.#addTrace(from, [...past, ...current ? [current.size] : []]);
   }
@@ -89,7 +90,9 @@ export class RenameModel {
     }
   }
 
-  /** The traces under a name that a user who can read only `folder` is allowed to see. */
+  /**
+   * The sizes of the versions that moves left under `name` and that a reader of `folder` may see.
+   */
   tracesFor(name: string, folder: string): Set<number> {
     const allowed = this.#traces.filter((trace) =>
       trace.name === name &&

@@ -9,12 +9,15 @@ import { parentOf, topOf } from "./model.ts";
 import { RenameModel, type Snapshot } from "./rename_model.ts";
 import type { Venue } from "./rename_venues.ts";
 
-/** Keeps a story within the time for which the fixture retains versions. */
+/** The maximum pauses per story, so that the story ends before any version expires. */
 const pausesMax = 20;
 const tops = ["work/", "bob/"];
 const folders = ["work/a/", "work/b/", "work/c/", "work/a/a/", "work/b/a/", "bob/a/", "bob/b/"];
 const fileNames = ["x", "y", "z"];
-/** The pool thins out longer lists of versions, and merges can collect all under one name. */
+/**
+ * The maximum writes to files with the same base name. Merges can collect all these versions in one
+ * file, and the pool would evict some from a longer list.
+ */
 const writesPerFileNameMax = 18;
 
 interface Story {
@@ -116,7 +119,10 @@ async function checkPresent({ venue: { bob }, model }: Story): Promise<void> {
   assert.deepEqual(lines(await list(bob, "")), lines(model.files()));
 }
 
-/** A user who gets one folder sees all its versions, and none of an earlier folder's. */
+/**
+ * Grants a user access to one folder. Checks that the user sees all versions of that folder's
+ * files, but none from an earlier folder that had the same name.
+ */
 async function checkNewReader({ venue, model }: Story, dice: Dice): Promise<void> {
   const folder = choose(dice, "granted", folders);
   await grant(venue, "carl", { folder, access: "read" });
@@ -140,7 +146,10 @@ async function checkNewReader({ venue, model }: Story, dice: Dice): Promise<void
   await grant(venue, "carl", { folder, access: "none" });
 }
 
-/** A top-level folder shows the names of that time, and a renamed folder shows its own past. */
+/**
+ * Checks listings as of a snapshot's time. Top-level folders must list files under the paths they
+ * had then, and a folder renamed since must list its former files under its new name.
+ */
 async function checkPast({ venue: { bob } }: Story, { at, files }: Snapshot): Promise<void> {
   for (const top of tops) {
     assert.deepEqual(
@@ -151,7 +160,7 @@ async function checkPast({ venue: { bob } }: Story, { at, files }: Snapshot): Pr
   }
   for (const [folder, moved] of Map.groupBy(files, ({ currentName }) => parentOf(currentName))) {
     const listed = await list(bob, `prefix=${folder}&at=${at}`);
-    // After a merge, a name has several pasts, and shows one of them.
+    // After a folder merge, several past files can map to one name. Accept any one of them.
     for (const [name, sources] of Map.groupBy(moved, ({ currentName }) => currentName)) {
       const { size } = listed.find((one) => one.name === name) ?? {};
       assert.ok(sources.some((one) => one.size === size), `${name} at ${at} is ${size}`);

@@ -15,7 +15,9 @@ import { Visitor } from "./visitor.ts";
 export interface Venue extends Readonly<Record<"admin" | "bob" | "carl", Ask>> {
   /** Chooses who serves the next requests. @returns a description of the choice */
   chooseNode(dice: Dice): Promise<string>;
-  /** Renames or merges a folder as bob, until that is complete. `say` receives injected faults. */
+  /**
+   * Renames or merges a folder as the user bob, and awaits completion. `say` logs injected faults.
+   */
   rename(
     pair: Pair,
     options: { dice: Dice; files: number; say(text: string): void },
@@ -25,7 +27,7 @@ export interface Venue extends Readonly<Record<"admin" | "bob" | "carl", Ask>> {
 }
 
 const merging = { replace: true, confirm: true };
-/** A rename writes each file twice, and about this many records and markers. */
+/** The approximate number of writes in a folder rename, in addition to two per file. */
 const writesPerRename = 9;
 
 /** Runs each request under one of three clocks, as if three nodes served them. */
@@ -86,7 +88,7 @@ export class PoolVenue implements Venue {
   async chooseNode(dice: Dice): Promise<string> {
     const { nodes } = this.stage.pool;
     const stopped = nodes.findIndex((node) => !node.isRunning);
-    // A node that has missed a rename serves the next request as soon as it can.
+    // Restart any stopped node and send it the next request, to test a node that missed a rename.
     await nodes[stopped]?.start();
     this.#serving = stopped === -1 ? dice.oneOf("node", [0, 1, 2]) : stopped;
     return `n${this.#serving}`;

@@ -17,7 +17,7 @@ const capacity = `${capacityBytes / 2 ** 20}MiB`;
 const skewsMs = [0, 25_000, 5_000];
 
 export class Stage {
-  /** The latency of all that the first node receives from the others, from the next reset on. */
+  /** The latency added to traffic from other nodes to the first node. Applied by the next reset. */
   delayMs = 0;
   readonly pool: LocalPool;
   readonly clock = new MovedClock();
@@ -96,7 +96,10 @@ export class Stage {
     return at;
   }
 
-  /** Notes a time before all later changes. If `isExact`, it is also after all earlier ones. */
+  /**
+   * Records a timestamp for `step` that precedes all later changes. With `isExact`, it waits out
+   * the clock skew, so that the timestamp also follows all earlier changes.
+   */
   async markTime(step: number, { isExact }: { readonly isExact: boolean }): Promise<void> {
     this.#times.set(step, isExact ? await this.pause() : Date.now() - 1);
     this.script.push(`T${step}=$(date +%s%3N)`);
@@ -190,8 +193,8 @@ export class Stage {
 }
 
 /**
- * Stories simulate no power loss, so a RAM disk saves them the time of every fsync.
- * @returns undefined if it is too small, as Docker's default of 64 MB is
+ * Returns the path of a RAM disk, which makes fsync cheap; stories simulate no power loss. Returns
+ * undefined if the RAM disk is missing or too small, like Docker's default of 64 MB.
  */
 function findRamDisk(): string | undefined {
   const { bavail = 0, bsize = 0 } = existsSync("/dev/shm") ? statfsSync("/dev/shm") : {};

@@ -197,8 +197,9 @@ export function allOf(...needs: readonly (Outcome | boolean)[]): Outcome {
 }
 
 /**
- * Whether a change fits the quotas. One that adds no bytes always does, unless it `mustFit`. Parts
- * free nothing before their end, and neither does one of the two names of an unfinished rename.
+ * Predicts whether the quotas allow a change. A change that adds no bytes is normally allowed even
+ * over quota. It may be refused if `mustFit` is set, if it is a multipart upload (which frees space
+ * only on completion), or if two names may share content after an unfinished rename.
  * Source: docs/versions.md
  */
 export function byQuota(
@@ -209,7 +210,7 @@ export function byQuota(
   if (model.buckets.values().every(({ quota }) => quota === undefined)) return "done";
   const next = copyOf(model);
   apply(next);
-  // A kept version counts until the write that replaces it has succeeded.
+  // Count replaced object versions too: they use quota until the replacing write has succeeded.
   for (const [name, { kept }] of model.files) {
     const remaining = next.files.get(name)?.kept ?? [];
     remaining.push(...kept.filter(({ step }) => !remaining.some((one) => one.step === step)));

@@ -60,7 +60,10 @@ export class Computer implements Disposable {
     [this.#process, this.isSyncing] = [undefined, false];
   }
 
-  /** An edit that had reached neither the disk nor the pool is lost through no fault of sync. */
+  /**
+   * Simulates a power failure. Edits that were neither flushed nor uploaded are exempted from the
+   * data loss check, since sync could not have saved them.
+   */
   cutPower(): void {
     const { prng, pool, wanted, trace } = this.#world;
     this.crash();

@@ -17,7 +17,7 @@ interface Inode {
 }
 
 const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
-/** Most lookups fail, and creating an error for each would dominate the run time. */
+/** One error object for all failed lookups. Creating one each time would dominate the run time. */
 const notFound = new Deno.errors.NotFound("No such file or directory (os error 2)");
 
 /** The disk of one computer. Its paths begin with `/OWNER`. */
@@ -190,7 +190,7 @@ export class Disk {
 
 /** Redirects Deno's file functions to these disks, and `Date.now()` to the virtual clock. */
 export function mountDisks(disks: readonly Disk[], clock: Scheduler): Disposable {
-  // This one answers for "/", and its operations never wait, since no computer owns them.
+  // A fallback disk for paths that no computer owns, such as "/". It bypasses the scheduler.
   const system = new Disk("", { now: 0, turn: () => Promise.resolve() } as unknown as Scheduler);
   const diskOf = (path: string) =>
     disks.find(({ owner }) => path.startsWith(`/${owner}`)) ?? system;

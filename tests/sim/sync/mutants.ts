@@ -3,7 +3,9 @@
 import { loadBroken, type Patch } from "../broken_copy.ts";
 import type { simulateSync } from "./run.ts";
 
-/** Each has the invariant that it violates, and a seed that showed it. */
+/**
+ * The injected bugs by name, each with the invariant that it violates and a seed that exposed it.
+ */
 export const syncMutants: Readonly<Record<string, Patch & { invariant: string; seed: number }>> = {
   "replace-unchecked": {
     file: "sync_steps.ts",

@@ -22,7 +22,7 @@ export class ModelPool {
   readonly log: (string | Rename & { readonly movedAt: number | null })[] = [];
   readonly moves: FolderMove[] = [];
   readonly jobs = new Set<Rename>();
-  /** Cursors of earlier epochs have expired. */
+  /** The generation of the change feed. Incrementing it expires all existing cursors. */
   epoch = 0;
   onWrite: (name: string, text: string) => void = () => {};
   readonly #clock: Scheduler;
@@ -99,7 +99,7 @@ export class ModelPool {
     if (renamed) throw new SkyringError("precondition_failed", name, { data: { renamed } });
   }
 
-  /** Starts a rename job. @returns its end, with the files that kept their names */
+  /** Starts a folder rename job. Resolves when the job ends, with an error per unmoved file. */
   move(job: Rename): Promise<{ readonly detail: string }[]> {
     const { from, to } = job;
     const busy = [...this.jobs].flatMap((other) => [other.from, other.to]);
@@ -140,7 +140,8 @@ export class ModelPool {
     this.log.push({ ...move });
     for (const share of shares) this.shares.delete(share);
     await forEachFile(true);
-    // Somebody has deleted the remaining ones under their old names.
+    // Files still in `linked` were deleted at the source during the job, so delete their copies
+    // too.
     for (const [name, cid] of linked) {
       if (this.files.get(renamed(name, job))?.cid === cid) this.delete(renamed(name, job));
     }

@@ -68,7 +68,8 @@ async function play(world: World, { computers, users, acts, faults }: Phase): Pr
   let actsLeft = 2 + prng.int(18);
   const offline = prng.chance(0.4) ? prng.pick(computers) : undefined;
   const maybeAct = (user: Place | undefined) => {
-    // During a job, the pool's user could not see which folder is the shared one.
+    // The user who edits the pool directly does nothing during a rename job, because that user
+    // could not tell which folder is shared.
     if (!user || user.owner === "pool" && pool.jobs.size > 0 || actsLeft-- <= 0) return;
     act(world, user, acts);
   };

@@ -5,7 +5,7 @@ import { setImmediate } from "node:timers/promises";
 import type { Prng } from "../../../shared/base/prng.ts";
 
 export class Scheduler {
-  /** In ms since the epoch. */
+  /** The virtual time, in ms since the epoch. */
   now = 1_800_000_000_000;
   readonly #prng: Prng;
   #waiting: { readonly owner: string; readonly resume: () => void }[] = [];
@@ -23,7 +23,10 @@ export class Scheduler {
     this.#waiting = this.#waiting.filter((one) => one.owner !== owner);
   }
 
-  /** Lets one operation continue until all wait again. @returns false if none is left */
+  /**
+   * Resumes one random waiting operation, and lets it run until it blocks or ends.
+   * @returns whether any operation is still waiting
+   */
   async step(): Promise<boolean> {
     this.now += 1 + this.#prng.int(20);
     this.#waiting.splice(this.#prng.int(this.#waiting.length), 1)[0]?.resume();

@@ -4,7 +4,10 @@ import assert from "node:assert/strict";
 import { simulatorWith, syncMutants } from "./mutants.ts";
 import { simulateSync } from "./run.ts";
 
-/** A change to the engine changes every interleaving, so a recorded seed is only the first try. */
+/**
+ * The maximum number of seeds to try for each injected bug. The recorded seed may stop exposing the
+ * bug, because any change to the sync engine changes the interleavings.
+ */
 const searchedSeedsMax = 1_000;
 /** Seeds that have found bugs in the handling of moved files and folders. */
 const regressionSeeds = [799950280, 799950524, 799950622, 799950669];

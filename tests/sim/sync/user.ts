@@ -18,7 +18,7 @@ export interface Place {
 }
 
 export const sharedAnchor = "anchor-shared";
-/** The acts that need no transfer of content. */
+/** The user actions that sync should replicate without transferring file content. */
 export const renameActs = [
   "move file",
   "move folder",
@@ -98,7 +98,7 @@ export function inPool({ pool }: World): Place {
   };
 }
 
-/** Performs one of the acts, if the files allow it. */
+/** Performs a random user action from `acts`, unless the current files make it impossible. */
 export function act(world: World, given: Place, acts: readonly typeof allActs[number][]): void {
   const pick = (items: readonly string[]) => {
     const hot = items.filter((name) => world.hotName.startsWith(name));

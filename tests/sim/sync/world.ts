@@ -12,7 +12,7 @@ export class World {
   readonly prng: Prng;
   readonly clock: Scheduler;
   readonly pool: ModelPool;
-  /** False simulates nodes of 0.6.0, which have neither a change feed nor file IDs. */
+  /** Whether the pool has a change feed and file IDs. False simulates nodes of 0.6.0. */
   readonly hasFeed: boolean;
   readonly trace: (line: string) => void;
   readonly violations: string[] = [];
@@ -24,9 +24,11 @@ export class World {
   /** The kinds of faults that can happen now. */
   faults: readonly string[] = [];
   allowsTransfers = true;
-  /** The last name that a user or a download touched. Users prefer it, which provokes races. */
+  /** The path last touched by a user or a download. Simulated users favor it, to provoke races. */
   hotName = "";
-  /** The position in the log up to which each computer can know of renames. */
+  /**
+   * For each computer, the position in the pool's change log up to which it may know of renames.
+   */
   readonly #reads = new Map<string, number>();
   readonly #raced = new Set<string>();
   #texts = 0;
@@ -75,8 +77,9 @@ export class World {
   }
 
   /**
-   * Nodes of 0.6.0 cannot refuse a write to a renamed folder. With them, a write is exempt from the
-   * audience check if another folder took its name after the writer's last listing.
+   * Exempts a write from the check for leaked secrets if it raced with a rename on nodes of 0.6.0,
+   * which cannot reject such writes. A write has raced if another folder was renamed to its
+   * destination after the writer's last listing.
    */
   noteWrite(owner: string, { name, texts }: { name: string; texts: readonly string[] }): void {
     const isRaced = !this.hasFeed && this.pool.log.slice(this.#reads.get(owner))

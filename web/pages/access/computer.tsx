@@ -23,7 +23,7 @@ interface ComputerView extends StatusView, FormOutcome {
   readonly shares: readonly { readonly folder: string; readonly isReadOnly: boolean }[];
 }
 
-/** The whole page. */
+/** The page that shows one syncing computer's status and folders. */
 export function ComputerPage({ view, frame }: PageProps<ComputerView>) {
   const { id, report, isOwn, keyId, keyLabel } = view.computer;
   const others = {

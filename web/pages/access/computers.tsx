@@ -14,9 +14,9 @@ import { agreeing, counted } from "../base/words.ts";
 
 export interface ShownComputer {
   readonly id: string;
-  /** Null for the admin token. */
+  /** The name of the computer's user; null if the computer syncs with the admin token. */
   readonly user: string | null;
-  /** Whether the visitor may give it instructions. */
+  /** Whether the visitor owns this computer, and so may control its sync. */
   readonly isOwn: boolean;
   readonly report: SyncReport;
   readonly seenAt: number;
@@ -33,7 +33,10 @@ export interface ComputersView {
   readonly showsUsers?: boolean;
 }
 
-/** How each state is shown, the most urgent first. `text` follows the computer's name. */
+/**
+ * The text, icon and color of each sync state, most urgent first. The text is displayed after the
+ * computer's name.
+ */
 export const stateLooks: Readonly<
   Record<ComputerState, { readonly text: string; readonly sign: Sign; readonly tone: Tone }>
 > = {
@@ -47,7 +50,7 @@ export const stateLooks: Readonly<
   synced: { text: "is up to date", sign: "seeding", tone: "held" },
 };
 
-/** The whole page. */
+/** The page that lists the syncing computers. */
 export function ComputersPage({ view, frame }: PageProps<ComputersView>) {
   return (
     <LivePage view={frame} title="Computers" page="computers" part="/ui/part/computers" seconds={5}>
@@ -130,7 +133,7 @@ export function ComputerTable({ computers, now, showsUsers }: ComputersView) {
   );
 }
 
-/** Describes the pool's side of a sync. */
+/** Describes which of the pool's folders a computer syncs. */
 export function syncedFolderText({ folder, details }: SyncReport): string {
   return details?.shares ? "home and shared folders" : folder || "an encrypted folder";
 }

@@ -7,7 +7,10 @@ import { TrustSteps } from "./trust_steps.tsx";
 
 /** The whole document. `name` is null if the invitation does not work. */
 export function InvitationPage({ style, name, displayName, refusal, trust }: {
-  /** Set over plain HTTP, if the server also has a certificate from the pool CA. */
+  /**
+   * The data for the instructions on trusting the pool CA. Set only if the page is served over
+   * plain HTTP by a server that also has a certificate from that CA.
+   */
   readonly trust: Parameters<typeof TrustSteps>[0] | undefined;
   readonly displayName: string;
   readonly style: string;

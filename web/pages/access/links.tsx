@@ -23,7 +23,7 @@ interface LinkRow {
   readonly url?: string;
   readonly kind: ShareLink["kind"];
   readonly names: readonly string[];
-  /** Set if the link follows a file. */
+  /** The ID of the linked file. Set only if the link follows the file through edits and renames. */
   readonly fileId?: string | undefined;
   readonly isFileDeleted?: boolean;
   readonly files: number;

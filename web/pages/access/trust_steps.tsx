@@ -5,9 +5,9 @@ import { Command, Section } from "../base/picture.tsx";
 
 /** The CA that issued the certificate of the visited server. */
 export interface PoolCaView {
-  /** SHA-256, as hexadecimal pairs with colons. */
+  /** The CA certificate's SHA-256 fingerprint, as hexadecimal pairs separated by colons. */
   readonly fingerprint: string;
-  /** A plain HTTP URL, since a new device cannot verify HTTPS yet. */
+  /** The CA certificate's URL. It uses plain HTTP, since a new device cannot verify HTTPS yet. */
   readonly downloadUrl: string;
 }
 
@@ -81,7 +81,10 @@ export function caDownloadCommand(ca: PoolCaView, system: string): string {
   return computers(ca).find(({ label }) => label.toLowerCase() === system)?.steps[0]?.[1] ?? "";
 }
 
-/** Later steps use only the PEM file, which is written only if the fingerprint matches. */
+/**
+ * Returns the steps to trust the CA on each desktop system. The first command writes a PEM file
+ * only if the fingerprint matches, and later commands use only that verified file.
+ */
 function computers({ fingerprint, downloadUrl }: PoolCaView): readonly SystemSteps[] {
   const hash = fingerprint.replaceAll(":", "").toLowerCase();
   const verify = "download the certificate and verify its fingerprint:";

@@ -8,7 +8,10 @@ interface FieldProps {
   readonly required?: boolean;
 }
 
-/** Spell checkers may send a field's text to a server, and phones would capitalize it. */
+/**
+ * Input attributes that disable autocomplete, automatic capitalization and spell checking. A spell
+ * checker could send the field's text to a server.
+ */
 const verbatim = { autocomplete: "off", autocapitalize: "none", spellcheck: false } as const;
 
 /** One line of technical text, such as an address. */

@@ -8,7 +8,7 @@ import type { KeptRow } from "../../../shared/api/version_answers.ts";
 export interface ShareLink {
   readonly url: string;
   readonly kind: "files" | "folder" | "upload";
-  /** Whether it serves the current version of one file. */
+  /** Whether the link always serves its file's latest version, instead of a fixed one. */
   readonly follow?: boolean | undefined;
   readonly hasPassword: boolean;
   /** Whether its visitors pass files to each other. */

@@ -12,7 +12,7 @@ export interface FoundView {
   readonly places: readonly (readonly [href: string, name: string])[];
   readonly files: readonly FileRow[];
   readonly isIndexing?: boolean;
-  /** The search page, if it may have more results. */
+  /** The URL of the full search page. Set only if there may be more results than are shown. */
   readonly allHref?: string | undefined;
 }
 

@@ -82,14 +82,14 @@ export function authorText(by: string | undefined, people: People): string {
   return by === undefined ? "" : people.get(by) ?? (by.startsWith("key ") ? "a program" : by);
 }
 
-/** Shown with every result that comes from an incomplete file index. */
+/** The notice that is shown with every result that comes from an incomplete file index. */
 export const indexingWords = "This node is still indexing its files, so some may not be shown yet.";
 
-/** The address of the page that shows a key's or a session's changes, and undoes them. */
+/** The URL of the page for reviewing and undoing the changes made by a key or session. */
 export function changesHref(by: string, at?: number): string {
   return `/ui/undo?${new URLSearchParams({ by, ...at !== undefined && { at: String(at) } })}`;
 }
 
-/** Over plain HTTP, Chromium blocks most file types, such as PDF and ZIP, until the user agrees. */
+/** Advice for plain HTTP, over which Chromium blocks most downloads until the user allows them. */
 export const plainDownloadAdvice = "This connection is not encrypted, so your browser may block " +
   "downloads. To save a blocked file, choose “Keep” in the browser's list of downloads.";

@@ -288,7 +288,7 @@ function Folder({ folder, view }: { readonly folder: FolderRow; readonly view: F
   );
 }
 
-/** In search results, the style sheet shortens the path so that the name stays whole. */
+/** Renders a file's folder separately, so that CSS can truncate it and keep the file name whole. */
 function PathAndName({ name }: { readonly name: string }) {
   const path = folderOf(name);
   return <>{path !== "" && <span class="quiet path">{path}</span>}{name.slice(path.length)}</>;

@@ -18,7 +18,7 @@ export interface LevelView {
   /** All files below, also in folders, and their bytes. */
   readonly files: number;
   readonly bytes: number;
-  /** False if these figures may be too low. */
+  /** Whether `rows`, `files` and `bytes` are complete. If false, they may be too low. */
   readonly isWhole: boolean;
 }
 
@@ -35,7 +35,7 @@ export interface FilesView extends ListView<FileRow> {
   readonly pieces: readonly (readonly number[])[];
   /** What is directly below `prefix`; null in a search. */
   readonly level: LevelView | null;
-  /** The folders on this page. A search lists them on its first page. */
+  /** The folders on this page. In search results, matching folders appear on the first page. */
   readonly folders: readonly FolderRow[];
   /** Whether rows may be missing because the file index is being built. */
   readonly isIndexing: boolean;

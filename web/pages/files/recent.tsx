@@ -23,7 +23,7 @@ export interface RecentView {
   readonly now: number;
   /** The newest first. */
   readonly changes: readonly (Change | RecentRename)[];
-  /** False while the file index is being built. */
+  /** Whether the list of changes is complete. False while the file index is being built. */
   readonly isWhole: boolean;
   readonly user: string | undefined;
   readonly home: string | undefined;

@@ -1,5 +1,5 @@
-// The changes of one key or session. After an attack, the page leads through the recovery. For an
-// ordinary mass change, it first offers to accept it.
+// The page that shows the changes made by one key or session. After an attack, it guides the user
+// through recovery. For an ordinary mass change, its first option is to accept the change.
 
 import type { Child } from "hono/jsx";
 import type { JobSnapshot } from "../../../shared/admin/job.ts";
@@ -26,7 +26,7 @@ import { AuthorGroups, JobProgress, PlanGroups } from "./undo.tsx";
 
 /** What the visitor can do about the author of a change. */
 export interface Cause {
-  /** The keys and sessions that made it and still work, if the visitor may revoke them. */
+  /** The still valid keys and sessions that made the change, if the visitor may revoke them. */
   readonly keys: readonly { readonly id: string; readonly label?: string | undefined }[];
   /** True if keys made it, and none of them works any more. */
   readonly isRevoked: boolean;

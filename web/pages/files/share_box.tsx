@@ -85,7 +85,7 @@ export function LinkPassword() {
   );
 }
 
-/** The choice between a link that follows a file and a link to its current version. */
+/** The checkbox that chooses whether a link shows later edits or stays on today's version. */
 function LinkFollow() {
   return (
     <label class="check">
@@ -95,7 +95,7 @@ function LinkFollow() {
   );
 }
 
-/** A link to a file that has just been deleted. */
+/** A share link whose target file has just been deleted. */
 export interface LinkToDeleted {
   readonly id: string;
   readonly names: readonly string[];

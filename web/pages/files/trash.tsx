@@ -35,11 +35,11 @@ export interface TrashView extends Pick<FilesView, "now" | "query" | "from" | "h
   /** The rows of this page, and the number of those on all pages. */
   readonly rows: readonly TrashRow<DeletedRow>[];
   readonly rowCount: number;
-  /** Why rows may be missing. */
+  /** The reason why the trash listing may be incomplete; undefined if it is complete. */
   readonly gap?: keyof typeof gapWords | undefined;
   /** All deleted files with this prefix; bytes of their contents. */
   readonly total: { readonly files: number; readonly bytes: number };
-  /** The files that the visitor may not purge, and the number of other files under a hold. */
+  /** The count and size of the deleted files that the visitor may not purge. */
   readonly foreign: TrashView["total"];
   readonly held: number;
   /** Whether the visitor may restore a file, or some files of a folder. */

@@ -10,7 +10,10 @@ import type { PoolView } from "../base/pool_view.ts";
 import { NodeCard } from "./node_card.tsx";
 import { caDownloadCommand, type PoolCaView } from "../access/trust_steps.tsx";
 
-/** The values in the install and join commands. `known` lists the existing members. */
+/**
+ * The values for the install and join commands. `known` has the shortened IDs of the existing
+ * nodes, so that the page can recognize new ones.
+ */
 export interface Invitation {
   readonly token: string;
   readonly packageUrl: string;
@@ -87,7 +90,7 @@ function Steps(
 ) {
   const isWindows = system === "windows";
   const sudo = isWindows ? "" : "sudo ";
-  // In cmd.exe, a backslash before the closing quote would escape it.
+  // On Windows, double a trailing backslash, which would otherwise escape the closing quote.
   const quote = (text: string): string =>
     isWindows ? `"${text.replace(/\\$/, "\\\\")}"` : shellWord(text);
   // npm's own --cafile would replace the public CAs, which it needs for its registry.

@@ -27,7 +27,10 @@ export interface BackupView {
   readonly notifies: boolean;
 }
 
-/** If a member runs the backup, either its `plan` is known or `error` says why not. */
+/**
+ * A backup as listed on the page. For a backup that a node runs, `plan` has its schedule and
+ * status, or `error` explains why they could not be fetched.
+ */
 interface ListedBackup extends BackupReport {
   readonly id: string;
   readonly nodeName?: string;

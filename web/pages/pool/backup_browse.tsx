@@ -12,7 +12,9 @@ import { counted, exactTime } from "../base/words.ts";
 type Listing = NonNullable<CallOutput<"backup.browse">>;
 type Place = { readonly id: string; readonly prefix: string };
 
-/** While there is neither a listing nor an error, the page requests itself again. */
+/**
+ * The page that lists a backup run's files. It polls until the listing or an error is available.
+ */
 export function BrowsePage(
   { view, frame }: PageProps<
     Place & { target: string; listing: Listing | null; error: string | null }
@@ -115,7 +117,7 @@ function Folder({ id, prefix, at, runs, entries, hasMore }: Place & Listing) {
   );
 }
 
-/** An empty `name` means all files. */
+/** The page that confirms restoring `name` from a backup, or all files if `name` is empty. */
 export function RestorePage(
   { view, frame }: PageProps<FormOutcome & { id: string; at: number; name: string }>,
 ) {

@@ -7,7 +7,7 @@ import { Hidden } from "../base/fields.tsx";
 import { Ago, Notice, Until } from "../base/picture.tsx";
 import { capital, sizeOf } from "../base/words.ts";
 
-/** A plan as its node reports it. */
+/** The schedule and status of a backup, as reported by the node that runs it. */
 export type PlanStatus = CallOutput<"backup.status">["plans"][number];
 
 interface PlanProps {
@@ -15,7 +15,10 @@ interface PlanProps {
   readonly now: number;
 }
 
-/** `fault` is an error that the page already shows. */
+/**
+ * Shows a backup's schedule, status and actions. `fault` is an error that is displayed elsewhere on
+ * the page, so the panel does not repeat it.
+ */
 export function PlanPanel(
   { plan, now, nodeName, fault }: PlanProps & { nodeName: string; fault: string | undefined },
 ) {
@@ -79,7 +82,7 @@ function titleOf(task: BackupTask): string {
 
 function TaskProgress({ task, progress }: { task: BackupTask; progress: PlanStatus["progress"] }) {
   const { label = "opening the target", done = 0, total = 0 } = progress ?? {};
-  // The total is the pool's estimate of its size, which a run can exceed.
+  // Hide the total once the run reaches it, since it is only an estimate of the pool's size.
   const hasTotal = total > done;
   return (
     <div class="up is-wanted">
@@ -96,7 +99,7 @@ function TaskProgress({ task, progress }: { task: BackupTask; progress: PlanStat
 function Result({ plan: { result }, now }: PlanProps) {
   if (result === undefined) return null;
   const { task, isOk, at, lines } = result;
-  // The table of runs already describes a run that has nothing but its summary.
+  // Show no notice for an uneventful run, because the table of runs already has its summary.
   if (isOk && task.kind === "run" && lines.every((line) => /^(backed up|pruned) /.test(line))) {
     return null;
   }

@@ -1,4 +1,4 @@
-// A node's recent log, newest first. The page follows it unless it is paused.
+// The page with a node's recent log lines, newest first. It refreshes until the user pauses it.
 
 import type { CallInput, CallOutput } from "../../../shared/admin/node_calls.ts";
 import type { NodeSnapshot } from "../../../shared/membership/status.ts";
@@ -7,7 +7,7 @@ import { Crumbs, Head, Live, Page, type PageProps } from "../base/frame.tsx";
 import { Refusal } from "../base/picture.tsx";
 import { counted, exactTime } from "../base/words.ts";
 
-/** `log` is an error message if the node did not answer. */
+/** The data for the log page. `log` is an error message if the node did not respond. */
 export interface LogView extends CallInput<"log.read"> {
   readonly node: NodeSnapshot;
   readonly nodes: readonly NodeSnapshot[];
@@ -23,7 +23,7 @@ const levels = {
 };
 const tones = { debug: "quiet", info: "soft", warn: "is-wanted tone", error: "is-risk tone" };
 
-/** The whole page. */
+/** The page that shows a node's log, with filters for level and text. */
 export function LogPage({ view, frame }: PageProps<LogView>) {
   const { node, nodes, level, words, isPaused } = view;
   const q = words.join(" ");
@@ -56,7 +56,7 @@ export function LogPage({ view, frame }: PageProps<LogView>) {
   );
 }
 
-/** The part that a poll replaces. */
+/** The list of log lines, which is replaced each time the page refreshes. */
 export function LogPart({ view: { log, level, node } }: { readonly view: LogView }) {
   if (typeof log === "string") return <Refusal text={log} />;
   const { lines, matches, hasDebug } = log;

@@ -26,7 +26,7 @@ import { ProblemNotice } from "./problem_list.tsx";
 /** With more nodes than this, the page has a table. */
 export const cardsMax = 24;
 
-/** The whole page. `told` is the command that a cluster's process has just received. */
+/** The Nodes page. `told` is a command just sent to `skyring cluster`, which the page confirms. */
 export function NodesPage(
   { view, frame, told = null }: PageProps<PoolView> & {
     readonly told?: { readonly order: ClusterOrder; readonly name: string } | null;

@@ -7,7 +7,7 @@ import { Notice } from "../base/picture.tsx";
 import { agreeing, listed } from "../base/words.ts";
 
 interface RestartView extends FormOutcome {
-  /** Undefined for a rolling restart of all nodes. */
+  /** The node to restart; undefined for a rolling restart of all nodes. */
   readonly node: NodeSnapshot | undefined;
   readonly nodes: readonly NodeSnapshot[];
   /** The name of a restarting node that is the only relay between some others. */

@@ -126,7 +126,7 @@ function RepairLimit({ pool, own, node }: SettingsView["repair"] & { readonly no
   );
 }
 
-/** Includes Mbit/s, the unit in which internet connections are sold. */
+/** Formats a rate in bytes per second and in Mbit/s, the unit that internet providers use. */
 function describeRate(bytesPerSecond: number): string {
   return `${formatRate(bytesPerSecond)} (${Number((bytesPerSecond / 125_000).toFixed(1))} Mbit/s)`;
 }

@@ -1,4 +1,4 @@
-// The delay of a shorter retention, and the recovery key's file.
+// Tests that a shorter backup retention applies only after a delay, and the recovery key file.
 
 import assert from "node:assert/strict";
 import {

@@ -4,7 +4,8 @@ import { RepairWindow } from "../../../../shared/replication/repair_window.ts";
 /**
  * Simulates repair over a connection with an unlimited queue. `otherMs` is the queueing delay that
  * other traffic adds at a given time.
- * @returns repair's share of the connection and its own longest queue, in the last 30 seconds
+ * @returns repair's share of the bandwidth, and the longest queueing delay that repair caused, both
+ * over the last 30 seconds
  */
 function simulate(
   { mbit, roundTripMs, seconds }: Readonly<Record<"mbit" | "roundTripMs" | "seconds", number>>,

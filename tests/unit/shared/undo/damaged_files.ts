@@ -1,6 +1,6 @@
-// Sample documents, and imitations of the file layouts that ransomware leaves. They only write
-// noise into byte arrays. The damaged ranges follow public analyses. Footer sizes are arbitrary,
-// except for STOP/Djvu.
+// Generates sample documents, and imitates ransomware damage by overwriting byte ranges with random
+// data. The ranges follow public analyses of each ransomware family. The sizes of the appended
+// footers are arbitrary, except for the STOP/Djvu family.
 
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
@@ -70,7 +70,7 @@ export const layouts: Readonly<Record<string, Layout>> = {
   },
 };
 
-/** The bytes with noise where a layout has ciphertext. */
+/** Returns a copy of `bytes` with random data wherever the ransomware would write ciphertext. */
 export function damaged(bytes: Uint8Array, { isDamaged, header, footerBytes }: Layout): Buffer {
   const result = noise(bytes, bytes.length + footerBytes);
   bytes.forEach((byte, at) => isDamaged(at, bytes.length) || (result[at] = byte));

@@ -15,11 +15,11 @@ import { createTestPool, inVirtualTime, pieces, testBytes } from "./test_pool.ts
 interface Path {
   responseMs?: number;
   readonly roundTripMs?: number;
-  /** Whether the connection reports no progress while a request is pending. */
+  /** Whether the simulated peer gives no progress information: stalledMs() returns undefined. */
   readonly isSilent?: boolean;
 }
 
-/** A pool in which node 0 reaches each other node over one of `paths`. */
+/** Creates a pool in which `paths[i]` describes the connection from node 0 to node i + 1. */
 function poolWith(clock: Clock, paths: readonly Path[], zones = paths.length + 1) {
   const pool = createTestPool({ nodes: paths.length + 1, zones, clock, coded: true });
   const direct = pool.ports(0).exchange;

@@ -52,7 +52,7 @@ Deno.test("the file index equals a full scan after random changes and crashes", 
   for (const event of prng.shuffle(Array(2).fill(Object.keys(events)).flat())) {
     const node = await openNode(database, { path, now });
     for (let step = 0; step < 2; step++) {
-      // The first round also overlaps with the recovery.
+      // In the first iteration, these calls run while the reopened index is still recovering.
       await Promise.all([node.usage.of("a"), node.catalog.index.status(), change(node)]);
       await assertMatchesScan(node);
     }
@@ -135,7 +135,7 @@ Deno.test("an index file that cannot be created is replaced by one in memory", a
 
 Deno.test("the trash and file search work while the index has failed", async () => {
   using file = temporaryIndex();
-  // A directory can be neither opened nor deleted as a database.
+  // Make the index fail by putting a non-empty directory in place of its database file.
   Deno.mkdirSync(`${file.path}/blocked`, { recursive: true });
   const node = await openNode(memoryDatabase(), file);
   const expiring = [{ ...fileOfSize(2), writtenAt: 1, replacedAt: start }];
@@ -187,7 +187,7 @@ Deno.test("short words and recent changes are found beyond the first scanned nam
       names.filter((name) => words.every((word) => name.toLowerCase().includes(word))).sort(),
     );
   }
-  // The gaps between these prefixes contain matches, which a member must not get.
+  // Other matching files sort between these allowed prefixes, and the search must not return them.
   const within = ["a/scan-1", "a/scan-28", "a/scan-7", "b/Q"];
   for (const words of [[], ["77.jpg"], ["q"], ["scan"]]) {
     const found: string[] = [];

@@ -1,4 +1,4 @@
-// A catalog with its file index and the reads on top of it, and random records to fill it with.
+// Test fixtures: a node with a catalog and a file index, and a generator of random file records.
 
 import { asNodeId } from "../../../../../shared/base/ids.ts";
 import { cidOfDigest } from "../../../../../shared/blocks/cid.ts";
@@ -24,7 +24,7 @@ let round = 0;
 
 export type IndexedNode = Awaited<ReturnType<typeof openNode>>;
 
-/** Without `path`, the node ignores any index file, as an earlier release does. */
+/** Opens a test node. Without `path`, it ignores any index file, as earlier releases do. */
 export async function openNode(
   database: Database,
   { path, now }: { readonly path?: string | undefined; readonly now: () => number },
@@ -53,7 +53,7 @@ export function entryOf(name: string, entry: Partial<FileEntry>): CatalogEntry {
   return { key: fileKey(name), value: { ...encoded, version, n: 1, stamp, recent: [] } };
 }
 
-/** Few names and contents, so that records often replace each other and share contents. */
+/** Returns a random catalog entry. It uses few names and CIDs, so that entries often collide. */
 export function randomEntry(prng: Prng, now: number): CatalogEntry {
   const some = <Item>(most: number, make: () => Item) =>
     Array.from({ length: prng.int(most + 1) }, make);

@@ -1,4 +1,4 @@
-// Which node a backup's report names as the one that runs it.
+// Tests which node a backup's status report names as responsible for running the backup.
 
 import assert from "node:assert/strict";
 import { announcePlan } from "../../../../../server/engine/own/backup_reports.ts";

@@ -6,7 +6,7 @@ import { LevelCount, sortLevel, totalOf } from "../../../../../shared/names/fold
 import type { PastPool } from "../../../../../server/engine/undo/undo.ts";
 import { undoPool } from "./undo_pool.ts";
 
-/** Compares all pages of a level with the sums of the past listing, which reads every name. */
+/** Checks each page of a past folder view against totals computed from a full past listing. */
 async function assertMatchesListing(past: PastPool, prefix: string): Promise<void> {
   const count = new LevelCount(prefix);
   const listing = await past.list({ prefix, after: undefined, limit: 1_000 });

@@ -269,7 +269,7 @@ Deno.test("openDatabase() refuses or reads a damaged file, and says corrupt", ()
     assert.ok(refused >= 3 * pages - 2, `${refused} of ${3 * pages} faults were noticed`);
   }));
 
-// SQLite reports a file size limit exactly as it reports a quota.
+// A file size limit stands in for a disk quota here, since SQLite reports both with the same error.
 Deno.test("write() survives a commit that the system refuses without ENOSPC", () =>
   inFolder(async (folder) => {
     const source = import.meta.resolve("../../../../../server/platform/disk/database.ts");

@@ -422,7 +422,8 @@ Deno.test("put() lets 32 MiB share one sync where syncs are costly", () =>
     let syncs = 0;
     Object.defineProperty(database.syncs, "areCostly", { value: true });
     database.syncs.begin = () => () => void syncs++;
-    // On a busy machine, a group would reach its age limit before its size limit.
+    // Freeze the clock, so that write batches are flushed by size, not by age, even on a busy
+    // machine.
     const { now } = performance;
     performance.now = () => 0;
     await Promise.all(blocks.map((block) => put(store, block))).finally(() =>
