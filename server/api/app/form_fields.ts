@@ -43,7 +43,10 @@ export function pastedOrUploaded(fields: URLSearchParams, name: string): string 
   return fields.get(name)?.trim() ?? "";
 }
 
-/** A slash in a typed name would silently create a folder. @throws {SkyringError} bad_name */
+/**
+ * Rejects a typed name with a slash, which would silently create a folder.
+ * @throws {SkyringError} bad_name
+ */
 export function requireNoSlash(name: string): string {
   if (!name.includes("/")) return name;
   throw new SkyringError("bad_name", `Cannot use the name ${name}: a name cannot contain a slash`);

@@ -33,7 +33,7 @@ export interface FrontOptions {
   readonly answer: (who: Authentication) => Response | Promise<Response>;
 }
 
-/** Open pages request these by themselves, even when nobody is at the computer. */
+/** The paths that open pages poll automatically. Such requests do not count as user activity. */
 const pollingPath = /^\/(ui\/part\/|(ui|api)\/events$)/;
 
 type Fields = readonly (readonly [name: string, value: string])[];
@@ -89,7 +89,7 @@ export async function answerAtFront(
       : await answer(who);
   } catch (error) {
     if (hasCode(error, "unauthorized") && request.headers.has("authorization")) {
-      // A device with a revoked key retries by itself, so this is not logged as a failed login.
+      // Do not log a failed login here: a device with a revoked key retries automatically.
       desk.log.info("credential_refused", { address: addressOf(request, { config, connection }) });
     }
     response = wantsLogin(error, request)

@@ -44,14 +44,14 @@ export interface LoginDesk {
   readonly config: HttpConfig;
   readonly codes: LoginCodes;
   readonly accounts: Visitors;
-  /** Runs logInWithPassword() here, or on a node if this is a gateway. */
+  /** Checks a password login. A gateway forwards the check to a node. */
   readonly logIn: (wish: LoginWish) => Promise<Login>;
   readonly log: Log;
   /** Milliseconds since the epoch. */
   readonly now: () => number;
 }
 
-/** Where a login arrives, and the IP address that it comes from. */
+/** The context of a login request: the server's login services and the client's IP address. */
 interface Visit {
   readonly desk: LoginDesk;
   readonly address: string;

@@ -62,7 +62,7 @@ function routeFileForms(app: App, ui: Ui): void {
     });
   for (const [verb, kind] of [["rename", "move"], ["copy", "copy"]] as const) {
     deed(`/ui/file/${verb}`, async ({ name: from, cid, fields, signal }) => {
-      // The page sends only the last part of the name, as `as`. A full path in `to` is explicit.
+      // The field `as` is a new name within the same folder. The field `to` accepts a full path.
       const as = fields.get("as");
       if (as) fields.set("to", folderOf(from) + requireNoSlash(as));
       const to = newNameIn(fields, "to");

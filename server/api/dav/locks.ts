@@ -80,7 +80,8 @@ export async function locksOver(
 }
 
 /**
- * The records whose locks can apply to a name: its own, as a file or folder, and its ancestors'.
+ * Lists the names whose locks can apply to a path: the path as a file, the path as a folder, and
+ * every parent folder.
  */
 export function lockRecordsOf(name: string): readonly string[] {
   if (name === "") return [];

@@ -67,7 +67,7 @@ export function folderOf(prefix: string, first: FileInfo): Resource {
   return { kind: "folder", name: prefix.slice(0, -1), info, changedAt: dateOf(first) };
 }
 
-/** The listing that shows whether a folder exists. With `fresh`, it consults the other nodes. */
+/** Builds a listing query that tests whether a folder exists. `fresh` also asks other nodes. */
 export function folderQuery(name: string, fresh: boolean): EntryQuery {
   return { prefix: `${name}/`, limit: 1, fresh };
 }

@@ -36,8 +36,8 @@ import { interceptForHttps, type ManagedHttps } from "./managed_https.ts";
 /** With cached blocks and a fast client nothing waits. After this time, other work may run. */
 const turnMs = 10;
 /**
- * The inactivity timeout sees only completed writes, so a whole block in one write would make a
- * slow download look stalled. Clients on loopback get whole blocks, which is faster.
+ * The largest socket write to a remote client. The inactivity timeout sees only completed writes,
+ * so writing a whole block at once would make a slow download look stalled.
  */
 const remoteWriteBytesMax = 128 * KiB;
 
@@ -59,7 +59,7 @@ export interface ListenerOptions {
   readonly onWritten?: ((bytes: Uint8Array) => void) | undefined;
   /** See body_chunks.ts; for tests. */
   readonly bodyWindowMs?: number;
-  /** The interval of upload_keepalive.ts; for tests. */
+  /** Overrides the interval at which waiting uploads are kept alive; for tests. */
   readonly keepaliveMs?: number;
   /** Limits the size of each write to any client; for tests. */
   readonly writeBytesMax?: number;

@@ -46,7 +46,7 @@ export interface HttpConfig {
   readonly isPublic: boolean;
   /** The address that people use, from --https or --advertise. */
   readonly publicUrl?: string | undefined;
-  /** With --https-lan, the node's address on the LAN. It is HTTP, since new devices lack the CA. */
+  /** The node's LAN URL with --https-lan. It uses HTTP: new devices do not trust the CA yet. */
   readonly lanUrl?: (() => string | null) | undefined;
   /** The fingerprint of the pool CA, if it certifies this server for `host` (--https-lan). */
   readonly poolCaFor?: ((host: string) => string | undefined) | undefined;

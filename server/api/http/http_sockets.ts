@@ -29,7 +29,7 @@ export interface HttpSocket extends Connection {
   end(answer: ServerResponse): void;
   /** Whether a request waits for its answer, or for the rest of it. */
   isAnswered(): boolean;
-  /** Whether a request with this ID is open, and its response is not waiting to be read. */
+  /** Whether the server is still working on this request, and not waiting for the client. */
   isWorkingOn(requestId: string): boolean;
   /** The socket has closed or becomes a WebSocket, which the limits of libp2p count. */
   release(): void;

@@ -20,15 +20,16 @@ export interface ManagedHttps {
   readonly publicUrl: string | undefined;
   /** Additional ports, on which nothing is served without TLS. */
   readonly publicPorts: readonly number[];
-  /** The address that those ports bind to; undefined for all addresses. */
+  /** The address that `publicPorts` bind to; undefined for all addresses. */
   readonly publicHost: string | undefined;
 }
 
 const yearSeconds = 365 * 86_400;
 const challengePath = /^\/\.well-known\/acme-challenge\/([\w-]{1,256})$/;
 /**
- * Marks a browser that trusts the pool CA, since HSTS does not apply to IP addresses. Such a
- * browser must be redirected: its Secure session cookie blocks any login over plain HTTP.
+ * The cookie that marks a browser as trusting the pool CA. It replaces HSTS, which does not apply
+ * to IP addresses. Such a browser is redirected to HTTPS, because its Secure session cookie blocks
+ * any login over plain HTTP.
  */
 const trustCookie = "skyring-https=1";
 
@@ -37,7 +38,7 @@ const trustCookie = "skyring-https=1";
  * `ssh -R`, connects from loopback, but all headers are still those of the remote client.
  */
 export function markAsRemote({ headers, socket }: IncomingMessage): void {
-  // A pool without a secret admits loopback peers, unless they carry a forwarding header.
+  // Add a forwarding header, since a pool without a secret trusts loopback clients that have none.
   headers["x-forwarded-proto"] = "https";
   if (isLoopback(socket.remoteAddress ?? "")) delete headers["x-forwarded-for"];
 }
@@ -54,7 +55,7 @@ export async function interceptForHttps(
   const isPublicPort = publicPorts.includes(socket.localPort ?? 0);
   if (isPublicPort) markAsRemote(incoming);
   if (encrypted) {
-    // Routes learn the scheme in the same way as behind a proxy that terminates TLS.
+    // Tell the routes that the request used HTTPS, with the header that a TLS proxy would set.
     headers["x-forwarded-proto"] = "https";
     if (publicUrl) outgoing.setHeader("strict-transport-security", `max-age=${yearSeconds}`);
     else if (isNavigation) {
@@ -90,8 +91,8 @@ async function serveResource(
   if (path === poolCaPath && certificate.poolCa !== undefined) {
     return respond(new Uint8Array(certificate.poolCa.raw), "application/x-x509-ca-cert");
   }
-  // Any token gets a response, because it validates only orders of the pool's own account. So the
-  // CA may reach any server of the name. Source: RFC 8555, 8.1 and 8.3
+  // Answer every ACME challenge token, so the CA can validate through any server of the domain.
+  // This is safe: the response is valid only for the pool's account. Source: RFC 8555, 8.1 and 8.3
   const token = challengePath.exec(path)?.[1];
   const thumbprint = token && await certificate.thumbprint();
   return thumbprint ? respond(`${token}.${thumbprint}`, "text/plain") : undefined;

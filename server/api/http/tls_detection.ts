@@ -8,12 +8,12 @@ import { createServer } from "node:tls";
 import type { TlsPair } from "../../engine/https/pem.ts";
 import { endpointsOf } from "./http_sockets.ts";
 
-/** Source: RFC 8446, 5.1. No HTTP method begins with this byte. */
+/** The first byte of a TLS handshake. No HTTP method begins with it. Source: RFC 8446, 5.1 */
 const handshakeRecord = 22;
 
 /**
- * Call it before adding any `connection` listener to `server`. A renewed `pair` applies only to new
- * connections, so running transfers continue.
+ * Makes an HTTP server accept TLS too. Call it before adding any `connection` listener. A renewed
+ * certificate applies only to new connections, so running transfers continue.
  * @returns a function that closes the connections that have not reached the HTTP parser
  */
 export function acceptTls(

@@ -61,13 +61,13 @@ function acceptsRepeatedContinue({ headers }: IncomingMessage): boolean {
     /\b(aws-cli|botocore)\//i.test(headers["user-agent"] ?? "");
 }
 
-/** A request body that can be read ahead of its consumer. Errors keep their position in it. */
+/** A request body with read-ahead. A read error is thrown only after all earlier chunks. */
 class BufferedBody implements Chunks {
   receivedBytes = 0;
   bufferedBytes = 0;
   readonly #source: Chunks;
   readonly #reads: Promise<IteratorResult<Uint8Array>>[] = [];
-  /** False while a read is pending, since the source allows only one, and after the last read. */
+  /** Whether another read may start: false while one is pending, and once the body has ended. */
   #canRead = true;
 
   constructor(source: Chunks) {

@@ -17,7 +17,7 @@ export interface LinkVisit {
   readonly link: OpenLink;
   /** The visitor's IP address, for the log. */
   readonly address: string;
-  /** The visitor's network, as networkOf() gives it. */
+  /** The visitor's IPv4 address or IPv6 /64 prefix, to which per-client limits apply. */
   readonly client: string;
   /** The path up to the name, with its slash. */
   readonly root: string;

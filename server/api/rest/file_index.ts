@@ -1,4 +1,5 @@
-// The state of this node's file index, and its check and rebuild. Both run in the background.
+// The routes that report the state of this node's file index, and start a background check or
+// rebuild of the index.
 
 import { fileIndexAnswer } from "../../../shared/api/node_answers.ts";
 import { type App, route } from "../app/routes.ts";

@@ -27,7 +27,7 @@ import type { Connection } from "../http/http_sockets.ts";
 import { readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 
-/** Adds the routes. */
+/** Adds the routes for second factors, password resets and the login policy. */
 export function routeLoginSecurity(app: App, services: Services): void {
   routeOwnFactor(app, services);
   route(app, "GET /api/login-policy", {

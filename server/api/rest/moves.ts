@@ -42,7 +42,7 @@ export function routeMoves(app: App, services: Services): void {
     handle: async ({ req: { raw } }) => {
       const { from, to, replace, confirm } = await readJson(raw, moveBody);
       const pair = { from: allowed(checkOldName(from)), to };
-      // A request that only waits for its job would be refused because of that job's own rename.
+      // Skip the no-rename precondition when polling a job, whose own rename would violate it.
       if (!new URL(raw.url).searchParams.has("job")) {
         for (const name of [pair.from, to]) await renameCondition(raw, services)?.(name);
       }

@@ -7,7 +7,10 @@ import { may } from "../../../shared/people/rights.ts";
 import { hasRenameHistory } from "../../engine/folders/rename_records.ts";
 import type { Services } from "../app/services.ts";
 
-/** Returns a check of one name against the request's header, or undefined if it has none. */
+/**
+ * Returns a function that throws if a file's folder may have been renamed since the cursor in the
+ * request's header. Returns undefined if the request has no such header.
+ */
 export function renameCondition(
   request: Request,
   { changes, own, caller }: Pick<Services, "changes" | "own" | "caller">,

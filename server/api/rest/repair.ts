@@ -9,7 +9,7 @@ import type { Services } from "../app/services.ts";
 import { readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 
-/** Adds the routes. */
+/** Adds the routes that read and set the repair bandwidth limit. */
 export function routeRepair(app: App, services: Services): void {
   const respond = (bytesPerSecond: number | null) =>
     jsonResponse({ bytesPerSecond, nodeBytesPerSecond: services.repairRate ?? null });

@@ -11,7 +11,7 @@ import { queryInteger, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import { waitedHeader } from "./changes.ts";
 
-/** Adds the routes. */
+/** Adds the routes through which `sync` sends reports and polls for instructions. */
 export function routeSyncReports(app: App, services: Services): void {
   route(app, "POST /api/syncs", {
     summary: "Reports the state of a sync, for the user's list of computers",

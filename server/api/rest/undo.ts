@@ -61,7 +61,7 @@ export function routeUndo(app: App, services: Services): void {
       const asked = { folder: req.query("folder") ?? "", at: readAt(req.query("at") ?? "") };
       const [by, trashesNewer] = [req.query("by"), req.query("trash-newer") === "1"];
       const plan = await undo.plan({ ...asked, by, trashesNewer }, req.raw.signal);
-      // Programs written for 0.6.0 expect every warning under `obstacles`.
+      // Repeat the warnings in `obstacles`, where programs written for 0.6.0 expect them.
       const obstacles = plan.obstacles?.concat(plan.warnings ?? []);
       return jsonResponse({ ...plan, ...obstacles && { obstacles } });
     },

@@ -130,15 +130,16 @@ async function openOwnUpload(request: S3Request, ports: S3Ports): Promise<Upload
   );
 }
 
-/** An upload, and the quorum read that rejects if it has been completed or aborted meanwhile. */
+/** A multipart upload, and a running check that rejects if the upload is no longer open. */
 interface OpenedUpload {
   readonly upload: Upload;
   readonly pendingCheck: Promise<unknown>;
 }
 
 /**
- * Runs a write on the request's upload. Its record never changes, so the write can start from the
- * local catalog's copy, which saves a round trip. @throws {S3Error} NoSuchUpload, or as `write`
+ * Runs `write` on the request's multipart upload. To save a round trip, the write starts from the
+ * local copy of the upload's immutable record, while a quorum confirms that the upload is open.
+ * @throws {S3Error} NoSuchUpload, or as `write`
  */
 async function withUpload(
   request: S3Request,

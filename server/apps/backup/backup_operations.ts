@@ -33,7 +33,7 @@ export interface BackupFolders {
   readonly allowedFolder: string | undefined;
 }
 
-/** A target that has passed its test. `exists` means that it already has a backup. */
+/** A backup destination that passed the access test. `exists` is true if it contains a backup. */
 export interface TestedTarget extends Pick<Plan, "name" | "target" | "key" | "login"> {
   readonly exists: boolean;
   readonly notes: string[];
@@ -45,10 +45,10 @@ const testMsMax = 20_000;
 /** A run waits this long for a pool that is briefly unavailable, as during a rolling restart. */
 const patienceMs = 60_000;
 const [linesMax, lineCharactersMax, runsMax] = [12, 1_000, 5_000];
-/** The node stops an operation by terminating the worker. */
+/** A signal that never aborts, since the node cancels operations by terminating the worker. */
 const { signal } = new AbortController();
 
-/** The operations of one worker, which serves a single plan. */
+/** The operations that a worker thread performs for one configured backup. */
 export class BackupOperations {
   readonly #onProgress: (progress: ProgressState) => void;
   readonly #turn = new Semaphore(() => 1);
@@ -142,7 +142,7 @@ export class BackupOperations {
     }
   }
 
-  /** A command whose output is collected in `lines`. The last lines have its summary. */
+  /** Creates a CLI command context that keeps its last output lines in `lines`. */
   #command(flags: Readonly<Record<string, string>>, lines: string[]): Command {
     const say = (line: string): void => {
       if (lines.push(line.slice(0, lineCharactersMax)) > linesMax) lines.shift();
@@ -162,7 +162,7 @@ export class BackupOperations {
 
 async function targetOf({ plan, dataFolder, lockFolder, allowedFolder }: OnPlan): Promise<Target> {
   const { login, target, name } = plan;
-  // The operator may have withdrawn the folder since the plan was saved.
+  // Check a disk target again, since --backup-folder may have changed after the plan was saved.
   const place = placeOf(login ? target : await allowedPath(target, allowedFolder), dataFolder);
   const rate = parseRate(plan.rate);
   const pace = rate === undefined ? undefined : paceOf(rate, signal);

@@ -31,7 +31,7 @@ const draftsMax = 16;
 export class BackupSetup {
   readonly #backups: NodeBackups;
   readonly #drafts = new Map<string, Draft>();
-  /** Each test starts a worker, so limiting concurrent tests bounds memory use. */
+  /** Limits concurrent target tests to bound memory use, since each test starts a worker. */
   readonly #tests = new Semaphore(() => 2);
   /** Serializes set-ups: two at once for one target would overwrite each other's key. */
   readonly #creations = new Semaphore(() => 1);
@@ -75,7 +75,8 @@ export class BackupSetup {
     await this.#requireUnused(tested);
     const { plans, ports: { own, nodes, self: node } } = this.#backups;
     const [id, now] = [backupIdOf(tested.name), Date.now()];
-    // An existing backup may be needed for a restore, so it is neither added to nor pruned at once.
+    // If the target already has a backup, postpone the first run and any pruning: the admin may be
+    // about to restore from it.
     const plan: Plan = exists
       ? {
         ...tested,

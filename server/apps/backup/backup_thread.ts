@@ -9,7 +9,7 @@ import type { FromWorker, ToWorker } from "./backup_worker.ts";
 /** Serves the worker's requests to the pool. */
 export type PoolFetch = (request: Request) => Promise<Response>;
 
-/** One worker. Disposing of it acts like a crash, which the backup format tolerates. */
+/** A backup worker thread. Disposal kills it abruptly, which the backup format tolerates. */
 export class BackupThread implements Disposable {
   progress: ProgressState | undefined;
   readonly #worker = new Worker(new URL("./backup_worker.ts", import.meta.url), { type: "module" });
@@ -32,7 +32,10 @@ export class BackupThread implements Disposable {
     };
   }
 
-  /** @throws {SkyringError} bad_setting if the operation fails; conflict after close() */
+  /**
+   * Runs a backup operation in the worker.
+   * @throws {SkyringError} bad_setting if the operation fails; conflict after close()
+   */
   run<Name extends keyof BackupOperations>(
     name: Name,
     input: Parameters<BackupOperations[Name]>[0],

@@ -39,7 +39,7 @@ interface Reader {
   usedAt: number;
 }
 
-/** Timers stop while a computer sleeps, so the wall clock is checked at this interval. */
+/** How often to check for due backups. One long timer would stop while the computer sleeps. */
 const tickMs = 30_000;
 const startingTickMs = 1_000;
 const [browseWaitMs, readerIdleMs] = [2_000, 300_000];
@@ -75,7 +75,7 @@ export class NodeBackups {
     await Promise.all([this.#ticking, ...running.map(({ ended }) => ended)]);
   }
 
-  /** Starts what is due and sends notifications. A node without backups sets no timer. */
+  /** Starts due backups, sends notifications, and schedules the next check if one is needed. */
   wake(): void {
     const isIdle = (): boolean => this.#stopped.signal.aborted || this.plans.isEmpty;
     this.#ticking = this.#ticking.then(async () => {
@@ -95,7 +95,10 @@ export class NodeBackups {
     });
   }
 
-  /** Resolves once the task is saved. @throws {SkyringError} conflict if another one is running */
+  /**
+   * Starts a task for a backup, and resolves without waiting for the task to finish.
+   * @throws {SkyringError} conflict if the backup already has a running task
+   */
   async begin(id: string, task: BackupTask): Promise<void> {
     const { name } = this.plans.get(id);
     if (this.#running.has(id) || this.#stopped.signal.aborted) {
@@ -104,7 +107,7 @@ export class NodeBackups {
     }
     const running: Running = { thread: new BackupThread(this.ports.fetch) };
     this.#running.set(id, running);
-    // A full or failing data disk is no reason to skip a backup.
+    // Run the task even if it cannot be saved: a failing data disk must not prevent a backup.
     const saved = this.#amend(id, { task }).catch(this.#warn);
     running.ended = saved.then(() => this.#perform(id, { task, running })).catch(this.#warn)
       .finally(() => {
@@ -134,14 +137,16 @@ export class NodeBackups {
     await undefinedIf("not_found", removeBackupReport(this.ports.own, id));
   }
 
-  /** Discards the retry delay and the open reader, after a plan has changed. */
+  /** Clears a backup's retry delay and stops its browsing worker, after its settings change. */
   reset(id: string): void {
     this.#failures.delete(id);
     this.#closeReader(id);
     this.wake();
   }
 
-  /** Opening a large backup takes minutes, so this returns null until the listing is ready. */
+  /**
+   * Lists a folder in a backup. Returns null while the backup is opening, which can take minutes.
+   */
   async browse(place: CallInput<"backup.browse">): Promise<CallOutput<"backup.browse">> {
     const [plan, key] = [this.plans.get(place.id), JSON.stringify(place)];
     const reader: Reader = this.#readers.get(plan.id) ??
@@ -181,7 +186,7 @@ export class NodeBackups {
     const { task } = plan;
     if (this.#running.has(id)) return;
     if (task?.kind === "restore") {
-      // Resuming an interrupted restore, possibly days later, could overwrite newer changes.
+      // Mark an interrupted restore as failed. Resuming it days later could overwrite newer files.
       const lines = ["The node stopped during the restore. Start it again to continue"];
       const result = { task, at: Date.now(), isOk: false, lines };
       await this.#amend(id, { task: undefined, result });
@@ -215,7 +220,8 @@ export class NodeBackups {
     }
     const fields = { target: plan.name, result: outcome.lines.join("; ") };
     this.ports.log[outcome.isOk ? "info" : "warn"](`backup_${task.kind}`, fields);
-    // Cancelling a scheduled run skips it. Cancelling an extra one must not postpone the next.
+    // A cancelled run counts as the last run only if it was due, so that cancelling a manual run
+    // does not postpone the schedule.
     const isSkipped = running.isCancelled && startedAt >= dueTimeOf(plan);
     const lastRunAt = isRun && (error === undefined || isSkipped) ? startedAt : plan.lastRunAt;
     await this.#amend(id, { task: undefined, lastRunAt, result: { ...outcome, task, at: now } });

@@ -16,19 +16,19 @@ import { Semaphore } from "../../platform/work/semaphore.ts";
 const [text, time] = [v.string(), v.number()];
 const planShape = v.object({
   ...publicPlanShape.entries,
-  /** An absolute path or a URL. */
+  /** Where the backup is stored: an absolute path or a bucket URL. */
   target: text,
   /** The encryption key in hex. */
   key: text,
   login: v.optional(
     v.object({ origin: text, id: text, secret: text, token: v.optional(text), region: text }),
   ),
-  /** The next run is due one interval after this time. */
+  /** When the last run started. The next run is due one interval later. */
   lastRunAt: time,
 });
 const stateShape = v.object({
   plans: v.record(text, planShape),
-  /** The notification address, and earlier ones that are still notified `until` a time. */
+  /** The URLs to notify of backup changes. A replaced URL stays listed until the time `until`. */
   receivers: v.array(v.object({ url: text, until: v.optional(time) })),
   outbox: v.array(v.object({ url: text, detail: text, at: time })),
 });
@@ -58,7 +58,10 @@ export class PlanFile {
     this.folder = join(ports.dataFolder, "backups");
   }
 
-  /** A damaged file disables backups but not the node. It may hold keys, so it is left as it is. */
+  /**
+   * Loads plans.json. If the file is damaged, backups are disabled but the node keeps running. The
+   * file is left untouched, because it may contain encryption keys.
+   */
   async load(): Promise<void> {
     const path = join(this.folder, "plans.json");
     try {
@@ -76,20 +79,23 @@ export class PlanFile {
     return Object.keys(this.#state.plans).length + this.#state.outbox.length === 0;
   }
 
-  /** @throws {SkyringError} if the file could not be read */
+  /** Returns all backup plans. @throws {SkyringError} if plans.json could not be read */
   all(): Plan[] {
     if (this.#fault) throw this.#fault;
     return Object.values(this.#state.plans);
   }
 
-  /** @throws {SkyringError} not_found */
+  /** Returns the backup plan with this ID. @throws {SkyringError} not_found */
   get(id: string): Plan {
     const plan = this.all().find((one) => one.id === id);
     if (plan === undefined) throw new SkyringError("not_found", "Cannot find that backup");
     return plan;
   }
 
-  /** Saves the result of `edit`, or removes the plan. `describe` returns a notification's text. */
+  /**
+   * Saves the plan that `edit` returns, or removes the plan if `edit` returns undefined. `describe`
+   * returns the text of a notification about the change.
+   */
   async update<Next extends Plan | undefined>(
     id: string,
     { edit, describe }: { readonly edit: () => Next; readonly describe?: (plan: Next) => string },
@@ -104,7 +110,7 @@ export class PlanFile {
     });
   }
 
-  /** Posts the outbox in order. A failed notification stays in it for a week. */
+  /** Sends the queued notifications in order. Failed ones are retried for a week. */
   async deliver(signal: AbortSignal): Promise<void> {
     await this.#trackReceivers();
     const failing = new Set<string>();

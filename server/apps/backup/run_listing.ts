@@ -10,7 +10,7 @@ type Page = Omit<NonNullable<CallOutput<"backup.browse">>, "runs">;
 
 const pageSize = 200;
 
-/** Holds the run that was listed last. Calls must not overlap. */
+/** Lists the folders of a backup run, and caches the last run used. Calls must not overlap. */
 export class RunListing {
   readonly #database = new DatabaseSync(":memory:");
   #at: number | undefined;

@@ -28,7 +28,8 @@ export async function allowedPath(path: string, allowed: string | undefined): Pr
   if (!real || !isInside(real, root)) {
     throw refuse(`this node may only use folders inside ${allowed}`);
   }
-  // Even testing a target creates files, which could damage a backup or a node that surrounds it.
+  // Refuse a target inside another backup or a node's data folder, where even the test files could
+  // do damage.
   for (let inner = real; inner.length > root.length; inner = dirname(inner)) {
     const outer = dirname(inner);
     if (isEncryptedFolder(outer) || isPlainBackup(outer)) {
@@ -68,7 +69,7 @@ export async function probeBucket(
   { store, name }: PackBackup,
   { mustDelete }: { readonly mustDelete: boolean },
 ): Promise<string[]> {
-  // Runs ignore a released lock, so this object is harmless if it cannot be deleted.
+  // Name the test object like a released lock, so backups ignore it if it cannot be deleted.
   const object = await store.write(`locks/${randomBytes(16).toString("hex")}-end`, randomBytes(16));
   await store.read(object);
   const { versions, objectLock } = await store.blindSpots();

@@ -31,7 +31,7 @@ export async function shareSecrets(
 ): Promise<Config & { readonly token: string }> {
   const beyond = !isLoopback(config.host);
   await Deno.mkdir(founder, { recursive: true, mode: 0o700 });
-  // Adding a secret to an existing pool would break its links, so --https does not.
+  // --https generates a secret only for a new pool: a new secret would break existing links.
   const isExistingWithoutSecret = await readSecret(founder, "secret") === undefined &&
     (config.join.length > 0 || await readSecret(founder, "token") !== undefined);
   const needsSecret = beyond || (config.https.length > 0 && !isExistingWithoutSecret);

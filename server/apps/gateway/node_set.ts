@@ -109,7 +109,7 @@ export interface NodeSetOptions {
   readonly token: string;
   readonly tokenSource?: TokenSource | undefined;
   readonly log: Log;
-  /** For tests, which emulate distant nodes on loopback. */
+  /** Allows a loopback node to be treated as distant, for tests that emulate slow networks. */
   readonly mayLoopbackBeDistant?: boolean;
   /** Shorter, for tests. */
   readonly waits?: { readonly pollMs: number; readonly timeoutMs: number };

@@ -67,7 +67,10 @@ export function visitorsOf(nodes: NodeSet): Visitors {
   };
 }
 
-/** Lets a node check password logins. They are logged here too, where a ban would take effect. */
+/**
+ * Returns a function that forwards password logins to a node. The gateway logs each attempt too,
+ * because fail2ban must block clients on the gateway's machine.
+ */
 export function loginThrough(nodes: NodeSet, log: Log): (wish: LoginWish) => Promise<Login> {
   return (wish) => {
     const method = wish.challenge || wish.code ? "code" : "password";

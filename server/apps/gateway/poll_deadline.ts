@@ -6,7 +6,7 @@
 
 import { RoundTripEstimator } from "../../../shared/base/round_trip.ts";
 
-/** A poll may need a TCP handshake, a TLS handshake, the request and one retransmission. */
+/** The round trips allowed per poll: TCP and TLS handshakes, the request, one retransmission. */
 const roundTripsPerPoll = 4;
 const deadlineMsMax = 30_000;
 

@@ -330,12 +330,12 @@ export function publicUrlOf({ advertise }: Config): string | undefined {
 }
 
 /**
- * The origin at which --https serves its first name. It differs from publicUrlOf(), which must lead
- * to this node: several nodes can serve one name.
+ * The HTTPS origin of the first domain in --https. Several nodes can serve that domain, so unlike
+ * publicUrlOf(), the origin may lead to another node.
  */
 export function httpsUrlOf({ https: [name], httpsPort, advertise }: Config): string | undefined {
   if (name === undefined) return undefined;
-  // Behind port forwarding, only --advertise knows the port that visitors use.
+  // Prefer a matching --advertise URL, which has the external port behind port forwarding.
   const forwarded = advertise.find((url) =>
     url.startsWith("https:") && new URL(url).hostname === name
   );

@@ -14,7 +14,10 @@ import { diskNumberVariable } from "./disk_plan.ts";
 import { isForPerson, tellPerson } from "./process_output.ts";
 import { supervisedVariable } from "./supervisor.ts";
 
-/** Returns undefined unless one of the two flags is set. The certificate is not started. */
+/**
+ * Builds the HTTPS setup for --https or --https-lan; undefined if neither flag is set. The caller
+ * must start the certificate's renewal.
+ */
 export function managedHttpsOf(config: Config, { folder, port, ownsPublicPorts, log }: {
   readonly folder: string;
   /** The server's ordinary HTTP port. */
@@ -32,7 +35,8 @@ export function managedHttpsOf(config: Config, { folder, port, ownsPublicPorts, 
     onReady(fingerprint) {
       const url = publicUrl ?? localUrl({ host: lanHost(config), port, isSecure: true });
       if (!isForPerson(config)) return log.info("https_ready", { url, fingerprint });
-      // The processes of a cluster, or of several disks, share one terminal.
+      // Print from only one process, since the nodes of a cluster or of several disks share a
+      // terminal.
       if (!ownsPublicPorts) return;
       tellPerson(`HTTPS is ready at ${url}`);
       if (fingerprint === undefined) return;

@@ -47,7 +47,7 @@ export function nodeRights(paths: {
 export function gatewayRights(paths: {
   readonly read: readonly (string | undefined)[];
   readonly write: string;
-  /** A certificate from the pool CA lists the name and addresses of the machine. */
+  /** Whether to allow reading the host name and IP addresses, which a LAN certificate lists. */
   readonly httpsLan?: boolean;
   readonly chain?: string | undefined;
 }): string[] {

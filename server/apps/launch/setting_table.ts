@@ -85,7 +85,7 @@ function port(flag: string, help: string): Setting<number | undefined> {
   });
 }
 
-/** A port that all nodes of one command share, so it does not count up with their disks. */
+/** Defines a port setting that has the same value for all nodes that one command starts. */
 function publicPort(
   flag: string,
   { help, fallback }: { readonly help: string; readonly fallback: number },

@@ -8,7 +8,7 @@ import { audit } from "../../engine/people/audit.ts";
 import type { Roster } from "../../../shared/ring/roster.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 
-/** A node that has not synchronized this long after its start probably cannot reach its pool. */
+/** How long after startup account lookups may wait for the catalog's first synchronization. */
 const firstSyncMsMax = 10_000;
 const syncPollMs = 50;
 

@@ -21,9 +21,12 @@ interface AdminParts extends Omit<NodeFacesOptions, "http" | "callNode"> {
   readonly fetch: (request: Request) => Promise<Response> | Response;
 }
 
-/** Lets the reply, and the page that follows it, leave the node before it stops. */
+/** The delay before a restart, so that the node can still send its reply and the next page. */
 const restartDelayMs = 1_000;
-/** Extreme values of these settings could make the pool drop the copies of locked versions. */
+/**
+ * The settings that the dashboard refuses to change while object lock is in use, because extreme
+ * values could make the pool drop copies of locked versions.
+ */
 const lockSensitive = ["replicas", "grace", "away", "keep"];
 
 /** Creates the call router and the backup scheduler. The caller starts and stops the scheduler. */
@@ -103,7 +106,7 @@ function makeBackups(parts: AdminParts): NodeBackups {
   });
 }
 
-/** Starts the job for one node, or for all. It is refused unless every node would comply. */
+/** Starts a job that restarts one node or all nodes. It fails if any of them forbids restarts. */
 async function startRestart(
   { view, control, network: { self }, callNode }: AdminParts & { readonly callNode: CallNode },
   only: string | undefined,
@@ -118,7 +121,7 @@ async function startRestart(
   }));
   await Promise.all(
     view.nodes().map(async ({ id, name }) => {
-      // An offline node, or one of an earlier release, is not restarting anything.
+      // Ignore nodes that are offline or too old to reply, since they cannot be running a restart.
       const state = await callNode(id, "restart.state", {}).catch(() => undefined);
       if (state?.hasJob) {
         throw new SkyringError(

@@ -78,7 +78,7 @@ export function makeHealth(parts: HealthParts): NodeHealth {
     roomChange: (id, capacity) => watch.roomChange(id, capacity),
     accept: (isOn) => watch.accept(isOn),
     start: () => {
-      // Load these from the database at startup, so that health reports never wait for the disk.
+      // Preload backup, job and rename records, so that health reports never wait for the disk.
       for (const load of [backups, jobs, renames]) load();
       watch.start();
       notifier.start();

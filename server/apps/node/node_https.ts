@@ -29,7 +29,8 @@ export function startHttps(
   const managed = network.http.https?.certificate;
   if (managed !== undefined) {
     managed.start((request) => certificates.request(request));
-    // Another node may renew the certificate, and a merge of pools may replace the CA.
+    // Recheck the certificate when the pool's HTTPS records change: another node may have renewed
+    // it, or a merge of pools may have replaced the CA.
     engines.catalog.onChange((changes) => {
       if (changes.some(({ entry }) => entry.key.name.startsWith(httpsFolder))) managed.wake();
     });

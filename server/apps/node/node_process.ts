@@ -47,7 +47,7 @@ const refusedCode = 2;
 const refusals: readonly ErrorCode[] = ["bad_setting", "locked", "corrupt"];
 /** A clean stop that takes longer is not one. Docker kills a process after 10 seconds. */
 const stopMsMax = 8_000;
-/** A restart reuses the ports and the database, so it waits much longer for them to close. */
+/** The shutdown timeout for a restart. It is long, since the ports and database must be free. */
 const restartMsMax = 300_000;
 /** `deno task` forwards a Ctrl-C that the terminal sent already: not an impatient second one. */
 const echoMs = 700;

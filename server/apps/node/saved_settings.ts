@@ -15,9 +15,9 @@ import { settingTable } from "../launch/setting_table.ts";
 import { settingsIn } from "../launch/settings_file.ts";
 
 /**
- * Addresses, discovery, credentials and paths are excluded because they could lock the admin out.
- * So are the settings that limit a stolen admin token, such as `notify` and `lock-max`. A node's
- * zone is fixed when it joins.
+ * The settings that the dashboard can change. It excludes addresses, discovery, credentials and
+ * paths, which could lock the admin out; settings that limit a stolen admin token, such as `notify`
+ * and `lock-max`; and the zone, which is fixed when a node joins.
  */
 const editable = [
   "keepVersionsMs",
@@ -42,7 +42,7 @@ export class SavedSettings {
   #saved: Saved = {};
   #active: Saved = {};
 
-  /** An unusable file is logged and ignored, so that it cannot keep the node from starting. */
+  /** Loads settings.json. An invalid file is logged and ignored, so that the node still starts. */
   constructor(base: Config, { folder, log }: { readonly folder: string; readonly log: RecentLog }) {
     [this.#base, this.#path, this.#log] = [base, join(folder, "settings.json"), log];
     try {

@@ -30,7 +30,8 @@ async function install(): Promise<void> {
   const fresh = `${folder}.new`;
   await deno(["task", "--quiet", "package", fresh], "null");
   await flushFiles(pathsBelow(fresh));
-  // A half-deleted installation would look like a folder with other files, so it is renamed first.
+  // Rename the old installation before deleting it. If it were left half deleted, the next install
+  // would mistake it for a folder of unrelated files.
   const old = `${folder}.replaced`;
   await removeIfThere(old, { recursive: true });
   if (existsSync(folder)) await Deno.rename(folder, old);

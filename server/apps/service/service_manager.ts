@@ -21,11 +21,11 @@ export interface Service {
   readonly folder: string;
   /** All such folders. With several, it runs without those that are missing. */
   readonly folders: readonly string[];
-  /** A node may also write here, but does not depend on this folder. */
+  /** The --backup-folder path. The service may write to it, but can start without it. */
   readonly backupFolder?: string | undefined;
   /** Files with keys or certificates, which its user must be able to read. */
   readonly keyFiles?: readonly string[];
-  /** It listens on a port below 1024, which Linux reserves for root. */
+  /** Whether the service listens on a port below 1024, which Linux reserves for root. */
   readonly needsLowPorts?: true;
   /** Further paths that it writes to: `blocks/` where that is a link or a disk of its own. */
   readonly innerPaths: readonly string[];

@@ -172,7 +172,7 @@ function planSync(words: readonly string[], sources: PlanSources): Part {
     folder,
     folders: [folder],
     command,
-    // The home folder's name is not known here, but every user may list their jobs.
+    // With --all, test the login with `jobs`, which any user can run without a folder name.
     probe: flags.has("all")
       ? ["jobs", ...nodeFlagOf(flags)]
       : probeOf(flags, `${(name ?? basename(folder)).replace(/\/+$/, "")}/`),

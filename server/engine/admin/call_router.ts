@@ -27,7 +27,7 @@ interface RouterPorts {
   readonly handlers: CallHandlers;
 }
 
-/** A change may test a backup target first, so it gets much longer than a read. */
+/** The timeouts of calls to other nodes. A change gets longer, as it may test a backup target. */
 const [readMsMax, changeMsMax] = [8_000, 28_000];
 
 /** Serves the calls of other nodes, and returns the function that makes calls. */
@@ -35,7 +35,7 @@ export function routeCalls({ self, control, nodes, handlers }: RouterPorts): Cal
   async function handle(name: CallName, input: unknown): Promise<unknown> {
     const parsed = v.safeParse(nodeCalls[name].input, input);
     if (!parsed.success) {
-      // The library's own message would quote the value, which may be a secret.
+      // Name only the field: the validator's message would quote the value, which may be a secret.
       const field = v.getDotPath(parsed.issues[0]);
       throw new SkyringError("bad_request", `Cannot use this request: "${field}" is not valid`);
     }

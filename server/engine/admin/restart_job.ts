@@ -22,7 +22,7 @@ export interface RestartPorts {
 
 const pollMs = 500;
 const attemptsMax = 5;
-/** A node with a large database on a hard disk may need minutes to start. */
+/** How long to wait for a node to be ready. A large database can take minutes to open. */
 const waitMsMax = 15 * 60_000;
 
 /** Runs the job. `params.starts` lists each node as `ID:BOOT_ID`, in the order of the restarts. */

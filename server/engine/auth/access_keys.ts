@@ -269,7 +269,10 @@ function searchKeysOf({ maker, ...rights }: Partial<KeyFacts>): string[] {
 interface FoundKey {
   readonly facts: KeyFacts;
   readonly secrets: readonly string[];
-  /** A suspended user's key signs nothing, but is still listed and follows folder renames. */
+  /**
+   * Whether the key's creator is suspended. Such a key is refused, but is still listed and follows
+   * folder renames.
+   */
   readonly isSuspended?: boolean;
 }
 

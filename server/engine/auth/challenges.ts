@@ -10,7 +10,7 @@ import { randomId, type SessionOwner } from "./credentials.ts";
 import { isSame, sign } from "./signing.ts";
 import { totpSecretOf, totpUri } from "./totp.ts";
 
-/** Long enough to install an authenticator app in between. */
+/** How long a login challenge is valid: long enough to install an authenticator app. */
 const lifetimeMs = 15 * 60_000;
 
 /** Creates a challenge that asks for a code of the user's app, or for setting up a new app. */
@@ -34,7 +34,7 @@ export async function openChallenge(
 async function signChallenge({ name, stored }: SessionOwner, text: string): Promise<Challenge> {
   const challenge = `${text}~${sign(`challenge\n${text}`, stored.sessionKey)}`;
   if (text.split("~")[1] !== "setup") return { challenge };
-  // Deriving the secret keeps a client from choosing a weak one.
+  // Derive the TOTP secret from the challenge, so that a client cannot choose a weak one.
   const secret = totpSecretOf(Buffer.from(sign(`totp\n${text}`, stored.sessionKey), "base64url"));
   return { challenge, secret, uri: await totpUri({ name, secret }) };
 }

@@ -14,7 +14,7 @@ import type { Log } from "../../platform/work/log.ts";
 import type { OwnRecords } from "../own/own_records.ts";
 import { hashOf, sessionKeyMark, type SessionOwner } from "./credentials.ts";
 
-/** By user ID. A counter applies only while its `epoch` equals epochOf(). */
+/** The stored counts of failed logins, by user ID. A count with an outdated `epoch` is ignored. */
 const guessRecords = {
   folder: `${ownFolders.secret}login-failures/`,
   shape: v.object({
@@ -26,7 +26,7 @@ const guessRecords = {
   isUrgent: true,
 } as const;
 
-/** A browser without a device cookie, one with it, or a caller who is already authenticated. */
+/** Where an attempt comes from: a new browser, a browser used before, or a logged-in caller. */
 export type GuessSource = "unknown" | "device" | "session";
 
 type Account = SessionOwner["stored"] & {
@@ -34,7 +34,7 @@ type Account = SessionOwner["stored"] & {
   readonly secondFactor?: { readonly secret: string } | undefined;
 };
 
-/** Identifies a counter. A name without an account has no `stored`, and is limited all the same. */
+/** Identifies a failure counter. Unknown user names have no `stored`, but are limited too. */
 interface Guess {
   readonly user: { readonly name: string; readonly stored?: Account };
   readonly factor: "password" | "code";
@@ -47,12 +47,12 @@ interface GuessPorts {
   readonly log: Log;
 }
 
-/** Failures that are not in the record yet, and the number of checks that are still running. */
+/** The failed attempts that this node has not stored yet, and the attempts still being checked. */
 interface LocalFailures {
   count: number;
   lastAt: number;
   running: number;
-  /** The failures that the running write adds, and the count that it stores. */
+  /** The write in progress: how many failures it adds, and the resulting stored total. */
   writing?: { readonly added: number; readonly total: number } | undefined;
   /** The last queued write. Writes run in order, so a reset never overtakes a failure. */
   write: Promise<void>;
@@ -61,7 +61,7 @@ interface LocalFailures {
 const none: Failures = { count: 0, lastAt: 0 };
 const countersMax = 20_000;
 
-/** One node's view of the counters. */
+/** Limits wrong passwords and codes, using the pool's stored counts and this node's recent ones. */
 export class GuessLimits {
   readonly #ports: GuessPorts;
   readonly #local = new RecentMap<string, LocalFailures>(countersMax);
@@ -71,15 +71,16 @@ export class GuessLimits {
   }
 
   /**
-   * Runs `verify` if the counter allows another guess. It does not count if `verify` throws.
-   * @returns the result of `verify` @throws {SkyringError} busy
+   * Runs `verify` if the limit allows another attempt. An exception does not count as a failure.
+   * @returns the result of `verify`
+   * @throws {SkyringError} busy
    */
   async check(guess: Guess, verify: () => Promise<boolean>): Promise<boolean> {
     const local = this.#localOf(guess);
     const { writing } = local;
     const stored = await this.stored(guess);
     if (writing !== local.writing) return await this.check(guess, verify);
-    // A write is visible here before it completes, and its failures must not count twice meanwhile.
+    // Subtract failures that an unfinished write has already stored, so they do not count twice.
     const overlap = writing !== undefined && stored.count >= writing.total ? writing.added : 0;
     const now = this.#ports.now();
     assertMayGuess({
@@ -106,7 +107,7 @@ export class GuessLimits {
     await local.write;
   }
 
-  /** The failures in this node's copy of the record. */
+  /** Reads a stored failure count from this node's catalog, without asking other nodes. */
   async stored({ user: { stored }, factor, source }: Guess): Promise<Failures> {
     if (stored === undefined) return none;
     const record = (await this.#ports.own.peek(guessRecords, stored.id))?.value;
@@ -165,9 +166,9 @@ export class GuessLimits {
 }
 
 /**
- * A value whose change resets a counter. Revoking all sessions resets the count of wrong passwords,
- * because it also forgets the user's known browsers. It must not reset that of wrong codes: any
- * unrestricted key can revoke sessions, so its holder could guess codes without a limit.
+ * A value whose change resets a failure counter. Revoking all sessions resets the count of wrong
+ * passwords, because the user's known browsers are forgotten too. The count of wrong codes stays:
+ * any unrestricted key can revoke sessions, so its holder could otherwise guess without a limit.
  */
 function epochOf(account: Account, factor: Guess["factor"]): string {
   if (factor === "password") return sessionKeyMark(account);

@@ -9,7 +9,7 @@ import type { Log } from "../../platform/work/log.ts";
 export interface LoggedAttempt {
   readonly address: string;
   readonly method: "password" | "code" | "token" | "sso" | "invitation" | "confirmation" | "link";
-  /** Set only for an existing user, because people mistype passwords into the name field. */
+  /** The user name. An unknown name is omitted, since it may be a password in the wrong field. */
   readonly user?: string | undefined;
 }
 
@@ -36,7 +36,7 @@ export function logLogin(
 ): void {
   const fields = { address, method, user, reason };
   if (reason === undefined) log.info("login_succeeded", fields);
-  // A pending or expired second step is not a guess, so it must not trigger a ban.
+  // Log a missing or expired second step as incomplete, so that fail2ban does not count it.
   else if (reason === "code_required" || reason === "expired") log.info("login_incomplete", fields);
   else log.warn("login_failed", fields);
 }

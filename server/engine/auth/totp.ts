@@ -8,7 +8,7 @@ import { hashOf } from "./credentials.ts";
 const stepMs = 30_000;
 const secretBytes = 20;
 const recoveryCodeCount = 10;
-/** Enough entropy that a code needs neither a slow hash nor a limit on guesses. */
+/** The random bytes in a recovery code: enough to need neither a slow hash nor a guess limit. */
 const recoveryCodeBytes = 15;
 
 /** Encodes the first 160 bits of `bytes` as the secret that a user enters in an app. */

@@ -1,13 +1,13 @@
 // Detects passwords that an attacker would try early: leaked ones, their variations, keyboard
 // patterns, and words from the account itself. Source: zxcvbn, USENIX Security 2016
 
-/** zxcvbn gives this score from an estimated 10^8 guesses. */
+/** The lowest accepted zxcvbn score, which means at least about 10^8 guesses. */
 const scoreMin = 3;
 /** Limits zxcvbn's work on a long password, because it blocks the event loop. */
 const effort = { maxLength: 64, l33tMaxSubstitutions: 16 };
 const productWords = ["skyring", "pool", "admin", "member"];
 
-/** `context` has texts that an attacker would know, such as the user's name and the host name. */
+/** Whether a password is easy to guess for an attacker who knows `context`, such as user names. */
 export async function isWeakPassword(
   password: string,
   context: readonly string[],

@@ -225,7 +225,7 @@ export class BlockDriver implements BlockExchange, TabExchange {
     const { streams } = this.#options;
     // Report zero for a peer on this machine, whose round trip reflects load rather than distance.
     if (streams.firstHop?.(peer) === undefined) return 0;
-    // Replies to small writes are too short to trigger a probe, so request one to stay current.
+    // Refresh the round-trip measurement, since replies to small writes do not trigger a probe.
     streams.timing.refresh(peer);
     return streams.timing.distanceMs(peer);
   }
@@ -249,7 +249,10 @@ export class BlockDriver implements BlockExchange, TabExchange {
     for (const link of [...this.#servers]) link.close("stopping");
   }
 
-  /** Sends or fetches a block, within the window of the connection to another machine. */
+  /**
+   * Sends or fetches a block. Transfers to or from another machine are queued, to limit the bytes
+   * in flight on that connection.
+   */
   #move(block: QueuedBlock, use: (link: BlockAsker) => Promise<Answer>): Promise<Answer> {
     const { peer } = block;
     const move = () => this.#withLink(block, use);
@@ -259,14 +262,15 @@ export class BlockDriver implements BlockExchange, TabExchange {
     const line = this.#lines.get(hop) ??
       { up: new LineQueue(roundTripMs), down: new LineQueue(roundTripMs) };
     this.#lines.set(hop, line);
-    // The link opens first, so that its handshake does not count as a slow connection.
+    // Connect before queueing the block, so that the handshake is not measured as transfer time.
     const queue = block.bytes === undefined ? line.down : line.up;
     return this.#withLink(block, () => queue.run(block, move));
   }
 
   /**
-   * Fetches a block for repair in parts, if the peer is distant.
-   * @returns undefined if the whole block must be requested, which also exposes a corrupt copy
+   * Fetches a block from a distant peer in small parts, for repair.
+   * @returns undefined if the caller must request the whole block instead, for example to detect
+   * that the peer's copy is corrupt
    */
   async #fetchPaced(
     block: QueuedBlock & { readonly cid: Cid },

@@ -25,7 +25,7 @@ export interface HoldersPorts {
   readonly clock: Clock;
   /** Buffers for blocks; new memory without it. */
   readonly buffers?: BufferPool;
-  /** The peers that delayed earlier writes. By default, each write finds out for itself. */
+  /** The peers that delayed earlier writes. If omitted, each write detects slow peers anew. */
   readonly lagging?: LaggingPeers;
   /** Combines short `have` queries. By default, each query is a separate message. */
   readonly batches?: HaveBatches;
@@ -152,7 +152,7 @@ async function askPeer(
     const asked = untilAborted(exchange.have(peer, cids, options), signal);
     const answer = await whileUsable(ring, peer, asked);
     if (answer?.ok) return answer.held;
-    // A lease waits for the disk, so a peer that is busy with leases gets the longer timeout.
+    // Retry a busy peer for longer if the query renews leases, since that needs the peer's disk.
     const busyMsMax = lease ? livePeerTimeouts * timeoutMs : timeoutMs;
     if (answer?.code !== "busy" || busyMs + pause >= busyMsMax) return undefined;
     busyMs += pause;

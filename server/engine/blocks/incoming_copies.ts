@@ -4,7 +4,10 @@
 import { waitFor } from "../../../shared/peer/wait.ts";
 
 const pollMs = 20;
-/** While copies keep arriving, repair waits at least this long, and for this many more blocks. */
+/**
+ * While block copies keep arriving, repair waits at least `inTransitMs`, and until
+ * `inTransitBlocks` further copies have finished.
+ */
 const inTransitMs = 1_000;
 const inTransitBlocks = 2;
 const waitMsMax = 60_000;

@@ -1,10 +1,10 @@
-// Queues blocks for one direction of a connection, and starts them as its window allows. Time in
+// Queues block transfers for one direction of a connection, to limit the bytes in flight. Time in
 // the queue does not count towards a timeout.
 //
-// Uploads are served in the order of arrival, a few MiB per turn. With equal shares they would all
-// finish last, and their clients would time out together. Small blocks and repair are separate
-// classes, so that small writes overtake uploads, and no class can starve another.
-// Source for the classes: start-time fair queueing; Goyal et al., ACM SIGCOMM 1996.
+// Uploads are served in the order of arrival, a few MiB per turn. With equal bandwidth they would
+// all finish late, and their clients would time out together. Small blocks and repair are separate
+// traffic classes, so that small writes overtake uploads, and no class can starve another. Source
+// for the classes: start-time fair queueing; Goyal et al., ACM SIGCOMM 1996.
 
 import type { NodeId } from "../../../shared/base/ids.ts";
 import type { Answer } from "../../../shared/peer/block_asker.ts";
@@ -12,11 +12,11 @@ import type { ExchangeOptions } from "../../../shared/peer/block_exchange.ts";
 import { LineWindow, type Transfer } from "../../../shared/peer/line_window.ts";
 import { blockBytesMax, KiB, MiB } from "../../../shared/base/limits.ts";
 
-/** The default part size of the aws CLI, so that a part needs only one turn. */
+/** How much one upload sends before yielding to the next: the AWS CLI's default part size. */
 const turnBytes = 8 * MiB;
 /** Blocks up to this size skip the bulk queue. Every shard of a 1 MiB block is larger. */
 const smallBytesMax = 127 * KiB;
-/** What one byte costs in each class. A class's share of the connection is the inverse. */
+/** The scheduling cost per byte of each traffic class. A higher cost means less bandwidth. */
 const byteCosts = { small: 1, bulk: 1, repair: 8 } as const;
 
 /** A block to transfer. `bytes` is undefined for a download, whose size is not known. */
@@ -42,7 +42,7 @@ export class LineQueue {
   #likelyBytes = blockBytesMax / 2;
   readonly #turns = new WeakMap<object, { readonly ticket: number; bytes: number }>();
   #lastTicket = 0;
-  /** The virtual time at which each class may start its next block, and that of the last start. */
+  /** The fair-queueing virtual time at which each traffic class may start its next block. */
   readonly #dueAt = { small: 0, bulk: 0, repair: 0 };
   #virtualNow = 0;
   readonly #answeredAt = new Map<NodeId, number>();
@@ -52,7 +52,7 @@ export class LineQueue {
     this.#window = new LineWindow(roundTripMs);
   }
 
-  /** Calls `move` in the block's turn. Never rejects. */
+  /** Queues a block, and calls `move` to transfer it when its turn comes. Never rejects. */
   async run(block: QueuedBlock, move: () => Promise<Answer>): Promise<Answer> {
     const ticket = this.#ticketOf(block);
     const transfer = (this.#waiting.size === 0 && this.#waitMs(block) === 0)
@@ -72,8 +72,8 @@ export class LineQueue {
   }
 
   /**
-   * Fails the blocks that waited for a peer throughout a transfer in which it completed nothing.
-   * Otherwise each of them would wait for its own timeout, one after another.
+   * After a transfer times out, fails the overdue queued blocks for the same peer, unless the peer
+   * has responded meanwhile. Otherwise the blocks would time out one after another.
    */
   #failStalled({ peer, startedAt }: Transfer, now: number): void {
     for (const { block, queuedAt, settle } of this.#waiting) {
@@ -82,7 +82,7 @@ export class LineQueue {
     }
   }
 
-  /** Resolves with undefined if the block is withdrawn, or its peer stalls. */
+  /** Waits until a block's transfer may start; undefined if it is aborted or the peer stalls. */
   #turn(block: QueuedBlock, ticket: number): Promise<Transfer | undefined> {
     if (block.signal?.aborted) return Promise.resolve(undefined);
     return new Promise((resolve) => {
@@ -118,7 +118,7 @@ export class LineQueue {
     return turn.ticket;
   }
 
-  /** Starts the blocks that fit the window. A relayed peer that must wait blocks no other peer. */
+  /** Starts queued blocks up to the in-flight limit, skipping those of peers that must wait. */
   #next(): void {
     clearTimeout(this.#timer);
     const waits = new Map<NodeId, number>();

@@ -37,7 +37,7 @@ interface Lane {
   readonly peer: NodeId;
   readonly sending: Set<AbortController>;
   out: OutReason | undefined;
-  /** When it was last excluded; undefined if it never was, or was readmitted. */
+  /** When the node was last excluded from the upload; undefined if never, or once readmitted. */
   outAt: number | undefined;
   restMs: number;
 }

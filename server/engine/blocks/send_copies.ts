@@ -260,7 +260,7 @@ export class SentCopies {
         onStored,
       });
       if (outcome !== "stored") isFree = isCoded;
-      // Repair completes a deferred copy only on an owner, so a slow stand-in is replaced.
+      // Try another node if a slow node is not an owner: repair completes copies only on owners.
       if (outcome === "stored" || outcome === "deferred" && !isStandIn) break;
     }
     return isFree;
@@ -293,7 +293,11 @@ export class SentCopies {
     return waitsForAll ? need + replicas - 1 : holdersQuorum({ need, replicas });
   }
 
-  /** Sends one more copy if stand-ins have put all copies in one zone. @returns as #sendOne() */
+  /**
+   * Sends an extra copy to another zone if substitutes for unavailable owners have left all copies
+   * in one zone.
+   * @returns as #sendOne()
+   */
   #toSecondZone(attempt: Attempt): Promise<boolean> | boolean {
     const { row, block: { cid } } = attempt;
     const { replicas } = this.#options;

@@ -11,26 +11,29 @@ import { pauseMs, pushBehindMs, pushStallMs } from "../../../shared/base/limits.
 import { LaggingPeers } from "../../../shared/blocks/lagging_peers.ts";
 import type { HoldersPorts } from "./holders.ts";
 
-/** A deferred peer is replaced after this long without progress, since it may never run repair. */
+/**
+ * How long a slow peer may stall after the quorum before its copy goes to another node. A stalled
+ * peer may never fetch that copy by repair.
+ */
 const deferredStallMs = 1_000;
 
 /** Requests to several peers for the same blocks. */
 export interface Round {
   readonly startedAt: number;
-  /** Set once enough peers have responded, with the longest round trip among them. */
+  /** When a quorum had responded, and the longest round trip among the peers in that quorum. */
   quorum?: { readonly at: number; readonly roundTripMs: number };
 }
 
-/** One request of a round. */
+/** A request to one of several peers that are contacted together for the same blocks. */
 export interface RoundRequest {
   readonly peer: NodeId;
   readonly round: Round;
   readonly isReplaceable: () => boolean;
   /** Whether the request stores a copy on a node that does not own the block. */
   readonly isStandIn?: boolean;
-  /** Whether it stores a copy in another zone, while all confirmed copies share one. */
+  /** Whether this request's copy would add a second zone to the block's confirmed copies. */
   readonly addsZone?: () => boolean;
-  /** Since when the peer has rejected this request as busy, which is not progress. */
+  /** When the peer began rejecting this request as busy. The time since then counts as a stall. */
   busySince?: number;
 }
 
@@ -98,7 +101,7 @@ export class Stragglers {
     return responses;
   }
 
-  /** Starts the grace periods of the round's other peers. Later calls have no effect. */
+  /** Records that a quorum has responded, which limits the wait for the rest. It is idempotent. */
   reachQuorum(round: Round, members: readonly NodeId[]): void {
     if (round.quorum !== undefined) return;
     const roundTripMs = Math.max(...members.map((id) => this.#roundTripMs(id)));
@@ -108,7 +111,9 @@ export class Stragglers {
     }
   }
 
-  /** Records the speed of a copy that was sent before its round had a quorum. */
+  /**
+   * Records how long a peer took to store a copy compared with the quorum, to detect slow peers.
+   */
   noteCopy({ peer, round }: RoundRequest, startedAt: number): void {
     const confirmedAt = this.#ports.clock.now();
     const [uploadStartedAt, quorumAt] = [this.#startedAt, round.quorum?.at ?? confirmedAt];

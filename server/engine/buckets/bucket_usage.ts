@@ -16,14 +16,14 @@ export interface Usage {
 }
 
 interface Total extends Usage {
-  /** The index's generation when the total was read; undefined if it must be read again. */
+  /** The index generation at which this total was read; undefined if the total is outdated. */
   validAt?: number | undefined;
-  /** The changes since the index was queried, until its answer arrives. */
+  /** The usage changes during a pending index query, to be added to the query's result. */
   sinceQuery?: Usage | undefined;
   loading?: Promise<void> | undefined;
 }
 
-/** The totals of one catalog. Methods throw as those of FileIndex. */
+/** Caches the storage usage of each bucket. Methods throw the same errors as FileIndex. */
 export class BucketUsage {
   readonly #catalog: Catalog;
   readonly #totals = new Map<string, Total>();
@@ -79,8 +79,8 @@ export class BucketUsage {
     const total = key.kind === "file" && this.#totals.get(quotaPrefixOf(key.name) ?? "");
     if (!total) return;
     const [old, next] = [countedIn(decodeEntry(before?.value)), countedIn(decodeEntry(value))];
-    // Renamed content may still count under another name, which only the index knows. So its
-    // removal frees no quota until the total is reread.
+    // Never lower the usage for renamed content, which may still exist under another name. Mark the
+    // total as outdated instead, so that the exact value is read from the index.
     const isExact = old.renamed.length + next.renamed.length === 0;
     if (!isExact) total.validAt = undefined;
     for (const usage of total.sinceQuery ? [total, total.sinceQuery] : [total]) {

@@ -140,8 +140,8 @@ export async function dropUpload(
         return own.remove({ folder }, name.slice(folder.length));
       },
     );
-  // The fresh listing finds parts that another node has just stored, which would otherwise keep
-  // counting toward the quota. There are rarely any, so the known records do not wait for it.
+  // Delete the locally known parts while asking other nodes for any that were just stored. Those
+  // are deleted afterwards, or they would keep counting toward the quota.
   const [, latest] = await allInOrder([
     recordsOf(own, upload).then(remove),
     recordsOf(own, upload, { fresh: true }),

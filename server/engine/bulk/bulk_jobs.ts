@@ -59,7 +59,7 @@ interface End {
 export const takeOverAfterMs = 30_000;
 /** Listed jobs of one kind on one node. Further ones run, and are listed when there is room. */
 const runningMax = 64;
-/** The jobs of one kind that a user can start, so that one script cannot block everyone. */
+/** How many jobs of one kind a user can run at once, so that one script cannot block everyone. */
 const runningPerUserMax = 16;
 /** Shorter work never appears in the list of jobs. */
 const listedAfterMs = 1_000;

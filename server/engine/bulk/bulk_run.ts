@@ -110,7 +110,8 @@ export class BulkRun {
   }
 
   /**
-   * Stores a checkpoint. Minor ones and those of short runs are skipped unless `commits` is set.
+   * Saves the position from which the job can resume. Unless `commits` is set, nothing is written
+   * for a minor checkpoint, or before the job has moved to the background.
    */
   async save(mark: string, { commits = false, isMinor = false } = {}): Promise<void> {
     this.signal.throwIfAborted();

@@ -56,8 +56,8 @@ export async function transferFile(
   const condition = replaces ? undefined : { kind: "absent" } as const;
   const known = kind === "move" ? await pool.peek(from) : undefined;
   if (known !== undefined && conditionHolds(required, known)) {
-    // Starting from the local catalog saves a round trip. If the catalog is outdated or the target
-    // exists, the new name is not written, and the quorum read below decides.
+    // Try the rename with the local catalog's entry first, which saves a round trip. If that entry
+    // is outdated or the target exists, nothing is written, and the quorum read below takes over.
     const options = { ...targetOptions({ ...change, to, condition }), isUnconfirmed: true };
     const written = await pool.rename(known, options).catch((error) => {
       if (!hasCode(error, "precondition_failed", "not_found", "full")) throw error;

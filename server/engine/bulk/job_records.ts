@@ -89,7 +89,10 @@ export class JobRecords {
     await this.#own.files.push(ReadableStream.from([bytes]), file);
   }
 
-  /** Preserves a job's `undo` beyond its end, and deletes some expired ones. It never throws. */
+  /**
+   * Stores a job's undo data so that it outlives the job, and deletes some expired undo records.
+   * Never throws.
+   */
   async keepUndo(id: string, { user, keyId, startedAt, undo }: JobRecord): Promise<void> {
     if (undo === undefined) return;
     try {
@@ -106,7 +109,7 @@ export class JobRecords {
     }
   }
 
-  /** The `undo` of a job, if this caller started it. */
+  /** Returns the data needed to undo a job, if this caller started the job. */
   async undoOf(id: string, caller: Caller): Promise<string | undefined> {
     const found = await this.#own.peek(undoRecords, id) ?? await this.#own.peek(records, id);
     return found && isStartedBy(found.value, caller) ? found.value.undo : undefined;
@@ -157,7 +160,10 @@ export class JobRecords {
     return await this.#own.changeIfThere(records, { id, edit }) && wasRunning;
   }
 
-  /** Removes the record of a node's job, unless a client polls it or it has a parameter file. */
+  /**
+   * Removes the record of a job on `node`, unless a client polls the job or its parameters are
+   * stored in a separate file.
+   */
   removeIfUnneeded(id: string, node: string): Promise<boolean> {
     const test = (record: JobRecord) =>
       record.node === node && !record.isPolled && record.params !== undefined;

@@ -19,8 +19,9 @@ export interface MoveMarks {
 }
 
 /**
- * Reads both markers from the refreshed catalog. If either lacks `expectedId`, a quorum decides,
- * because a job must not abandon its move over a catalog that is incomplete after a crash.
+ * Reads the source and target folder entries, whose headers identify a move in progress. An entry
+ * without `expectedId` is reread from a quorum, since a crash can leave the local catalog
+ * incomplete.
  */
 export async function readMarks(
   pool: Pool,

@@ -40,11 +40,11 @@ export interface Transferred {
 export interface Move extends MoveTimes {
   /** Whether files that had a new name before the move become earlier versions. */
   readonly replaces: boolean;
-  /** False for files that were selected one by one. */
+  /** Whether a whole folder is being moved, rather than individually selected files. */
   readonly isOfFolder: boolean;
 }
 
-/** Each batch of changes costs several round trips between nodes, so batches are large. */
+/** How many files are moved at once. It is high because each batch costs several round trips. */
 const filesAtOnce = 256;
 /** Bounds the memory of a batch, in which each file may buffer one block to replace a lost copy. */
 const bufferedBytesMax = 128 * blockBytesMax;

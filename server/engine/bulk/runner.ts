@@ -12,7 +12,7 @@ export interface Pass {
   readonly commits?: boolean;
   /** The pass runs with the permissions that its user had at the start, even if they are gone. */
   readonly mustFinish?: boolean;
-  /** Any node may do this cleanup at any time, so the job need not confirm that it may continue. */
+  /** Whether this pass is cleanup that is always safe, and so runs even if the job is inactive. */
   readonly isCleanup?: boolean;
 }
 

@@ -15,7 +15,11 @@ export class SharedRefresh {
   readonly #emptyRecord: string | undefined;
   #last: { readonly isFresh: Promise<boolean>; expiresAt: number } | undefined;
 
-  /** @param emptyRecord see PushOptions.emptyRecord; normally the record of the operation's job */
+  /**
+   * Creates the refresh state of one operation.
+   * @param emptyRecord an existing empty record, normally the job's, whose block empty uploads
+   * reuse
+   */
   constructor(pool: Pick<Pool, "find">, emptyRecord?: string) {
     this.#pool = pool;
     this.#emptyRecord = emptyRecord;

@@ -17,7 +17,7 @@ export interface CursorSigner {
   readonly scope: string;
 }
 
-/** 132 bits in base64url. */
+/** The length of a cursor's signature in base64url characters, which gives 132 bits. */
 const signatureLength = 22;
 
 const reasons = {

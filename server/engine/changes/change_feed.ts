@@ -2,8 +2,8 @@
 // them. It reports each name's current state, not each write, so a client can apply a page twice.
 //
 // The node that receives a request checks permissions and does the waiting, even if the cursor is
-// for another node's log. Every catalog receives every change, so its own tells it when to ask
-// again.
+// for another node's log. Every node receives every change, so the waiting node rereads the remote
+// log whenever the local catalog changes.
 
 import type { changesAnswer } from "../../../shared/api/change_answers.ts";
 import type { Shaped } from "../../../shared/api/fields.ts";
@@ -46,7 +46,7 @@ export interface ChangeFeedPorts extends ChangeSourcePorts {
 
 export interface ChangeQuery {
   readonly prefix: string;
-  /** Without a cursor, the page is empty and has the cursor of the present moment. */
+  /** Where to resume the feed. If undefined, the result is an empty page with a current cursor. */
   readonly cursor: string | undefined;
   readonly limit: number;
   /** How long to wait if nothing has changed. */
@@ -54,20 +54,22 @@ export interface ChangeQuery {
   readonly signal: AbortSignal;
 }
 
-/** `stale`: recent changes may be missing. A later page will have them. */
+/**
+ * One page of the change feed. If it is `stale`, recent changes may appear only in a later page.
+ */
 export type ChangePage = Shaped<typeof changesAnswer> & { readonly stale: boolean };
 
 /** A request that is waiting for a change. */
 interface Poll {
   readonly prefixes: readonly string[];
-  /** In the time of performance.now(). */
+  /** When the long poll times out, as a performance.now() value. */
   deadline: number;
   wake: AbortController;
 }
 
 /**
- * A cursor expires once its node is unavailable for `outageMsPerFile` per file, within limits:
- * a small folder is quickly listed again, while a large one is worth waiting for a restart.
+ * The bounds on how long a cursor stays valid while the node that issued it is unavailable. The
+ * time grows with the number of files, because a large folder is expensive to list again.
  */
 const [outageMsMin, outageMsMax] = [10_000, 120_000];
 const outageMsPerFile = 1;
@@ -118,8 +120,8 @@ export class ChangeFeed {
   }
 
   /**
-   * Whether a rename from or to a folder that contains a name has started or finished since a
-   * cursor. It is also true if the cursor has expired, or its node does not respond.
+   * Whether any parent folder of `name` was the source or target of a rename since the cursor. Also
+   * true if the cursor has expired, or the node that issued the cursor does not respond.
    */
   async mayBeRenamed(
     name: string,

@@ -42,9 +42,9 @@ export interface ChangeSourcePorts {
 }
 
 const entriesPerRead = 500;
-/** Bounds the work of a request whose prefixes match few of the pool's changes. */
+/** The maximum number of log entries that one request scans, however few of them match. */
 const entriesPerRequestMax = 50_000;
-/** Keeps a page of long names within one message between nodes. */
+/** The limit on the total length of a page's names, so that it fits one message between nodes. */
 const pageCharactersMax = 100_000;
 
 /** Reads a page from this node's log. @throws as a listing does */
@@ -62,7 +62,7 @@ export async function readChanges(
   const end = Math.min(head.seq, after.seq + entriesPerRequestMax);
   const { names, renames, seq } = await scanLog(changeLog, { ...request, start: after.seq, end });
   const items = names.size === 0 ? [] : await readCurrentStates(changeLog, [...names]);
-  // The log may have been trimmed or reset during the scan.
+  // Check the position again, since the log may have been trimmed or reset during the scan.
   if (!changeLog.covers(after)) return null;
   const page = { items, renames, position: { ...head, seq }, more: seq < head.seq, stale };
   return v.parse(sourcePage, page); // This removes the fields of a file that the API does not have.

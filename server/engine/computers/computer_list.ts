@@ -31,7 +31,7 @@ export interface Computer extends StoredComputer {
   readonly hasInvalidKey: boolean;
 }
 
-/** The computers of one owner, or else all that the caller may see. */
+/** Lists the syncing computers that the caller may see. Admins can filter them by `owner`. */
 export async function listComputers(ports: ComputerPorts, owner?: string): Promise<Computer[]> {
   const { own, caller, presence, accounts } = ports;
   assertUnrestricted(caller);
@@ -142,7 +142,7 @@ export async function removeComputer(ports: ComputerPorts, id: string): Promise<
   await removeLegacySync({ own, caller: { id: owner } }, id.slice(owner.length + 1));
 }
 
-/** Computers that use the admin token belong to all admins. */
+/** The owner IDs whose computers a caller controls. For admins, they include the admin token's. */
 function ownersFor(caller: Caller): string[] {
   if (caller.isLimited || !caller.mayWrite) return [];
   return [...caller.id ? [caller.id] : [], ...caller.role === "admin" ? [tokenOwnerId] : []];

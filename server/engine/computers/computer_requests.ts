@@ -49,7 +49,7 @@ export async function receiveReport(ports: ComputerPorts, report: SyncReport): P
   const [id, at] = [recordIdOf(caller, report.id), ports.now()];
   const owned = [...(await own.index(computerRecords)).at(ownerOf(caller))];
   const stored = storedComputer(own, id);
-  // A script that syncs a temporary folder with the admin token is not a computer to monitor.
+  // Do not register a one-off sync with the admin token as a computer: it is probably a script.
   if (!stored && caller.id === undefined && !report.isContinuous && !report.isWaiting) return;
   const replaces = report.details?.shares?.replaces;
   const displaced = stored ? [] : owned.sort((a, b) => b.value.seenAt - a.value.seenAt)
@@ -102,7 +102,7 @@ export async function pollUpdate(
     ? await changedFolders(ports, { ...wait, waitMs, signal, stored })
     : await waitFor(waitMs, signal).then(() => ({ changed: [] }));
   if (stored && found.changed?.length && now() - stored.seenAt > storeSeenMs) {
-    // The disks have just stored a change, so this write wakes none of them.
+    // Store the time of last contact now, while the disks are still awake from a file change.
     own.changeIfThere(computerRecords, { id, edit: (old) => ({ ...old, seenAt: now() }) })
       .catch((error) => ports.accounts.options.log.debug("contact_not_stored", { id, error }));
   }
@@ -115,8 +115,8 @@ export async function pollUpdate(
 }
 
 /**
- * The time of the last rename involving these names. It can be ahead of this node's clock, and the
- * computer must not mistake it for a later rename of the share that has the name now.
+ * The time of the latest rename that involves these shared folders. It can be ahead of this node's
+ * clock, so reporting only the clock's time could make `sync` mistake an old rename for a new one.
  */
 function lastRenameAt(own: OwnRecords, shares: readonly string[]): number {
   const renames = own.localIndex(renameRecords);
@@ -125,7 +125,10 @@ function lastRenameAt(own: OwnRecords, shares: readonly string[]): number {
     .reduce((latest, { movedAt = 0 }) => Math.max(latest, movedAt), 0);
 }
 
-/** A restricted key can take over a computer's record only after the previous key was revoked. */
+/**
+ * Whether the caller may use a computer's record. A restricted key may use the record of a
+ * different key only once that key no longer works.
+ */
 async function mayAccess(
   { caller, accounts }: ComputerPorts,
   stored: StoredComputer | undefined,
@@ -163,8 +166,8 @@ function contentOf({ report: { details, ...summary }, keyId }: StoredComputer): 
 }
 
 /**
- * While a shared folder is being renamed, both of its names have the permission. Offering both
- * would make the computer download it a second time.
+ * Lists the caller's shared folders, each under one name. During a rename, both names are shared,
+ * and listing both would make the computer download the folder twice.
  */
 async function settledShares(ports: ComputerPorts): Promise<string[]> {
   const [shares, renames] = [sharesOf(ports.caller), ports.own.localIndex(renameRecords)];

@@ -77,14 +77,14 @@ export class Presence {
     if (this.#sightings.size > entriesMax) this.#sightings.delete(oldest);
   }
 
-  /** The latest sightings of the ids with this prefix, from all nodes that respond in time. */
+  /** Collects heartbeats from the nodes that respond in time, for computer IDs with this prefix. */
   async collect(prefix: string): Promise<ReadonlyMap<string, Sighting>> {
     const { channel, peers } = this.#ports;
     const ask = async (peer: NodeId): Promise<[string, Sighting][]> => {
       const bytes = await channel?.request(peer, utf8Of(prefix), { timeoutMs: peerMsMax });
       return v.parse(replyShape, new TextDecoder().decode(bytes));
     };
-    // Nodes of 0.6.0 reject the request.
+    // Treat a failed request as an empty reply, since 0.6.0 nodes do not support it.
     const replies = await Promise.all(
       peers().map(async (peer) => await within(ask(peer).catch(() => []), peerMsMax) ?? []),
     );

@@ -22,7 +22,10 @@ export interface ClockWatchOptions {
 }
 
 const everyMs = 5_000;
-/** Clocks that agree are compared less often. A jump of this clock is noticed without a request. */
+/**
+ * The interval between clock comparisons while the nodes agree. It can be long, because a jump of
+ * the local clock is detected without a request.
+ */
 const agreedRestMs = 60_000;
 const askedMax = 7;
 /** Half of the difference that others refuse, so this node notices first. */

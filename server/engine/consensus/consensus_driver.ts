@@ -238,7 +238,7 @@ class Driver implements ConsensusDriver {
     this.#loadingOperations.add(resolve);
     loading.then(() => {
       if (!this.#loadingOperations.delete(resolve)) return;
-      // Loading counts against a write's deadline, on which garbage collection relies.
+      // Deduct the loading time from a write's deadline: garbage collection relies on that limit.
       const leftMs = deadlineMs - (change.kind === "get" ? 0 : now() - calledAt);
       resolve(leftMs > 0 ? this.#begin(key, change, leftMs) : { kind: "busy" });
     }).catch(() => resolve({ kind: "no_quorum" }));
@@ -251,7 +251,7 @@ class Driver implements ConsensusDriver {
     this.#loadingOperations.clear();
   }
 
-  /** Loads what the machine will read for a register, since its steps cannot wait for the disk. */
+  /** Preloads a register's rows, because the consensus state machine cannot wait for the disk. */
   #preload(register: string, key?: RecordKey): Promise<unknown> | undefined {
     return this.#options.database.preload([register], () => {
       if (key !== undefined) this.#catalog?.known(key);

@@ -5,7 +5,7 @@ import { dailyMaintenanceBefore } from "../../../shared/base/maintenance_window.
 import type { RegisterRows } from "../../../shared/consensus/consensus_port.ts";
 import type { Database } from "../../platform/disk/database.ts";
 
-/** The same rows, with a tombstones() that reads the database only when a day has expired. */
+/** Wraps `rows` so that tombstones() looks for newly expired tombstones only once a day. */
 export function withDailyTombstones(rows: RegisterRows, database: Database): RegisterRows {
   let preloadedCutoff: number | undefined;
   let finishedCutoff: number | undefined;

@@ -21,7 +21,7 @@ export const indexFileName = "index.db";
 
 export interface IndexFile {
   readonly path: string;
-  /** Lets versions expire in the background, so that no query finds a large backlog. */
+  /** Returns the current expiry times, so the index can drop old versions in the background. */
   readonly cutoffs: () => Cutoffs;
   readonly onError: (message: string) => void;
 }
@@ -35,13 +35,16 @@ export interface IndexStatus {
 /** The state of one open connection. It is replaced after a failure. */
 interface Session {
   opened: Promise<void>;
-  /** Undefined if the file matched the catalog when it was opened. */
+  /** The build that updates the index; undefined if the index already matched the catalog. */
   build: IndexBuild | undefined;
 }
 
 const batchChanges = 1_000;
 const commitDelayMs = 5_000;
-/** If the worker falls further behind, changes are dropped and recovered by a comparison. */
+/**
+ * The limit on changes queued for the index worker. Beyond it, the queue is dropped, and the index
+ * catches up by comparing itself with the catalog.
+ */
 const backlogBytesMax = 16 * MiB;
 const changeOverheadBytes = 400;
 /** How long a query waits for an index build: less than the timeouts of S3 clients and proxies. */
@@ -56,7 +59,7 @@ export class FileIndex {
   readonly #file: IndexFile | undefined;
   readonly #store: IndexStore | IndexThread;
   #session: Session | undefined;
-  /** Until the index opens, the catalog fingerprint that `#pending` applies to, if it is known. */
+  /** The catalog's fingerprint before the queued changes, for validating the index as it opens. */
   #baseline: string | undefined;
   readonly #pending: IndexChange[] = [];
   #backlogBytes = 0;
@@ -72,14 +75,14 @@ export class FileIndex {
   #unrecovered = 0;
   #markers = 0;
 
-  /** Without a file, the index is built in this thread's memory on first use. */
+  /** Creates the index. If `file` is omitted, the index is built in memory on first use. */
   constructor(source: IndexSource, file?: IndexFile) {
     this.#source = source;
     this.#file = file;
     this.#store = file ? new IndexThread() : new IndexStore();
   }
 
-  /** Changes whenever results may change without a call to the catalog's listeners. */
+  /** A counter that increases when cached query results may be stale without a catalog event. */
   get generation(): number {
     return this.#generation;
   }
@@ -89,18 +92,21 @@ export class FileIndex {
     return this.#unrecovered >= attemptsMax || this.#session?.build?.needsSpace === true;
   }
 
-  /** The number of folder markers at the last commit, a few seconds ago at most. */
+  /** The number of explicit folder entries, as of the last index commit a few seconds ago. */
   get markers(): number {
     return this.#markers;
   }
 
-  /** Call once the catalog is open, before its first change. */
+  /** Starts tracking the catalog. Call it after the catalog opens and before any change. */
   start(): void {
     if (this.#file) this.#baseline = this.#source.fingerprint();
     this.#scheduleCommit();
   }
 
-  /** Queues file changes. Call it for every catalog commit, even without any. Never throws. */
+  /**
+   * Queues changes for the index. Call it for every catalog commit, even one that changes no file.
+   * Never throws.
+   */
   record(changes: readonly IndexChange[]): void {
     this.#scheduleCommit();
     if (this.#isClosed || this.#session === undefined && this.#baseline === undefined) return;
@@ -113,7 +119,7 @@ export class FileIndex {
     if (isDue) this.#flush(this.#session ?? this.#open());
   }
 
-  /** Starts a new comparison, because the catalog has changed in unreported ways. Never throws. */
+  /** Compares the index with the catalog again, after changes were missed. Never throws. */
   invalidate(): void {
     this.#generation++;
     this.#baseline = undefined;
@@ -130,7 +136,7 @@ export class FileIndex {
     return this.#query({ prefixes, deadline: 0 }, query);
   }
 
-  /** For queries with a fallback. @returns undefined if the index is partial or has failed */
+  /** Runs a query, or returns undefined if the index is incomplete or unavailable. */
   tryRead<Result>(
     prefixes: string | readonly string[],
     query: (call: IndexCall) => Promise<Result>,
@@ -161,7 +167,7 @@ export class FileIndex {
     await this.#source.betweenMerges(() => this.record(this.#source.records(names)));
   }
 
-  /** Never rejects. */
+  /** Reports whether the index is ready, building, being checked or failed. Never rejects. */
   async status(): Promise<IndexStatus> {
     if (this.#checking) return { state: "checking" };
     try {
@@ -175,7 +181,7 @@ export class FileIndex {
     }
   }
 
-  /** Compares everything with the catalog and repairs it. Never rejects; see status(). */
+  /** Checks the index against the catalog, and repairs the index. status() reports any failure. */
   check(): Promise<void> {
     this.#finding = this.#checkError = undefined;
     return this.#checking ??= this.readComplete([""], async (call) => {
@@ -190,7 +196,7 @@ export class FileIndex {
       .finally(() => this.#checking = undefined);
   }
 
-  /** Deletes the file, and builds it again in the background. Never throws. */
+  /** Deletes the index file, and rebuilds it in the background. Never throws. */
   rebuild(): void {
     [this.#session, this.#fault, this.#finding] = [undefined, "damaged", undefined];
     [this.#failures, this.#checkError, this.#unrecovered] = [[], undefined, 0];
@@ -293,7 +299,7 @@ export class FileIndex {
       .finally(() => this.#backlogBytes -= bytes);
   }
 
-  /** An idle node sets no timer, so its disk can sleep. */
+  /** Schedules an index commit. It repeats only while work remains, so an idle disk can sleep. */
   #scheduleCommit(delayMs = commitDelayMs): void {
     if (!this.#file || this.#isClosed || this.#timer !== undefined && delayMs > 0) return;
     clearTimeout(this.#timer);
@@ -304,7 +310,7 @@ export class FileIndex {
     Deno.unrefTimer(Number(this.#timer));
   }
 
-  /** @returns whether the file now matches the catalog */
+  /** Commits the index and resumes any build. @returns whether the saved index is up to date */
   async #commitAndBuild(): Promise<boolean> {
     const session = this.#currentSession();
     const { isSaved, isComplete } = await this.#commit(session);
@@ -338,5 +344,5 @@ function unavailable(reason: string): SkyringError {
   return new SkyringError("unavailable", text, { retriable: true });
 }
 
-/** A failed operation has logged its error and scheduled the recovery before it rejects. */
+/** Ignores the rejection of an index operation, whose error is already logged and handled. */
 function alreadyReported(): void {}

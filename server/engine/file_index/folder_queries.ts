@@ -21,7 +21,7 @@ import {
 } from "./index_tables.ts";
 import { parseAuthor } from "./record_facts.ts";
 
-/** Which changes "Recent" shows. `link uploads` selects those among the `uploads`. */
+/** The kinds of change on the "Recent" page. `link uploads` is a subset of `uploads`. */
 export type RecentKind = "uploads" | "link uploads" | "deletions";
 
 type ListedFolder = Pick<StoredFolder, "name" | "files" | "size" | "changed" | "author">;
@@ -99,7 +99,7 @@ function readTotals(tables: IndexTables, prefix: string): FolderRow {
   return { ...[...newest(0).folders, ...files].reduce(addToFolder, empty), ...total };
 }
 
-/** The number of folder markers below a folder. */
+/** Counts the explicit folder entries, as opposed to files, below a folder. */
 function countMarkers(tables: IndexTables, folder: string): number {
   const { names = 0, files = 0 } = tables.folder(trees.live, folder) ?? {};
   return names - files;
@@ -162,8 +162,8 @@ function branchesAt(
 }
 
 /**
- * Best-first search. Each folder contains a change as new as its `stored` time, so only the newest
- * `changesMax` groups and unopened folders can contribute to the result.
+ * Finds the newest `changesMax` groups of changes below `roots` by best-first search. Each folder
+ * row has the time of the newest change below it, so older subtrees are never read.
  */
 function newestGroups(tables: IndexTables, roots: readonly Branch[]): RecentGroup[] {
   const groups = `SELECT parent, author, folder, files, at FROM recent

@@ -67,7 +67,9 @@ export class FolderTotals {
     return folder;
   }
 
-  /** Adds a name to its folder and all ancestors, or subtracts it. */
+  /**
+   * Adds an item to the totals of its folder and all ancestors, or subtracts it if `sign` is -1.
+   */
   count(folder: OpenFolder, item: TreeItem, sign: 1 | -1): void {
     const { kind, size, stored, author } = item;
     if (kind === kinds.file) folder.child_files += sign;
@@ -134,7 +136,10 @@ export class FolderTotals {
     this.#tables.run(updateFolder, ...values, changed, author, stored, folder.id);
   }
 
-  /** A folder's newest change. Sharing rewrites markers, so they count only if it has no files. */
+  /**
+   * Finds the newest change below a folder. Folder entries count only if there are no files,
+   * because merely sharing a folder rewrites its entry.
+   */
   #newestIn({ id, files, ...folder }: OpenFolder): Newest | undefined {
     const newest = (from: string, value: number): Newest[] =>
       this.#tables.all(

@@ -1,8 +1,8 @@
-// Brings the index up to date with the catalog, a page at a time. Pages whose version marks match
+// Brings the index up to date with the catalog, a page at a time. Pages whose record versions match
 // are skipped, so one procedure serves a first build, recovery after a crash, and a check.
 //
-// Live changes reach the index throughout, so a range that was compared once stays correct. A
-// request can therefore have its own prefix compared ahead of the rest.
+// Live changes reach the index throughout, so a range that was compared once stays correct. The
+// prefix that a waiting query needs can therefore be compared first.
 
 import { RecentMap } from "../../../shared/base/recent_map.ts";
 import type { IndexOperations, NameRange } from "./index_store.ts";
@@ -16,26 +16,29 @@ export type IndexCall = <Name extends keyof IndexOperations>(
   argument: Parameters<IndexOperations[Name]>[0],
 ) => Promise<ReturnType<IndexOperations[Name]>>;
 
-/** The catalog as the index reads it. Each `last` is undefined on the final page. */
+/** The index's read access to the catalog. `last` is a page's last name, unless no page follows. */
 export interface IndexSource {
-  /** Identifies the state after the last reported change. */
+  /** Identifies the catalog's state after the last change that was sent to the index. */
   fingerprint(): string;
-  /** The concatenated marks of a range's first page; undefined if they cannot be read cheaply. */
+  /**
+   * The concatenated version IDs of the first page of records in a range; undefined if they cannot
+   * be read cheaply.
+   */
   marks(range: NameRange): Promise<{ marks: string; last: string | undefined } | undefined>;
   page(prefix: string, after?: string): { records: IndexedRecord[]; last: string | undefined };
   /** Reads what page() needs from the disk, without blocking the main thread. */
   preloadPage(prefix: string, after?: string): unknown;
-  /** The first name below each of a folder's first children. */
+  /** Returns one file name for each direct child of a folder, up to one page of children. */
   children(prefix: string): Promise<string[]>;
   records(names: readonly string[]): IndexedRecord[];
-  /** Runs a read that sees exactly the changes that have been reported. */
+  /** Runs `read` between catalog writes, so it sees exactly the changes sent to the index. */
   betweenMerges<Result>(read: () => Result): Promise<Result>;
 }
 
 interface Pass {
   after: string | undefined;
   isDone: boolean;
-  /** The work done so far, in rewritten pages. */
+  /** The work done so far, in units of the cost of rewriting one page of records. */
   effort: number;
   running?: Promise<void> | undefined;
 }
@@ -44,10 +47,12 @@ interface Pass {
 export const noSpaceWords = "Cannot finish indexing this node's files: its disk is full";
 
 const matchingPageEffort = 0.1;
-/** A request that accepts partial results waits for this many pages: about half a second. */
+/**
+ * How many pages are indexed before a query returns partial results: about half a second's work.
+ */
 const awaitedPagesMax = 10;
 const passesMax = 1_000;
-/** A build pauses at this many uncommitted names on a full disk, before they overflow the cache. */
+/** How many uncommitted names a build keeps in memory on a full disk before it pauses. */
 const unsavedNamesMax = 100_000;
 
 /** One comparison of an index with its catalog. Methods throw as the source and the index do. */
@@ -72,8 +77,9 @@ export class IndexBuild {
   }
 
   /**
-   * Compares a prefix until a `performance.now()` deadline, or without one, only its first pages.
-   * @returns whether the prefix is complete
+   * Updates the index below a prefix. After the first few pages, it stops at `deadline`, which is a
+   * performance.now() value.
+   * @returns whether the prefix is fully indexed
    */
   async cover(prefix: string, deadline = 0): Promise<boolean> {
     const pass = prefix === ""
@@ -87,7 +93,7 @@ export class IndexBuild {
     return true;
   }
 
-  /** Compares all names, for as long as the result is needed. */
+  /** Updates the whole index from the catalog, and stops early if `isNeeded` returns false. */
   async runWhile(isNeeded: () => boolean): Promise<void> {
     while (!this.isDone && isNeeded()) await this.#step("", this.#all);
   }

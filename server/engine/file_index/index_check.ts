@@ -33,7 +33,7 @@ const wrongUsage = `SELECT prefix FROM usage
 
 const sliceRows = 1_000;
 
-/** The rows of a table after an ID. */
+/** A batch of rows to check: the next rows of `table` after `afterId`. */
 export interface CheckSlice {
   readonly table: "folders" | "names";
   readonly afterId: number;
@@ -44,7 +44,7 @@ interface SliceResult {
   readonly isLast: boolean;
 }
 
-/** Checks all slices. @returns a description of the first error, if there is one */
+/** Checks the whole index in batches. @returns a description of the first error, if any */
 export async function findInconsistency(
   check: (slice: CheckSlice) => Promise<SliceResult>,
 ): Promise<string | undefined> {
@@ -58,7 +58,7 @@ export async function findInconsistency(
   return undefined;
 }
 
-/** Checks one slice, in the index's thread. */
+/** Checks one batch of index rows for consistency. It runs in the index's worker thread. */
 export function checkSlice(tables: IndexTables, { table, afterId }: CheckSlice): SliceResult {
   const ids = [afterId, afterId + sliceRows];
   const isLast = !tables.get(`SELECT 1 FROM ${table} WHERE id > ?`, afterId + sliceRows);

@@ -54,9 +54,12 @@ export type IndexReply =
   | { readonly result: unknown }
   | { readonly fault: IndexFault; readonly message: string };
 
-/** Large enough for the `contents` table of a million files, which is written in random order. */
+/** The SQLite cache size. It fits the randomly written `contents` table of a million files. */
 const cacheBytes = 24 * MiB;
-/** Free space does not reveal a full disk quota, so commits pause this long after a refusal. */
+/**
+ * How long commits pause after a "disk full" error. Checking the free space is not enough, because
+ * it does not reveal an exhausted disk quota.
+ */
 const fullPauseMs = 600_000;
 
 /** The index as its worker thread sees it. */
@@ -115,7 +118,7 @@ export class IndexStore {
     return this.#opened().writer.apply(changes);
   }
 
-  /** Makes these the only records in a range. @returns how many names changed */
+  /** Replaces all indexed records in a name range with `records`. @returns how many changed */
   replaceRange(
     { from, to, records }: NameRange & { readonly records: readonly IndexedRecord[] },
   ): number {
@@ -152,8 +155,9 @@ export class IndexStore {
   }
 
   /**
-   * The last free space is reserved for deletions, so on a full disk changes stay in a larger
-   * cache. @returns whether the index may write
+   * Enlarges the SQLite cache while the disk is nearly full, so that index changes stay in memory
+   * and leave the remaining space for deletions.
+   * @returns whether the index may write to disk
    */
   #adaptToFreeSpace(): boolean {
     const mayWrite = this.#path === undefined || performance.now() >= this.#pausedUntil &&
@@ -169,7 +173,7 @@ export class IndexStore {
   }
 }
 
-/** The concatenated marks of a range, in name order. */
+/** Concatenates the version IDs of the records in a range, for comparison with the catalog. */
 function readMarks(tables: IndexTables, { from, to }: NameRange): string {
   const sql = `SELECT group_concat(mark, '') AS marks
     FROM (SELECT mark FROM names WHERE name >= ? AND name < ? ORDER BY name)`;

@@ -17,20 +17,26 @@ import { foldName } from "../../../shared/base/name.ts";
 import { visitorName } from "../../../shared/people/account_forms.ts";
 import { prepareOnce } from "../../platform/disk/sqlite_statement.ts";
 
-/** Raise this whenever the schema or record_facts.ts changes. Other versions are rebuilt. */
+/**
+ * The index format version. Increase it whenever the schema or record_facts.ts changes. An index
+ * file with any other version is rebuilt.
+ */
 const schemaVersion = 2;
 
 /** The values of the `tree` column. */
 export const trees = { live: 0, trash: 1 } as const;
 export type Tree = typeof trees[keyof typeof trees];
-/** The values of the `kind` column. Folder pages omit Finder's metadata files and markers. */
+/**
+ * The values of the `kind` column: a regular file, a macOS Finder metadata file, or the entry that
+ * represents a folder itself.
+ */
 export const kinds = { file: 0, finder: 1, marker: 2 } as const;
 
 /** A row of `folders`. */
 export interface StoredFolder {
   readonly id: number;
   readonly name: string;
-  /** Files and folder markers at any depth. The row is deleted when this reaches zero. */
+  /** The number of file and folder entries at any depth. At zero, the folder's row is deleted. */
   readonly names: number;
   readonly files: number;
   readonly size: number;
@@ -117,7 +123,7 @@ export class IndexTables {
     this.#database.exec(sql);
   }
 
-  /** @returns the ID of the last inserted row */
+  /** Executes an SQL statement. @returns the ID of the last inserted row */
   run(sql: string, ...params: SQLInputValue[]): number {
     return Number(this.#prepare(sql).run(...params.map(bind)).lastInsertRowid);
   }
@@ -161,7 +167,10 @@ export function folderPart(name: string): string {
   return name.slice(0, name.lastIndexOf("/") + 1);
 }
 
-/** The library binds numbers as floats, which take more space and are not valid row IDs. */
+/**
+ * Converts integers to BigInt. node:sqlite binds numbers as floats, which take more space and are
+ * not valid row IDs.
+ */
 function bind(value: SQLInputValue): SQLInputValue {
   return Number.isSafeInteger(value) ? BigInt(value as number) : value;
 }

@@ -9,7 +9,7 @@ export class IndexThread {
   readonly #unsent: IndexRequest[] = [];
   readonly #waiting: ((reply: IndexReply) => void)[] = [];
 
-  /** Requests run in the order of the calls. Never rejects. */
+  /** Sends a request to the index worker, which runs requests in order. Never rejects. */
   handle(request: IndexRequest): Promise<IndexReply> {
     const worker = this.#worker ??= this.#start();
     if (this.#unsent.push(request) === 1) {

@@ -54,7 +54,10 @@ export class IndexWriter {
     return applied;
   }
 
-  /** Updates the records that new cutoffs affect. Cutoffs move back if the clock is corrected. */
+  /**
+   * Reindexes the files whose versions expire under the new cutoff times. A corrected clock can
+   * move the cutoffs back, which makes expired versions count again.
+   */
   expire(cutoffs: Cutoffs): void {
     this.#cutoffs = cutoffs;
     const sql = ["next_expiring <=", "last_expired >"].flatMap((test) => [

@@ -9,13 +9,13 @@ import { contentHash, type IndexedRecord } from "./record_facts.ts";
 export interface WordQuery {
   readonly table: "names" | "folders";
   readonly tree: Tree;
-  /** In byte order. None contains another. */
+  /** The prefixes to search, sorted in byte order. They must not overlap. */
   readonly prefixes: readonly string[];
   readonly words: readonly string[];
   readonly after?: string | undefined;
 }
 
-/** The matches among a limited number of rows, and where to continue; undefined at the end. */
+/** One batch of search results. `next` is where to continue, or undefined after the last batch. */
 export interface SearchSlice<Cursor> {
   readonly names: string[];
   readonly next: Cursor | undefined;
@@ -28,9 +28,12 @@ interface Candidates<Cursor> {
   readonly last: Cursor;
 }
 
-/** More trigrams rarely exclude further names, and each one costs an index lookup. */
+/** The limit on trigrams per search. More would cost index lookups but rarely narrow the result. */
 const trigramsMax = 24;
-/** A short word that begins more trigrams than this is common, so a scan finds it quickly. */
+/**
+ * The limit on trigrams that a word of one or two characters expands to. A word with more is so
+ * common that a plain scan finds it quickly.
+ */
 const alternativesMax = 200;
 
 /** The queries of this file, by their operation names. */
@@ -87,7 +90,7 @@ function compileSearch(
   const step = Math.ceil(trigrams.length / trigramsMax);
   const nextTerm = `SELECT term FROM ${table}_terms WHERE term >= ? LIMIT 1`;
   const alternatives = folded.filter((word) => /^\P{C}{1,2}$/u.test(word)).flatMap((word) => {
-    // The padded word keeps the list from being empty, which would be a syntax error.
+    // Start with the word padded to a trigram, since an empty OR list would be a syntax error.
     const terms = [[...word, "/", "/"].slice(0, 3).join("")];
     for (let from = word; terms.length <= alternativesMax;) {
       const term = tables.get<{ term: string }>(nextTerm, from)?.term;
@@ -108,7 +111,7 @@ function matchNames(
     /** The result of compileSearch(). */
     readonly match: string;
     readonly afterId: number;
-    /** Set once the caller has enough matches that sort before this name. */
+    /** An upper bound for the names to return, set once the caller has enough earlier matches. */
     readonly before: string | undefined;
   },
 ): SearchSlice<number> {
@@ -133,13 +136,14 @@ function filterMatches(
     if (prefix === undefined || name.startsWith(hiddenFrom(prefix))) return false;
     const path = foldName(name);
     if (!folded.every((word) => path.includes(word))) return false;
-    // A word must end in a folder's own name, or every subfolder of a match would match too.
+    // For a folder, require a match that ends in the last path segment. Otherwise all subfolders of
+    // a matching folder would match too.
     const start = table === "folders" ? folderPart(path.slice(0, -1)).length : 0;
     return folded.some((word) => path.includes(word, start - word.length + 1));
   });
 }
 
-/** The records of those names that are live files. */
+/** Reads the records of the given names, skipping missing and deleted files. */
 function readFiles(
   tables: IndexTables,
   names: readonly string[],
@@ -161,7 +165,7 @@ function readByContent(tables: IndexTables, { key, prefixes, afterId }: {
   return tables.all(sql, contentHash(key), afterId, JSON.stringify(prefixes));
 }
 
-/** The bytes below a quota's prefix: those that count, and those of versions and the trash. */
+/** Reads the quota usage below a prefix, and the size of its earlier versions and trash. */
 function readUsage(
   tables: IndexTables,
   prefix: string,

@@ -29,9 +29,12 @@ export interface TreeItem {
   readonly kind: number;
   readonly size: number;
   readonly changed: number;
-  /** Null for folder markers and the traces of moves, which "Recent" omits. */
+  /**
+   * The upload or deletion time shown on the "Recent" page. Null for folder entries and for the old
+   * names of moved files, which that page omits.
+   */
   readonly stored: number | null;
-  /** "Recent" groups files by this value, so it also distinguishes renames. See parseAuthor(). */
+  /** Who made the change, with a suffix for cases such as a rename. parseAuthor() splits it. */
   readonly author: string;
   /** The number of earlier versions that have not expired. */
   readonly versions: number;
@@ -40,7 +43,10 @@ export interface TreeItem {
 export interface RecordFacts {
   readonly entry: FileEntry;
   readonly item: TreeItem | undefined;
-  /** The facts apply to every cutoff from `lastExpired` up to, but excluding, `nextExpiring`. */
+  /**
+   * When the newest expired version was replaced; `nextExpiring` is the same for the oldest
+   * unexpired one. The record is reindexed when the expiry cutoff leaves this range.
+   */
   readonly lastExpired: number | null;
   readonly nextExpiring: number | null;
   readonly contentHashes: ReadonlySet<number>;
@@ -49,12 +55,14 @@ export interface RecordFacts {
 /** The lookup key of all files that have inner blocks below their root. */
 export const deepFilesKey = "deep";
 
-/** The lookup key of files with this base name whose older versions are outside their record. */
+/** The lookup key for files that have this base name and store older versions in separate pages. */
 export function pagedVersionsKey(name: string): string {
   return `paged/${name.slice(folderPart(name).length)}`;
 }
 
-/** A short hash (FNV-1a) keeps the randomly accessed table small. Callers verify each match. */
+/**
+ * Hashes a lookup key to 32 bits (FNV-1a), to keep the index small. Callers rule out collisions.
+ */
 export function contentHash(key: string): number {
   let hash = 0x811c9dc5;
   for (let at = 0; at < key.length; at++) hash = Math.imul(hash ^ key.charCodeAt(at), 0x01000193);
@@ -67,7 +75,8 @@ export function factsOf(record: IndexedRecord, cutoff: number): RecordFacts {
   const entry = decodeEntry({ body, deleted: deleted === 1, stamp: [stamp, 0] });
   const { current, expiring, objectVersions } = entry;
   const keys: string[] = expiring.map(({ cid }) => cid);
-  // Internal records are empty files, and a lookup of that CID must not return them all.
+  // Do not index the CID of empty internal records, or looking up an empty file would return all of
+  // them.
   if (current && (current.size > 0 || !isOwnRecord(name))) keys.push(current.cid);
   if (current && !isOwnName(name)) keys.push(fileIdOf(name, current, stamp));
   if (current && current.blocks > linksMaxOf(current.chunkBytes)) keys.push(deepFilesKey);
@@ -84,7 +93,9 @@ export function factsOf(record: IndexedRecord, cutoff: number): RecordFacts {
   };
 }
 
-/** Splits the author of a live file into the user, and how the file got its name. */
+/**
+ * Splits an indexed `author` value into the user and the way the file arrived, such as a rename.
+ */
 export function parseAuthor(author: string): { by: string | undefined; arrival?: Arrival } {
   const [user, arrival] = author.split("\n");
   return { by: user || undefined, ...arrival && { arrival: arrival as Arrival } };

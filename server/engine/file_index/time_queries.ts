@@ -20,8 +20,8 @@ type Sums = Pick<StoredFolder, "names" | "files" | "size">;
 export const timeQueries = { readChangedNames, readUnchangedLevel };
 
 /**
- * The changed names in byte order: all of them if the pool has fewer than `rows` such changes, and
- * otherwise those among the next `rows` names.
+ * Reads one batch of the names that changed since a time, in byte order. If the pool has fewer than
+ * `rows` such changes, one batch has them all. Otherwise each batch examines `rows` names.
  */
 function readChangedNames(
   tables: IndexTables,
@@ -51,7 +51,7 @@ function readChangedNames(
 function readUnchangedLevel(tables: IndexTables, { prefix, since, limit, including }: {
   readonly prefix: string;
   readonly since: number;
-  /** The result has at least this many of the first folders, and of the first files. */
+  /** How many subfolders, and how many files, to return at least, if that many exist. */
   readonly limit: number;
   /** Subfolders to return even if they are beyond the limit. */
   readonly including: readonly string[];
@@ -102,7 +102,10 @@ function readUnchangedLevel(tables: IndexTables, { prefix, since, limit, includi
   };
 }
 
-/** Sums the changed files by name for a folder and its subfolders, and by kind for direct files. */
+/**
+ * Totals the files below a folder that changed since a time. The result has an entry for the
+ * folder, one for each direct subfolder, and one for each `kind` of file directly in the folder.
+ */
 function sumChanges(
   tables: IndexTables,
   { name: prefix, names }: StoredFolder,
@@ -124,7 +127,10 @@ function sumChanges(
     .set(prefix, { names: sum("names"), files: sum("files"), size: sum("size") });
 }
 
-/** The newest modification time of a folder's unchanged files, or of its markers if it has none. */
+/**
+ * The newest modification time among the files below a folder that are unchanged since `since`. If
+ * there are no such files, it uses the times of the folder entries.
+ */
 function newestBefore(
   tables: IndexTables,
   root: StoredFolder,

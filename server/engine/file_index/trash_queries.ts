@@ -71,7 +71,7 @@ function readTrashSize(
   return { files: 0, bytes: 0, ...tables.get<object>(sql, ...params, by ?? null) };
 }
 
-/** The most recently deleted children of a folder, and the number of the others. */
+/** Lists a folder's most recently deleted children, and counts those beyond the limit. */
 function readTrashChildren(tables: IndexTables, { folder, except, limit }: {
   readonly folder: string;
   /** A subfolder to leave out. */
@@ -96,7 +96,10 @@ function readDeletionTimes(tables: IndexTables, names: readonly string[]): Dated
   return names.flatMap((name) => tables.all(sql, name));
 }
 
-/** The trash row of a file or folder. A folder with one deleted file includes its record. */
+/**
+ * Summarizes a deleted file or folder for the trash listing. If a folder contains exactly one
+ * deleted file, the result includes that file's record.
+ */
 function readTrashRow(tables: IndexTables, name: string): TrashRow<FoundRecord> | undefined {
   if (!name.endsWith("/")) return fileRow(tables, name);
   const folder = tables.folder(trees.trash, name);

@@ -6,7 +6,7 @@ import { compareAsListed } from "../../../shared/people/rights.ts";
 import type { IndexCall } from "./index_build.ts";
 import type { WordQuery } from "./name_queries.ts";
 
-/** Rows per turn. The upper limit keeps other queries from waiting more than a few milliseconds. */
+/** The bounds on rows per search step. The maximum delays other queries by a few milliseconds. */
 const [rowsMin, rowsMax] = [250, 8_000];
 
 /** Up to `limit` matches. Fewer means that there are no more. @throws as `call` */

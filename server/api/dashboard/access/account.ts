@@ -103,7 +103,7 @@ export function routeAccountPage(app: App, ui: Ui): void {
   addLoginForms(form, services);
 }
 
-/** Adds the forms that change how the caller logs in. Each asks for their factors again. */
+/** Adds the forms that change a user's password or second factor after reauthentication. */
 function addLoginForms(form: FormPage<never>["form"], services: Services): void {
   const confirmationIn = ({ request, connection, fields }: Asked): Confirmation => ({
     password: fields.get("old") ?? "",
@@ -140,7 +140,10 @@ export function userNameOf({ caller }: Services): string {
   return accountNameOf(caller);
 }
 
-/** Logs in a user whose sessions a change has just revoked, or asks for a missing second factor. */
+/**
+ * Starts a new session for a user after a password change or an invitation. If a second factor is
+ * still required, it returns the page that asks for one instead.
+ */
 async function logInAs(
   user: NamedUser,
   { request, connection, services: { accounts, config, log }, next, isConfirmed }:
@@ -148,7 +151,7 @@ async function logInAs(
     & {
       readonly services: Services;
       readonly next: string;
-      /** Whether this request has verified all factors that the user has. An invitation has not. */
+      /** Whether this request verified the user's existing credentials. False for an invitation. */
       readonly isConfirmed: boolean;
     },
 ): Promise<Response> {
@@ -174,7 +177,7 @@ export function routeInvitation(app: App, services: Services): void {
     const refusal = error === undefined ? null : `${error.message}.`;
     const status = name === null ? 404 : error === undefined ? 200 : statusOf(error.code);
     const origin = visitedOrigin(request, services.config);
-    // Trusting the CA before choosing a password keeps that password off the network.
+    // Over HTTP, offer the pool CA first, so that the new password can be sent over HTTPS.
     const secure = origin.startsWith("http:")
       ? poolCaAt(origin, request, services.config)
       : undefined;
@@ -211,7 +214,10 @@ export function routeInvitation(app: App, services: Services): void {
   });
 }
 
-/** Only forms refuse weak passwords: in the API, that would break existing scripts. */
+/**
+ * Reads a new password from a form, and rejects a mistyped or weak one. The API still accepts weak
+ * passwords, so that existing scripts keep working.
+ */
 async function newPasswordIn(
   { request, fields }: Asked,
   { services: { accounts, config }, name }: { readonly services: Services; readonly name: string },

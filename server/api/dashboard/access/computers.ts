@@ -59,7 +59,7 @@ export function routeComputerPages(app: App, ui: Ui): void {
   });
   browserForm("/ui/computer/folders", async (asked) => {
     const id = fieldOf(asked, "name");
-    // Only the boxes that the user changed count, since the page may predate a new share.
+    // Apply only the checkboxes that the user changed, since the page may predate a new share.
     const [before, after] = [asked.fields.getAll("was"), asked.fields.getAll("sync")];
     const keys = sharesOf(caller).map(shareKey);
     await selectFolders(services, {
@@ -71,7 +71,10 @@ export function routeComputerPages(app: App, ui: Ui): void {
   });
 }
 
-/** Malware on a computer has its key, and must not be able to confirm its own deletions. */
+/**
+ * Whether the request uses a browser session rather than a key. Malware on a syncing computer can
+ * read that computer's key, so a key must not be able to confirm deletions.
+ */
 function isBrowserLogin({ caller }: Services, { request }: Asked): boolean {
   return caller.kind === "user"
     ? caller.keyId === undefined

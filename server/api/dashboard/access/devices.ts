@@ -47,7 +47,7 @@ export function routeDevicesPage(app: App, ui: Ui): void {
   });
 }
 
-/** The URL for other devices. With the pool CA it is HTTPS, even if this visit is not. */
+/** The URL at which other devices reach this server. It uses HTTPS if the pool CA covers it. */
 export function deviceAddress(request: Request, ui: Ui) {
   const link = linkTo("/", request, ui);
   return { ...link, ca: undefined, ...poolCaAt(link.url, request, ui.services.config) };

@@ -39,7 +39,10 @@ export async function keyPage(
   return { items: [...items, ...await shownUserKeys(services)], next, stale };
 }
 
-/** The access keys that a user has created, and the keys that they have created for others. */
+/**
+ * Lists the S3 access keys that a user has created, and the user keys that they created for other
+ * users.
+ */
 export async function keysCreatedBy(services: Services, name: string): Promise<ShownKey[]> {
   const accessKeys = await shownAccessKeys(services, await keysMadeBy(keyPortsOf(services), name));
   return [...accessKeys, ...await shownUserKeys(services, name)];

@@ -105,7 +105,8 @@ async function redirectIfRenamed(
 }
 
 /**
- * The notice after a redirect to a new name. The old name comes from the URL, so it is verified.
+ * Builds the "has been renamed" notice after a redirect. Anyone can put an old name in the URL, so
+ * the notice appears only if that rename really happened.
  */
 async function afterRename({ services }: Ui, request: Request): Promise<ActionResult> {
   const query = new URL(request.url).searchParams;

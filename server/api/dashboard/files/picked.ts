@@ -28,7 +28,7 @@ import { askToConfirm, cancelJob, runOrShowJob } from "./jobs.ts";
 import { offeredFiles, revertingOperation, undoForm } from "./undo_offers.ts";
 import { entryPages } from "../../../engine/files/pool_reads.ts";
 
-/** The size limit of a selection, because a job must store every selected name. */
+/** The maximum number of selected items, limited because a job stores every selected name. */
 const selectedMax = 50_000;
 
 /** The names of a folder in which all is selected come back from the folder picker. */
@@ -116,7 +116,7 @@ async function picksOf(fields: URLSearchParams, pool: Pool): Promise<string[]> {
   const picks: string[] = [];
   for await (const items of entryPages(pool, { prefix: all, delimiter: "/" })) {
     const names = items.map((item) => item.kind === "file" ? item.info.name : item.prefix);
-    // Skip the folder's own marker, which would select the folder itself.
+    // Skip the listing's entry for the folder itself, so that only its contents are selected.
     if (picks.push(...names.filter((name) => name !== folderOf(all))) > selectedMax) {
       const text = `Cannot select more than ${counted(selectedMax, "item")}: select their folder`;
       throw new SkyringError("too_large", text);

@@ -1,5 +1,5 @@
-// The recovery page of a key or session, and the forms that revoke it and release its holds. They
-// work without script.
+// The page for undoing the changes of a key or session, and the forms that revoke the credential
+// and release the holds on earlier versions. The forms work without JavaScript.
 
 import { jobEnded } from "../../../../shared/admin/job.ts";
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
@@ -29,7 +29,7 @@ import { readAt } from "../../rest/undo.ts";
 import { shownHold } from "../views/file_views.ts";
 import { page, type Ui } from "../base/page_routes.ts";
 
-/** An author with their held changes. Without a start time, the page suggests one. */
+/** What to undo: a key or session, its mass changes, and optionally the time when they began. */
 type Incident = Omit<RecoveryQuery, "signal">;
 
 const refreshSeconds = 2;
@@ -79,7 +79,7 @@ export function routeRecoveryForms(app: App, { services }: Ui): void {
   });
 }
 
-/** The incident that a query names by its author, or by one of its changes or held folders. */
+/** Finds the mass changes to undo, from a URL query with an author, a change ID or a folder. */
 export function findIncident(services: Services, query: URLSearchParams): Incident | undefined {
   const all = services.undoFor(services.caller).holds();
   const [folder, by, utc] = [query.get("folder"), query.get("by"), query.get("utc")];
@@ -102,7 +102,7 @@ export function findIncident(services: Services, query: URLSearchParams): Incide
   return { author, holds: [main, ...others] };
 }
 
-/** The page of an incident. It reloads itself while the restore in the query's `job` is running. */
+/** Renders the recovery page, or a self-refreshing progress page while a restore job runs. */
 export async function recoveryPage(
   ui: Ui,
   request: Request,
@@ -119,7 +119,7 @@ export async function recoveryPage(
     return response;
   }
   const plan = await undo.planRecovery({ ...incident, signal: request.signal });
-  // Read the holds again, since the job may have marked them as undone just now.
+  // Reload the mass changes, since the restore job may have just marked them as undone.
   const { own = [], others = [] } = Object.groupBy(
     undo.holds(),
     (hold) =>

@@ -8,12 +8,12 @@ import type { UndoOffer } from "../../../engine/folders/undo_offer.ts";
 import { authorOf } from "../../../engine/people/guarded_pool.ts";
 import { queryInteger } from "../../http/requests.ts";
 
-/** The fields of the form, as a query. `files` is how many files the operation has changed. */
+/** Encodes the fields of the "Undo" form as a query string. `files` counts the changed files. */
 export function undoForm(
   { operation, since, deleted = [], moved, merged = [] }: UndoOffer,
   { folder, files = 0 }: { readonly folder: string; readonly files?: number },
 ): string {
-  // Nodes of 0.6.0 treat any form with `since` as the undo of a deletion.
+  // For a move, name the time field `begun`: 0.6.0 nodes read `since` as the undo of a deletion.
   const time = { [moved === undefined ? "since" : "begun"]: String(since) };
   return String(
     new URLSearchParams([
@@ -42,7 +42,7 @@ export function revertingOperation(fields: URLSearchParams, caller: Caller): Ope
     const common = picks.every((pick) => pick.startsWith(folder)) ? folder : "";
     const prefix = picks.length === 1 ? first : common;
     const isConfirmed = fields.has("confirm");
-    // `since` and `by` limit the restore if a node of 0.6.0 takes over its job.
+    // Include `since` and `by`, which limit the restore if a 0.6.0 node takes over the job.
     const by = authorOf(caller) ?? "";
     return { kind: "restore", prefix, picks, operation, since, by, isConfirmed };
   }
@@ -53,7 +53,7 @@ export function revertingOperation(fields: URLSearchParams, caller: Caller): Ope
   if (operation !== undefined) {
     return { kind: "revert", moved, merged: fields.getAll("merged"), operation, since };
   }
-  // The form comes from a page that a node of 0.6.0 has rendered.
+  // A form rendered by a 0.6.0 node has no operation ID, so just move the files back.
   return {
     kind: "move",
     pairs: moved.map(({ from, to }) => ({ from: to, to: from })),

@@ -33,7 +33,7 @@ export function routeAddMachine(app: App, ui: Ui): void {
   });
   form("/ui/invite", async (asked) => {
     const capacity = fieldOf(asked, "capacity");
-    // A number without a unit is read as bytes, which nobody means here.
+    // Reject capacities below 1 MiB, which usually mean that the admin forgot the unit.
     if (capacity !== "" && (parseSize(capacity) ?? 0) < 2 ** 20) {
       throw new SkyringError(
         "bad_setting",
@@ -41,7 +41,7 @@ export function routeAddMachine(app: App, ui: Ui): void {
       );
     }
     const link = deviceAddress(asked.request, ui);
-    // The admin may be browsing on localhost while the node also listens on the LAN.
+    // If the admin is browsing on localhost, give the new machine this node's LAN address instead.
     const host = services.status().addresses.map((address) => address.split("/")[2] ?? "")
       .find((one) => !isLoopback(one));
     const url = new URL(packagePath(services), link.url);

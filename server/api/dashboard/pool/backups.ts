@@ -92,7 +92,7 @@ function routeSetup(app: App, ui: Ui): void {
     path: `${path}/new`,
     done: {},
     async render({ frame, outcome, fields, request, secret }) {
-      // A link must not be able to prefill the target.
+      // Accept field values only from a POST, so that a crafted link cannot set the backup target.
       const entered = request.method === "POST" ? Object.fromEntries(fields) : {};
       const { node = "", draft: id } = entered;
       const draft = secret ??
@@ -205,7 +205,7 @@ async function locate(
   return { ...report, node: report.node };
 }
 
-/** Calls the backup's node, and logs the call's name in the audit log. @returns the next page */
+/** Sends an audited request to the node that runs a backup. @returns the path to redirect to */
 async function changePlan<Name extends CallName>(
   services: Services,
   { asked, name, input }: { asked: Form; name: Name; input: Omit<CallInput<Name>, "id"> },

@@ -149,8 +149,8 @@ export function createFileViews(services: Services, views: Views): FileViews {
         const [rows, content] = await allInOrder([windowOf(info, start), preview]);
         return { cid: info.cid, start, rows, content };
       };
-      // Prefetch the details from the local catalog's entry. They are reread if it is stale or
-      // fails.
+      // Prefetch the file's details using the local catalog. They are read again if the catalog
+      // entry was stale or the prefetch failed.
       const readEarly = async () => {
         const { items: [known] } = await pool.entries({ prefix: name, limit: 1 });
         const isKnown = known?.kind === "file" && known.info.name === name;

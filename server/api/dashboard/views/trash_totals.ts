@@ -11,7 +11,10 @@ import type { Services } from "../../app/services.ts";
 
 type Total = TrashView["total"];
 
-/** The figures of the trash below a prefix. @throws as Pool.trashSize() */
+/**
+ * Totals the trash below a prefix, and works out what the caller may restore or purge.
+ * @throws as Pool.trashSize()
+ */
 export async function trashTotals(
   { pool, caller, undoFor }: Services,
   prefix: string,

@@ -89,7 +89,7 @@ export async function writePlainBackup(
   folder: string,
   options: WriterOptions,
 ): Promise<BackupWriter> {
-  // A folder counts as empty despite lost+found, or the lock and marker of an interrupted run.
+  // A folder counts as empty if it has only lost+found and the leftovers of an interrupted set-up.
   const ignored = ["lost+found", "lock", `${markFile}.new`];
   const isEmpty = namesIn(folder).every((name) => ignored.includes(name));
   if (!isEmpty && !isPlainBackup(folder)) {

@@ -55,7 +55,7 @@ interface Written extends RunResult {
   readonly badBlocks: number;
   /** What went wrong after that. */
   readonly faults: CliFailure[];
-  /** A weakness for the health report. It does not change the exit code. */
+  /** A warning about the backup for the pool's health report. It does not affect the exit code. */
   warning?: string | undefined;
   pruned?: Pruned;
   pruneFault?: CliFailure | undefined;
@@ -215,7 +215,11 @@ async function toEncrypted(job: Job, encrypted: Required<Target>["encrypted"]): 
   return written;
 }
 
-/** @returns a warning if the key cannot see locks or versions @throws {CliFailure} */
+/**
+ * Extends the object locks on older backup data.
+ * @returns a warning if the access key cannot read lock settings or list versions
+ * @throws {CliFailure}
+ */
 async function extendLocks({ store, name }: PackBackup, run: PackRun): Promise<string | undefined> {
   await run.extendLocks().catch((error) => {
     const text = `Cannot extend the object lock of older backup data: ${messageOf(error)}`;

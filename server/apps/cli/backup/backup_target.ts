@@ -31,7 +31,7 @@ export interface Place {
 /** A place with the means to use it. */
 export interface Target extends Place {
   readonly pace: Pace | undefined;
-  /** Absent without encryption. `key` is the key itself, or the path of its file. */
+  /** For an encrypted backup, its object store and its key (or the path of the key file). */
   readonly encrypted?: { readonly key: BackupKey | string; readonly store: () => ObjectStore };
 }
 
@@ -150,7 +150,7 @@ export async function lockBackup(
   const keyPath = typeof source === "string" ? source : undefined;
   const isNewKey = keyPath !== undefined && flags.has("new-key") &&
     await statIfThere(keyPath) === undefined;
-  // This marker exists while a new key has no backup yet, so that --new-key can be repeated.
+  // KEY_FILE.unused exists until a new key has a backup, so a failed --new-key can be repeated.
   const unusedMarker = `${keyPath}.unused`;
   const isUnusedKey = isNewKey ||
     keyPath !== undefined && await statIfThere(unusedMarker) !== undefined;

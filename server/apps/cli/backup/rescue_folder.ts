@@ -65,7 +65,10 @@ export async function writeItem(
   }
 }
 
-/** Whether a user may have saved a rescued file: its date differs, or its size if it has none. */
+/**
+ * Whether the user may have edited a rescued file. It compares modification times, or sizes if the
+ * original's time is unknown.
+ */
 function mayBeEdited({ isFile, size, mtime }: Deno.FileInfo, item: RescuedItem): boolean {
   if (!isFile || size === 0) return false;
   if (item.mtime === undefined) return size !== item.size;

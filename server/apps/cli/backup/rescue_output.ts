@@ -10,7 +10,7 @@ import type { Command } from "../base/command.ts";
 import { type ItemContent, partFileName, writeItem } from "./rescue_folder.ts";
 import { someOf } from "../base/question.ts";
 
-/** Flushing files in batches costs a hard disk one journal commit per batch instead of per file. */
+/** How many files are flushed together, so that they share one file system journal commit. */
 const unflushedMax = 4_096;
 
 /** A folder that is being filled. Its methods throw system errors, and `disk_failed`. */
@@ -55,7 +55,10 @@ export async function openOutput(command: Command, folder: string): Promise<Resc
   };
 }
 
-/** The marker's name depends on the sources, so that a different rescue cannot overwrite files. */
+/**
+ * The name of the file that marks an unfinished rescue. It includes a hash of the sources, so that
+ * a rescue from other sources cannot reuse the output folder.
+ */
 function markerNameOf({ args: { operands, flags }, userFolder }: Command): string {
   const sources = operands.map((operand) => resolve(userFolder, operand)).sort();
   const hash = sha256Text(JSON.stringify([sources, flags.get("at"), flags.get("folder")]));

@@ -35,7 +35,7 @@ export interface ProgressState {
 }
 
 export interface ProgressOptions {
-  /** Receives the progress as data, in place of the terminal. */
+  /** Receives progress updates. If it is set, no progress bar is drawn. */
   readonly onProgress?: (state: ProgressState) => void;
   readonly label: string;
   /** All bytes; undefined when unknown (standard input). */

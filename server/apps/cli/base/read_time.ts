@@ -19,7 +19,7 @@ export function timeOf(text: string, now: number): number | undefined {
   return ago === undefined ? endOf(text) : now - ago;
 }
 
-/** Without a Z or an offset, it is local time. */
+/** Parses a date or time as its last millisecond. Text without a zone means local time. */
 function endOf(text: string): number | undefined {
   const [, date, minutes = "23:59", seconds = ":59", ms = ".999", zone = ""] =
     /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(?:(:\d\d)(\.\d{3})?)?(Z|[+-]\d\d:\d\d)?)?$/.exec(

@@ -58,9 +58,9 @@ export async function orFolder(
 }
 
 /**
- * All files below a folder, `DIR` or `DIR/`. An empty folder is a file itself. If the listing may
- * be incomplete, it warns and calls `onStale`, or fails if there is no such callback.
- * @throws {CliFailure} not found when there are none; {SkyringError} no_quorum
+ * Lists all files below a folder, `DIR` or `DIR/`, including the entries of empty folders. If the
+ * listing may be incomplete, it warns and calls `onStale`, or fails if there is no such callback.
+ * @throws {CliFailure} not found when there are no files; {SkyringError} no_quorum
  */
 export async function filesBelow(
   { client, terminal }: Pick<Command, "client" | "terminal">,

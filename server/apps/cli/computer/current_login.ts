@@ -22,7 +22,7 @@ export class CurrentLogin implements AsyncDisposable {
   readonly #stop = new AbortController();
   readonly #following: Promise<void>;
   readonly #command: Command;
-  /** The pool and the user; undefined until a node has accepted a request. */
+  /** Identifies the pool and user of this login; undefined until a node accepts a request. */
   #identity: string | undefined;
   #isSuspect = false;
   #refused: string | undefined;
@@ -46,7 +46,7 @@ export class CurrentLogin implements AsyncDisposable {
     return Object.defineProperty(command, "client", { get });
   }
 
-  /** Requests a new choice of node after a failure. A local node may have a new port or token. */
+  /** Marks the connection for a recheck, since a local node may have a new port or token. */
   recheck(): void {
     this.#isSuspect = true;
   }

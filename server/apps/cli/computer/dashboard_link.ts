@@ -27,7 +27,7 @@ interface LinkOptions {
 
 const [retryMsMin, retryMsMax] = [1_000, 30_000];
 const reportMsMax = 10_000;
-/** After Ctrl-C, the process exits within a second. */
+/** The timeout of the final status report, short enough to exit within a second of Ctrl-C. */
 const exitReportMsMax = 500;
 
 /** A computer's connection to the dashboard. Disposal stops polling and sends a final report. */
@@ -39,7 +39,7 @@ export class DashboardLink implements AsyncDisposable {
   readonly #folders = new Set<LinkedFolder>();
   #overview: Overview;
   #answers: Instructions["answers"] = [];
-  /** The time of each answer that has taken effect. The same question later needs a new answer. */
+  /** The timestamps of applied dashboard answers, by question ID, so that none is used twice. */
   readonly #spent = new Map<string, number>();
   readonly #stop = new AbortController();
   #poll = new AbortController();
@@ -81,7 +81,7 @@ export class DashboardLink implements AsyncDisposable {
     login.onSwitch = () => this.restartPoll();
   }
 
-  /** Fetches the instructions. Without --once, it does so in the background until disposal. */
+  /** Starts polling for the dashboard's instructions. With --once, it fetches them only once. */
   async start(): Promise<void> {
     const signal = AbortSignal.any([this.#command.signal, this.#stop.signal]);
     if (this.#command.args.flags.has("once")) await this.#receive(signal);
@@ -121,7 +121,7 @@ export class DashboardLink implements AsyncDisposable {
         for (const [id, at] of given) this.#spent.set(id, at);
         given.clear();
       }
-      // With --all, a flag such as --force would answer for every folder.
+      // With --all, refer the user to the dashboard, since --force would apply to every folder.
       const isNewQuestion = status.questions.length > previous.questions.length;
       if (isNewQuestion && isWholeView && !this.#updates.isLegacy) {
         this.#command.terminal.remark(
@@ -151,7 +151,7 @@ export class DashboardLink implements AsyncDisposable {
   describe(change: Partial<Overview>): void {
     const before = JSON.stringify(this.#overview.shares);
     this.#overview = { ...this.#overview, ...change };
-    // The node watches only the folders that the last report shows as selected.
+    // Report a changed folder selection at once, since the node watches only reported folders.
     this.#reporter.schedule(before === JSON.stringify(this.#overview.shares) ? undefined : 0);
   }
 
@@ -191,7 +191,7 @@ export class DashboardLink implements AsyncDisposable {
         failures = 0;
       } catch (error) {
         if (!signal.aborted) this.#options.login.recheck();
-        // A single-folder engine has its own connection, and reports the same failure.
+        // Warn only with --all. A single-folder sync reports connection failures itself.
         if (!signal.aborted && failures === 0 && flags.has("all")) {
           terminal.warn(`${failureOf(error).message}; trying again`);
         }

@@ -14,13 +14,13 @@ import type { DashboardLink, LinkedFolder } from "./dashboard_link.ts";
 /** One folder to sync. */
 export interface FolderPlan {
   readonly root: string;
-  /** A change restarts the engine, for example after the local folder was replaced. */
+  /** A value whose change restarts the sync engine, as when the local folder is replaced. */
   readonly generation?: string;
   /** The pool folder, without a trailing slash. */
   readonly folder: string;
   /** Subfolders to skip, relative to the root, because other engines sync them. */
   readonly skipped: readonly string[];
-  /** The prefix of its output lines. */
+  /** The prefix for this folder's lines of terminal output. */
   readonly label: string;
   readonly host: SyncHost;
 }
@@ -38,7 +38,7 @@ interface EnginePorts {
   readonly link: DashboardLink;
 }
 
-/** Limits the first scans that compete for the disk. Transfers do not count. */
+/** How many folders run their initial disk scan at the same time. Transfers are not limited. */
 const scansAtOnce = 4;
 const restartMs = 60_000;
 
@@ -123,7 +123,7 @@ export class FolderEngines implements AsyncDisposable {
       engine.failure = { error, at: command.now() };
       if (error instanceof ReaderGone) return;
       command.terminal.warn(plan.label + failureOf(error).message);
-      // A finished pass has already reported its failed files and questions.
+      // With --once, keep the status of a finished pass, which already lists its failures.
       if (isOnce && linked.hasFinishedPass) return;
       await linked.host.onStatus?.({ ...linked.status, phase: "error", error });
     } finally {
@@ -139,7 +139,7 @@ export class FolderEngines implements AsyncDisposable {
       flags.set("exclude", [flags.get("exclude") ?? [], patterns].flat().join("\n"));
     }
     if (this.#hasStarted) flags.delete("reset");
-    // Concurrent engines cannot share a prompt or a progress bar. The dashboard has both.
+    // Disable prompts and progress bars for concurrent engines, which share one terminal.
     const unattended = { errorIsTerminal: false, ask: () => Promise.resolve(undefined) };
     return this.#ports.login.commandWith({
       args: { ...args, flags },

@@ -28,12 +28,12 @@ interface UpdatePorts {
 }
 
 const responseMs = 30_000;
-/** Limits the request rate while a node ends each poll at once, as it does during shutdown. */
+/** The minimum duration of an empty poll. It prevents a busy loop while a node shuts down. */
 const emptyPollMsMin = 1_000;
 const legacyCheckMs = 60_000;
 const streamRetryMs = 10_000;
 
-/** The caller of a client, with their permissions. */
+/** Fetches the identity and permissions of the client's user. */
 export async function fetchCaller(client: SkyringClient, signal: AbortSignal): Promise<Caller> {
   const answer = await client.json("GET", "/api/me", { signal });
   const { kind = "user", ...caller } = readShape(allFieldsOf(callerAnswer), answer);
@@ -42,7 +42,7 @@ export async function fetchCaller(client: SkyringClient, signal: AbortSignal): P
 
 /** A sequence of long polls. */
 export class PoolUpdates {
-  /** Whether the last response came from a node without the route. */
+  /** Whether the node that last responded is too old to support the sync long poll. */
   isLegacy = false;
   readonly #ports: UpdatePorts;
   #mayWait = false;
@@ -107,7 +107,7 @@ export class PoolUpdates {
     this.#mayWait = true;
     this.#tag = toHex(sha256Text(JSON.stringify([caller]))).slice(0, 16);
     if (caller === undefined || this.#tag === tag) return undefined;
-    // A stream keeps the key and the permissions that it was opened with.
+    // Reopen the event stream, since an open stream keeps its original key and permissions.
     await this.close();
     const stop = new AbortController();
     this.#stream = { stop, ended: this.#listen(stop.signal) };
@@ -124,7 +124,7 @@ export class PoolUpdates {
           if (kind === "file") onChange([`${data["name"]}`]);
         }
       } catch {
-        // The next permission check reports why the pool is unavailable.
+        // Ignore the error: the next permission check reports why the pool is unavailable.
       }
     }
   }

@@ -31,10 +31,10 @@ const metadataNames = [".DS_Store", "desktop.ini", "Thumbs.db"];
 const shareShape = v.object({
   id: v.string(),
   folder: v.string(),
-  /** A time at which the pool folder had this name, for following its renames. */
+  /** A time at which the share was named `folder`. Renames are looked up from this time on. */
   namedAt: v.number(),
   isSelected: v.boolean(),
-  /** The name of its local folder, if it has one. */
+  /** The name of the share's local folder, if it has one. */
   name: v.optional(v.string()),
   /** The local folder's inode and creation time, which distinguish a rename from a copy. */
   identity: v.optional(v.string()),
@@ -42,13 +42,16 @@ const shareShape = v.object({
   isCovered: v.optional(v.boolean()),
   /** The folders that the user can change, relative to the share; "" for the share itself. */
   writable: v.optional(v.array(v.string())),
-  /** The share was unsynced or read-only, so missing local files do not count as deletions. */
+  /**
+   * Whether the share was unsynced or read-only. If so, missing local files are downloaded again
+   * instead of being deleted in the pool.
+   */
   wasSuspended: v.optional(v.boolean()),
 });
 const stateShape = v.object({
   id: hexId,
   user: v.object({ id: v.string(), name: v.string() }),
-  /** The root's inode and creation time. A copy on another computer differs in both. */
+  /** The inode and creation time of the local top folder, used to detect a copy of the folder. */
   root: v.tuple([v.number(), v.number()]),
   container: v.string(),
   selectionId: v.optional(v.string()),
@@ -100,7 +103,7 @@ export function isShareFolder(path: string, id: string): boolean {
   return readIfThere(join(path, shareMarker)) === id;
 }
 
-/** Records that a suspended share has caught up, so local deletions are synced again. */
+/** Records that a formerly unsynced or read-only share is in sync, so its deletions sync again. */
 export function markResumed(root: string, id: string): void {
   const state = readView(root);
   for (const share of state.shares) if (share.id === id) share.wasSuspended = false;
@@ -108,8 +111,8 @@ export function markResumed(root: string, id: string): void {
 }
 
 /**
- * Applies an offer and the user's local changes, and creates the folders of selected shares. The
- * engines of shares that have moved or are no longer offered must be stopped first.
+ * Updates the local share folders to match the pool's list of shares and the user's selection.
+ * First stop the sync engines of shares that were renamed or revoked.
  */
 export function arrangeShares(root: string, offer: Offer): ViewState {
   const state = readView(root);
@@ -151,7 +154,7 @@ export function arrangeShares(root: string, offer: Offer): ViewState {
   }
   state.shares = [...offered, ...revoked];
   state.selectionId = offer.selection?.id ?? state.selectionId;
-  // The ids are saved before their markers, so that a crash leaves no unknown folder behind.
+  // Save the share IDs before creating folders, so a crash leaves no folder with an unknown ID.
   saveView(root, state);
   for (const share of offered.filter(({ isSelected, name }) => isSelected && name === undefined)) {
     share.name = freeName(container, localShareName(share.folder));
@@ -171,8 +174,8 @@ export function strayNames(root: string, { container, shares }: ViewState): stri
 }
 
 /**
- * Picks a share's local folder from those that have its marker. A duplicate has the marker too, but
- * may contain private edits, so a folder with an unexpected name must be the original.
+ * Picks a share's local folder among those whose .skyring-share file has its ID. A folder with an
+ * unexpected name is accepted only if it is the original, since a copy may contain private edits.
  */
 function findLocalName(
   { name, folder, identity }: LocalShare,
@@ -187,7 +190,10 @@ function identityAt(path: string): string {
   return `${inode} ${born}`;
 }
 
-/** Follows a share's renames on both sides. @returns undefined if the share can be forgotten */
+/**
+ * Updates a share's entry after its folder was renamed or removed, locally or in the pool.
+ * @returns undefined if the entry should be dropped
+ */
 function updateShare(
   share: LocalShare,
   { container, name, offer }: {
@@ -212,7 +218,7 @@ function updateShare(
       Deno.renameSync(join(container, name), join(container, next));
       name = next;
     } catch {
-      // Windows cannot rename a folder that is in use. It syncs equally well under its old name.
+      // Keep syncing under the old local name: Windows cannot rename a folder that is in use.
     }
   }
   return { ...share, name, identity, isSelected, folder: moved, namedAt: offer.now };
@@ -235,8 +241,9 @@ function findContainer(root: string, { container, shares }: ViewState): string {
   if (isMarked(container)) return container;
   const renamed = namesIn(root)?.find(isMarked);
   if (renamed !== undefined) return renamed;
-  // A folder that has lost its marker may still have other people's files, which must not be
-  // uploaded to the home folder. On the first run, a folder of that name is the user's own.
+  // Reuse "Shared with me" even without its marker file, so other people's files are not uploaded
+  // to the home folder. On the first run, an existing folder is the user's own, so pick a free
+  // name.
   const name = shares.length > 0 ? container : freeName(root, containerName);
   Deno.mkdirSync(join(root, name), { recursive: true });
   replaceText(join(root, name, containerMarker), "");
@@ -270,7 +277,7 @@ function readIfThere(path: string): string | undefined {
   return unlessMissing(() => Deno.readTextFileSync(path));
 }
 
-/** An unreadable folder such as lost+found must not stop the search for a marker. */
+/** Runs `read`, and returns undefined if the path is missing or unreadable, like lost+found. */
 function unlessMissing<Result>(read: () => Result): Result | undefined {
   try {
     return read();

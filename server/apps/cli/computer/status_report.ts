@@ -19,7 +19,7 @@ import type { SyncProgress, SyncQuestion, SyncStatus } from "../sync/sync_host.t
 export interface Overview {
   readonly id: string;
   readonly root: string;
-  /** Defaults to the current name of the first synced folder. */
+  /** The pool folder to show in the report; by default, the first synced folder. */
   readonly folder?: string;
   readonly shares?: SyncDetails["shares"];
   readonly errors?: readonly string[];
@@ -38,7 +38,7 @@ export function syncIdOf(root: string): string {
   return toHex(sha256Text(`${hostname()}:${root}`)).slice(0, 16);
 }
 
-/** Two folders can ask about files of the same names, and must not share an answer. */
+/** A question ID that includes the folder, so that an answer never applies to another folder. */
 export function questionIdOf(folder: string, { id }: SyncQuestion): string {
   return toHex(sha256Text(`${folder}\n${id}`)).slice(0, 32);
 }
@@ -113,7 +113,7 @@ function totalProgress(statuses: readonly SyncStatus[]): SyncProgress | undefine
   };
 }
 
-/** Cuts out the middle, because a message usually ends with its reason. */
+/** Shortens a message by removing its middle, because the end usually gives the reason. */
 function shorten(given: string, length: number): string {
   const [text, half] = [printable(given), Math.floor((length - 1) / 2)];
   if (text.length <= length) return text;

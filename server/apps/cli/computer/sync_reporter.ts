@@ -12,7 +12,7 @@ interface ReporterPorts {
   readonly now: () => number;
 }
 
-/** Changes are collected for this long, so a short pass that changes no state sends nothing. */
+/** How long a status report is delayed, so that a brief pass without changes sends none. */
 const gatherMs = 2_000;
 const retryMs = 60_000;
 const stalledMs = 3 * syncReportEveryMs;

@@ -73,7 +73,7 @@ async function sync(command: Command): Promise<ExitCode | void> {
   await using link = new DashboardLink(command, { login, overview: { id: syncIdOf(root), root } });
   const { host } = link.attach(folder);
   await link.start().catch((error) => {
-    // Dashboard answers are optional. Fail early only if the sync pass would time out as well.
+    // Sync works without the dashboard, so ignore every error except an unreachable pool.
     if (hasCode(error, "unreachable")) throw error;
   });
   return await syncFolder(login.commandWith({}), { root, folder, host });

@@ -39,7 +39,7 @@ interface View {
   readonly wakeup: Wakeup;
   caller: Caller;
   latest?: Instructions;
-  /** The last instructions that were applied. Until newer ones arrive, updates stay local. */
+  /** The dashboard instructions that were last applied, used to detect newer ones. */
   applied?: Instructions | undefined;
   /** The error to report if the home folder in the pool has its own "Shared with me". */
   clash?: string | undefined;
@@ -86,7 +86,10 @@ export async function syncWholeView(login: CurrentLogin, root: string): Promise<
   return exitCodes.interrupted;
 }
 
-/** A service can start before the disk is mounted, the network is up, or its key is replaced. */
+/**
+ * Retries until the folder's disk is mounted and the pool accepts the login, since a background
+ * service may start before either is true.
+ */
 async function waitUntilReady(
   command: Command,
   { root, login }: { readonly root: string; readonly login: CurrentLogin },
@@ -146,7 +149,8 @@ async function update(view: View): Promise<number> {
     { root, folder: user.name, skipped: [container], label: "", host },
     ...active.map((share) => planOf(view, { share, active, container })),
   ]);
-  // Set only now, so that an engine that started read-only never sends its pending deletions.
+  // Apply new permissions only after updating the engines, so that an engine that started read-only
+  // never sends its pending deletions.
   view.caller = caller;
   link.describe({ shares: selectionOf(root, state) });
   if (isNew) link.retryStuck();
@@ -162,7 +166,10 @@ async function update(view: View): Promise<number> {
   return errors.length;
 }
 
-/** Checking for renames costs a request per share, which answering a question must not cause. */
+/**
+ * Whether the new instructions differ only in the user's answers to questions. If so, the check for
+ * renamed shares, which costs one request per share, is skipped.
+ */
 function differsOnlyInAnswers(
   { applied, caller: previous }: View,
   { latest, caller }: { readonly latest: Instructions; readonly caller: Caller },
@@ -197,7 +204,8 @@ function planOf(view: View, { share, active, container }: {
         return isPresent;
       },
       beforeDeleting: async (signal) => {
-        // After sleep or an outage, an engine can reconnect before the long poll does.
+        // Check that the share is still selected: after an outage, the known selection may be
+        // stale.
         const selection = await view.link.fetchSelection(signal);
         if (!selection?.deselect.includes(shareKey(folder))) return;
         if (selection.id === readView(view.root).selectionId) return;
@@ -224,12 +232,13 @@ async function findMoves(
     if (!move?.isMoved) return;
     if (move.to === null) moves.set(id, null);
     else if (shares.includes(move.to)) {
-      // The new name is recorded as of `now`. If another folder still had it then, the next check
-      // would follow that folder instead, and merge the two shares.
+      // Accept the new name only if it has not been renamed since `now`, the time saved with it.
+      // Otherwise the next check would follow that name's previous folder, and merge two shares.
       const later = await ifKnown(client.folders.movedSince(move.to, now));
       if (!later?.isMoved) moves.set(id, move.to);
     } else if (shares.includes(folder)) {
-      // During a rename, both names are shared. Otherwise, another share has taken the old name.
+      // Detach the local folder if another share has taken its old name. If both names are shared,
+      // the rename is still running.
       const current = sharesOf(await fetchCaller(client, signal));
       if (current.includes(folder) && !current.includes(move.to)) moves.set(id, null);
     }

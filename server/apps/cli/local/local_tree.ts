@@ -19,12 +19,12 @@ export interface LeftOut {
   readonly inner: string;
   readonly path: string;
   /**
-   * own: unfinished downloads and the state of `sync`. special: FIFOs, sockets and devices.
-   * nested: a folder that another `sync` handles.
+   * Why the entry is skipped. `own`: an unfinished download or the state of `sync`. `special`: a
+   * FIFO, socket or device. `nested`: a folder that another `sync` handles.
    */
   readonly kind: "ignored" | "own" | "special" | "unread" | "nested";
   readonly error?: unknown;
-  /** Set only for the kinds `ignored`, `unread` and `nested`. */
+  /** Whether the skipped entry is a folder. Set only for `ignored`, `unread` and `nested`. */
   readonly isDirectory?: boolean;
 }
 

@@ -15,7 +15,7 @@ import { flushContents } from "../../../platform/disk/flush.ts";
 
 /** How often another process may finish a part between its opening and its locking. */
 const opensMax = 5;
-/** A download that is killed or loses power has to repeat at most this much of its work. */
+/** How often a download saves its progress, which bounds the work lost in a crash. */
 const checkpointEveryMs = 5_000;
 
 /** The files that one command has written or is writing, by their identity on disk. */
@@ -91,7 +91,7 @@ function partFile({ path, part, file, identity, claims, length, hasNote }: Opene
       syncFileNow(file);
       writeNote();
     } catch {
-      // If the disk has failed, the next download resumes from the previous checkpoint.
+      // Ignore a failure to save progress: the next download resumes from the last saved length.
     }
   };
   return {
@@ -102,7 +102,7 @@ function partFile({ path, part, file, identity, claims, length, hasNote }: Opene
       await file.seek(from, Deno.SeekMode.Start);
       [unfinishedCid, end] = [cid, from];
       writeNote();
-      // After a power failure, an old note must not vouch for bytes that have been overwritten.
+      // Flush the progress file, so a power failure cannot bring back its outdated CID and length.
       if (hasNote) await flushContents([`${part}.cid`]);
     },
     write: async (bytes) => {
@@ -193,7 +193,7 @@ async function readNote(
   path: string,
 ): Promise<{ readonly cid: string; readonly length: number } | undefined> {
   try {
-    // The notes of earlier releases have no length.
+    // Earlier releases recorded only the CID, so a missing length means the whole partial file.
     const [cid = "", length = Infinity] = (await Deno.readTextFile(path)).trimEnd().split("\n");
     return { cid, length: Number(length) || 0 };
   } catch (error) {

@@ -28,7 +28,7 @@ export interface BucketPlace {
   readonly bucket: string;
   readonly prefix: string;
   readonly pace: Pace | undefined;
-  /** Holds the local lock file, for a process that may not use the system's temporary folder. */
+  /** The folder for the local lock file, if the system's temporary folder cannot be used. */
   readonly lockFolder?: string | undefined;
 }
 

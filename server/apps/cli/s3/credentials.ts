@@ -50,7 +50,7 @@ export function credentialsIn(
       .filter((value) => value !== "");
   const [ids, secrets] = [valuesOf("id"), valuesOf("secret")];
   const namesSecret = /(secret.?(access)?.?key|applicationkey)["']?[\s=:,;]|secret access key/i;
-  // A bare secret may itself look like a comment or an assignment.
+  // Treat one unlabelled line as the secret, even if it looks like a comment or an assignment.
   if (ids.length === 0 && linesOf(plain).length <= 1 && !namesSecret.test(plain)) {
     return { secret: unquoted(text) };
   }
@@ -105,7 +105,7 @@ function kindOf(name: string): Kind | undefined {
   return (Object.keys(fieldNames) as Kind[]).find((kind) => fieldNames[kind].test(plain));
 }
 
-/** The strings of every object that has a secret, so that unrelated `id` fields are ignored. */
+/** Extracts the string fields of JSON objects that contain a secret, and ignores other objects. */
 function jsonFields(text: string): Field[] | undefined {
   const walk = (value: unknown): Field[] => {
     const entries = typeof value === "object" && value !== null ? Object.entries(value) : [];
@@ -131,7 +131,7 @@ function tableFields(lines: readonly string[]): Field[] | undefined {
       );
       const names = line.split(outsideQuotes);
       const kinds = names.filter((name) => name.trim() !== "").map(kindOf);
-      // With the secret's name in the first cell and no ID beside it, the row is a label and value.
+      // A row that starts with the secret's label is a header only if it also has a key ID column.
       const isHeader = kinds.indexOf("secret") >= (kinds.includes("id") ? 0 : 1);
       if (!isHeader || line.includes("=")) continue;
       return lines.slice(at + 1).map((row) => row.split(outsideQuotes))

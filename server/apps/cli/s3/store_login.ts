@@ -76,7 +76,7 @@ export function loginFrom(
     readonly origin: string;
     readonly id: string | undefined;
     readonly region: string | undefined;
-    /** How errors name the text and the ID. */
+    /** Where the credentials came from, for error messages. `idName` names the key ID option. */
     readonly source: string;
     readonly idName?: string;
   },

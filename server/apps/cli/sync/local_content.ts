@@ -9,10 +9,10 @@ import { pathOfRow } from "./local_scanner.ts";
 import type { StateDatabase } from "./state_database.ts";
 import type { Survey } from "./sync_survey.ts";
 
-/** Holds hard links to source files that the same round replaces or deletes. */
+/** A temporary folder of hard links, which keep replaced or deleted files available for reuse. */
 const linkFolderName = ".skyring-reuse";
 
-/** The local files from which a round's downloads can take blocks. Each block is verified. */
+/** Finds local files whose blocks can be verified and reused instead of being downloaded. */
 export class DownloadSources implements Disposable {
   readonly #paths = new Map<string, string>();
   readonly #linkFolder: string;
@@ -49,7 +49,7 @@ export class DownloadSources implements Disposable {
     try {
       if (infoAt(this.#linkFolder)) Deno.removeSync(this.#linkFolder, { recursive: true });
     } catch {
-      // The links only take space, and the next round tries again.
+      // Ignore the error: leftover hard links only waste space, and the next cleanup removes them.
     }
   }
 

@@ -9,7 +9,7 @@ import { conditions, type StateDatabase } from "./state_database.ts";
 import type { Pass } from "./sync_pass.ts";
 import type { SyncState } from "./sync_state.ts";
 
-/** The local names of the folder with an identity. A bind mount can give it several. */
+/** Finds a local folder's names by inode and creation time. A bind mount can give it several. */
 export function namesOfFolder(
   { local }: StateDatabase,
   { inode, born }: FileIdentity = {},
@@ -54,7 +54,7 @@ export function removeEmptyFolders({ root, scanner, state }: Pass, names: readon
       const path = pathFinder(root)(bare(name));
       if (infoAt(path)?.isDirectory) Deno.removeSync(path);
     } catch {
-      // The folder is not empty.
+      // Keep a folder that cannot be removed, usually because it is not empty.
     }
   }
 }

@@ -30,14 +30,14 @@ import { hasLegacyState } from "./state_file.ts";
 import { seeRoot } from "./sync_root.ts";
 import { identityOf, stateName, type SyncState } from "./sync_state.ts";
 
-/** How much of a folder is read: the reported children, all children, or all descendants. */
+/** How much of a folder to scan: children reported as changed, all children, or all descendants. */
 type Reach = "reported" | "children" | "descendants";
 
 interface Scan {
   readonly database: SyncState["database"];
   readonly isFull: boolean;
   readonly mountPoints: ReadonlySet<string>;
-  /** The reported names, and for each folder the children that lead to one. */
+  /** The names reported as changed. `children` maps each folder to the entries on their paths. */
   readonly targets: ReadonlySet<string>;
   readonly children: ReadonlyMap<string, ReadonlySet<string>>;
   /** Whether a known file or folder has vanished, or has appeared under another name. */
@@ -46,7 +46,7 @@ interface Scan {
 
 interface Folder {
   readonly name: string;
-  /** Folders whose names differ only in Unicode form count as one. */
+  /** The folder's paths on disk. It has several if names differ only in Unicode normalization. */
   readonly paths: readonly string[];
   readonly device: number;
   readonly habits: DiskHabits;
@@ -55,11 +55,11 @@ interface Folder {
 
 /** The files with which `sync --all` marks a shared folder, and the folder that contains those. */
 const shareMarkers = [`${stateName}-share`, `${stateName}-shares`];
-/** These decide whether their folder's files may be uploaded, so every visit checks for them. */
+/** The files that control whether a folder's contents are uploaded. Every scan checks for them. */
 const controlNames = [ignoreFileName, unsentListName, stateName, ...shareMarkers];
-/** A folder in which files never stop moving must still be synced. */
+/** The limit on rescans after a detected move, so that a scan ends even if files keep moving. */
 const secondLooksMax = 8;
-/** With more reported names than this, a full scan replaces the list, which bounds its memory. */
+/** The limit on changed names kept in memory. Beyond it, a full scan is done instead. */
 export const reportedMax = 10_000;
 const noStamp = { size: 0, mtime: 0, ctime: 0, inode: 0 };
 
@@ -75,12 +75,12 @@ export class LocalScanner {
   readonly #root: string;
   readonly #id = crypto.randomUUID();
   readonly #habits = new Map<string, DiskHabits>();
-  /** The ignore files and unsent lists that `rules` and `unsent` were built from, by path. */
+  /** The hashes of the files that exclude names from upload, by path, for detecting edits. */
   readonly #controls = new Map<string, { readonly name: string; readonly hash: string }>();
   #reported = new Set<string>();
-  /** The reported names whose descendants must be read too. */
+  /** The names that may have been moved, which the next scan reads recursively. */
   readonly #moved = new Set<string>();
-  /** The identity of the root at the last full scan; undefined if another one is needed. */
+  /** The root folder's identity at the last full scan; undefined if a full scan is needed. */
   #scanned: string | undefined;
 
   constructor(command: Command, root: string) {
@@ -89,7 +89,7 @@ export class LocalScanner {
     this.rules = ignoreRulesOf(command, { hasLitter: true });
   }
 
-  /** The names of all ignore files and unsent lists. */
+  /** The names of all files that exclude other files from upload, such as ignore files. */
   get controlFiles(): string[] {
     return [...this.#controls.values()].map(({ name }) => name);
   }
@@ -100,7 +100,7 @@ export class LocalScanner {
     if (this.#reported.size > reportedMax) this.invalidate();
   }
 
-  /** Also reads all below the name: a folder that was moved away and back may have any change. */
+  /** Schedules a recursive scan of a moved name, whose contents may have changed unobserved. */
   reportMoved(name: string): void {
     this.#moved.add(name);
     this.report([name]);
@@ -151,7 +151,7 @@ export class LocalScanner {
     this.unsent = [];
     this.#controls.clear();
     this.#scan(state, undefined);
-    // With new patterns, names that were ignored need planning although no tree has changed.
+    // Mark previously ignored names for planning, since the ignore patterns may have changed.
     database.run(`INSERT OR IGNORE INTO dirty
       SELECT name FROM remote WHERE name NOT IN (SELECT name FROM synced)
       UNION ALL SELECT name FROM synced WHERE wasIgnored`);
@@ -191,7 +191,7 @@ export class LocalScanner {
     return scan.sawMove;
   }
 
-  /** @returns false if the folder has its own sync state, and must be skipped */
+  /** Scans a folder into the database. @returns false if it is synced separately, and so skipped */
   #visit(scan: Scan, folder: Folder): boolean {
     const { name: above, habits } = folder;
     const only = folder.reach === "reported"
@@ -236,7 +236,7 @@ export class LocalScanner {
     this.#controls.set(path, { name: above + name, hash });
   }
 
-  /** @returns the name under which the entry was stored, unless it has vanished */
+  /** Records a scanned file or folder. @returns its stored name, or undefined if it has vanished */
   #storeEntry(
     scan: Scan,
     { folder, entries }: { readonly folder: Folder; readonly entries: readonly LocalEntry[] },
@@ -278,7 +278,7 @@ export class LocalScanner {
   }
 
   #storeSkipped(scan: Scan, { kind, error, ...place }: LeftOut): string | undefined {
-    // Recording the state's own files would make every pass change the state.
+    // Skip the sync state's own files: recording them would change the state in every pass.
     if (kind === "own" && !place.inner.includes("/") && !isPartName(place.inner)) return undefined;
     if (place.isDirectory) scan.database.local.deleteWhere(...within(`${place.inner}/`));
     const reason = kind === "unread" ? reasonOf(error) : undefined;
@@ -295,7 +295,8 @@ export class LocalScanner {
 
   #forget(scan: Scan, name: string): void {
     const { local, synced } = scan.database;
-    // In a folder that was just renamed, a synced file is still recorded under its old name.
+    // A vanished folder or synced file may have moved. Look for the file under other names too,
+    // since its folder may have just been renamed.
     scan.sawMove ||= isFolder(name) || synced.has(name) ||
       isKnownElsewhere(scan, { ...noStamp, ...local.get(name), inner: name });
     if (isFolder(name)) local.deleteWhere(...within(name));
@@ -320,20 +321,21 @@ function listFolder(
   try {
     if (!habits.ignoresCase && only.every((name) => /^[ -~]+$/.test(name))) {
       return [...keys].flatMap((name) => {
-        // The names may come from the pool, and must not lead out of the folder.
+        // Skip "." and "..": a name may come from the pool, and must not escape the folder.
         const info = /^\.\.?$/.test(name) ? undefined : infoAt(join(path, name));
         return info === undefined ? [] : [{ name, isDirectory: info.isDirectory }];
       });
     }
   } catch {
-    // The listing below shows whether the error concerns the folder or one name.
+    // Fall back to listing the folder, which throws only if the folder itself is unreadable.
   }
   return [...Deno.readDirSync(path)].filter(({ name }) => keys.has(keyOf(name)));
 }
 
 /**
- * Releases up to 0.6.0 synced a subfolder even if it had its own state, which may be a leftover.
- * Such a subfolder stays synced until its own `sync` runs again, and so converts that state.
+ * Whether another `sync` handles a subfolder. Releases up to 0.6.0 synced subfolders even if they
+ * had their own state file, so an old-format state file does not exclude an already synced
+ * subfolder.
  */
 function isSyncedSeparately(
   { database: { remote, synced, folders } }: Scan,

@@ -14,13 +14,14 @@ const askedAtOnce = 8;
 const lookupsMax = 5;
 
 /**
- * Queues renames that, applied in order, give each synced folder its current name.
- * @returns false if the pool is still working on one, so that all must wait for a later pass
+ * Queues the renames that give each synced folder its current name in the pool.
+ * @returns false if a rename is still running in the pool, which defers all to a later pass
  */
 export async function queueMissedRenames(pass: Pass): Promise<boolean> {
   const { state } = pass;
   let moves = await lookUpMoves(pass);
-  // The lookups are not atomic. If they agree before and after an update, they match its tree.
+  // The rename lookups are not atomic, so repeat them until the results are the same before and
+  // after an update of the pool's file list.
   for (
     let count = 1, previous = "[]";
     JSON.stringify(moves) !== previous && count < lookupsMax;

@@ -26,7 +26,7 @@ import type { Pass } from "./sync_pass.ts";
 import { isStalled, type PoolRename } from "./sync_state.ts";
 import { loadSides } from "./sync_survey.ts";
 
-/** How often a rename is retried because the user has just moved one of its folders. */
+/** The retry limit for renames that fail because the user moves a folder at the same time. */
 const racesMax = 8;
 const { isUntouched } = conditions;
 
@@ -63,7 +63,7 @@ export async function followPoolRenames(pass: Pass): Promise<boolean> {
   }
 }
 
-/** The pool commits a rename once all files have new names, and then deletes the old names. */
+/** Whether a file still has both its old and its new name, so the pool's rename is unfinished. */
 function hasBothNames(database: StateDatabase, { from, to }: PoolRename): boolean {
   return from !== null && to !== null && database.number(
         `SELECT 1 FROM remote AS old CROSS JOIN remote AS new
@@ -80,7 +80,8 @@ async function applyRename(
 ): Promise<"blocked" | void> {
   const { state, state: { database: { local } } } = pass;
   const { from, to, isOwn } = rename;
-  // The user may have renamed a parent folder, which the pool does not know yet.
+  // Resolve names through their parent's local location, since the user may have renamed the
+  // parent.
   const placeOf = (name: string) =>
     locateFolder(state, parentFolder(name)) + name.slice(parentFolder(name).length);
   const source = from === null ? "" : locateFolder(state, from);
@@ -101,14 +102,20 @@ async function applyRename(
   if (!isOwn) pass.tally.addChange();
 }
 
-/** True if another folder was merged into a synced one, or that one has returned to its name. */
+/**
+ * Whether the pool still has any of a folder's synced files under the same name. That happens after
+ * a merge of folders, or when the folder was renamed back.
+ */
 function isStillInPool({ synced }: StateDatabase, folder: string): boolean {
   const hasSameId = "EXISTS (SELECT 1 FROM remote WHERE name = synced.name AND id = synced.id)";
   const condition = `name > ? AND name < ? AND (${isUntouched} OR ${hasSameId}) LIMIT 1`;
   return synced.names(condition, ...rangeOf(folder)).length > 0;
 }
 
-/** Without stable inodes, this is the only sign that a local folder already has its new name. */
+/**
+ * Whether the local folder `to` has a file with the same relative name and size as a synced file of
+ * `from`. This detects a completed rename on file systems without stable inodes.
+ */
 function hasSameFiles(database: StateDatabase, { from, to }: FolderRename): boolean {
   return !database.folders.get(from)?.born && database.number(
         `SELECT 1 FROM synced CROSS JOIN local ON local.size = synced.size
@@ -132,8 +139,9 @@ function isSamePoolFolder(database: StateDatabase, folder: string): boolean {
 }
 
 /**
- * Gives a conflict name to a local folder whose name an arriving folder takes. A merge would
- * show its unsent files to the arriving folder's readers. @returns whether the name is free now
+ * Moves a local folder to a conflict name, because another folder was renamed to its name in the
+ * pool. Merging the two would expose unsent files to the other folder's readers.
+ * @returns whether the name is now free
  */
 async function makeWay(
   pass: Pass,
@@ -156,7 +164,7 @@ async function makeWay(
     place = aside;
   }
   renameInState(pass, { from: to, to: place });
-  // This rename is only local, so the pool's rename history cannot locate these folders.
+  // Disable rename lookups for these folders, since the pool does not know of this local rename.
   database.run(
     "UPDATE folders SET formerAt = NULL WHERE name >= ? AND name < ?",
     ...rangeOf(place),
@@ -164,7 +172,7 @@ async function makeWay(
   return true;
 }
 
-/** @returns false if the folder's files have to move one by one */
+/** Renames a local folder. @returns false if its files must be moved one by one instead */
 function renameOnDisk(pass: Pass, rename: FolderRename): boolean {
   const { command, root, scanner, state: { database } } = pass;
   const { from, to } = rename;
@@ -207,8 +215,8 @@ function renameOnDisk(pass: Pass, rename: FolderRename): boolean {
 }
 
 /**
- * A file that was uploaded to the old name after the pool's rename keeps that name in the synced
- * tree. It then looks as if the user had moved it, so the planner moves it in the pool too.
+ * Applies a folder rename to the sync state. A file that was uploaded to the old folder after the
+ * rename keeps its old entry. It then looks locally moved, so the planner moves it in the pool too.
  */
 function renameInState({ state }: Pass, rename: FolderRename): void {
   const { database } = state;

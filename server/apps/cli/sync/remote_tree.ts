@@ -16,12 +16,12 @@ const retryPausesMs = [250, 1_000];
 /** How often transfers check the feed, so that few are wasted on a folder that was renamed. */
 const renameCheckMs = 1_000;
 
-/** The remote tree during one pass. Methods throw SkyringError. */
+/** Maintains the local copy of the pool's file list during a pass. Methods throw SkyringError. */
 export class RemoteTree {
   readonly #command: Command;
   readonly #prefix: string;
   readonly #state: SyncState;
-  /** Pages read during transfers. They are applied after the results of those transfers. */
+  /** Change feed pages fetched during transfers, to apply once those transfers are recorded. */
   readonly #pages: ChangePage[] = [];
   #isDistrusted = false;
   #checkedAt = -Infinity;
@@ -94,7 +94,7 @@ export class RemoteTree {
     }
     for (const rename of hasChanged ? this.#state.renames : []) {
       const isInside = [rename.from, rename.to].some((one) => one && inner.startsWith(one));
-      // Ordinary edits must not make a cancelled rename look active.
+      // Count only moves as progress, so ordinary edits cannot make a cancelled rename look active.
       const isMove = file === null || remote.names("cid = ? LIMIT 2", file.cid).length > 1;
       if (isInside && isMove) rename.activeAt = Date.now();
     }
@@ -110,7 +110,7 @@ export class RemoteTree {
     }
   }
 
-  /** @returns false if the cursor is unusable */
+  /** Applies all new changes from the feed. @returns false if there is no usable cursor */
   async #readFeed(): Promise<boolean> {
     const state = this.#state;
     for (const page of this.#pages.splice(0)) this.#apply(page);
@@ -138,7 +138,7 @@ export class RemoteTree {
     }
   }
 
-  /** An outage of the whole pool must not cost the cursor. */
+  /** Whether a full listing could replace the cursor. During a pool outage, the cursor is kept. */
   async #canList(cursor: string | undefined): Promise<boolean> {
     return cursor !== undefined && (await this.#fetch(undefined))?.stale === false;
   }
@@ -157,7 +157,7 @@ export class RemoteTree {
       const isSame = (other: Pick<typeof rename, "from" | "to">) =>
         other.from === from && other.to === to;
       state.renames = state.renames.filter((other) => other.isCommitted || !isSame(other));
-      // After a listing, committed renames are looked up instead, and must not be applied twice.
+      // Skip committed renames after a gap in the feed: a separate lookup finds and applies them.
       if ((from ?? to) === null || isCommitted && state.hasFeedGap) continue;
       const isOwn = state.requested.some(isSame);
       if (isCommitted) state.requested = state.requested.filter((other) => !isSame(other));
@@ -181,12 +181,12 @@ export class RemoteTree {
     }
     for (const name of missing) this.record({ name: prefix + name, file: null });
     state.cursor = start;
-    // A listing is not atomic. The feed has whatever changed while it ran.
+    // Apply the changes that were made while the listing ran, since a listing is not atomic.
     await this.#readFeed();
   }
 }
 
-/** Other programs create folder markers without a mode. */
+/** A pool entry's file mode, with a default for folders that other programs created without one. */
 function modeInTree(name: string, file: KnownFile): number | undefined {
   return isFolder(name) && kindOf(file) !== "folder" ? modeOf("folder", 0o755) : file.mode;
 }

@@ -17,7 +17,10 @@ import { failureOf } from "../../../platform/disk/sqlite_failure.ts";
 import { cacheStatements } from "../../../platform/disk/sqlite_statement.ts";
 import type { LeftOut } from "../local/local_tree.ts";
 
-/** A file, link or folder on disk, or a skipped name, which never ends with a slash. */
+/**
+ * A file, link or folder that the scan found. If sync excludes the entry, `skipped` gives the
+ * reason, and the name has no trailing slash even for a folder.
+ */
 export interface LocalRow extends DiskFile {
   readonly isRecent?: boolean | undefined;
   /** The relative path on disk, if it is not in NFC. */
@@ -25,7 +28,7 @@ export interface LocalRow extends DiskFile {
   /** The case-folded name, on a case-insensitive disk. */
   readonly folded?: string | undefined;
   readonly depth: number;
-  /** Stored only for folders, because device numbers can change at every boot. */
+  /** A folder's device number. Files omit it, because the number can change at every boot. */
   readonly device?: number | undefined;
   /** The ID of the disk that is mounted at this folder. */
   readonly disk?: string | undefined;
@@ -44,7 +47,7 @@ export interface RemoteRow extends Content {
 /** The identity of a local folder, and whether the pool had that folder when it was recorded. */
 export interface FolderRow extends FileIdentity {
   readonly isInPool?: boolean | undefined;
-  /** After a rename, a name that it had at a pool time. The pool can trace it from there. */
+  /** The folder's earlier name, at the pool time `formerAt`, for looking up later renames. */
   readonly formerName?: string | undefined;
   readonly formerAt?: number | undefined;
 }
@@ -136,7 +139,7 @@ export class StateDatabase implements Disposable {
 
   /** Returns the `name` column of a query. */
   names(sql: string, ...values: SQLInputValue[]): string[] {
-    // One object per row would take several times the memory of the names.
+    // Fetch the names as one JSON array, which takes far less memory than one object per row.
     const [row] = this.rows(`SELECT json_group_array(name) AS names FROM (${sql})`, ...values);
     return JSON.parse(String(row?.["names"]));
   }
@@ -181,7 +184,10 @@ export class StateDatabase implements Disposable {
     this.#guard(() => this.#connection.exec(sql));
   }
 
-  /** SQLite may roll back after an error, and would then commit each later statement by itself. */
+  /**
+   * Runs a database call, and refuses all calls after the first error. SQLite may have rolled back
+   * the transaction, and would then commit each later statement separately.
+   */
   #guard<Result>(work: () => Result): Result {
     if (this.#failure !== undefined) throw this.#failure;
     try {
@@ -192,7 +198,10 @@ export class StateDatabase implements Disposable {
   }
 }
 
-/** A table that maps names to rows. Every change to one of the three trees marks its name dirty. */
+/**
+ * A database table keyed by file name. A change to the `local`, `remote` or `synced` table also
+ * marks the name as needing to be synced.
+ */
 export class Tree<Row extends object> {
   readonly #database: StateDatabase;
   readonly #table: keyof typeof columns;
@@ -265,7 +274,8 @@ export class Tree<Row extends object> {
 
 /** The bounds of a folder's own name and all names in it. The upper one is exclusive. */
 export function rangeOf(folder: string): [string, string | Uint8Array] {
-  // "0" is the character after "/", and SQLite sorts a blob after every text.
+  // The upper bound replaces "/" with the next character, "0". For the root it is a blob, which
+  // SQLite sorts after all text.
   return [folder, folder === "" ? new Uint8Array(1) : `${folder.slice(0, -1)}0`];
 }
 

@@ -14,8 +14,9 @@ import { StateDatabase, StateFailure } from "./state_database.ts";
 import { commitState, identityOf, loadState, stateName } from "./sync_state.ts";
 
 /**
- * Describes a state outside its folder, which is outdated once the folder's own file no longer has
- * the fingerprint `inner`. Releases up to 0.6.0 stored the state itself in `text`.
+ * The metadata of a sync state that is stored outside the synced folder. That state is valid only
+ * while the state file inside the folder has the fingerprint `inner`. Releases up to 0.6.0 stored
+ * the whole state in `text`.
  */
 const outerShape = v.object({
   inner: v.string(),
@@ -30,7 +31,7 @@ const headerBytes = 100;
 /** A state database that is open for one pass. */
 export interface OpenState extends Disposable {
   readonly database: StateDatabase;
-  /** Whether it may belong to another disk that was mounted at the same path. */
+  /** Whether the state may describe a different disk that was once mounted at the same path. */
   readonly isUnproven?: boolean;
   /** Why the previous state was discarded. */
   readonly damage?: string;
@@ -38,7 +39,7 @@ export interface OpenState extends Disposable {
   readonly unsaved?: unknown;
 }
 
-/** A database file, the JSON of an earlier release, or neither. */
+/** Where to load the state from: a database `path`, legacy JSON `text`, or neither if it is new. */
 interface Source {
   readonly path?: string;
   readonly text?: string;
@@ -56,9 +57,9 @@ export class StateStore {
     this.#root = root;
   }
 
-  /** Call it with the folder locked. `failure` is what ended the previous attempt at this pass. */
+  /** Opens the sync state. The folder must be locked. `failure` is the last attempt's error. */
   open(failure?: StateFailure): OpenState {
-    // Another process may have saved a newer state.
+    // Discard the in-memory state if another process has saved a newer one.
     if (this.#unsaved && this.#unsaved.fingerprint !== fingerprintOf(this.#root)) this.close();
     try {
       if (failure?.isCorruption) throw failure;
@@ -105,14 +106,15 @@ export class StateStore {
     if (this.#unsaved !== undefined || source.path !== path) this.#install(path, source);
     if (path === inner && readOuter(root) !== undefined) removeFiles(note, outer);
     using undo = new DisposableStack();
-    // A first pass that saved nothing must not leave the folder marked as synced.
+    // Remove an empty database on close, so that the folder does not appear to have been synced.
     undo.defer(() => void (infoAt(path)?.size === 0 && removeFiles(path)));
     const database = undo.use(new StateDatabase(path));
     if (!this.#isVerified) database.verify();
     this.#isVerified = true;
     const state = loadState(database);
     if (path === outer && (source.path !== outer || source.isUnproven)) {
-      // Recording this disk's identity would hide that it may be another disk, so save that first.
+      // Save the flag that the disk may be a different one before overwriting the old disk's
+      // identity.
       if (source.isUnproven) commitState({ ...state, isUnproven: true });
       replaceText(note, JSON.stringify({ root, ...identityOf(root), inner: fingerprintOf(root) }));
     }
@@ -176,7 +178,7 @@ function findSource(root: string): Source {
   const outer = readOuter(root);
   if (outer === undefined || outer.inner !== fingerprintOf(root)) return innerSource(root);
   const { inode, born } = identityOf(root);
-  // The top folders of all FAT disks have the same inode number, and no creation time.
+  // Without a creation time, the disk cannot be identified: all FAT roots share one inode number.
   const isUnproven = born === 0 || born !== outer.born || inode !== outer.inode;
   return { isUnproven, ...outer.text ? { text: outer.text } : { path: outerPath(root, "db") } };
 }
@@ -193,7 +195,7 @@ function fingerprintOf(root: string): string {
   return hashOf(path === undefined ? text : toHex(readStart(path, headerBytes)));
 }
 
-/** SQLite needs to write the state file, and to create a journal beside it. */
+/** Whether SQLite can write the folder's state file and create a journal beside it. */
 function isWritable(root: string): boolean {
   const path = join(root, stateName);
   try {

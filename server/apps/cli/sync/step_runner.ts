@@ -30,9 +30,12 @@ import {
 import type { Survey } from "./sync_survey.ts";
 import { patternChanges } from "./sync_unsent.ts";
 
-/** The wait after a failed step doubles, so that a refused file is not transferred all day. */
+/** The bounds of the exponential backoff before a failed sync step is retried. */
 const [retryMsMin, retryMsMax] = [60_000, 16 * 60_000];
-/** If the pool rejects a step's precondition this often, the remote tree is probably wrong. */
+/**
+ * After this many failed preconditions for one file, sync assumes that its list of the pool's files
+ * is wrong, and lists the pool again.
+ */
 const attemptsBeforeListing = 3;
 
 /** A text that changes whenever a failed step is worth retrying at once. */
@@ -94,8 +97,8 @@ export async function runSteps(
     }
   };
   try {
-    // Folder identities and answers must survive a crash during the transfers. A first sync skips
-    // this, so that its uploads begin even on a disk that is about to fail.
+    // Commit now, so that folder identities and the user's answers survive a crash. A first sync
+    // skips the commit, so that its uploads begin even on a disk that is about to fail.
     if (database.synced.hasWithin("")) pass.commit();
     for (const [, some] of [...Map.groupBy(sized, ({ turn }) => turn)].sort(([a], [b]) => a - b)) {
       const { size } = round.created;

@@ -40,8 +40,8 @@ const choices = [
 ];
 
 /**
- * An emptied folder may be a mistake, so the user must confirm before `sync` deletes files.
- * @returns undefined if the answer has changed the state, which requires a new plan
+ * Withholds the steps of a mass deletion, which may be a mistake, until the user confirms it.
+ * @returns undefined if the answer has changed the sync state, which requires a new plan
  */
 export async function withConsent(
   pass: Guarded,
@@ -97,7 +97,10 @@ export async function withConsent(
   };
 }
 
-/** Restoring the deleted files, or a reset, must not upload the files that had replaced them. */
+/**
+ * Withholds the upload of files that ransomware may have written, until the user confirms it. This
+ * still applies after a reset, or after the deleted originals are restored.
+ */
 async function withoutSuspects(
   { command, questions, state }: Pass,
   steps: readonly Step[],

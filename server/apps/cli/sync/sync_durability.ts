@@ -19,8 +19,8 @@ import type { SyncState } from "./sync_state.ts";
 type Entry = readonly [name: string, file: CommonFile];
 
 /**
- * Flushes the local files whose entries differ from `durable`, and then writes those entries to the
- * database and to `durable`. If the disk fails, it marks them and throws `disk_failed`.
+ * Flushes newly synced local files, and then records them in the database and in `durable`. If a
+ * flush fails, it records the affected files as unflushed and throws `disk_failed`.
  */
 export async function storeSyncedVersions(
   { root, state: { common, database } }: Pass,
@@ -28,7 +28,7 @@ export async function storeSyncedVersions(
 ): Promise<void> {
   const changed = [...common].filter(([name, file]) => !isSameOnDisk(file, durable.get(name)));
   const removed = [...durable].filter(([name]) => !common.has(name));
-  // A moved file has a new name, but its content is already durable.
+  // Do not flush the content of files that were only moved, since it is already durable.
   const byInode = new Map(removed.map(([, file]) => [file.inode, file]));
   const written = changed.filter(([, file]) => !isSameOnDisk(file, byInode.get(file.inode)));
   const pathOf = pathFinder(root);
@@ -46,7 +46,7 @@ export async function storeSyncedVersions(
   );
   await flushNames(pathsOf([...changed, ...removed], pathOf)).catch((error) => {
     markUnflushed(changed)(error);
-    // A deleted file may reappear after a power failure, and must not then look new.
+    // Keep the entries of deleted files, so they do not look new if a power failure restores them.
     for (const [name, file] of removed) common.set(name, file);
   });
   for (const [name] of removed) {

@@ -1,6 +1,6 @@
-// Repeats local folder renames in the pool, so that shares, links and settings move with them. The
-// state does not change here: it follows when the pool reports the rename (pool_renames.ts), which
-// also completes a rename after which `sync` was interrupted.
+// Applies local folder renames to the pool, so that shares, links and settings move with them. The
+// sync state is updated later, when the pool reports the rename (pool_renames.ts). An interrupted
+// `sync` therefore completes the rename in the same way.
 
 import { hasCode, isRefusal, messageOf, SkyringError } from "../../../../shared/base/errors.ts";
 import { shellCommand } from "../../../../shared/base/shell.ts";
@@ -25,8 +25,9 @@ import { loadSides, type Survey } from "./sync_survey.ts";
 const askedMax = 64;
 
 /**
- * Renames some folders in the pool. @returns undefined if it did, which outdates the trees;
- * otherwise the names to hold, because their rename was refused or is still running
+ * Applies local folder renames to the pool.
+ * @returns undefined if a folder was renamed, so both sides must be read again; otherwise the names
+ * to skip, because their rename was refused or is still running
  */
 export async function sendLocalRenames(
   pass: Pass,
@@ -63,7 +64,7 @@ export async function sendLocalRenames(
   return open.length > 0 ? undefined : held;
 }
 
-/** Records which local folder has each name, once no rename of it is pending. */
+/** Records the identity of each local folder, except those skipped, as during a pending rename. */
 export async function recordFolders(pass: Pass, survey: Survey): Promise<void> {
   const { folders, remote } = pass.state.database;
   const isFree = (name: string) => topOf(name, survey.held) === undefined;
@@ -144,13 +145,13 @@ async function renameInPool(pass: Pass, rename: FolderRename): Promise<void> {
       await move(true);
     });
   } catch (error) {
-    // Another rename came first, so the next round decides again.
+    // A concurrent rename came first, so drop this request and plan again.
     if (hasCode(error, "precondition_failed") && error.data["renamed"]) {
       return void state.requested.pop();
     }
     if (!isRefusal(error) || isFailureOfPool(error)) throw error;
     state.requested.pop();
-    // Nodes up to 0.6.0 cannot move a folder directly onto one that contains it.
+    // Use a temporary name, since nodes up to 0.6.0 cannot move a folder onto its own ancestor.
     if (hasCode(error, "bad_request") && from.startsWith(to)) {
       return await renameInPool(pass, { ...rename, to: temporaryName(rename.to) });
     }

@@ -4,7 +4,7 @@
 import { sha256Text, toHex } from "../../../../shared/base/hash.ts";
 import type { FailedFile } from "../base/command.ts";
 
-/** The fault of a local change that the user may not upload. */
+/** The error message for a local change in a folder that is read-only for the user. */
 export const readOnlyReason =
   "this folder is read-only for you, so your change stays on this computer";
 
@@ -17,7 +17,7 @@ export interface SyncQuestion {
   readonly choices: readonly { readonly value: string; readonly label: string }[];
   /** The number of files that are not uploaded because ransomware may have written them. */
   readonly suspicious?: number;
-  /** The first of those files, relative to the synced folder. */
+  /** The first few files that ransomware may have written, relative to the synced folder. */
   readonly suspiciousNames?: readonly string[];
 }
 
@@ -39,7 +39,7 @@ export interface SyncStatus {
   /** The first conflict copies that still exist, relative to the synced folder. */
   readonly conflicts: readonly string[];
   readonly questions: readonly SyncQuestion[];
-  /** What is skipped on purpose. */
+  /** Messages about files that were skipped on purpose. */
   readonly remarks: readonly string[];
   /** Why the whole pass failed. */
   readonly error?: unknown;
@@ -48,25 +48,31 @@ export interface SyncStatus {
 /** Optional services that the calling program provides to the engine. */
 export interface SyncHost {
   /**
-   * Resolves when the pool may have changed, an answer has arrived, or the signal aborts. With it,
-   * an idle engine makes no requests of its own.
+   * Resolves when the pool may have changed, the user has answered a question, or the signal
+   * aborts. If the host provides this method, the engine does not poll the pool itself.
    */
   poolChanged?(signal: AbortSignal): Promise<void>;
   /** Returns the value of the chosen answer, if there is one yet. Each pass asks again. */
   ask?(question: SyncQuestion): string | undefined;
-  /** Called frequently during transfers. The engine awaits only the call that ends a pass. */
+  /** Receives frequent status updates. The engine awaits only the last call of a pass. */
   onStatus?(status: SyncStatus): Promise<void> | void;
   /** Resolves when a pass is needed for another reason, such as an answer or a new login. */
   nudged?(signal: AbortSignal): Promise<void>;
-  /** Local changes to such a pool name are kept and reported instead of being uploaded. */
+  /** Whether a pool path is read-only. Local changes to it are kept and reported, not uploaded. */
   isReadOnly?(name: string): boolean;
-  /** Checked before each pass and each deletion. While it is false, the engine changes nothing. */
+  /**
+   * Whether the local folder is still the one to sync. The engine checks before each pass and each
+   * deletion, and changes nothing while the result is false.
+   */
   isPresent?(): boolean;
   /** Awaited before each batch of deletions in the pool. A rejection fails the pass. */
   beforeDeleting?(signal: AbortSignal): Promise<void>;
   /** Makes the first pass download missing files instead of deleting them in the pool. */
   readonly restoresMissing?: boolean;
-  /** A time at which the pool folder had the given name. It reveals renames of an empty folder. */
+  /**
+   * A time at which the pool folder had its configured name, used to detect a later rename even if
+   * the folder is empty.
+   */
   readonly namedAt?: number;
 }
 

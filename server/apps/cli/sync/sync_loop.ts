@@ -22,7 +22,7 @@ const restMs = 2_000;
 const restlessMsMax = 600_000;
 /** The wait after a run that failed as a whole. */
 const retryMs = 5_000;
-/** Full scans find what no watcher reports. They take about this share of the time. */
+/** The fraction of time spent on full scans, which find changes that the file watcher missed. */
 const scanShare = 1 / 1_000;
 const [scanEveryMsMin, scanEveryMsMax] = [60_000, 3_600_000];
 /** An idle folder still has a pass this often, so that its saved cursor does not expire. */
@@ -138,7 +138,7 @@ function pauseAfter(
   { session, now }: { readonly session: SyncSession; readonly now: number },
 ): number {
   if (awaitsRename || failed.some(({ error }) => isFailureOfPool(error))) return retryMs;
-  // Unlike the change feed, the event stream of earlier releases can miss changes.
+  // Sync more often with an older node that has no change feed, since its events can be lost.
   const idleMs = cursor === undefined
     ? scanEveryMsMin
     : failed.length > 0

@@ -16,7 +16,10 @@ export interface SyncedFolder {
   readonly folder: string;
 }
 
-/** A step that failed. It is retried when `facts` change, or at `retryAt` on the steady clock. */
+/**
+ * A failed sync step. It is retried at `retryAt` (monotonic time), or as soon as the file state
+ * summarized in `facts` changes.
+ */
 export interface StepFailure {
   readonly error: unknown;
   readonly facts: string;
@@ -33,7 +36,7 @@ export interface SyncSession extends SyncedFolder {
   readonly questions: Questions;
   readonly store: Pick<StateStore, "open" | "close">;
   readonly scanner: LocalScanner;
-  /** The number of dirty names that one round plans. */
+  /** How many changed names are planned at a time. */
   readonly batchSize: number;
   /** Whether a file is left for a later pass, because it may still be written. */
   readonly isRestless: (entry: LocalEntry) => boolean;

@@ -58,7 +58,10 @@ export async function wasRenamedTo(
   return move?.to === `${binding.folder}/`;
 }
 
-/** Asks about the folder in which the newest of `files`, a table or query, was stored. */
+/**
+ * Asks the pool whether `folder` was renamed after the newest of `files` was stored. `files` is an
+ * SQL table or query.
+ */
 async function moveSince(
   { client }: Command,
   { folder, state, files }: { folder: string; state: SyncState; files: string },

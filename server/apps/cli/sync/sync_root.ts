@@ -82,7 +82,7 @@ export function requireSameRoot(root: string, seen: SeenRoot): void {
   throw new CliFailure(exitCodes.failed, `Cannot sync ${root}: it was replaced or unmounted`);
 }
 
-/** Requires that the host still regards the folder as synced. @throws {CliFailure} */
+/** Fails if the calling program reports that the local folder was removed. @throws {CliFailure} */
 export function requirePresent({ root, host }: { root: string; host: SyncHost }): void {
   if (host.isPresent?.() !== false) return;
   throw new CliFailure(exitCodes.failed, `Cannot sync ${root}: it was removed from this computer`);

@@ -41,7 +41,7 @@ import { holdUnsent } from "./sync_unsent.ts";
 export interface RunResult {
   /** Names that are not the same on both sides, and why. */
   readonly failed: readonly FailedFile[];
-  /** What is skipped on purpose, and is no failure. */
+  /** Messages about files that were skipped on purpose, which do not count as failures. */
   readonly remarks: readonly string[];
   /** Changes that wait for a confirmation: a mass deletion, or local changes after a restore. */
   readonly refusal: CliFailure | undefined;
@@ -58,7 +58,7 @@ export interface RunResult {
 
 interface Rounds extends Pass {
   readonly restores: RestoreGuard;
-  /** How often each name of the current batch has had a step. */
+  /** The number of sync steps attempted for each name in the current batch. */
   readonly attempts: Map<string, number>;
   /** The errors of the finished batches, by pool name. */
   readonly failed: Map<string, unknown>;
@@ -68,11 +68,11 @@ interface Rounds extends Pass {
   busyRounds: number;
 }
 
-/** A conflict takes two steps of one name, and so does a concurrent change. */
+/** The limit on sync steps per name in a batch. A conflict or a concurrent change takes two. */
 const attemptsMax = 4;
 /** Limits the rounds of one batch, so that a pass ends even if new files keep appearing. */
 const roundsMax = 12;
-/** Steps can dirty the names of earlier batches, so all batches are visited again. */
+/** How many times a pass may go through all batches, as a later one can affect earlier names. */
 const sweepsMax = 4;
 /** Each folder in a chain of renames, such as of rotated logs, takes a round of its own. */
 const renameRoundsMax = 1_000;
@@ -80,7 +80,7 @@ const renameRoundsMax = 1_000;
 const partMsMax = 7 * 86_400_000;
 const conflictsMax = 100;
 
-/** Runs rounds until no dirty name has a step left. @throws {CliFailure}, SkyringError */
+/** Plans and runs sync steps until none is left. @throws {CliFailure}, SkyringError */
 export async function runRounds(pass: Pass): Promise<RunResult> {
   const { state: { database }, scanner } = pass;
   const restores = new RestoreGuard(pass);
@@ -91,7 +91,7 @@ export async function runRounds(pass: Pass): Promise<RunResult> {
     failed: new Map(),
     busyRounds: 0,
   };
-  // A file that was synced just after a write may have changed again without a new timestamp.
+  // Recheck files that were synced just after a write: a second write may have the same timestamp.
   database.run("INSERT OR IGNORE INTO dirty SELECT name FROM synced WHERE isRecent = 1");
   database.run("UPDATE synced SET ctime = NULL, isRecent = NULL WHERE isRecent = 1");
   if (database.number("SELECT count(*) FROM dirty") > reportedMax) scanner.invalidate();
@@ -115,12 +115,12 @@ export async function runRounds(pass: Pass): Promise<RunResult> {
   return resultOf(rounds);
 }
 
-/** @returns the last name of the batch, unless no batch follows */
+/** Syncs the next batch of changed names. @returns its last name; undefined for the final batch */
 async function runBatch(rounds: Rounds, after: string): Promise<string | undefined> {
   const { state, restores, root } = rounds;
   rounds.attempts.clear();
   for (let round = 1, renameRounds = 0, batch: Batch = { after };; rounds.busyRounds++) {
-    // Without a feed, listing the pool for every batch would take quadratic time.
+    // Without a change feed, reuse the pool listing: one per batch would take quadratic time.
     const skipsPool = state.cursor === undefined && after !== "" && round <= 2 && !renameRounds;
     const hasFollowed = await updateTrees(rounds, { skipsPool });
     if (hasFollowed) rounds.busyRounds++;
@@ -148,7 +148,10 @@ async function runBatch(rounds: Rounds, after: string): Promise<string | undefin
   }
 }
 
-/** @returns whether the pool has renamed folders */
+/**
+ * Reads the changes in the pool and on disk, and applies the pool's folder renames locally.
+ * @returns whether there were such renames
+ */
 async function updateTrees(
   rounds: Rounds,
   { skipsPool }: { skipsPool: boolean },
@@ -158,7 +161,7 @@ async function updateTrees(
     if (!skipsPool) await rounds.remote.update();
   } catch (error) {
     if (!hasCode(error, "forbidden")) throw error;
-    // A member's permission moves with a renamed folder.
+    // Check whether access was denied because the folder was renamed, taking its permissions along.
     await requireNotRenamed(rounds, { isForbidden: true });
     await suggestOwnFolder(rounds);
     throw error;
@@ -171,7 +174,7 @@ async function updateTrees(
   return await followPoolRenames(rounds);
 }
 
-/** @returns whether the round had nothing to do */
+/** Plans and runs the sync steps for these names once. @returns whether there was nothing to do */
 async function runRound(
   rounds: Rounds,
   { names, held, isLast }: { names: readonly string[]; held: Survey["held"]; isLast: boolean },
@@ -187,7 +190,7 @@ async function runRound(
   await forgetLostVersions(command, { folder, state, sides });
   recoverLostWrites(command, sides);
   const checked = await checkContents(command, sides);
-  // A file has moved since the scan, so its old name would be planned as a deletion.
+  // Rescan files that have moved since the scan, or their old names would be planned as deletions.
   rounds.scanner.report(checked.replaced);
   const isOutdated = checked.replaced.length > 0 && !isLast;
   const survey = { ...checked, ...holdUnsent(checked) };
@@ -210,7 +213,7 @@ async function runRound(
   }
 }
 
-/** @returns whether no step could run */
+/** Runs the planned steps that are allowed and due. @returns true if there were none */
 async function runPlan(
   rounds: Rounds,
   { plan, survey, isLast }: { plan: SyncPlan; survey: Survey; isLast: boolean },
@@ -236,7 +239,7 @@ async function runPlan(
     return false;
   });
   if (open.length > 0) {
-    // New patterns apply before anything is uploaded that they would exclude.
+    // Download changed ignore files first, so that nothing that they exclude is uploaded.
     const patterns = open.filter((step) => bringsPatterns(step, survey));
     const steps = patterns.length > 0 ? patterns : open;
     const work = () => runSteps(rounds, { survey, steps, attempts });
@@ -253,7 +256,7 @@ async function runPlan(
   return true;
 }
 
-/** An ignored name is not watched, so its later absence must not count as a deletion. */
+/** Marks or drops the state entries of ignored files, so their absence never counts as deletion. */
 function markIgnored({ common, held, rules, left }: Listing): void {
   const nested = new Set(left.flatMap(({ inner, kind }) => kind === "nested" ? [inner] : []));
   for (const [name, base] of common) {
@@ -263,7 +266,10 @@ function markIgnored({ common, held, rules, left }: Listing): void {
   }
 }
 
-/** A name stays dirty while it has a step, is held, or must be reported by every pass. */
+/**
+ * Removes fully synced names from the `dirty` table. Names that still need work, are blocked, or
+ * must be reported by every pass stay in the table.
+ */
 function markClean(
   { state: { database } }: Pass,
   { survey, plan }: { readonly survey: Survey; readonly plan: SyncPlan },

@@ -122,14 +122,17 @@ async function attemptPass(command: Command, attempt: Attempt): Promise<RunResul
     const error = new Error(`cannot save the sync state: ${reasonOf(opened.unsaved)}`);
     return { ...result, failed: [...result.failed, { name: root, error }] };
   } catch (error) {
-    // What the scanner has found since the last commit is rolled back.
+    // Force a full scan next time, since the error rolls back the uncommitted scan results.
     if (session.scanner.changes !== changes) session.scanner.invalidate();
     if (error instanceof StateFailure) requireSameRoot(root, seen);
     throw error;
   }
 }
 
-/** Loads the state, or starts a new one if it belongs to something else. Sets `session.folder`. */
+/**
+ * Loads the sync state, or starts a new one if it is damaged or is for another pool or folder. Sets
+ * `session.folder`.
+ */
 async function bindState(
   command: Command,
   { session, renamedTo, opened, pool }: Attempt & { opened: OpenState; pool: string },
@@ -145,7 +148,7 @@ async function bindState(
   }
   const mismatch = opened.damage ?? mismatchOf(state, binding);
   const { restores, suspects, mounts } = state;
-  // A reset must not upload files that may be damaged.
+  // Remember restores and suspected ransomware across --reset, so damaged files are not uploaded.
   if (session.resets) state = resetState(state, mismatch ? {} : { restores, suspects });
   else if (mismatch !== undefined) {
     command.terminal.warn(

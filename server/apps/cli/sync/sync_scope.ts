@@ -11,19 +11,19 @@ import { bare, isFolder, parentFolder } from "../../../../shared/sync/sides.ts";
 import { ignoreFileName } from "../local/ignore_rules.ts";
 import { rangeOf, type StateDatabase, within } from "./state_database.ts";
 
-/** The dirty names in (after, through]. Without `through`, the batch is the last one. */
+/** A range of changed names to sync together: (after, through]. The last batch has no `through`. */
 export interface Batch {
   readonly after: string;
   readonly through?: string | undefined;
 }
 
-/** The dirty names that were synced, and are now missing on at least one side. */
+/** SQL that selects previously synced files that are now missing locally or in the pool. */
 const departures = `SELECT synced.* FROM dirty CROSS JOIN synced USING (name)
   WHERE wasIgnored IS NULL AND (
     name NOT IN (SELECT name FROM local) OR
     NOT EXISTS (SELECT 1 FROM remote WHERE remote.name = dirty.name))`;
 
-/** Shortens a batch to `size` names, plus room for the deletions that every round loads. */
+/** Limits a batch to `size` names, plus two for each pending deletion. */
 export function limitBatch(database: StateDatabase, batch: Batch, size: number): Batch {
   const pending = database.number(`SELECT count(*) FROM (${departures})`);
   const [through, next] = database.names(
@@ -38,7 +38,7 @@ export function limitBatch(database: StateDatabase, batch: Batch, size: number):
 /** The names of a batch, and those from other batches on which its plan depends. */
 export function namesOfBatch(database: StateDatabase, { after, through }: Batch): string[] {
   const dirty = database.names(
-    // New patterns must arrive before anything is uploaded that they would exclude.
+    // Include changed ignore files in every batch, so that their patterns apply before any upload.
     "SELECT name FROM dirty WHERE name > ? AND name <= ? OR instr(name, ?) > 0",
     after,
     through ?? rangeOf("")[1],
@@ -56,7 +56,7 @@ export function namesOfBatch(database: StateDatabase, { after, through }: Batch)
   );
   const mayOverwrite = (after !== "" || through !== undefined) &&
     (gone.length > 0 || dirty.some((name) => database.synced.has(name)));
-  // A file that moved must be handled before a batch overwrites its content under the old name.
+  // Include moved files, so that each move is handled before the old name is overwritten.
   const moved = !mayOverwrite ? [] : database.names(
     `SELECT new.name FROM dirty CROSS JOIN local AS new USING (name)
       CROSS JOIN synced AS old ON old.inode = new.inode AND old.born = new.born
@@ -86,7 +86,7 @@ export function namesMovedInto(database: StateDatabase, folders: Iterable<string
   );
 }
 
-/** A name and everything below it, in all three trees. "" selects everything. */
+/** Lists a name and all local, remote and synced names below it. "" selects everything. */
 export function namesWithin({ local, remote, synced }: StateDatabase, name: string): string[] {
   const range = within(name && `${bare(name)}/`);
   return [
@@ -100,7 +100,7 @@ export function withContext(database: StateDatabase, names: Iterable<string>): S
   const planned = new Set(names);
   const scope = new Set(planned);
   const hasFolded = database.local.names("folded IS NOT NULL LIMIT 1").length > 0;
-  // The loop also visits the names that it adds.
+  // Names added to `scope` inside this loop are visited too, so all ancestors are included.
   for (const name of scope) {
     if (parentFolder(name) !== "") scope.add(parentFolder(name));
     const spellings = hasFolded ? database.local.names("folded = ?", foldCase(bare(name))) : [];
@@ -119,7 +119,10 @@ export function withContext(database: StateDatabase, names: Iterable<string>): S
   return scope;
 }
 
-/** Prefers a file, because only a file proves that its folder will remain. */
+/**
+ * Finds an entry in a folder that is not in `planned`, to show that the folder is not empty. It
+ * prefers a file, because only a file guarantees that the folder will remain.
+ */
 function firstUnplanned(
   tree: Pick<StateDatabase["local"], "names">,
   { folder, planned }: { readonly folder: string; readonly planned: ReadonlySet<string> },

@@ -1,5 +1,6 @@
-// What `sync` remembers about a folder besides its three trees. Without a state, it merges both
-// sides and deletes nothing. A state is valid only for the same folder of the same pool.
+// What `sync` remembers about a folder, apart from its file lists. Without this state, `sync`
+// merges both sides and deletes nothing. A state is valid only for the same folder of the same
+// pool.
 
 import * as v from "valibot";
 import { lineageBeginning } from "../../../../shared/base/ids.ts";
@@ -23,7 +24,7 @@ export interface FolderIdentity {
 
 /** The state's file name. Names with this prefix are never uploaded (local_name.ts). */
 export const stateName = ".skyring-sync";
-/** The row of the settings table that holds the JSON. */
+/** The key under which the settings table stores the sync state as JSON. */
 export const settingsKey = "state";
 
 const stalledMs = 30_000;
@@ -33,18 +34,18 @@ const flag = v.optional(v.boolean(), false);
 const list = <Item extends v.GenericSchema>(item: Item) => v.optional(v.array(item), () => []);
 
 const renameShape = v.object({
-  /** Relative to the synced folder, or null if the name is outside it. */
+  /** The old and new paths, relative to the synced folder. A path outside that folder is null. */
   from: v.nullable(v.string()),
   to: v.nullable(v.string()),
-  /** False while the pool is still giving the files their new names. */
+  /** Whether the pool has given all of the folder's files their new names. */
   isCommitted: v.boolean(),
-  /** Whether this computer requested it, so that the disk needs no change. */
+  /** Whether this computer requested the rename, so the local folder already has its new name. */
   isOwn: v.optional(v.boolean()),
-  /** Whether it was reconstructed after a listing, instead of being reported by the feed. */
+  /** Whether the rename was inferred after a full listing, and not reported by the change feed. */
   isInferred: v.optional(v.boolean()),
-  /** Whether a local folder has the new name, and could not be moved out of the way. */
+  /** Whether the new name is taken by another local folder that could not be moved away. */
   isBlocked: v.optional(v.boolean()),
-  /** The local time of the last change under either name. */
+  /** When the rename last made progress in the pool, by this computer's clock. */
   activeAt: v.number(),
 });
 
@@ -57,7 +58,10 @@ export const settingsShape = v.object({
   root: v.optional(v.object({ inode: v.number(), born: v.number() })),
   /** The folders at which a disk is expected, each with the ID of that disk. */
   mounts: list(v.tuple([v.string(), v.string()])),
-  /** Where the next list of restores starts, who synced, and the restores that are dealt with. */
+  /**
+   * Tracks folder restores in the pool: where the next query for restores starts, the author ID of
+   * this sync, and the restores that were already handled.
+   */
   restores: v.optional(v.object({ next: number, author: text, settled: v.array(v.string()) })),
   /** Whether a mass deletion is waiting for confirmation. */
   wereRefused: flag,
@@ -72,17 +76,23 @@ export const settingsShape = v.object({
   ),
   /** New files that are not uploaded because ransomware may have written them. */
   suspects: list(v.string()),
-  /** The state may describe another pool folder, so a deletion needs proof. */
+  /** Whether the state may be for another pool folder. If so, deletions are verified first. */
   isUnbound: flag,
-  /** The state was copied here with the folder, and that copy may lack files. */
+  /** Whether the folder and its state are a copy, so missing files may never have been copied. */
   isCopy: flag,
-  /** The state was kept outside the folder, and another disk may have been mounted there since. */
+  /**
+   * Whether the state may describe a different disk than the one now mounted at the folder's path.
+   * This can happen only if the state is stored outside the folder.
+   */
   isUnproven: flag,
   /** The boot ID of the node in the last pass. A new one means that a rollback is possible. */
   bootId: text,
-  /** Identifies the process of the last full scan. Another one may exclude different files. */
+  /**
+   * Identifies the process that last scanned everything. A new process must scan again, since its
+   * exclusions may differ.
+   */
   scanId: text,
-  /** The position of the remote tree in the change feed. Without it, the pool is listed. */
+  /** The position in the change feed. If it is missing, the next pass lists the pool folder. */
   cursor: text,
   /** Whether the pool was listed, so that `renames` may be incomplete. */
   hasFeedGap: flag,
@@ -102,7 +112,7 @@ export interface SyncState extends v.InferOutput<typeof settingsShape> {
   common: Map<string, CommonFile>;
 }
 
-/** The pool does not report a cancelled rename, so one without progress is no longer awaited. */
+/** Whether a rename has been idle too long to wait for. The pool does not report cancellations. */
 export function isStalled({ activeAt }: PoolRename): boolean {
   return Math.abs(Date.now() - activeAt) > stalledMs;
 }
@@ -131,7 +141,7 @@ export function mismatchOf(state: SyncState, binding: Binding): string | undefin
   return `the local folder was synced ${hidesNames ? "with" : "without"} --hide-names`;
 }
 
-/** Empties the trees, and returns a new state that has only the `kept` settings. */
+/** Clears the sync database, and returns a new state that has only the `kept` settings. */
 export function resetState({ database }: SyncState, kept: Partial<SyncState>): SyncState {
   for (const table of ["local", "remote", "synced", "folders", "dirty", "settings"]) {
     database.run(`DELETE FROM ${table}`);

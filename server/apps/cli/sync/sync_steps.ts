@@ -52,7 +52,7 @@ export interface Round extends Pass {
 
 /** What everybody may do with a folder that is no longer private. */
 const permissionsOfPublic = 0o055;
-/** The highest result of turnOf(). */
+/** The number of the last phase in which sync steps run; see turnOf(). */
 export const lastTurn = 5;
 
 /**
@@ -270,7 +270,7 @@ async function fetchInto(
       return onPlace(path);
     },
   });
-  // The user may already have changed or moved the file, so its stamp must be verified by hashing.
+  // Make the next check hash the downloaded file, which the user may already have changed or moved.
   const placed = hasSameFolders(round, name) ? entryAt(path) : undefined;
   if (placed === undefined) round.common.set(name, commonOf({ mtime: -1 }, file));
   else note(round, { name, local: { ...placed, isRecent: true }, file });
@@ -338,7 +338,8 @@ async function deleteThere(round: Round, name: string): Promise<string> {
   const { survey, common } = round;
   requirePresent(round);
   const [file, path] = [sideOf(survey.there, name), placeOf(round, name)];
-  // Programs save by renaming, so a file may have been missing for only a moment.
+  // Check that the local file is still missing: a program that saves by renaming removes it
+  // briefly.
   const isOtherKind = survey.here.has(isFolder(name) ? bare(name) : `${name}/`) ||
     foldersAbove(name).some((folder) => survey.here.has(bare(folder)));
   if (!isOtherKind && !hasOtherCase(round, name)) requireAsFound(path, undefined);

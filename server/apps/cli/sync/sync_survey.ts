@@ -1,5 +1,6 @@
-// Loads names from the three trees for planning, and reads the local files whose stamp does not
-// prove their content. Whatever cannot be read or named is held: it is left as it is on both sides.
+// Loads the local, remote and last synced entries for planning, and hashes local files whose
+// metadata does not prove them unchanged. An unreadable file or invalid name is "held": it is left
+// as it is on both sides.
 
 import { dirname, join } from "node:path";
 import { messageOf, SkyringError } from "../../../../shared/base/errors.ts";
@@ -57,7 +58,7 @@ export interface Survey extends CheckedSides {
   /** The disks to expect in the next round, and the folders whose disk is missing now. */
   readonly expectedMounts: Mounts;
   readonly away: readonly string[];
-  /** All names that were looked up, including those that no tree has. */
+  /** All names that were looked up in the sync database, including those that were not found. */
   readonly scope: ReadonlySet<string>;
   /** Files that were moved or replaced while they were read, and must be scanned again. */
   readonly replaced: readonly string[];
@@ -86,7 +87,7 @@ export function loadSides(pass: Pass, names: readonly string[]): Listing {
     left: [],
   };
   const { here, there, common, held, left } = sides;
-  // A folder comes before its contents, so that one bad name is one fault.
+  // Visit folders before their contents, so that an invalid folder name is reported only once.
   for (const name of [...scope].sort()) {
     const base = database.synced.get(name);
     if (base !== undefined) common.set(name, base);
@@ -145,12 +146,12 @@ function loadLocal(
   const check = (isFolder(name) ? checkMark : checkName)(`${folder}/${name}`);
   if (!check.ok) held.set(bare(name), { why: check.message, isFault: true });
   else if (isFolder(name) && local.has(`${name}skyring.db`) && local.has(`${name}identity`)) {
-    // Each upload changes a node's folder, and another machine's files would destroy the node.
+    // Never sync a node's data folder: each upload would change it, and downloads would corrupt it.
     const why = "it is a node's data folder; add an ignore pattern for it";
     held.set(bare(name), { why, isFault: true });
   } else if (!isFolder(name) && isRestless(entry)) {
     held.set(name, {});
-    // If the file was also renamed, its old name must not be deleted in the meantime.
+    // If this still-changing file was also renamed, skip its old name too, so it is not deleted.
     for (const [old, base] of entry.inode ? synced.where("inode = ?", entry.inode) : []) {
       if (isSameIdentity(entry, base) && !local.has(old)) held.set(old, {});
     }
@@ -172,7 +173,10 @@ function loadRemote(
   held.set(name, { why, isFault: true });
 }
 
-/** Counting reads the whole synced tree, so it is done only if the round may delete something. */
+/**
+ * Counts the synced files outside the current batch, for detecting a mass deletion. The count scans
+ * a whole table, so it is skipped if the batch cannot delete anything.
+ */
 function countUnplanned(
   { state: { database } }: Pass,
   { here, there, common }: Loading,
@@ -199,7 +203,7 @@ function whyNotLocal(
   }
 }
 
-/** The files of an unmounted disk look deleted, and must not be. */
+/** Skips the folders whose disk is unmounted, so that their files are not deleted in the pool. */
 function holdAbsentDisks(
   { root, state, state: { database } }: Pass,
   { held, mounts }: Pick<Listing, "held" | "mounts">,
@@ -225,7 +229,7 @@ function holdAbsentDisks(
   return { expectedMounts: disks.mounts, away: disks.missing };
 }
 
-/** A folder that was moved away and replaced by a link to it has not been deleted. */
+/** Skips folders that were replaced by a symbolic link to the outside, so they are not deleted. */
 function holdLinkedFolders({ here, there, common, held }: Loading, root: string): void {
   const links = [...here].filter(([, entry]) => kindOf(entry) === "link");
   if (links.length === 0) return;

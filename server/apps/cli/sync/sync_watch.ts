@@ -1,5 +1,5 @@
-// Tells a running `sync` when to start a pass, and which local names have changed. Events only make
-// it faster, so nothing here can end the command.
+// Tells a running `sync` when to start a pass, and which local names have changed. Watching only
+// speeds up the detection of changes, so a watcher failure never ends the command.
 
 import { basename, relative, sep } from "node:path";
 import { changeWaitSecondsMax } from "../../../../shared/api/change_answers.ts";
@@ -16,7 +16,10 @@ import type { SyncedFolder, SyncSession } from "./sync_pass.ts";
 export const pollMs = 10_000;
 /** Deletions are sent after this long without another, so that `rm -r` is judged as a whole. */
 const [removalPauseMs, removalsMsMax] = [1_500, 30_000];
-/** Removing a whole share must delete nothing in the pool, and a large one takes minutes. */
+/**
+ * The longest wait for ongoing deletions in a share's local folder. Removing a large share takes
+ * minutes, and must not be mistaken for deleting its files in the pool.
+ */
 const shareRemovalsMsMax = 30 * 60_000;
 
 type Watched = SyncedFolder & Partial<Pick<SyncSession, "host" | "scanner">>;
@@ -61,7 +64,7 @@ export class SyncWatch {
     return hasChanged;
   }
 
-  /** Takes the results of a pass. A watcher stays with its disk, so new disks need a new one. */
+  /** Updates the watchers after a pass, and restarts the file watcher if the disks have changed. */
   follow(pass: { disks: string; rules: IgnoreRules; cursor?: string | undefined }): void {
     if (this.#last !== undefined && this.#last.disks !== pass.disks) {
       this.#tasks.push(this.#watchDisk());
@@ -116,18 +119,18 @@ export class SyncWatch {
     const { root } = this.#synced;
     this.#closeWatcher();
     try {
-      // Some systems report paths with symbolic links resolved.
+      // Match events against the real path too, since some systems resolve symbolic links.
       const roots = [root, realPathOf(root)];
       this.#watcher = Deno.watchFs(root, { recursive: true });
       for await (const { kind, paths, flag } of this.#watcher) {
         if (flag === "rescan" || paths.length === 0) this.#noteLostEvents();
-        // Reading a file is an event too, so each pass would cause the next one.
+        // Ignore read events, or the reads of each pass would trigger another pass.
         else if (kind !== "access") {
           for (const path of paths) this.#notePath(path, { kind, roots });
         }
       }
     } catch (error) {
-      // The system limits how many folders can be watched, and new folders count too.
+      // Fall back to polling. New folders can exceed the system's limit on watches at any time.
       this.#closeWatcher();
       this.#command.terminal.warn(
         `checking ${root} for changes every ${pollMs / 1000} seconds, because it cannot ` +
@@ -146,7 +149,7 @@ export class SyncWatch {
     if (isIgnored(parentFolder(name))) return;
     if (kind === "modify") this.#synced.scanner?.report([name]);
     else this.#synced.scanner?.reportMoved(name);
-    // An ignored log may be written all the time, so it waits for the next pass.
+    // Do not start a pass for an ignored file, such as a log that is written constantly.
     if (isIgnored(name) && isIgnored(`${name}/`)) return;
     if (kind === "remove") {
       const [now, { firstAt, lastAt }] = [performance.now(), this.#removals];
@@ -163,7 +166,7 @@ export class SyncWatch {
     }
   }
 
-  /** The next pass reads the changes again from its own cursor, so one item is enough here. */
+  /** Waits for a change in the pool. One item is enough, since the pass rereads the feed. */
   async #pollFeed(signal: AbortSignal): Promise<void> {
     const options = { waitMs: changeWaitSecondsMax * 1_000, limit: 1, signal };
     try {
@@ -171,7 +174,7 @@ export class SyncWatch {
         const { items, renames, cursor } = await this.#command.client.files
           .changes(`${this.#synced.folder}/`, { ...options, cursor: this.#cursor });
         const hasChanges = items.length + renames.length > 0;
-        // If the next pass fails, the same changes must not start another one at once.
+        // Stop polling after a change, so that it cannot repeatedly trigger a pass that fails.
         this.#cursor = hasChanges ? undefined : cursor;
         if (hasChanges) this.#note();
       }

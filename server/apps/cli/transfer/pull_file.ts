@@ -35,7 +35,7 @@ export interface Pulled {
 export interface PullOptions extends Target {
   readonly progress: Progress;
   readonly claims: Claims;
-  /** A local file that probably has this content. By default, the replaced file is tried. */
+  /** A local file whose matching blocks need no download; by default, the file being replaced. */
   readonly source?: string | undefined;
   /** No link may lead out of it. */
   readonly root: string;

@@ -54,7 +54,7 @@ export interface PushOptions extends Pick<WriteOptions, "unlessRenamed"> {
   readonly onKept?: (bytes: number) => void;
   /** Called if the file grew meanwhile, so that only its beginning is stored. */
   readonly onGrown?: () => void;
-  /** Called before a changed file is tried again. It throws if another file has taken the path. */
+  /** Called before retrying the upload of a changed file. It throws if the file was replaced. */
   readonly onRetry?: () => void;
   /** Whether the file was looked at anew just now, because it had changed. */
   readonly isAgain?: boolean;

@@ -82,7 +82,10 @@ async function ls(command: Command): Promise<void> {
   tellDoubts(terminal, doubts);
 }
 
-/** Reports unknown copy counts. @throws {SkyringError} no_quorum if files may be missing */
+/**
+ * Tells the user if a listing's replica counts are unknown.
+ * @throws {SkyringError} no_quorum if files may be missing from the listing
+ */
 function tellDoubts(terminal: Terminal, { stale, copiesUnknown }: Doubts): void {
   if (stale) throw incompleteListing("the pool");
   if (copiesUnknown) {

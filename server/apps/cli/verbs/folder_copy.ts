@@ -26,7 +26,10 @@ export async function copyFolder(command: Command): Promise<void> {
   terminal.report(`copied ${counted(copied.files, "file")} from ${from} to ${to}`, copied);
 }
 
-/** Suggests the subfolder first, because that is what `mv` and `cp` do in a shell. */
+/**
+ * The error message for moving or copying onto an existing folder. It first suggests placing the
+ * source inside that folder, as a shell's `mv` and `cp` would.
+ */
 export function folderExistsText(
   verb: "move" | "copy",
   { from, to }: Record<"from" | "to", string>,

@@ -73,7 +73,7 @@ async function rm(command: Command): Promise<ExitCode | void> {
   const files = removed.filter((name) => !markers.has(name) && !name.endsWith("/")).length;
   const [operand = "", other] = operands;
   const undo = shellCommand("restore", [operand], ["--undo", `${operation}-${files}`]);
-  // A restore does not bring back the permissions and links that --detach has removed.
+  // Promise a full undo only if --detach removed no permissions or links, which stay removed.
   const effect = ended.length === 0 ? "undoes it" : "restores the files";
   const hint = other === undefined && files > 0 ? `; ${undo} ${effect}` : "";
   const said = names.length === 0 ? "no file was left" : `moved ${what} to the trash${hint}`;

@@ -170,7 +170,7 @@ async function printUndo(
 ): Promise<void> {
   const [at, by] = [startedAt - 1, operationAuthor(id)];
   const place = `${folder}@${localIsoTime(at)}`;
-  // Nodes of 0.6.0 do not record which job made a change.
+  // Suggest an undo command only if the changes record this job, which 0.6.0 nodes do not do.
   const { isAuthorFound } = await client.files.undo.plan(folder, at, { by });
   terminal.remark(
     isAuthorFound

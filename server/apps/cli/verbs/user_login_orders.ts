@@ -153,7 +153,7 @@ function askCurrentPassword(): string {
   return askHidden("Current password: ");
 }
 
-/** Sends a request without a code, and prompts for one only if the node asks for it. */
+/** Sends a request. If the node requires a second-factor code, prompts for one and retries. */
 async function withCode<Result>(send: (code?: string) => Promise<Result>): Promise<Result> {
   try {
     return await send();

@@ -221,7 +221,7 @@ async function hasDeleted({ files }: SkyringClient, folder: string): Promise<boo
   return (await files.trash.list(folder).next()).done !== true;
 }
 
-/** The code from `rm` consists of the ID of the deletion and the number of deleted files. */
+/** Runs `restore --undo CODE`. The code, printed by `rm`, is a deletion ID and a file count. */
 async function undoRemoval(command: Command, operand: string): Promise<ExitCode | void> {
   const { client, args: { flags } } = command;
   const [, operation, files] = /^(\w{1,32})-(\d+)$/.exec(flags.get("undo") ?? "") ?? [];

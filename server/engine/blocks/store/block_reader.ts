@@ -21,14 +21,17 @@ import { isOfLargeLeaf } from "../shards/shard_format.ts";
 const cachedMax = { bytes: 2 ** 32, ranges: 16_384 };
 /** How long a range is assumed to stay in the page cache after it was read. */
 const recentMs = 60_000;
-/** Reads from a stalled disk must leave threads of Deno's pool for cached reads and other work. */
+/** The limit on concurrent uncached reads, so that a stalled disk cannot occupy all I/O threads. */
 const coldReadsMax = 8;
-/** Deno runs the reads of one descriptor in order, so cached reads get their own descriptor. */
+/**
+ * The two descriptors that a file can have: for cached and for uncached reads. Deno runs the reads
+ * of one descriptor in order, so sharing one would make cached reads wait for the disk.
+ */
 const lanes = ["recent", "cold"] as const;
 
 export interface ReaderOptions {
   readonly streak: Pick<CacheStreak, "isActive" | "record">;
-  /** Returns a buffer for a block, with any content. By default it allocates a new one. */
+  /** Provides the buffer for a block, which need not be zeroed. By default, a new one is made. */
   readonly allocate?: ((bytes: number) => Uint8Array<ArrayBuffer>) | undefined;
 }
 
@@ -42,7 +45,7 @@ interface OpenFile {
 /** The reads of one block store. */
 export class BlockReader {
   readonly #options: ReaderOptions;
-  /** The most recently used file is last. */
+  /** The cache of open segment files, ordered from least to most recently used. */
   readonly #files = new Map<string, OpenFile>();
   readonly #cachedAt = new RecentMap<string, number>(cachedMax.bytes);
   readonly #direct = new DirectReader(blockBytesMax);
@@ -93,7 +96,9 @@ export class BlockReader {
     }
   }
 
-  /** Lets the next read of a range use the page cache. `readAt` is when it was last read there. */
+  /**
+   * Lets the next read of a range use the page cache. `readAt` is the time of its last cached read.
+   */
   noteCached(range: FileRange, readAt = -Infinity): void {
     this.#cachedAt.set(
       keyOf(range),

@@ -53,7 +53,7 @@ const adoptingLoose = -1n;
 export async function recoverBlocks(recovery: Recovery): Promise<SegmentEnd> {
   const { database, paths } = recovery;
   const segments = await openFolders(paths);
-  // The last run may have been killed before it synced the name of its newest segment.
+  // Fsync the directory, in case the previous process was killed just after creating a segment.
   if (segments.length > 0) await syncFolder(paths.segments);
   const marked = readIndexed(database);
   const isLost = marked === adoptingLoose ||
@@ -83,8 +83,9 @@ export async function recoverBlocks(recovery: Recovery): Promise<SegmentEnd> {
 }
 
 /**
- * The writer stops at its first failed sync, so only its last group can be missing on disk.
- * @returns whether the disk now has what the page cache shows
+ * Rewrites and flushes the unindexed end of a segment, which a failed fsync may have left only in
+ * the page cache. The writer stops at such a failure, so only its last group commit is affected.
+ * @returns whether the data is now durable
  */
 async function rewriteLastGroup(path: string, indexedBytes: number): Promise<boolean> {
   const { size } = await Deno.stat(path);
@@ -92,7 +93,7 @@ async function rewriteLastGroup(path: string, indexedBytes: number): Promise<boo
     await rewriteDurably(path, Math.max(indexedBytes, size - syncGroupBytesMax));
 }
 
-/** Verifies a block past the page cache. Without direct I/O, the block is assumed to be intact. */
+/** Verifies a block on disk with direct I/O. Returns true if direct I/O is unavailable. */
 async function isOnDisk(
   reader: DirectReader,
   path: string,

@@ -147,7 +147,7 @@ export class BufferedIndex {
   async change(cids: readonly Cid[], statements: readonly Statement[]): Promise<void> {
     if (cids.some((cid) => this.#rows.get(cid) !== undefined)) await this.enter();
     await this.#options.commit(statements, true);
-    // Only deletions invalidate the totals. Rereading them after a lease renewal could hit disk.
+    // Discard the cached totals only after a deletion, since rereading them may wait for the disk.
     if (statements.some(({ sql }) => sql.startsWith("DELETE"))) this.#totals = undefined;
   }
 

@@ -171,7 +171,7 @@ export class SegmentWriter {
     return flows && this.#waiting.length < gatheredMax(first.block);
   }
 
-  /** Resolves after `ms`, once enough blocks are waiting, or when a small block arrives. */
+  /** Waits until `ms` have passed, enough blocks are queued, or a small block arrives. */
   #waitForBlocks(ms: number, enough: (block: BlockToWrite) => number): Promise<void> {
     return new Promise((resolve) => {
       const timer = setTimeout(resolve, ms);
@@ -195,12 +195,12 @@ export class SegmentWriter {
     }
   }
 
-  /** The bytes that still fit into a group of this size, and into its segment. */
+  /** How many more bytes fit into the current group commit, which already has `groupBytes`. */
   #spaceAfter(groupBytes: number): number {
     return Math.min(syncGroupBytesMax, this.#options.segmentBytes - this.#end) - groupBytes;
   }
 
-  /** Takes the waiting blocks for the next write of a group. */
+  /** Removes from the queue the blocks that fit into the next write of a group commit. */
   #takeBatch(groupBytes: number): Waiting[] {
     const bytesMax = Math.min(appendBytesMax, this.#spaceAfter(groupBytes));
     let count = 0;
@@ -213,7 +213,10 @@ export class SegmentWriter {
     return this.#waiting.splice(0, count);
   }
 
-  /** Writes and syncs a group, adding later blocks to it. @returns its first record's place */
+  /**
+   * Appends blocks to the segment with one fsync. Blocks that arrive meanwhile may join `group`.
+   * @returns the position of the first record
+   */
   async #append(group: Waiting[]): Promise<bigint> {
     const { paths, syncs } = this.#options;
     const start = placeAt(this.#segment, this.#end);
@@ -244,7 +247,7 @@ export class SegmentWriter {
     return start;
   }
 
-  /** The next blocks of a group commit. Only large blocks delay the fsync to wait for more. */
+  /** Takes more blocks for the open group commit. It waits for more only after large blocks. */
   async #nextBatch(last: readonly Waiting[], groupBytes: number): Promise<Waiting[]> {
     const waitMs = this.#arrivedAt + openGroupMsMax.silence - performance.now();
     if (!last.some(({ block }) => isLarge(block))) return [];
@@ -281,7 +284,10 @@ export class SegmentWriter {
     return bytes;
   }
 
-  /** Counts a write. @returns whether it is large and part of a long transfer, for direct I/O */
+  /**
+   * Records a write's size.
+   * @returns whether to use direct I/O, which suits large writes in a long transfer
+   */
   #isInLongTransfer(bytes: number): boolean {
     const at = performance.now();
     const before = at - this.#transfer.at < pauseMs ? this.#transfer.bytes : 0;
