@@ -102,7 +102,7 @@ const request = v.variant("kind", [
   v.strictObject({ kind: v.literal("collect"), tellsKept: v.exactOptional(v.literal(true)) }),
   /** Give up blocks that have lost their names. */
   v.strictObject({ kind: v.literal("release") }),
-  /** A call of node_calls.ts. Nodes of 0.6.0 refuse it. */
+  /** A remote procedure call, as defined in node_calls.ts. Nodes running 0.6.0 reject it. */
   v.strictObject({
     kind: v.literal("call"),
     name: v.picklist(Object.keys(nodeCalls) as CallName[]),

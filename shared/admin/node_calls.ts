@@ -7,17 +7,20 @@ import { publicPlanShape, scheduleShape, taskShape } from "../backup/backup_plan
 const [text, number, flag, nothing] = [v.string(), v.number(), v.boolean(), v.object({})];
 const level = v.picklist(["debug", "info", "warn", "error"]);
 const plan = { id: text };
-/** `credentials` is anything that `--secret-file` accepts. The other fields may be empty. */
+/** The login for a backup target. `credentials` may have any format of `--secret-file`. */
 const login = { keyId: text, credentials: text };
 const draft = v.object({ draft: text, target: text, recoveryFile: text, notes: v.array(text) });
 
-/** A node started with `--control self` accepts only `isRead` calls from other nodes. */
+/**
+ * The input and output schemas of each remote call. A node started with `--control self` accepts
+ * only read-only (`isRead`) calls from other nodes.
+ */
 export const nodeCalls = {
   "log.read": {
     isRead: true,
     input: v.object({ level, words: v.array(text) }),
     output: v.object({
-      /** The newest first. */
+      /** The matching log lines, newest first. */
       lines: v.array(v.object({ id: number, at: number, level, text })),
       matches: number,
       hasDebug: flag,
@@ -35,7 +38,7 @@ export const nodeCalls = {
       /** The value in effect and its source; both null for a default. */
       value: v.nullable(text),
       origin: v.nullable(text),
-      /** A flag or an environment variable overrides the dashboard. */
+      /** True if a flag or an environment variable overrides the value saved in the dashboard. */
       isFixed: flag,
       needsRestart: flag,
       isPending: flag,
@@ -86,7 +89,7 @@ export const nodeCalls = {
   "backup.remove": { input: v.object(plan), output: nothing },
   "backup.start": { input: v.object({ ...plan, task: taskShape }), output: nothing },
   "backup.cancel": { input: v.object(plan), output: nothing },
-  /** Returns null while the run is still being read. */
+  /** Lists a folder in a backup run. Returns null while that run is still loading. */
   "backup.browse": {
     isRead: true,
     input: v.object({ ...plan, at: v.optional(number), prefix: text, after: text }),

@@ -3,7 +3,7 @@
 import * as v from "valibot";
 import { answer, count, text } from "./fields.ts";
 
-/** Let's Encrypt allows no more names in one certificate. */
+/** The maximum number of names in one certificate, which is Let's Encrypt's limit. */
 export const certificateNamesMax = 100;
 
 /** A certificate chain and its private key, as PEM. */

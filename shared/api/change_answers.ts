@@ -7,7 +7,10 @@ import { foundFilesAnswer } from "./file_answers.ts";
 /** The longest wait of a long poll. Proxies commonly close a connection after an idle minute. */
 export const changeWaitSecondsMax = 50;
 
-/** A request header with a cursor. The write fails if its folder has been renamed since then. */
+/**
+ * A request header with a change feed cursor. It makes a write fail if the file's folder was
+ * renamed after that cursor.
+ */
 export const unlessRenamedHeader = "skyring-unless-renamed";
 
 const folder = v.nullable(v.pipe(text, v.description("Null if it is outside the caller's view")));

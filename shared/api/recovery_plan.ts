@@ -6,26 +6,26 @@ import type { UndoPlan } from "./undo_answers.ts";
 
 /** Changes without a long pause between them. */
 export interface Period extends MassChange {
-  /** True if it counts new files, rather than replaced, renamed or deleted ones. */
+  /** True if this period counts new files, rather than replaced, renamed or deleted ones. */
   readonly isAddition: boolean;
 }
 
-/** What a recovery would do, and what it would leave. */
+/** A preview of a recovery: the changes that it would undo, and the damage that would remain. */
 export interface RecoveryPlan {
-  /** As for isMadeBy(). */
+  /** Whose changes to undo: a comma-separated list of users, keys, sessions or operations. */
   readonly author: string;
-  /** The user or access key that the records name for this author. */
+  /** The user or access key to which the file histories attribute the changes. */
   readonly by: string | undefined;
   /** Changes after this time, in ms since the epoch, are undone. */
   readonly at: number;
-  /** The newest first. */
+  /** The periods in which the author changed files, newest first. */
   readonly periods: readonly Period[];
   readonly folders: readonly UndoPlan[];
   /** Changed folders that the caller cannot write to, and changed files outside any folder. */
   readonly unreachable: readonly string[];
-  /** Files that look encrypted and would stay, each with the time of its change. */
+  /** Files that look encrypted but would not be restored, each with the time of its change. */
   readonly damaged: readonly { readonly name: string; readonly at: number }[];
-  /** How many of the changes that would stay were not sampled, or could not be read. */
+  /** The number of changes that would not be undone and were not checked for encryption. */
   readonly unchecked: number;
 }
 

@@ -17,10 +17,13 @@ export const intervals: ReadonlyMap<number, string> = new Map([
   [7 * dayMs, "every week"],
 ]);
 
-/** Counts of single runs or hours are excluded: extra runs could push out every older one. */
+/**
+ * The units allowed in a retention rule. Keeping the last N runs or hours is not allowed, because
+ * someone could then evict every older backup by starting extra runs.
+ */
 const units = { d: "daily", w: "weekly", mo: "monthly", y: "yearly" } as const;
 
-/** A rule such as `7d,4w`, or `all`. */
+/** A backup retention rule, such as `7d,4w` (7 daily and 4 weekly runs) or `all`. */
 const keep = v.pipe(
   v.string(),
   v.check((text) =>
@@ -35,24 +38,24 @@ export const scheduleShape = v.object({
   rate: v.pipe(v.string(), v.maxLength(32)),
 });
 
-/** The rule in effect, and a shorter one that replaces it at `pending.from`. */
+/** The current retention rule, and any shorter rule that takes effect at time `pending.from`. */
 export const retentionShape = v.object({
   keep,
   pending: v.optional(v.object({ keep, from: v.number() })),
 });
 
-/** Work on a backup. A restore covers the file or folder `name` in the run of time `at`. */
+/** A task to run, verify or restore a backup. A restore reads `name` from the run made at `at`. */
 export const taskShape = v.variant("kind", [
   v.object({ kind: v.picklist(["run", "verify"]) }),
   v.object({ kind: v.literal("restore"), at: v.number(), name: v.string(), replaces: v.boolean() }),
 ]);
 
-/** The part of a plan that may leave its node. Parsing with this shape drops the secrets. */
+/** The fields of a backup plan that may be sent to other nodes. Parsing strips the secrets. */
 export const publicPlanShape = v.object({
   ...scheduleShape.entries,
   ...retentionShape.entries,
   id: v.string(),
-  /** The target as the pool's reports name it. */
+  /** The name of the backup target, as shown in backup reports. */
   name: v.string(),
   task: v.optional(taskShape),
   result: v.optional(
@@ -71,7 +74,9 @@ export function retentionAt({ keep, pending }: Retention, now: number): Retentio
     : { keep, pending };
 }
 
-/** Changes the retention rule. Higher counts apply at once, and lower ones after a week. */
+/**
+ * Changes the retention rule. Keeping more runs applies at once, and keeping fewer after a week.
+ */
 export function changeRetention(
   before: Retention,
   { wanted, now }: { readonly wanted: string; readonly now: number },

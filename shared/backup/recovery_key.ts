@@ -1,4 +1,4 @@
-// The text in which people keep the key of an encrypted backup.
+// Formats and parses the recovery key file, which contains the key of an encrypted backup.
 
 import { shellCommand } from "../base/shell.ts";
 

@@ -48,7 +48,7 @@ export function runsByTime<Run extends { readonly at: number; readonly writtenAt
   return byTime;
 }
 
-/** The delay after so many failed runs in a row. It doubles from a minute up to an hour. */
+/** The retry delay after consecutive failed backup runs. It doubles from a minute up to an hour. */
 export function retryDelayMs(failures: number): number {
   return Math.min(60, 2 ** (failures - 1)) * 60_000;
 }

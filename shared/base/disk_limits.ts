@@ -24,7 +24,7 @@ export const checkBytesMax = 256 * MiB;
 export const segmentBytesMax = 128 * MiB;
 /** The most bytes of one write to a segment. On a fast disk, each write has its own fsync. */
 export const appendBytesMax = 4 * MiB + 64 * KiB;
-/** The most bytes that share an fsync on a hard disk, which then spends 85% of its time writing. */
+/** The maximum bytes per fsync on a hard disk. At this size, it spends 85% of its time writing. */
 export const syncGroupBytesMax = 32 * MiB + 64 * KiB;
 /** The store rewrites a segment when more than this share of it belongs to no block. */
 export const segmentWasteShare = 1 / 3;

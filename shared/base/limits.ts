@@ -81,12 +81,14 @@ export const recordMessageBytesMax = valueBytesMax + 256 * KiB;
 
 /** How long a change in a pool of two waits until the other member has it in its catalog. */
 export const secondCatalogMs = 1_000;
-/** A request for a member's offer from an earlier pool is retried after this much silence. */
+/**
+ * The inactivity timeout when asking a member for a record that it brought from an earlier pool.
+ */
 export const offerAskMs = 1_000;
 /** Votes on names kept for lists, and for how long: then the record sweep has found the names. */
 export const votedChangesMax = 8_192;
 export const votedChangesMs = 60_000;
-/** A listing that needs a peer on a LAN is reported as stale after this much silence from it. */
+/** How long a listing waits for an unresponsive LAN peer before the result is marked as stale. */
 export const listingStallMs = 2_000;
 /** How long a listing waits for a catalog that is recovering from a crash. */
 export const freshCatalogMs = 1_000;
@@ -109,13 +111,13 @@ export const transferWindowBytesMin = 1 * MiB;
 export const fetchHedgesMax = 8;
 /** How long a request for a block may go without progress (block_deadline.ts). */
 export const fetchTimeoutMs = 10_000;
-/** How long after a block's first failed request its holders are retried before the pull fails. */
+/** How long a download keeps retrying a block, counted from the block's first failed request. */
 export const fetchPatienceMs = 30_000;
 /** How long work waits for a silent member. Mostly it answers, or is declared dead, much sooner. */
 export const silenceMsMax = 20_000;
 /** Rounds over holders that failed but sent no wrong bytes. */
 export const fetchRoundsMax = 2;
-/** A stand-in replaces a node that makes no progress for this long while other nodes do. */
+/** An upload switches to a substitute node if a node stalls this long while the others progress. */
 export const pushBehindMs = 2_000;
 /** A node without progress is replaced after this time, if no other can be compared with it. */
 export const pushStallMs = 10_000;
@@ -234,7 +236,9 @@ export const pauseMs = 2_000;
 /** Liveness (SWIM): one probe a period. After half a period without an answer, others are asked. */
 export const swimPeriodMs = 1_000;
 export const swimProbeTimeoutMs = 500;
-/** The shortest intervals of routine probes and full exchanges with one distant member. */
+/**
+ * The minimum intervals between SWIM probes, and between state exchanges, with a distant member.
+ */
 export const swimDistantProbeMs = 5_000;
 export const swimDistantExchangeMs = 60_000;
 /** How long a node that stops waits until the others have heard its goodbye. */

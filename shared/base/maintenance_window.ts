@@ -3,9 +3,12 @@
 // on all nodes, because one node's maintenance also wakes the disks of its peers.
 
 const dayMs = 86_400_000;
-/** 03:00 UTC. */
+/** The start of daily maintenance, 03:00 UTC, as an offset from midnight. */
 const dailyOffsetMs = 3 * 3_600_000;
-/** Long enough for each background task to run, and shorter than most spin-down timeouts. */
+/**
+ * How long a maintenance window stays open: long enough for each background task to run, but
+ * shorter than most disks' spin-down timeouts.
+ */
 export const maintenanceWindowMs = 300_000;
 
 /** The latest daily maintenance time at or before `wallMs`, in milliseconds since the epoch. */
@@ -13,17 +16,17 @@ export function dailyMaintenanceBefore(wallMs: number): number {
   return Math.floor((wallMs - dailyOffsetMs) / dayMs) * dayMs + dailyOffsetMs;
 }
 
-/** The window of one node. It starts open. */
+/** Tracks the periods in which a node may start maintenance. The first begins at startup. */
 export class MaintenanceWindow {
   #day: number | undefined;
   #openedAt = 0;
 
-  /** Opens or extends the window. `now` is monotonic, in milliseconds. */
+  /** Opens or extends the maintenance window. `now` is monotonic time in milliseconds. */
   open(now: number): void {
     this.#openedAt = now;
   }
 
-  /** A machine that was asleep at the daily time gets its window when it wakes. */
+  /** Whether maintenance may start now. A daily window missed during sleep opens on waking. */
   isOpen({ now, wallMs }: { readonly now: number; readonly wallMs: number }): boolean {
     const day = dailyMaintenanceBefore(wallMs);
     if (day !== this.#day) this.open(now);

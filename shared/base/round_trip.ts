@@ -10,13 +10,13 @@ export interface RoundTrip {
   /** The mean deviation of the samples from `smoothedMs`. */
   readonly variationMs: number;
   readonly latestMs: number;
-  /** The smallest of the last three samples, or 0 with fewer. It ignores a single spike. */
+  /** The minimum of the last three samples, which filters out spikes; 0 until there are three. */
   readonly floorMs: number;
   /** The queueing delay in routers, sockets and event loops: `smoothedMs - minMs`. */
   readonly queueMs: number;
   /** Nearly all responses arrive within this time. Use it to retry or hedge, never to fail. */
   readonly timeoutMs: number;
-  /** Whether the minimum is too high for a peer on the same LAN. */
+  /** Whether the minimum round-trip time is too high for the peer to be on the same LAN. */
   readonly isDistant: boolean;
 }
 
@@ -31,7 +31,7 @@ export class RoundTripEstimator {
   #secondLatestMs = 0;
   #window = { since: -Infinity, minMs: Infinity, previousMinMs: Infinity };
 
-  /** Undefined before the first sample. */
+  /** The current round-trip estimate; undefined before the first sample. */
   get current(): RoundTrip | undefined {
     return this.#current;
   }

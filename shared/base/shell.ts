@@ -1,7 +1,7 @@
 // Quotes the commands that Skyring prints for people to paste. They contain names that other users
 // chose, so no part of a name may be expanded or executed.
 
-/** zsh expands a leading `=`, and fish a leading `%`. */
+/** Matches words that need no quotes. A leading `=` or `%` does, since zsh or fish expands it. */
 const plainWord = /^[\w./:@+,-][\w./:@+,=%-]*$/;
 
 /** Quotes `text` as one argument for sh, bash, zsh and fish, unless it needs no quotes. */

@@ -18,7 +18,9 @@ export const erasureFeature = "erasure";
 /** The feature of a roster that says how many nodes vote on a name (voters.ts). */
 export const votersFeature = "voters";
 
-/** The feature of links that follow a file, or whose expiry differs from that in their ID. */
+/**
+ * The pool feature needed for links that serve a file's latest version or have an edited expiry.
+ */
 export const liveLinksFeature = "live-links";
 
 /**

@@ -51,11 +51,12 @@ export interface BlockStore {
   get(cid: Cid, options?: ReadOptions): Promise<Uint8Array | undefined>;
   /** Says that get() gave these bytes and they match the CID. The store may keep checksums. */
   noteHashed?(cid: Cid, bytes: Uint8Array): void;
-  /** Whether the store wants more blocks before it acknowledges any, so that they share a sync. */
+  /** Whether writers should send more blocks without waiting, so that one fsync covers them all. */
   wantsMorePuts?(): boolean;
   /**
-   * Ensures that the synchronous calls that `read` makes for each item do not block on the disk
-   * afterwards. It calls `read` any number of times. @returns undefined if no wait is needed
+   * Warms the cache for the synchronous store lookups that `read` makes for each item, so that they
+   * do not block on the disk later. `read` may be called any number of times.
+   * @returns undefined if no wait is needed
    */
   preload?<Item>(
     items: Iterable<Item>,

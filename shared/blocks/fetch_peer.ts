@@ -11,7 +11,9 @@ export interface Peer {
   readonly id: NodeId;
   /** Smoothed milliseconds per block, if one block is requested after the other. */
   serviceMs: number;
-  /** How long its last block took, including queueing; undefined before the first. */
+  /**
+   * How long this peer took to deliver its latest block, including queueing, if it has sent any.
+   */
   lastAnswerMs?: number;
   /** Requests at this holder now, and the present limit. */
   inFlight: number;
@@ -81,8 +83,9 @@ export function overdueAt(
 }
 
 /**
- * Whether a holder would deliver a block in a fraction of `waitedMs`. Otherwise a second request
- * would probably only compete with the first for this node's own connection. @throws never
+ * Whether a peer is expected to deliver a block in a fraction of `waitedMs`. Only then is a
+ * duplicate request worthwhile, since both requests share this node's bandwidth.
+ * @throws never
  */
 export function isMuchFaster(peer: Peer, waitedMs: number): boolean {
   const guessMs = peer.inFlight === 0 ? overdueFactor * peer.serviceMs : Infinity;

@@ -82,7 +82,7 @@ export interface FetchLimits {
   /** Maximum number of second and third requests, for all blocks together. */
   readonly hedgesMax: number;
   readonly requestTimeoutMs: number;
-  /** How long after its first failure a block may begin another round. */
+  /** How long after a block's first failed request a new round of retries may still begin. */
   readonly patienceMs: number;
   /** Rounds over holders that failed but sent no wrong bytes. Busy ones get more rounds. */
   readonly roundsMax: number;
@@ -100,7 +100,7 @@ interface Request {
 
 interface Task {
   readonly index: number;
-  /** When its first request failed. */
+  /** When the first request for this block failed. */
   failedAt: number | undefined;
   readonly candidates: Peer[];
   readonly tried: Set<Peer>;
@@ -156,7 +156,7 @@ export class FetchPlan {
     return outputs;
   }
 
-  /** The latest time for the next "tick". undefined when only the driver's reports matter. */
+  /** When the driver must send the next "tick" event; undefined if no timer is needed. */
   wakeAt(): number | undefined {
     return this.#wakeAt;
   }

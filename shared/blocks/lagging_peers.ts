@@ -13,7 +13,7 @@ const noiseMs = 15;
  * peer counts as slow once its score reaches `lagging`.
  */
 const score = { lagging: 4, max: 6, recovery: 2 } as const;
-/** After a wait for a peer times out, writes skip waiting for this long, even for a second zone. */
+/** How long writes stop waiting for a peer that timed out, even for a copy in a second zone. */
 const missedMs = 30_000;
 
 /** One confirmed copy. All times are milliseconds of one clock. */
@@ -35,7 +35,7 @@ export interface PendingResponse {
   readonly quorumRoundTripMs: number;
   /** Whether this is the block's first copy in a second zone, which justifies a longer wait. */
   readonly addsZone: boolean;
-  /** Whether the peer does not own the block, so that repair would not complete its copy. */
+  /** Whether the peer substitutes for one of the block's owners. Repair sends no copies to it. */
   readonly isStandIn: boolean;
 }
 
@@ -59,7 +59,7 @@ export class LaggingPeers {
   confirmed(peer: NodeId, copy: CopyTiming): void {
     const { uploadStartedAt, startedAt, quorumAt, confirmedAt } = copy;
     const known = this.#scores.get(peer);
-    // One pause delays all concurrent copies, so they count as one sample.
+    // Count overlapping transfers as one sample, since a single stall of the peer delays them all.
     if (known !== undefined && startedAt < known.at && known.at <= confirmedAt) return;
     // Tolerate more delay in a long upload, where blocks queue up at even a slightly slower peer.
     const queuedMs = Math.min(graceMsMin, (quorumAt - uploadStartedAt) / 2);
@@ -69,7 +69,7 @@ export class LaggingPeers {
     else this.#scores.delete(peer);
   }
 
-  /** Records that a write waited for the peer's whole grace period in vain. */
+  /** Marks a peer as slow because a write timed out while waiting for its confirmation. */
   missed(peer: NodeId, now: number): void {
     this.#scores.set(peer, { value: score.lagging, at: now });
     this.#missedAt.set(peer, now);

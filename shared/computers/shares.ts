@@ -13,14 +13,14 @@ export interface Share {
   readonly isSelected: boolean;
 }
 
-/** A change from the dashboard, as lists of shareKey(). */
+/** A dashboard request to start or stop syncing shared folders, each identified by shareKey(). */
 export interface Selection {
   readonly id: string;
   readonly select: readonly string[];
   readonly deselect: readonly string[];
 }
 
-/** Limits each half of a name such as `trip (anna)`, so that it fits into 255 bytes. */
+/** Limits the folder and owner parts of a name like `trip (anna)`, to keep it within 255 bytes. */
 const partCharactersMax = 30;
 
 /** The folders outside their home that a user was given read access to, parents first. */

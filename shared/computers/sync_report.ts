@@ -9,7 +9,7 @@ const offlineMs = 180_000;
 /** A scheduled `sync --once` usually runs at least weekly. */
 const singlePassMsMax = 8 * 86_400_000;
 
-/** Lengths of texts and lists. They keep a report within one request and one record. */
+/** Maximum lengths of a report's strings and lists, so that it fits in one request and record. */
 export const reportLimits = {
   name: 120,
   line: 300,
@@ -42,15 +42,15 @@ const questionShape = v.object({
 const detailsShape = v.object({
   /** The local folder. */
   root: name,
-  /** Present during a pass. The totals are 0 while the computer is still scanning. */
+  /** The progress of the running sync pass, if any. The totals are 0 while it is still scanning. */
   progress: v.optional(
     v.object({ files: count, filesTotal: count, bytes: count, bytesTotal: count }),
   ),
-  /** A pass has made no progress for a long time. */
+  /** True if the running sync pass has made no progress for a long time. */
   isStalled: v.optional(v.boolean()),
-  /** Some folders have not finished their first pass, so their questions are not known yet. */
+  /** True until every folder has finished one sync pass. Questions for the user may be missing. */
   isStarting: v.optional(v.boolean()),
-  /** With `isStarting`: the shareKey() of each folder whose questions are already known. */
+  /** While `isStarting` is set, the shareKey() of each folder that has finished its first pass. */
   finished: v.optional(list(hexId, reportLimits.finished)),
   hasExited: v.optional(v.boolean()),
   /** Failures of whole folders, followed by those of single files. */
@@ -60,11 +60,11 @@ const detailsShape = v.object({
   conflictCount: count,
   notes: lines,
   questions: list(questionShape, reportLimits.questions),
-  /** Only for `sync --all`. */
+  /** The computer's selection of shared folders. Only `sync --all` reports it. */
   shares: v.optional(v.object({
     /** The shareKey() of each shared folder that is not synced. */
     deselected: list(hexId, reportLimits.deselected),
-    /** The last selection from the dashboard that the computer has applied. */
+    /** The ID of the last folder selection from the dashboard that the computer has applied. */
     selectionId: v.optional(hexId),
     /** The id that the same local folder had before it was synced with --all. */
     replaces: hexId,
@@ -91,7 +91,7 @@ export type SyncReport = v.InferOutput<typeof syncReportShape>;
 export type SyncDetails = v.InferOutput<typeof detailsShape>;
 export type ReportedQuestion = v.InferOutput<typeof questionShape>;
 
-/** `silent` means offline for long enough to deserve a warning. */
+/** A computer's status in the dashboard. `silent` means offline long enough for a warning. */
 export type ComputerState =
   | "unauthorized"
   | "silent"

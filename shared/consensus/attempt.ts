@@ -10,7 +10,7 @@ import type { Ballot } from "./value.ts";
 import type { NodeId } from "../base/ids.ts";
 import { deadlineExtensionMsMax } from "../base/limits.ts";
 
-/** The retransmission interval doubles only this often, since retransmissions cost no fsync. */
+/** How many times the retransmission interval may double. Retransmitting is cheap: no fsync. */
 const attemptDoublingsMax = 2;
 /** A deadline is extended by at most this multiple of its length. */
 const extensionFactor = 4;
@@ -32,7 +32,10 @@ export function attemptMs(
   return prng.between(low, high) * 2 ** Math.min(timeouts, attemptDoublingsMax);
 }
 
-/** P12: whether an operation may continue past its deadline, because its voters are only slow. */
+/**
+ * Whether an operation may exceed its deadline, because a majority of its voters still respond
+ * (CONSENSUS.md P12).
+ */
 export function isExtended(core: Core, operation: Operation): boolean {
   const { deadlineAt, budgetMs, hasMetHandover, slot } = operation;
   const extensionMs = Math.min(deadlineExtensionMsMax, extensionFactor * budgetMs);
@@ -46,7 +49,7 @@ export function isExtended(core: Core, operation: Operation): boolean {
   return responsive.length >= majority(voters.length);
 }
 
-/** P12: whether the operation's ballot is too old for any further request. */
+/** Whether the operation's ballot is too old to use in another request (CONSENSUS.md P12). */
 export function isExpired({ now, settings }: Core, { attemptAt }: Operation): boolean {
   return now - attemptAt >= settings.attemptMsMax;
 }
@@ -59,7 +62,7 @@ export function awaitedVoters(operation: Operation): readonly NodeId[] {
   return voters.filter((id) => !(phase === "prepare" ? seen : accepted).has(id));
 }
 
-/** Whether a rejection only responds to a retransmitted prepare that the voter had promised. */
+/** Whether a voter merely rejected a duplicate prepare, for a ballot that it already promised. */
 export function isDuplicateRefusal(
   { request, seen }: Operation,
   { from, promised }: { readonly from: NodeId; readonly promised: Ballot },

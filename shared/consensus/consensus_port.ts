@@ -150,7 +150,10 @@ export interface ConsensusSettings {
   /** The shortest wait for all voters of a new register, before a majority decides (P8). */
   readonly createMs: number;
   readonly attemptMs: readonly [low: number, high: number];
-  /** An attempt sends nothing after this time, so that it cannot revive a settled value (P12). */
+  /**
+   * How long a proposer may send requests under one ballot. The limit keeps a late request from
+   * reviving an old value (CONSENSUS.md P12).
+   */
   readonly attemptMsMax: number;
   readonly backoffMs: { readonly first: number; readonly most: number };
   /** Longest pause while most deciders of a slot do not answer for it yet. */
@@ -357,7 +360,7 @@ export interface ConsensusOptions {
   readonly prng: Prng;
   readonly disk: ConsensusDisk;
   readonly placement: SlotPlacement;
-  /** Without it, all voters are assumed to be on the LAN, and no deadline is extended. */
+  /** Voter latency and liveness. If omitted, voters count as local, and no deadline is extended. */
   readonly paths?: VoterPaths | undefined;
   readonly settings: ConsensusSettings;
 }

@@ -14,7 +14,7 @@ import type { CouncilBallot, RosterBody, RosterChange } from "./roster_message.t
 
 /** What the proposer needs from its node. */
 export interface CouncilHost {
-  /** The round trip to a distant member, or 0. */
+  /** The round-trip time to a member outside the LAN; 0 for other members. */
   readonly distanceMs: (id: NodeId) => number;
   readonly self: NodeId;
   readonly boot: number;

@@ -54,7 +54,10 @@ export interface MeetingOptions {
 const recentHellos = 10;
 /** A node that lost its pool, or is not taken into one, waits this many times longer. */
 const lostPatience = 15;
-/** Every vote also reveals a missed roster change, so idle distant members need few greetings. */
+/**
+ * In a stable pool, only one in this many periodic hello messages to distant members is sent. That
+ * suffices, because votes also reveal missed roster changes.
+ */
 const distantPicksPerHello = 12;
 
 /** The meetings of one node. @throws never */
@@ -93,7 +96,9 @@ export function createMeeting(core: Core, options: MeetingOptions): Meeting {
     core.send(to, founds() ? { kind: "hello", founds: true } : { kind: "hello" });
   }
 
-  /** Picks a random peer to greet. Distant members of a stable pool are mostly skipped. */
+  /**
+   * Picks a random peer for the periodic hello message. A stable pool mostly skips distant ones.
+   */
   function pickRoutinePeer(peers: ReadonlySet<NodeId>): NodeId | undefined {
     const chosen = core.prng.pick([...peers]);
     const isStable = isMember(core) && core.settledEpoch === rosterOf(core)?.epoch &&

@@ -199,7 +199,7 @@ export function createProposer(
     }
   }
 
-  /** P12: retransmits after a timeout, since a new ballot would cost each voter another fsync. */
+  /** Resends a timed-out request under the same ballot, which saves each voter an fsync (P12). */
   function resend(operation: Operation): boolean {
     const { request, voters } = operation;
     const awaited = awaitedVoters(operation);

@@ -27,9 +27,12 @@ export interface Operation {
   readonly change: Change;
   readonly known: Value | undefined;
   deadlineAt: number;
-  /** The time from its submission to its deadline, without any extension. */
+  /** The time from the operation's submission to its original deadline. */
   readonly budgetMs: number;
-  /** Whether a handover has blocked it. That can last for days, so its deadline is not extended. */
+  /**
+   * Whether the operation was blocked by a slot handover between voters. Handovers can last for
+   * days, so such an operation gets no deadline extension.
+   */
   hasMetHandover: boolean;
   /** When the current ballot was first used. */
   attemptAt: number;
@@ -39,7 +42,7 @@ export interface Operation {
   waitedBehind: number;
   mine: Ballot[];
   least: number | undefined;
-  /** The number of backoffs, and of timeouts. */
+  /** How many times the operation has backed off before a retry. */
   failures: number;
   timeouts: number;
   /** Attempts that most deciders refused. */

@@ -15,7 +15,7 @@ const answerBytes = 128;
 
 /** Rows read from disk at once: a page of large values must not fill the memory. */
 const rowsPerScan = 16;
-/** In a large pool, the rows of this many slots fill one response. */
+/** How many slots to preload for a handover response. In a large pool, their rows fill it. */
 const preloadedSlots = 32;
 
 /**
@@ -51,7 +51,7 @@ export function answerSlotRead(
   }
 }
 
-/** The first queries of a handover response, which a node can run ahead to cache their pages. */
+/** Returns the first queries needed to answer a slot handover, so their pages can be preloaded. */
 export function firstReadsOf(
   questions: readonly SlotQuestion[],
 ): ((rows: Core["rows"]) => unknown)[] {

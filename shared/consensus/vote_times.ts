@@ -1,6 +1,6 @@
-// Measures how long each voter takes to vote, including its fsync (CONSENSUS.md P12). One request
-// per voter is timed at once. The measurement outlives its operation, because the slowest voter
-// usually replies after a majority has decided.
+// Measures how long each voter takes to vote, including its fsync (CONSENSUS.md P12). Only one
+// request per voter is timed at a time. Timing continues after the operation has finished, because
+// the slowest voter usually replies after a majority has decided.
 
 import type { NodeId } from "../base/ids.ts";
 import { RoundTripEstimator } from "../base/round_trip.ts";

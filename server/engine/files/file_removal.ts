@@ -149,14 +149,15 @@ export async function predecessorsOf(
   const [entry, time] = [decodeEntry(value), changeTime(ports)];
   const movedTo = recentNewName(entry, { name, now: time.now });
   if (movedTo === undefined) return [];
-  // If the folder has been renamed since, the new file is in another folder and inherits nothing.
+  // A new file inherits no versions if its folder was renamed after the previous file moved away:
+  // the same path now belongs to a different folder.
   if ((await ports.renames.lineage()).pathOf(name, lastStateTime(entry)).length > 0) return [];
   return versionsThatLeft(entry, await entryOf(ports, movedTo), time);
 }
 
 /**
- * An interrupted rename leaves a file under both names, and its links point to the new one. If that
- * name is deleted, they must point to the old one again, or the file would not appear as shared.
+ * Points a file's share links back to its old name when the new name is deleted. This is needed
+ * after an interrupted rename, which leaves the file under both names.
  */
 async function returnLinks(
   { catalog, relocateLinks }: RemovalPorts,
@@ -208,7 +209,8 @@ async function renameCheck(
   }
   const mover = { name: by, inherited };
   const isColleague = isMember === true && !owns(mover, name);
-  // Without a copy in the old trash, the new folder's owner could purge someone else's file.
+  // If a member moves someone else's file to a folder with a different owner, keep a copy in the
+  // old folder's trash. Otherwise the new owner could purge the only copy.
   const changesOwner = isColleague &&
     (owns(mover, to) || await ports.gainsOwner?.(name, to) === true);
   // At its new name, a held version could leave its folder, or be pushed out by further renames.

@@ -86,7 +86,7 @@ export interface WritePorts
 /** What a write has once its blocks are stored. */
 interface Stored {
   readonly file: FileRecord;
-  /** The versions of a file that just left this name, if they were read while storing. */
+  /** The versions of the file that was just renamed away from this name, if prefetched. */
   readonly predecessors?: readonly ExpiringVersion[];
   readonly copies: { readonly least: number; readonly zones: number };
   /** The earlier versions that it brings from its old name. */
@@ -117,7 +117,7 @@ interface Source
   /** The entry of its old name. */
   readonly entry?: FileEntry;
   readonly isCounted?: boolean;
-  /** Runs after the write has passed its checks, while the copies are being counted. */
+  /** A hook that runs after the write is validated, while its block replicas are being counted. */
   readonly prepare?: (() => Promise<unknown>) | undefined;
 }
 
@@ -172,7 +172,8 @@ export function createFileWrites(ports: WritePorts, pool: Pick<Pool, "open">): W
     adopt(cid, options) {
       const entry = knownEntry(ports, options.name);
       const isRestore = entry.expiring.some((one) => one.cid === cid);
-      // Only uploads set mtime. An upload gets a new file ID even if the trash has its content.
+      // Only uploads set mtime. An upload gets a new file ID even if it matches a file in the
+      // trash.
       const provenance = options.mtime === undefined ? provenanceOfVersion(entry, cid) : undefined;
       const named = () => link(ports, { cid, restoresLabels: true, provenance }, options);
       const work = isRestore ? named : () => trimmed(named());
@@ -234,7 +235,10 @@ function push(
   });
 }
 
-/** The block of an empty upload, if a live record already protects it from garbage collection. */
+/**
+ * Returns the stored block of `emptyRecord`, so that a zero-byte upload need not store its own.
+ * That record protects the block from garbage collection.
+ */
 function storedEmptyBlock(ports: WritePorts, { contentLength, emptyRecord }: PushOptions) {
   if (contentLength !== 0 || emptyRecord === undefined) return undefined;
   const { current: file } = knownEntry(ports, emptyRecord);
@@ -278,13 +282,16 @@ async function earlierVersion(
   return { cid, fields, entry, provenance: provenanceOfVersion(entry, cid) };
 }
 
-/** The source for an undo. The file gets its old ID back, unless another name keeps that ID. */
+/**
+ * Describes the past version that an undo writes back. The restored file gets its old file ID,
+ * unless a file under another name keeps that ID.
+ */
 function pastSource(
   ports: WritePorts,
   name: string,
   { file, brought, movedFrom: other, endsNewName }: PastVersion,
 ): Source {
-  // The quota already counts a renamed file, under the name that the undo deletes next.
+  // Do not charge a renamed file to the quota again: it is already counted under its new name.
   const isCounted = other !== undefined;
   const source = { cid: file.cid, fields: file, like: file, brought, origin: { other }, isCounted };
   const entry = knownEntry(ports, other ?? name);
@@ -293,7 +300,10 @@ function pastSource(
   return endsNewName ? { ...source, ...identityOf(other, entry) } : source;
 }
 
-/** The ID that a renamed file keeps, and the timestamp after which its new name must be dated. */
+/**
+ * Returns the ID that a renamed file keeps, and the time of the last change under its old name. The
+ * write of the new name must get a later timestamp.
+ */
 function identityOf(
   from: string,
   entry: FileEntry,
@@ -318,7 +328,8 @@ async function renamed(
   { name, isClaimed, isUnconfirmed, movesWithFolder }: Parameters<Pool["rename"]>[1],
 ): Promise<Source> {
   if (isOwnRecord(from.name)) throw ownNameRefused(from.name);
-  // The catalog is current if the caller has just read the record; otherwise `prepare` verifies it.
+  // Skip the quorum read if the local catalog has the version of the source file that the caller
+  // saw. With `isUnconfirmed`, that version is verified later, before the new name is written.
   const known = ports.catalog.get(fileKey(from.name))?.value;
   const isKnown = !isClaimed && known !== undefined && known.stamp[0] === from.modifiedAt;
   if (isUnconfirmed && !isKnown) throw conditionFailed(from.name, known);

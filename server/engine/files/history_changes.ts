@@ -65,9 +65,9 @@ export interface HoldRules {
 
 export interface HistoryPorts extends PullPorts, FileRecordsPorts {
   readonly holds: HoldRules;
-  /** Absent in a pool that has no links. */
+  /** Looks up when the last share link to a file version expires. Absent if links are unused. */
   readonly linkedUntil?: LinkedUntil;
-  /** Updates the links that follow a file, if it has a new name. */
+  /** Records a renamed file's new name in the share links that serve its current version. */
   readonly relocateLinks?: (fileId: string, name: string) => Promise<void>;
   /** Fetches renames of a name's folders that this node missed while it was offline. */
   readonly fetchMissedRenames?: (name: string) => Promise<void>;
@@ -90,7 +90,7 @@ interface HistoryChange extends Omit<ChangeOptions, "lock"> {
     readonly movesWithFolder?: boolean | undefined;
   };
   readonly edit: EntryEdit;
-  /** By default, a file that reappears under a deleted name counts as restored. */
+  /** Whether the file is new, renamed or restored (the default). This determines its file ID. */
   readonly provenance?: Provenance | undefined;
   /** Timestamps of changes to other names. This change is ordered after them. */
   readonly follows?: readonly number[] | undefined;

@@ -1,4 +1,4 @@
-// The pool's reads that the file index answers. They use only this node's catalog.
+// Implements the Pool methods that query the file index. They use only this node's catalog.
 
 import type { Cid } from "../../../shared/base/ids.ts";
 import { decodeCurrent } from "../../../shared/files/file_entry.ts";
@@ -18,32 +18,38 @@ export interface IndexedList<Item> {
   readonly isWhole: boolean;
 }
 
-/** A part of Pool. Where a method takes several prefixes, none may contain another. */
+/** The Pool methods that query the file index. Prefixes passed to one call must not overlap. */
 export interface IndexedReads {
   /** A sorted page of the folders and files directly below a prefix, without Finder's files. */
   level(prefix: string, query: LevelQuery): Promise<LevelPage>;
   /** The totals of everything below a prefix. */
   totals(prefix: string): Promise<FolderRow>;
-  /** The newest uploads, or those among them that came through upload links. */
+  /** Lists the newest uploads: either all, or only those made through upload links. */
   recent(
     prefixes: readonly string[],
     kind: "uploads" | "link uploads",
   ): Promise<IndexedList<RecentChange>>;
-  /** The first folders whose paths contain all the words, at least one in their own name. */
+  /**
+   * Finds up to `limit` folders whose paths contain all the search words. At least one word must be
+   * in the last path segment.
+   */
   findFolders(
     prefixes: readonly string[],
     query: { readonly words: readonly string[]; readonly limit: number },
   ): Promise<IndexedList<FolderRow>>;
   /** The nearest pictures before and after a file in its folder. */
   adjacentPictures(name: string): Promise<Record<"previous" | "next", string | undefined>>;
-  /** The current files with a root CID, or all that have inner blocks below their root. */
+  /**
+   * Finds the current files whose root CID is `key`. With `deepFilesKey`, it finds all files whose
+   * block tree has intermediate blocks between the root and the data.
+   */
   filesByContent(
     prefixes: readonly string[],
     key: Cid | typeof deepFilesKey,
   ): AsyncIterable<FileRecord>;
 }
 
-/** Creates the reads. They throw as Pool. */
+/** Creates the file index queries of a Pool. They throw the same errors as its other methods. */
 export function createIndexedReads({ catalog: { index }, assertReadable }: {
   readonly catalog: { readonly index: FileIndex };
   readonly assertReadable: () => Promise<void>;
@@ -87,7 +93,7 @@ export function createIndexedReads({ catalog: { index }, assertReadable }: {
   };
 }
 
-/** Every record that references a root CID or other lookup key, and rarely one that does not. */
+/** Yields all records indexed under a root CID or other key. Hash collisions can add others. */
 export async function* recordsByContent(
   index: FileIndex,
   query: { readonly prefixes: readonly string[]; readonly key: string },

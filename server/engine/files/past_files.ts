@@ -31,7 +31,7 @@ export interface RenameRules {
   intactLineage(): Lineage;
   /** Those whose trash is still under the old name, the oldest first. */
   pending(): Promise<readonly FolderMove[]>;
-  /** A folder, its former names, and those of the folders that were moved into it. */
+  /** Lists a folder's current and former names, and the former names of folders moved into it. */
   originsOf(folder: string): Promise<string[]>;
   noteTrashMoved(move: FolderMove): Promise<void>;
 }
@@ -135,7 +135,10 @@ export async function listTrash(
   }
 }
 
-/** Restores and purges need complete pages, so the catalog answers if the index cannot. */
+/**
+ * Reads a page of deletion records from the file index. It falls back to the catalog if the index
+ * is not ready, because restores and purges need complete pages.
+ */
 async function readTombstones(
   ports: PastFilesPorts,
   page: Pick<DeletedPage, "prefix" | "after" | "limit">,
@@ -151,7 +154,7 @@ async function readTombstones(
     .map(({ key: { name }, value: { stamp: [stamp], body } }) => ({ name, stamp, body }));
 }
 
-/** The times up to which replaced and deleted versions have expired by now. */
+/** The retention cutoffs: versions replaced or deleted before these times have expired. */
 export function cutoffsOf(
   { now, keepVersionsMs }: Pick<PastFilesPorts, "now" | "keepVersionsMs">,
 ): Cutoffs {

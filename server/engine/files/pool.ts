@@ -70,7 +70,7 @@ export interface ChangePorts {
 export interface ChangeCaller {
   /** The user who asks. Their pool sets it (people/guarded_pool.ts). */
   readonly by?: string | undefined;
-  /** That user's key or browser session. */
+  /** The ID of the key or browser session with which the user made the change. */
   readonly keyId?: string | undefined;
   /** The ID by which an undo finds all changes of one command or job. */
   readonly operation?: string | undefined;
@@ -101,15 +101,17 @@ export interface PushOptions extends ChangeCaller, FileAttributes, ContentOption
   readonly partOf?: string | undefined;
   readonly condition?: WriteCondition | undefined;
   /**
-   * Saves the quorum read that tests `condition` before the upload, if the local catalog satisfies
-   * it. The write of the name always enforces the condition.
+   * Skips the quorum read that checks `condition` before the upload, if the condition is true in
+   * the local catalog. The final metadata write still enforces the condition.
    */
   readonly skipsEarlyRead?: boolean;
   /** A check that runs while the content is stored. If it rejects, the name is not written. */
   readonly pendingCheck?: Promise<unknown>;
   /** A check that starts once the content is stored. If it rejects, the name is not written. */
   readonly finalCheck?: ((name: string) => Promise<void>) | undefined;
-  /** An empty record that outlives this write. An empty upload then reuses its stored block. */
+  /**
+   * The name of a zero-byte record whose block an empty upload reuses. It must outlive the write.
+   */
   readonly emptyRecord?: string | undefined;
   /** Called when the whole content has come. */
   readonly labels?: () => FileLabels;
@@ -236,7 +238,7 @@ export interface DeletedFile extends EarlierVersion {
   readonly name: string;
   /** Milliseconds since the epoch. */
   readonly deletedAt: number;
-  /** The ID of the command or job that deleted it. */
+  /** The ID of the command or job that deleted the file. */
   readonly operation?: string | undefined;
 }
 
@@ -250,7 +252,7 @@ export interface TrashPage {
   readonly next: TrashCursor | null;
 }
 
-/** Without `mayRead`, a caller sees every deleted file. */
+/** The permission filter for trash queries. Without `mayRead`, every deleted file is visible. */
 export interface Viewer {
   readonly mayRead?: MayRead | undefined;
 }
@@ -270,14 +272,14 @@ export interface TrashLevel {
   readonly gap: "indexing" | "stale" | "too many results" | undefined;
 }
 
-/** A part of Pool. Where a method takes several prefixes, none may contain another. */
+/** The Pool methods that query the trash. Prefixes passed to one call must not overlap. */
 export interface TrashViews {
   /** How many files the trash has below a prefix, and the bytes of their contents. */
   trashSize(
     prefix: string,
     options?: Viewer & Pick<TrashSelection, "by" | "since">,
   ): Promise<{ readonly files: number; readonly bytes: number }>;
-  /** The deleted files below some prefixes, grouped for the page of a folder above them. */
+  /** One page of a folder's trash, grouped by subfolder and limited to files below `prefixes`. */
   trashLevel(prefixes: readonly string[], query: TrashLevelQuery): Promise<TrashLevel>;
   recentDeletions(prefixes: readonly string[], viewer?: Viewer): Promise<readonly RecentChange[]>;
 }
@@ -382,7 +384,7 @@ export interface KeptVersions {
   remove(
     name: string,
     order: VersionOrder & {
-      /** Allows only versions that this user stored or deleted. */
+      /** If set, restricts the operation to versions that the named user stored or deleted. */
       readonly onlyOf?: string | undefined;
       readonly versionId: string;
       readonly allows?: (version: VersionInfo & { readonly isAlone: boolean }) => boolean;
@@ -497,7 +499,10 @@ export interface Pool extends IndexedReads, TrashViews {
       readonly counted?: boolean;
     },
   ): Promise<FilePage>;
-  /** Those of the names that have a file. It is fresh by default. `stale`: some may be missing. */
+  /**
+   * Looks up files by name, and returns those that exist. By default, it first fetches other nodes'
+   * latest changes. `stale` means that the result may be incomplete.
+   */
   find(
     names: readonly string[],
     options?: { readonly fresh: boolean },

@@ -31,7 +31,7 @@ type Ports = PastFilesPorts & {
   readonly trashMoves: { tryToFollow(prefix: string): Promise<void> };
 };
 
-/** A row that may end up on the page. Its details are loaded only if it does. */
+/** A candidate row for a trash page. Details are loaded only for the rows that are displayed. */
 interface Candidate {
   readonly name: string;
   readonly deletedAt: number;
@@ -48,11 +48,11 @@ interface Section {
 
 /** The limit on search results, which are sorted in memory. */
 const resultsMax = 10_000;
-/** The files that a page reads one by one where the index cannot answer. */
+/** The maximum number of deleted files to scan for a trash page if the index cannot be used. */
 const filteredMax = 50_000;
 const pageFiles = 500;
 
-/** Creates the reads. They throw as Pool. */
+/** Creates the trash queries of a Pool. They throw the same errors as its other methods. */
 export function createTrashViews(ports: Ports): TrashViews {
   return {
     async trashSize(prefix, { mayRead, ...selection } = {}) {

@@ -83,7 +83,7 @@ async function* itemsOf(
       catalog.withVersions("file", { prefix, after, limit, hidden: ownFolder })
     );
     isMore = entries.length === limit;
-    // Only the first name of a subfolder is used, so a large batch there would be wasted.
+    // Shrink the batch on reaching a subfolder, since the listing skips all but its first name.
     const endsInSubfolder = commonOf(entries.at(-1)?.key.name ?? "") !== undefined;
     limit = endsInSubfolder ? 1 : Math.min(namesAtOnce, 2 * limit);
     for (const entry of entries) {

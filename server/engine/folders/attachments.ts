@@ -26,7 +26,7 @@ interface AttachmentQuery {
   readonly isSure: boolean;
   /** Limits the search for access keys below the folder to these subfolders. */
   readonly subtrees?: readonly string[];
-  /** Selects the links in the folder, for a caller that does not need them all. */
+  /** Selects which of the folder's share links to include. By default, all are included. */
   readonly selectLinks?: (links: FolderLinks) => Iterable<Attachment>;
 }
 

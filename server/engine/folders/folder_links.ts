@@ -1,5 +1,5 @@
-// Finds the working links of a folder, as attachments. A top folder can contain thousands, so the
-// results are lazy, and a page reads only as many as it shows.
+// Finds the active share links of a folder. A top-level folder can have thousands, so the results
+// are lazy iterators, and a dashboard page reads only as many as it shows.
 
 import type { Attachment } from "../../../shared/folders/attachment.ts";
 import {
@@ -28,7 +28,7 @@ export class FolderLinks {
     this.#context = context;
   }
 
-  /** The folder and upload links of the folders that contain this one. */
+  /** Yields the folder links and upload links that point to an ancestor of `folder`. */
   above(folder: string): Generator<Attachment> {
     return this.#working(this.#index.above(linkKeys.folder + folder));
   }
@@ -38,7 +38,7 @@ export class FolderLinks {
     return this.#working(this.#index.below(linkKeys.folder + folder));
   }
 
-  /** All links of a folder and its subfolders. Links to fixed files come last. */
+  /** Yields all links within a folder and its subfolders: first links to folders, then to files. */
   *within(folder: string): Generator<Attachment> {
     yield* this.toFoldersWithin(folder);
     yield* this.#working(this.#index.below(linkKeys.files + folder));
@@ -50,7 +50,9 @@ export class FolderLinks {
     yield* this.#located(this.#index.at(linkKeys.pick + name));
   }
 
-  /** Like within(), but a link that follows a file counts where that file is now. */
+  /**
+   * Yields the links within a folder, placing a link to a moved file at the file's new location.
+   */
   *shownWithin(folder: string): Generator<Attachment> {
     yield* this.toFoldersWithin(folder);
     yield* this.#working(
@@ -67,7 +69,7 @@ export class FolderLinks {
     yield* this.#located(this.#index.below(linkKeys.pick + folder));
   }
 
-  /** The links at or above a folder whose records name only the first few of their files. */
+  /** Yields the file links in a folder or its ancestors whose stored file list may be truncated. */
   *truncated(folder: string): Generator<Attachment> {
     yield* this.#working(this.#index.above(linkKeys.truncated + folder));
     yield* this.#working(this.#index.at(linkKeys.truncated + folder));

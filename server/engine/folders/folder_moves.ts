@@ -84,7 +84,10 @@ export interface MoveRequest extends TransferRequest {
 interface FolderMove extends Pair, Pick<MoveMarks, "ids"> {
   /** The id in both markers. */
   readonly id: string;
-  /** A logical timestamp after all earlier renames to the target, to tell their files apart. */
+  /**
+   * The move's logical start time. It is later than all earlier renames to the same target, so that
+   * files moved by those renames are not attributed to this move.
+   */
   readonly startedAt?: number;
   /** When an earlier request began this move, in ms since the epoch. */
   readonly resumesFrom: number | undefined;

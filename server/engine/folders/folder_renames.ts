@@ -208,7 +208,7 @@ export class FolderRename {
     const begun = await this.#record();
     const { begunAt: lastChangeAt, hasVersions } = await survey(names, [begun.from], () => false);
     const record = { ...begun, movedAt: Math.max(lastChangeAt, await this.#nextTimestamp()) };
-    // Assume that there is trash to move if another rename is pending, since it may add some.
+    // Assume that there is trash to move if another pending rename could still bring some here.
     const hasTrash = (await names.renames.pending()).length !== 1 ||
       hasVersions;
     const trash = hasTrash ? {} : { trashMovedUntil: record.movedAt };

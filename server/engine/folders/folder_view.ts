@@ -27,8 +27,8 @@ const listsMsMax = 2_000;
 const listsAtOnce = 8;
 
 /**
- * The attachments of a folder that the caller may know, as this node has them. It omits the links
- * in the folder beyond `linksMax`.
+ * Reads the permissions, keys, links and settings of a folder that the caller may see, from this
+ * node's catalog. At most `linksMax` of the links inside the folder are included.
  */
 export async function knownAttachments(
   ports: FolderPorts,
@@ -68,7 +68,7 @@ export async function attachmentsOfRows(
     link.folder.startsWith(folder) && isKnownTo(ports.caller, link);
   function* selectLinks(links: FolderLinks): Generator<Attachment> {
     for (const name of [folder, ...folders, ...files]) yield* links.to(name);
-    // A row only says whether anything inside it is shared, so one link is enough.
+    // Take one link per subfolder, since the listing only shows whether it has any shared content.
     for (const name of folders) yield* links.into(name).filter(isShown).take(1);
     const parents = files.map((name) => name.slice(0, name.lastIndexOf("/") + 1));
     for (const parent of new Set([folder, ...parents])) yield* links.truncated(parent);

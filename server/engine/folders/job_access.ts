@@ -1,4 +1,5 @@
-// The pool as a folder operation uses it: with its user's permissions and shared catalog refreshes.
+// Gives a folder job a view of the pool that enforces its user's permissions, and that reuses one
+// catalog refresh for several listings.
 
 import type { Caller } from "../../../shared/people/rights.ts";
 import type { BulkRun } from "../bulk/bulk_run.ts";
@@ -11,7 +12,10 @@ import type { FolderPorts } from "./attachments.ts";
 interface JobAccess {
   ports: FolderPorts;
   readonly wholePool: Pool;
-  /** Confirms that the job may continue, and updates `ports`. @throws as BulkRun.activeCaller() */
+  /**
+   * Rechecks the user's access, and updates the job's permissions.
+   * @throws as BulkRun.activeCaller()
+   */
   renew(pass: Pass): Promise<void>;
 }
 
@@ -43,7 +47,7 @@ export function jobAccess(
   return access;
 }
 
-/** The same ports, with all their listings and internal records sharing catalog refreshes. */
+/** Wraps `ports` so that file listings and internal record reads reuse the same catalog refresh. */
 export function withRefresh(ports: FolderPorts, shared: SharedRefresh): FolderPorts {
   return { ...ports, pool: shared.wrap(ports.pool), own: ports.own.through(shared) };
 }

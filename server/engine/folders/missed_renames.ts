@@ -1,6 +1,7 @@
-// A change must be dated after the last rename of its folders, or it counts as the earlier folder's
-// (shared/files/history_time.ts). A rename waits only for the nodes that it can reach. So after a
-// start or an outage, a node reads those rename records from a quorum until it has caught up.
+// Fetches folder renames that this node may have missed. A write must get a later timestamp than
+// the last rename of its parent folders, or it is attributed to the folder that was renamed away
+// (shared/files/history_time.ts). Renames do not wait for unreachable nodes, so after a start or an
+// outage, a node reads rename records from a quorum until its catalog has caught up.
 
 import { isRefusal } from "../../../shared/base/errors.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
@@ -30,7 +31,8 @@ export function watchMissedRenames(
   streams.onPeer((event) => event.kind === "admitted" && event.role === "member" && noteOutage());
   return async (name) => {
     const last = outage;
-    // After the largest allowed skew, even a slow clock has passed the time of a missed rename.
+    // Stop checking once the maximum clock skew has elapsed since the outage. By then, even a slow
+    // clock dates new writes after any missed rename.
     const isRecent = performance.now() - last.seenAt < clockSkewMsMax;
     if (last.isOver || !isRecent || (netmap.roster()?.members.length ?? 0) < 2) return;
     if (!last.isRefreshing) {
@@ -43,7 +45,7 @@ export function watchMissedRenames(
       foldersOf(name).map((folder) =>
         records.read(fileKey(renameRecordName(folder)), { deadlineMs: staleReadMs }).catch(
           (error) => {
-            // A file must stay writable while its own voters are online.
+            // Ignore an unavailable rename record: a write must need only the file's own voters.
             if (!isRefusal(error)) throw error;
           },
         )

@@ -12,7 +12,7 @@ import type { Pool } from "../files/pool.ts";
 import { authorOf } from "../people/guarded_pool.ts";
 import type { FolderWork } from "./operation_kind.ts";
 
-/** Purges the traces of files that have moved back. `pairs` describe the move back. */
+/** Purges the trash entries left by undoing a move. `pairs` are the names of the reverse move. */
 export function purgeLeftovers(work: FolderWork, pairs: readonly Pair[]): Pass {
   const [prefix, originOf] = [commonPrefix(pairs), newNames(pairs)];
   const read = (name: string) => entryOf(work.names, name);

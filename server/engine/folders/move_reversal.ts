@@ -128,7 +128,8 @@ async function stateOf(
   const { movedAt } = record;
   if (await isMoveUnfinished(pool, pair)) {
     if (movedAt === undefined) return "uncommitted";
-    // Folder markers do not record a direction, so they may belong to an interrupted move back.
+    // The unfinished move may be an interrupted undo, so check for a later rename in the opposite
+    // direction.
     const back = await lastRename(own, pair.to.normalize("NFC"));
     return back?.to === pair.from && back.begunAt >= movedAt ? "moved" : "committed";
   }
@@ -144,9 +145,9 @@ function planMoveBack(check: CheckPorts, pairs: readonly Pair[]): Promise<MovePl
 }
 
 /**
- * Moves a folder back. That can only be planned once the original move has finished, so progress is
- * kept in memory. After a restart, a new plan resumes from the folder markers. As in any move, the
- * user's permissions are rechecked until the commit, and the rest always finishes.
+ * Returns the job passes that move a folder back. The reverse move can be planned only after the
+ * original has finished, so its plan is kept in memory and rebuilt after a restart. The user's
+ * permissions are rechecked until the move commits. After that, it always runs to completion.
  */
 function moveBackPasses(work: FolderWork, item: Pair & { readonly since: number }): Pass[] {
   let passes: Pass[] | undefined;
@@ -185,11 +186,12 @@ function folderPasses(
   return [{ page }, ...isUnfinished ? [step(() => abandon(work, item))] : []];
 }
 
-/** Removes the markers and the copied attachments of an unfinished folder move. */
+/** Abandons a folder move: clears its in-progress flags, and the access and settings it copied. */
 async function abandon({ ports, pool }: FolderWork, { from, to, isMerge }: Item): Promise<void> {
   const record = await lastRename(ports.own, from.normalize("NFC"));
   const { copied = [], movedAt } = record ?? {};
-  // Record the trash as moved. Otherwise, removing the markers would send it to the destination.
+  // Mark the folder's trash as already moved. Otherwise the abandoned move would look complete, and
+  // the trash would be sent to the destination.
   if (record && movedAt) {
     await noteRename(ports.own, { ...record, trashMovedUntil: movedAt }, { isFinal: true });
   }
@@ -202,7 +204,7 @@ async function abandon({ ports, pool }: FolderWork, { from, to, isMerge }: Item)
   await unmark(pool, from);
 }
 
-/** Gives a file its old name back, if the move brought it here. */
+/** Renames a file back to its old name, if the move that is being undone had renamed it. */
 async function returnFile(
   { pool, names, tally, signal }: FolderWork,
   { plan, item, file }: {
@@ -215,7 +217,8 @@ async function returnFile(
   const end = states.findIndex(({ content }) => content === noFile);
   const arrival = states.slice(0, end === -1 ? undefined : end).find((state) =>
     state.operation === plan.operation ||
-    // A folder move can be resumed by another operation, or by a node that records no IDs.
+    // Also match by time and old name: the folder move may have been resumed under another
+    // operation ID, or by an older node that records none.
     item.state !== "other" && !state.isCopy && state.from >= plan.since &&
       state.other === renamed(file.name, reversed(item))
   );

@@ -1,5 +1,6 @@
-// Tells people where a renamed file or folder is now. They must be able to read the new name. For a
-// file, they must also be able to read the folder that it came from, under either of its names.
+// Finds the current name of a renamed file or folder. The caller needs read access to the new name.
+// For a file, the caller also needs read access to the source folder, under that folder's old or
+// current name.
 
 import { tombstoneAgeMs } from "../../../shared/base/limits.ts";
 import { hasFile, type NameState } from "../../../shared/files/timeline.ts";
@@ -17,7 +18,7 @@ interface Ports extends NamePorts {
   readonly own: OwnRecords;
 }
 
-/** How many renames of a name and its parents are tried, the newest first. */
+/** How many of the latest renames of a path or its parents are followed to find its new name. */
 const candidatesMax = 8;
 
 /** The current name of what was last called `name`; undefined if the name is still in use. */
@@ -39,8 +40,8 @@ export async function findNewName(
 }
 
 /**
- * The current name of a folder that a page is uploading to. With the `since` of the previous
- * result, it follows a rename even if an upload that was in flight has recreated the old name.
+ * Returns the current name of a folder that a browser is uploading to. Pass the previous result's
+ * `since` to detect a rename even if an in-flight upload has recreated the old folder.
  */
 export async function trackFolder(
   ports: Ports,
@@ -82,7 +83,8 @@ async function followFolder(
   { lineage, folder, times }: { lineage: Lineage; folder: string; times: readonly number[] },
 ): Promise<string | undefined> {
   if (times.length === 0 || (await facts.usageOf(folder)).exists) return undefined;
-  // Ignore renames before the last deletion here: visitors need the newer folder's trash.
+  // Ignore renames older than the last deletion under this path. The path was reused, and a
+  // redirect would hide the newer folder's trash.
   const deletedAt = await facts.lastDeletedAt(folder) ?? 0;
   for (const at of times.filter((time) => time >= deletedAt)) {
     const current = lineage.currentName(folder, at);

@@ -85,7 +85,7 @@ const [titleLengthMax, failuresShownMax] = [240, 3];
 /** How long a request retries a temporary error, counted from the first failure. */
 const [retryMsMax, retryPauseMs] = [3_000, 500];
 const reportEveryMs = 200;
-/** Undo data shares a job's 64 KiB record with the parameters and the checkpoint. */
+/** The size limit for undo data, which must fit in a job's 64 KiB record with its other state. */
 const undoBytesMax = 8_192;
 const saveEveryMs = 5_000;
 const notStarted = "The operation has not started; try again in a moment";
@@ -150,7 +150,7 @@ export class Operations {
     return await this.#outcomeOf(caller, await this.#ports.jobs.wait(id, { caller, waitMs }));
   }
 
-  /** How to undo a long or cancelled job of this caller. */
+  /** Returns the stored data for undoing one of the caller's long-running or cancelled jobs. */
   async undoOf(caller: Caller, id: string): Promise<UndoOffer | undefined> {
     return parseOffer(await this.#ports.jobs.undoOf(id, caller));
   }

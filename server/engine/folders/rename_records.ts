@@ -34,7 +34,10 @@ const shape = v.object({
   to: v.string(),
   targetHeld: v.picklist(targetContents),
   begunAt: v.number(),
-  /** Who renamed it. `begunAt` detects an outdated author that a 0.6.0 node has carried over. */
+  /**
+   * Who renamed the folder. It is valid only if `author.begunAt` equals the record's `begunAt`,
+   * because a 0.6.0 node can carry the field over from an earlier rename.
+   */
   author: v.optional(v.object({ name: v.string(), begunAt: v.number() })),
   /** The id of the job that runs it, or that ran it last. */
   job: v.optional(v.string()),
@@ -120,7 +123,7 @@ export class KnownRenames implements RenameRules {
     return originsOf(this.#ports.own(), { folder, since: this.#horizon() });
   }
 
-  /** No version or tombstone is old enough to be affected by a rename before this time. */
+  /** The time before which renames can be ignored, since no version or tombstone is that old. */
   #horizon(): number {
     return this.#ports.now() - Math.max(this.#ports.keepVersionsMs, tombstoneAgeMs);
   }
@@ -152,7 +155,7 @@ export async function allRenames(own: OwnRecords, { fresh = false } = {}): Promi
   return lineageOf(await own.index(renameRecords, { fresh }), 0);
 }
 
-/** At least the `limit` newest renames to a name within each of some folders, in any order. */
+/** For each folder, returns at least the `limit` newest renames into it. The result is unsorted. */
 export async function newestRenames(
   own: OwnRecords,
   { folders, limit }: { readonly folders: readonly string[]; readonly limit: number },
@@ -164,7 +167,10 @@ export async function newestRenames(
     .flatMap(({ value }) => movesIn(value).map((move) => ({ ...move, from: value.from })));
 }
 
-/** A folder, its former names, and those of the folders that were moved into it since a time. */
+/**
+ * Lists a folder's current and former names, and the former names of folders moved into it. Only
+ * renames after `since` count.
+ */
 async function originsOf(
   own: OwnRecords,
   { folder, since }: { readonly folder: string; readonly since: number },
@@ -230,7 +236,7 @@ function keysOf(record: RenameRecord): string[] {
   ];
 }
 
-/** Whether any recorded rename, finished or not, is from or to a folder that contains a name. */
+/** Whether any ancestor folder of `name` is the source or target of a rename, finished or not. */
 export async function hasRenameHistory(own: OwnRecords, name: string): Promise<boolean> {
   const index = own.localIndex(renameRecords);
   await index.preload();
@@ -244,7 +250,7 @@ export async function lastRename(own: OwnRecords, from: string): Promise<RenameR
   return (await own[read](renameRecords, idOf(from)))?.value;
 }
 
-/** Stores a rename, and deletes some that are too old. With `isFinal`, it waits for all nodes. */
+/** Stores a rename and deletes some expired rename records. `isFinal` waits for reachable nodes. */
 export async function noteRename(
   own: OwnRecords,
   rename: RenameRecord,
@@ -334,7 +340,7 @@ export function renamesBetween(
   if (after === undefined) return [];
   const { from, to, begunAt, movedAt } = after;
   const [moves, last] = [movesIn(after), movesIn(before).at(-1)];
-  // A job may raise `movedAt` after it has first set it, so the times need not be equal.
+  // Find the last rename that was already reported. Its job may have increased `movedAt` since.
   const reported = moves.findIndex((move) => move.to === last?.to && move.movedAt >= last.movedAt);
   const finished = moves.slice(reported + 1);
   const hasStarted = movedAt === undefined && (before?.begunAt !== begunAt || before.to !== to);

@@ -27,7 +27,9 @@ export class RestoreAccess {
     this.#ports = ports;
   }
 
-  /** The attachments of a name's top folder, and of all folders in it, without file links. */
+  /**
+   * The permissions, keys, folder links and settings anywhere in the top-level folder of `name`.
+   */
   around(name: string): Promise<readonly Attachment[]> {
     const folder = topOf(name) && `${topOf(name)}/`;
     const all = this.#attachments.get(folder) ??

@@ -212,7 +212,7 @@ async function evictDeletedShares(
     if (!await ports.own.facts.isPurged(folder)) continue;
     const edit = (known: Grants): Grants =>
       known.filter((grant) => grant.folder !== folder || !grant.isShared);
-    // The share may be a colleague's, so the pool revokes it rather than the caller.
+    // Revoke with admin permissions, because another user may have created the share.
     await revoke({ ...ports, caller: tokenHolder }, { holder, folder, edit, revoked: [share] });
     kept = edit(kept);
   }

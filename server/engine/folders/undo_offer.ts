@@ -24,10 +24,10 @@ export interface UndoOffer {
   readonly isExact: boolean;
 }
 
-/** Larger selections are described by their parent folders, so that the offer stays small. */
+/** The most names that undo data lists individually. Above this, it lists their parent folders. */
 const listedMax = 30;
 
-/** The offer for a planned operation; undefined if it cannot be reversed. */
+/** Returns the data needed to undo a planned move or deletion; undefined if it is irreversible. */
 export async function offerUndo(
   { pool, now }: FolderPorts,
   { kind, plan, operation }: {

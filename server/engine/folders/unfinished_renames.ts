@@ -9,7 +9,9 @@ import type { OwnRecords } from "../own/own_records.ts";
 import { renameRecords } from "./rename_records.ts";
 import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
 
-/** Returns the unfinished renames. Only the first call looks at the finished ones too. */
+/**
+ * Returns a function that lists unfinished renames. Only its first call scans all rename records.
+ */
 export function followUnfinishedRenames(
   { catalog, own }: {
     readonly catalog: Pick<Catalog, "get" | "onChange">;
@@ -20,7 +22,7 @@ export function followUnfinishedRenames(
   const moveIdIn = (entry: CatalogEntry | undefined): string | undefined =>
     decodeEntry(entry?.value).current?.headers?.[moveHeader];
   const moveIdOf = (folder: string): string | undefined => moveIdIn(catalog.get(fileKey(folder)));
-  /** The folders whose markers may belong to a move. */
+  /** The folders that may be flagged as part of a move in progress. */
   let marked: Set<string> | undefined;
   catalog.onChange((changes) => {
     for (const { entry } of changes) {

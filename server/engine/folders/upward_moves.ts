@@ -9,7 +9,10 @@ import type { Pool } from "../files/pool.ts";
 import { entryPages } from "../files/pool_reads.ts";
 import { assert } from "../../../shared/base/assert.ts";
 
-/** The subfolder that would get the source's own name. The job would then move it a second time. */
+/**
+ * Returns the subfolder that an upward move would rename to the source path, and so move twice. For
+ * example, moving a/b/ to a/ renames a/b/b/ to a/b/.
+ */
 export function selfOverlapOf({ from, to }: Pair): string {
   return from + from.slice(to.length);
 }
@@ -22,7 +25,7 @@ export function overlapError({ from, to }: Pair): SkyringError {
   return new SkyringError("bad_request", text);
 }
 
-/** Whether the target contains anything but the source and the markers of its parents. */
+/** Whether the target folder contains anything besides the source folder and the path to it. */
 export async function hasOtherNames(pool: Pool, { from, to }: Pair): Promise<boolean> {
   assert(from.startsWith(to) && from.endsWith("/"), "the source is a folder inside the target");
   // Listing one level at a time skips the source's own files, however many there are.

@@ -29,9 +29,9 @@ export async function orderCertificate(order: AcmeOrder): Promise<TlsPair> {
     ...email !== undefined && { email },
     termsOfServiceAgreed: true,
     challengePriority: ["http-01"],
-    // Behind many home routers, a machine cannot reach its own public address.
+    // Skip the challenge self-test: behind many routers, a machine cannot reach its public address.
     skipChallengeVerification: true,
-    // Servers compute the response from the account's thumbprint, so there is nothing to publish.
+    // These hooks do nothing, since servers derive challenge responses from the account thumbprint.
     challengeCreateFn: () => Promise.resolve(),
     challengeRemoveFn: () => Promise.resolve(),
   });

@@ -15,7 +15,7 @@ import { parseChain, type TlsPair, validityOf } from "./pem.ts";
 import type { CertificateRequest, CertificateStatus } from "./pool_certificates.ts";
 
 interface ManagedOptions extends Pick<CertificateRequest, "acme"> {
-  /** Called repeatedly, because a machine's addresses can change. */
+  /** Returns the host names and addresses to certify. It is polled, since addresses can change. */
   readonly names: () => readonly string[];
   readonly cachePath: string;
   readonly log: Log;
@@ -33,7 +33,7 @@ const cacheShape = v.pipe(
 const tickMs = 500;
 const namesEveryMs = 10_000;
 const retryMsMax = 60_000;
-/** The first requests after a start usually fail, because the node is still joining. */
+/** How many failed requests go unreported, since failures are normal while a node is joining. */
 const silentErrors = 5;
 
 /** The certificate that a server obtains from its pool. */
@@ -59,7 +59,7 @@ export class ManagedCertificate {
     this.#names = options.names();
   }
 
-  /** Undefined until the first certificate is issued. */
+  /** The current certificate and private key; undefined until the first certificate is issued. */
   get pair(): TlsPair | undefined {
     return this.#current?.pair;
   }
@@ -83,7 +83,7 @@ export class ManagedCertificate {
   readonly poolCaFor = (name: string): string | undefined =>
     this.covers(name) ? this.poolCa?.fingerprint256 : undefined;
 
-  /** The expiry time, if it is near or past. */
+  /** Returns the certificate's expiry time if it expires soon or has expired; else undefined. */
   nearEnd(now: number): number | undefined {
     return this.#current && nearExpiry(this.#current.validity, now);
   }
@@ -106,11 +106,11 @@ export class ManagedCertificate {
     }
   }
 
-  /** Starts requesting and renewing. */
+  /** Starts the timers that request and renew the certificate. */
   start(askPool: AskPool): void {
     this.#askPool = askPool;
     this.#stopTimers.push(
-      // One long timer would not count the time in which the machine sleeps.
+      // Poll the wall clock, because a single long timer would pause while the machine sleeps.
       every(tickMs, () => void (Date.now() >= this.#askAt && this.#refresh())),
       every(namesEveryMs, () => {
         const names = this.#options.names();

@@ -8,7 +8,7 @@ import type { TlsPair } from "./pem.ts";
 import { privateDomains, privateRanges } from "./private_names.ts";
 
 const dayMs = 86_400_000;
-/** Replacing the CA means visiting every device. */
+/** The CA's lifetime is long, because a new CA would have to be installed on every device. */
 const caDays = 20 * 365;
 const leafDays = 90;
 const algorithm = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };

@@ -63,7 +63,7 @@ const unordered: OrderRecord = {
   failure: null,
 };
 const orderPollMs = 1_000;
-/** Servers repeat a failing request this often, which keeps the failure in the health report. */
+/** How often a server polls after its order has failed, so that the failure stays reported. */
 const failurePollMs = 60_000;
 const saveRetryMs = 5_000;
 const stopMsMax = 2_000;
@@ -113,7 +113,7 @@ export class PoolCertificates {
     };
   }
 
-  /** Why an order failed, for as long as this node or a gateway keeps asking for it. */
+  /** The error of a failed order for a certificate that a server has recently requested. */
   failure(): string | undefined {
     const since = this.#ports.now() - 3 * failurePollMs;
     return this.#failures.values().find(({ askedAt }) => askedAt > since)?.text;
@@ -148,7 +148,7 @@ export class PoolCertificates {
         return { ...old, claim: null, failure, failures: old.failures + 1, finishedAt: now() };
       };
     }
-    // The CA has counted the certificate against its limits, so keep it through a loss of quorum.
+    // Retry saving the result until a quorum is back: a new order would use up the CA's rate limit.
     do {
       try {
         return await own.change(orderRecords, { id, edit });
@@ -197,7 +197,7 @@ function createAccountKey(): { key: string } {
   return { key: String(privateKey.export({ type: "pkcs8", format: "pem" })) };
 }
 
-/** Source: RFC 7638, which prescribes these members in this order. */
+/** Computes the account key's JWK thumbprint. RFC 7638 prescribes the fields and their order. */
 function thumbprintOf(accountKey: string): string {
   const { crv, kty, x, y } = createPublicKey(accountKey).export({ format: "jwk" });
   return sha256({ crv, kty, x, y });

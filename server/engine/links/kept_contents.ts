@@ -47,7 +47,7 @@ interface ContentPorts extends Pick<PoolPorts, "renames"> {
 }
 
 const rememberedMax = 50_000;
-/** A search without a result is not repeated for this long. */
+/** How long to wait before searching again for linked content that was not found. */
 const missMs = 5_000;
 
 /** Creates the search. A node needs one. */
@@ -114,7 +114,7 @@ async function keeps(
 }
 
 async function findName(ports: ContentPorts, sought: SoughtContent): Promise<string | undefined> {
-  // A folder rename updates the link's name, but earlier moves stay recorded under the old one.
+  // Also search the file's paths from before any folder rename, where older moves are recorded.
   const lineage = await ports.renames.lineage();
   for await (const name of followMoves(ports.catalog, lineage.formerNames(sought.name))) {
     if (await keeps(ports, { ...sought, name })) return name;

@@ -67,7 +67,10 @@ export function linkPath(grant: Grant, key: Uint8Array): string {
   return `/s/${grant.subject}.${grant.id}.${macOf(grant, key)}/${encodeName(grant.name)}`;
 }
 
-/** Checks a grant. @throws {SkyringError} forbidden when forged or of another name */
+/**
+ * Verifies and parses the signed token in a link's URL.
+ * @throws {SkyringError} forbidden if the token is forged, or was signed for a different name
+ */
 export function openGrant(
   text: string,
   { name, key }: { readonly name: string; readonly key: Uint8Array },

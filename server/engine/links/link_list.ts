@@ -1,4 +1,4 @@
-// Lists links, changes their expiry and revokes them. mayRevokeLink() says who sees which.
+// Lists links, changes their expiry and revokes them. Callers see the links that they may revoke.
 
 import { isRefusal, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { asCid, type Cid } from "../../../shared/base/ids.ts";
@@ -37,7 +37,7 @@ export interface ListedLink extends Omit<LinkRecord, "password"> {
   readonly url: string;
   readonly expiresAt: number;
   readonly hasPassword: boolean;
-  /** Set if it follows a file that was deleted. It works again if the file is restored. */
+  /** True if the link tracks a file that is now deleted. Restoring the file revives the link. */
   readonly isFileDeleted?: boolean;
 }
 
@@ -94,7 +94,7 @@ export async function listLinks(
   return { items, next: linkRecords.folder + last, stale };
 }
 
-/** The links to some current or deleted files that the caller may revoke. */
+/** Lists the links to the named files, even deleted ones. Omits links the caller cannot revoke. */
 export async function linksToFiles(
   ports: LinkPorts,
   { caller, names }: LinkOwner & { readonly names: readonly string[] },
@@ -288,7 +288,7 @@ async function working(ports: LinkPorts, links: readonly ListedLink[]): Promise<
   return links.filter(({ id }, at) => rights[at] !== undefined && !gone.has(id));
 }
 
-/** Lists the link to a followed file under its current name, if the caller may know it. */
+/** For a link that tracks a file, fills in the file's current name if the caller may read it. */
 async function withCurrentName(
   { files }: LinkPorts,
   { caller, link }: LinkOwner & { readonly link: ListedLink },
@@ -299,7 +299,8 @@ async function withCurrentName(
   const isFileDeleted = names.length === 0;
   const name = (isFileDeleted ? [location] : names).find((one) => may(caller, "read", one));
   if (name !== undefined) return { ...link, names: [name], isFileDeleted };
-  // The owner of the file's former folder must not get a URL that reads it in its new place.
+  // The caller cannot read the file's current location, so hide the link's URL, except from admins
+  // and the link's creator.
   const mayOpen = caller.role === "admin" || link.maker?.id === caller.id;
   return { ...link, url: mayOpen ? link.url : "", isFileDeleted };
 }

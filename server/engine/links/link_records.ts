@@ -41,13 +41,13 @@ const shape = v.object({
     at: v.number(),
     isCounted: v.optional(v.boolean()),
   }))),
-  /** The file whose current version it serves. Absent for a link to fixed versions. */
+  /** The ID of the file whose current version the link serves. Absent for fixed versions. */
   fileId: v.optional(v.string()),
-  /** The last known name of that file, if it has moved. For display; the ID decides. */
+  /** The linked file's last known name, if it has moved. The file is identified by `fileId`. */
   location: v.optional(v.string()),
   /** The versionKey() of each fixed version. Links from before 0.7.0 have none. */
   versions: v.optional(v.array(v.string())),
-  /** Replaces the expiry in the link's ID. */
+  /** The link's expiry time, if it was changed. It overrides the time encoded in the link's ID. */
   expiresAt: v.optional(v.number()),
   createdAt: v.number(),
   /** When a rename moved the link to a folder name that already had deleted files. */
@@ -76,7 +76,7 @@ export function expiryOf(id: string, record: Pick<LinkRecord, "expiresAt"> | und
   return record?.expiresAt ?? expiryOfId(id);
 }
 
-/** A short search key for a file version. Without a CID, the prefix of all that file's keys. */
+/** Builds a file version's index key. Without `cid`, returns the prefix common to all versions. */
 export function versionKey(fileId: string, cid = ""): string {
   return fileId.slice(0, 12) + cid.slice(-6);
 }
@@ -93,19 +93,19 @@ export const linkRecords = { folder: linkFolder, shape, keysOf } as const;
 
 /** The prefixes of the keys under which a link is indexed until it is revoked. */
 export const linkKeys = {
-  /** Followed by the folder of a folder link or an upload link. */
+  /** Indexes folder links and upload links by their folder. */
   folder: "folder/",
-  /** Followed by the folder that contains the files of any other link. */
+  /** Indexes file links by the folder that contains their files. */
   files: "files/",
-  /** Like `files`, for links whose record may list only some of the selected files. */
+  /** Indexes, by folder, the file links whose stored list of names may be truncated. */
   truncated: "truncated/",
-  /** Followed by the versionKey() of a shared version or a followed file. */
+  /** Indexes links by the versionKey() of each version or file that they serve. */
   version: "version/",
-  /** Followed by a picked file or folder. */
+  /** Indexes links by the name of each file or folder that was selected for sharing. */
   pick: "pick/",
-  /** Followed by the id of the link's creator, or by a top folder whose owner may revoke it. */
+  /** Indexes links by who may revoke them: by creator ID, and by top folder for folder owners. */
   revoker: "revoker/",
-  /** Used without a suffix, to list all links. */
+  /** The index key that all links share, for listing them. */
   all: "all",
 } as const;
 
@@ -147,13 +147,16 @@ export interface MakerRights {
 
 /** Finds and retains the files of links, regardless of permissions (linked_files.ts). */
 export interface LinkedFiles {
-  /** The names that have a file ID in this node's catalog: two during a rename. */
+  /** Finds the names of the file with this ID in the local catalog. A rename can give it two. */
   namesOf(fileId: string, likelyName?: string): Promise<string[]>;
   /** The ID of a name's current or deleted file. */
   idOf(name: string): string | undefined;
-  /** Runs best-effort work now, or during an index build, in the background once that has ended. */
+  /** Runs best-effort work now, or in the background after the file index has finished building. */
   whenIndexed(work: () => Promise<void>): Promise<void>;
-  /** Updates how long versions are kept for a link. New links omit `old`, revoked ones `new`. */
+  /**
+   * Updates the retention of a link's file versions when the link's expiry changes. Omit
+   * `expiry.old` for a new link, and `expiry.new` for a revoked one.
+   */
   updateRetention(
     cids: readonly Cid[],
     expiry: { readonly old?: number; readonly new?: number },

@@ -12,7 +12,10 @@ import type { PoolPorts } from "../files/pool_service.ts";
 import type { OwnRecords } from "../own/own_records.ts";
 import { expiryOf, type LinkedFiles, linkKeys, linkRecords, versionKey } from "./link_records.ts";
 
-/** The hooks through which file writes consult and update links. `own` is created after them. */
+/**
+ * Creates the hooks through which file writes read and update links. `own` is a getter, because the
+ * record store is created after the hooks.
+ */
 export function linkHooksOf(
   own: () => OwnRecords,
 ): Required<Pick<HistoryPorts, "linkedUntil" | "relocateLinks">> {
@@ -27,7 +30,7 @@ export function linkHooksOf(
         if (value.fileId !== fileId || (value.location ?? value.names[0]) === location) continue;
         await own().changeIfThere(linkRecords, { id, edit: (link) => ({ ...link, location }) })
           .catch((error) => {
-            // The file is already written. Its next write tries again.
+            // Do not fail the completed file write. The file's next write retries the link update.
             if (!isRefusal(error)) throw error;
           });
       }
@@ -38,14 +41,14 @@ export function linkHooksOf(
 function linkedUntilIn(own: () => OwnRecords): LinkedUntil {
   return ({ name, fileId, cid }) => {
     const index = own().localIndex(linkRecords);
-    // Links from before 0.7.0 know their file only by its name.
+    // Also search by file name, because links created before 0.7.0 have no file ID.
     const byName = index.at(linkKeys.pick + name).filter(({ value }) => value.subject === cid);
     return [...index.at(linkKeys.version + versionKey(fileId, cid)), ...byName]
       .reduce((latest, { id, value }) => Math.max(latest, expiryOf(id, value)), 0);
   };
 }
 
-/** Creates the lookups. They throw as Pool. */
+/** Creates the functions that find and retain linked files. They throw the same errors as Pool. */
 export function createLinkedFiles(ports: PoolPorts): LinkedFiles {
   const { catalog } = ports;
   const entryOf = (name: string) => decodeEntry(catalog.getAny(fileKey(name))?.value);
@@ -71,7 +74,7 @@ export function createLinkedFiles(ports: PoolPorts): LinkedFiles {
       await ports.freshCatalog();
       const isAffected = ({ cid, linkedUntil = 0 }: ExpiringVersion) =>
         linkedUntil === expiry.old && cids.includes(cid);
-      // Lowering `linkedUntil` is safe: the write raises it again if another link needs it.
+      // Lowering `linkedUntil` is safe: the write extends it to cover the version's other links.
       const edit = (entry: FileEntry) => ({
         ...entry,
         expiring: entry.expiring.map((one) =>

@@ -4,7 +4,10 @@ import type { VoterPaths } from "../../../shared/consensus/consensus_port.ts";
 import type { StreamPort } from "../../platform/net/stream_port.ts";
 import type { Netmap } from "./netmap.ts";
 
-/** Creates the port. A voter with a full disk is unresponsive, because it ignores requests. */
+/**
+ * Reports voter latency and liveness to consensus. A voter with a full disk counts as unresponsive,
+ * because it ignores requests.
+ */
 export function voterPathsOf(
   streams: Pick<StreamPort, "timing" | "reachable">,
   netmap: Pick<Netmap, "self" | "profileOf">,

@@ -140,9 +140,8 @@ export class Catalog implements CatalogView {
   }
 
   /**
-   * Saves the entries that wait in memory, and compares some more ranges of a saved summary with
-   * the rows. They differ if a disk lost writes while its machine kept running. Then all rows are
-   * read again.
+   * Saves buffered entries, then verifies the next `ranges` ranges of the saved catalog summary
+   * against the database rows. A mismatch, as after lost disk writes, causes all rows to be reread.
    */
   async audit(ranges = 1): Promise<void> {
     if (!this.isSaved) await this.#queue.inTurn(() => this.#rows.save());

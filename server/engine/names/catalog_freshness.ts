@@ -15,15 +15,15 @@ import type { ListingPlan } from "../../../shared/membership/listing_plan.ts";
 const hedgeMsMin = 250;
 const roundMsMax = 30_000;
 
-/** `silent`: no response. `refused`: the node responded that it may lack changes. */
+/** The outcome of asking a node for changes. `silent`: no response. `refused`: it may lack some. */
 export type QueryResult = "done" | "silent" | "refused";
 
 export interface FreshnessOptions {
   /** Chooses the fastest sufficient set of peers that avoids `excluded`, if there is one. */
   readonly plan: (excluded: ReadonlySet<NodeId>) => ListingPlan;
   /**
-   * Fetches a peer's changes, including those of `omitted` members that it voted for. An undefined
-   * peer means this node. It never rejects.
+   * Fetches a peer's own changes, and the changes by `omitted` members that the peer voted on. An
+   * undefined `peer` means this node. The promise never rejects.
    */
   readonly query: (peer: NodeId | undefined, omitted: readonly NodeId[]) => Promise<QueryResult>;
   /** Reports a peer that later rounds should avoid until it responds. */

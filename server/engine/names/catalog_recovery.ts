@@ -149,7 +149,7 @@ export class CatalogRecovery {
         if (!(error instanceof SkyringError)) throw error;
       }
       failed++;
-      // The next attempt tries the other names first.
+      // Move the failed register to the end of the queue, so that the others are retried first.
       this.#pending.delete(register);
       this.#pending.set(register, vote);
     });

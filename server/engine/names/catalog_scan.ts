@@ -56,7 +56,10 @@ export async function* scanCatalog(
   }
 }
 
-/** @throws {SkyringError} unavailable if the catalog was emptied since `cleared` was read */
+/**
+ * Checks that the catalog has not been emptied since the caller read its `cleared` counter.
+ * @throws {SkyringError} unavailable
+ */
 export function assertNotCleared(catalog: Pick<Catalog, "cleared">, cleared: number): void {
   if (catalog.cleared === cleared) return;
   const text = "Cannot list all files yet: this node is rebuilding its file catalog";

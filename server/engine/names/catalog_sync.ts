@@ -66,13 +66,16 @@ export interface CatalogSyncOptions extends CatalogComparisonOptions {
 }
 
 const everyMs = 5_000;
-/** Sized so that the startup audit ends in about five minutes, and the disk can then spin down. */
+/** Catalog ranges verified per step. The audit then ends in about 5 minutes, so disks can sleep. */
 const auditedRangesPerStep = 64;
 /** The interval of comparisons with a distant peer while nothing changes. It saves traffic. */
 const distantEveryMs = 30_000;
-/** An idle node stores the time of its last comparison daily, so that its disk can sleep (T4). */
+/** How often an idle node saves the time of its last catalog sync: daily, so its disk can sleep. */
 const comparedNoteMs = catalogStaleMsMax / 15;
-/** How often a busy node stores its last comparison time, which renewOld uses after an outage. */
+/**
+ * How often a busy node saves the time of its last catalog sync. After an outage, that time shows
+ * whether the catalog is outdated (rule T4).
+ */
 const busyNoteMs = 600_000;
 
 /** Keeps one catalog equal to those of the other members. */
@@ -150,7 +153,7 @@ export class CatalogSync {
     return this.#synced || this.#options.alone();
   }
 
-  /** Whether the catalog has caught up since the start, with a peer and with its own registers. */
+  /** Whether the catalog has synced with a peer since startup, and any crash recovery was tried. */
   get synced(): boolean {
     return this.isCompared && (this.#options.recovery?.hasAttempted ?? true);
   }
@@ -288,7 +291,8 @@ export class CatalogSync {
         return { kind: "done" };
       case "compare": {
         const answers = answerClaims(catalog, request.claims);
-        // During crash recovery, set `more`: the peer's follow-up request then waits for recovery.
+        // During crash recovery, tell the peer that more changes exist. Its request for them then
+        // waits for the recovery.
         const rest = this.#options.recovery?.isComplete === false && { changes: [], more: true };
         return { kind: "answers", answers, mark: catalog.mark, ...rest };
       }

@@ -247,7 +247,7 @@ export function readMarks(database: Tables, range: { from: number; to: number })
   );
 }
 
-/** A page in key order. It ends early after the last key of the kind and prefix in `within`. */
+/** A request for a page of entries in key order. `within` stops it at the end of a name prefix. */
 export interface KeyPage {
   readonly after: RecordKey | null;
   readonly limit: number;

@@ -14,17 +14,20 @@ import type { ListedName } from "./name_search.ts";
 
 /** The log's capacity, at most 32 MB. A client that has missed more changes must list again. */
 export const changesKept = 250_000;
-/** Dropping entries in batches keeps the log's first page out of most commits. */
+/** The batch size for trimming the log, so that most commits need not rewrite its oldest page. */
 const droppedAtOnce = 1_000;
 const epochsKept = 1_000;
 
-/** An entry takes one sequence number per 128 bytes, so limits on numbers also limit bytes. */
+/**
+ * Builds SQL for how many sequence numbers a log entry consumes: one per 128 bytes. Limiting the
+ * range of sequence numbers therefore also limits the log's size.
+ */
 const weightOf = (...columns: string[]): string =>
   `(1 + (${columns.map((one) => `ifnull(octet_length(${one}), 0)`).join(" + ")}) / 128)`;
 const entryWeight = weightOf("name", "old_body", "new_body");
 const lastSeq = "ifnull((SELECT max(seq) FROM change_log), 0)";
 
-/** The log's tables, for openDatabase(). They must follow the catalog's. */
+/** The change log's schema. Pass it to openDatabase() after the catalog's migrations. */
 export const changeLogMigrations: Migrations = {
   name: "change log",
   steps: [],
@@ -60,7 +63,10 @@ export interface LogPosition {
   readonly seq: number;
 }
 
-/** One change. Only a rename record has bodies, since one record covers many renames. */
+/**
+ * One change log entry. The old and new bodies are stored only for folder rename records. Such a
+ * record lists many renames, so readers compare the bodies to find the new ones.
+ */
 export interface LoggedChange {
   readonly seq: number;
   readonly name: string;
@@ -77,14 +83,17 @@ export class ChangeLog {
   readonly #runs: Runs;
   readonly #start: number;
 
-  /** Call it before the catalog changes in this run. */
+  /** The log must be constructed before this process first changes the catalog. */
   constructor(database: Database, runs: Runs) {
     this.#database = database;
     this.#runs = runs;
     this.#start = this.#bounds().last;
   }
 
-  /** Records this run, so that the next one keeps the log. On a full disk, head() retries. */
+  /**
+   * Stores this process's run ID, so that the log is not discarded at the next start. If the disk
+   * is full, the next head() call retries the write.
+   */
   async start(): Promise<void> {
     await undefinedIf("metadata_full", this.head());
   }

@@ -21,7 +21,7 @@ interface FreshCatalogPorts extends Pick<CatalogSyncOptions, "settle"> {
   readonly netmap: Netmap;
   readonly reach: Reach;
   readonly streams: Pick<StreamPort, "timing" | "onPeer">;
-  /** The last epoch in which all voters were serving their slots. */
+  /** The latest roster epoch in which all voters were serving their ring slots. */
   readonly settledEpoch: () => number;
   readonly log: Log;
   readonly sync: CatalogSync;
@@ -40,7 +40,8 @@ export function createFreshCatalog(ports: FreshCatalogPorts): FreshCatalog {
   function plan(excluded: ReadonlySet<NodeId>): ListingPlan {
     const { self } = netmap;
     const roster = netmap.roster() ?? { members: [], council: [] };
-    // Older releases can drop a vote without noticing, so their votes cannot replace a query.
+    // Skip distant peers only if all live nodes run this release. Skipping relies on other nodes
+    // remembering their recent votes, and older releases can silently drop some.
     const isUniform = netmap.aliveOthers().every((id) => netmap.profileOf(id)?.version === version);
     const others = roster.members.filter(({ id }) => id !== self).map(({ id }) => ({
       id,
@@ -91,8 +92,9 @@ export function createFreshCatalog(ports: FreshCatalogPorts): FreshCatalog {
 }
 
 /**
- * Tracks the peers whose unseen changes can all be found among recent votes. A new or restarted
- * voter may lack earlier votes, so after such an event each peer must be queried directly once.
+ * Tracks which peers a listing may skip, because their latest changes can be found in other nodes'
+ * recent votes. After a voter joins or restarts, it may lack earlier votes, so each peer must be
+ * queried directly once more.
  */
 function trackCoverage({ streams, netmap, catalog, settledEpoch }: FreshCatalogPorts) {
   const queriedIn = new Map<NodeId, string>();

@@ -10,13 +10,13 @@ import type { IndexedRecord } from "../file_index/record_facts.ts";
 import type { CatalogRows } from "./catalog_rows.ts";
 import type { Fingerprint } from "../../../shared/names/fingerprint_tree.ts";
 
-/** A mark only has to distinguish the versions of one name. */
+/** The length of a record's version ID in the index. It need only be unique within one name. */
 const markBytes = 6;
 const pageRows = 500;
 const selectMarks = `SELECT lower(group_concat(hex(substr(id, 1, ${markBytes})), '')) AS marks,
   max(name) AS last FROM (SELECT id, name FROM catalog
     WHERE kind = 'file' AND name >= ? AND name < ? ORDER BY name LIMIT ${pageRows})`;
-/** The end of a large body is on an overflow page, which reading the marks does not load. */
+/** Preloads a batch of record bodies. Reading each last byte also loads SQLite's overflow pages. */
 const touchBodies = `SELECT max(substr(body, -1)) FROM (SELECT body FROM catalog
   WHERE kind = 'file' AND name >= ? ORDER BY name LIMIT ${pageRows + 1})`;
 

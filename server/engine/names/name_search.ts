@@ -101,7 +101,7 @@ async function listCatalog(
   return { entries: shown, next: entries.length > limit ? shown.at(-1)?.name ?? null : null };
 }
 
-/** @returns undefined while the index is incomplete or has failed */
+/** Searches names in the file index. Returns undefined if the index is incomplete or has failed. */
 function searchIndex(
   { index }: Source,
   { prefix, within: prefixes = [prefix], words, after, limit, skips }: Search,

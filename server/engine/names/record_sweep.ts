@@ -37,7 +37,7 @@ import { readLastVote, trimVoteLog } from "./vote_log.ts";
 
 export interface RecordSweepOptions {
   readonly database: Database;
-  /** While this returns true, the vote log is not trimmed, since that takes space from deletes. */
+  /** Whether the disk is full. Vote log trimming then pauses, to leave space for file deletions. */
   readonly isDiskFull?: () => boolean;
   readonly catalog: Catalog;
   readonly workers: Pick<Workers, "start">;
@@ -183,7 +183,7 @@ interface Pass {
   /** How far it has come, and the number of the last row at its start. */
   after: number | undefined;
   readonly last: number;
-  /** The newest entry of the vote log that this pass is certain to cover. */
+  /** The sequence number of the newest vote log entry when this sweep pass began. */
   readonly lastVote: number;
   /** Live rows that the catalog lacked when the pass saw them; undefined if too many. */
   open: Map<string, { readonly key: RecordKey; readonly version: Ballot }> | undefined;

@@ -301,8 +301,8 @@ export class Records {
   async #reserve(ms: number): Promise<void> {
     try {
       const sql = "INSERT OR REPLACE INTO clock_mark (one, ms) VALUES (1, ?)";
-      // The clock mark keeps timestamps monotonic if the clock is set back before a restart. That
-      // is rare, so the mark gets no fsync and becomes durable with this node's next vote.
+      // The saved clock value keeps timestamps monotonic if the clock is set back before a restart.
+      // That is rare, so skip the fsync: this node's next vote makes the value durable.
       const written = this.#options.database.write([{ sql, params: [ms] }], { synced: false });
       await undefinedIf("metadata_full", written);
       this.#reserved = ms;

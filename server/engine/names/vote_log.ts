@@ -17,7 +17,7 @@ import { headOf, type RegisterHead } from "../consensus/written_rows.ts";
 
 const append = "WHEN new.value IS NOT NULL BEGIN INSERT INTO vote_log (key) VALUES (new.key); END";
 
-/** The log's tables, for openDatabase(). They must follow the tables of consensus. */
+/** The vote log's schema. Pass it to openDatabase() after the consensus migrations. */
 export const voteLogMigrations: Migrations = {
   name: "vote log",
   steps: [],

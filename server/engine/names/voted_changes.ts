@@ -33,8 +33,8 @@ export class VotedChanges {
   /** The last vote per LAN proposer and register, so that competing proposals are all kept. */
   readonly #near = new RecentMap<string, Vote>(votedChangesMax);
   /**
-   * Votes for proposers outside the LAN. Listings may skip those nodes and use these votes instead,
-   * so the votes never expire, and `#evictedAt` records their loss.
+   * This node's votes on proposals from outside the LAN. Listings may rely on these votes instead
+   * of querying the proposers, so the votes never expire. `#evictedAt` records evictions.
    */
   readonly #distant = new Map<string, Vote>();
   /** When a distant proposer's vote was last evicted although the catalog lacked its change. */
@@ -70,9 +70,9 @@ export class VotedChanges {
   }
 
   /**
-   * Does a quorum read of each name that these members proposed to change and the catalog lacks. It
-   * then drops those votes, so that a failed proposal does not cost every later listing a read.
-   * @throws {SkyringError} not_ready, until the sweep has had time to find evicted votes; as `read`
+   * Finds this node's votes for changes by `makers` that the catalog lacks, and reads those names
+   * through a quorum. The votes are then dropped, so that a failed proposal is read only once.
+   * @throws {SkyringError} not_ready if votes were evicted recently; any error of `read`
    */
   async settle(
     makers: readonly NodeId[],

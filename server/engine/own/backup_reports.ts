@@ -14,7 +14,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import type { OwnRecords } from "./own_records.ts";
 import { ownFolders } from "../../../shared/names/own_names.ts";
 
-/** For changes that the next page must show, even if another node serves it. */
+/** Backup reports with urgent writes, so that every node's dashboard shows a change at once. */
 const urgentRecords = { ...backupRecords, isUrgent: true } as const;
 
 /** Advice that an admin has dismissed for the whole pool. */
@@ -51,8 +51,9 @@ export async function removeBackupReport(own: OwnRecords, id: string): Promise<v
 }
 
 /**
- * Records which node runs a backup, and how often. This recreates a deleted report, so a plan
- * cannot be hidden. Only a `claim` takes the report from another member; `new` clears its runs.
+ * Records in a backup's report which node runs it, and how often. A deleted report is recreated, so
+ * that a scheduled backup cannot be hidden. Another member's report is taken over only if `claim`
+ * is set, and `claim: "new"` also clears the run history.
  */
 export async function announcePlan(own: OwnRecords, { name, node, nodes, everyMs, now, claim }: {
   readonly name: string;
@@ -64,7 +65,8 @@ export async function announcePlan(own: OwnRecords, { name, node, nodes, everyMs
 }): Promise<void> {
   const id = backupIdOf(name);
   const known = own.localIndex(backupRecords).all().find((one) => one.id === id)?.value;
-  // A node keeps its plans when it gets a new ID, so it must reclaim the reports of the former ID.
+  // Take over the report if its node ID is no longer in the pool, since this node keeps its backup
+  // plans when its ID changes.
   const isSettled = known?.node === node
     ? known.everyMs === everyMs
     : nodes().some((one) => one.id === known?.node);
@@ -76,7 +78,7 @@ export async function announcePlan(own: OwnRecords, { name, node, nodes, everyMs
   });
 }
 
-/** Records the failure of a run that may have been stopped before it could report that itself. */
+/** Marks a backup run as failed, in case the run was stopped before it could report the failure. */
 export async function noteFailedRun(
   own: OwnRecords,
   { id, error, startedAt, now }: { id: string; error: string; startedAt: number; now: number },

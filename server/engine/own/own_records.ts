@@ -79,7 +79,7 @@ export class OwnRecords {
     this.#pool = pool;
   }
 
-  /** The same records and caches, accessed through a decorator of the pool. */
+  /** Returns a record store that shares this one's caches, but uses a decorated Pool. */
   through(decorator: { wrap(pool: Pool): Pool }): OwnRecords {
     const records = new OwnRecords(decorator.wrap(this.#pool), this.#ports);
     [records.#indexes, records.#parsed] = [this.#indexes, this.#parsed];

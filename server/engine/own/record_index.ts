@@ -14,7 +14,7 @@ import type { Catalog } from "../names/catalog.ts";
 export interface OwnRecord<Value> {
   readonly id: string;
   readonly value: Value;
-  /** When it was created, in ms since the epoch. */
+  /** When the record was created, in ms since the epoch. */
   readonly madeAt: number;
 }
 
@@ -37,17 +37,19 @@ interface Posting {
 const pageRows = 256;
 
 /**
- * Callers share the records, and must not modify them. They must also finish with an iterator
- * before they await anything. Queries throw as the catalog's reads do.
+ * An in-memory index of the internal records of one kind. Callers must not modify the records, or
+ * use an iterator across an `await`. Queries can throw catalog read errors.
  */
 export class RecordIndex<Value> {
   readonly #catalog: FollowedCatalog;
   readonly #kind: IndexedKind<Value>;
   readonly #records = new Map<string, OwnRecord<Value>>();
   readonly #unreadable = new Set<string>();
-  /** Sorted by key, then by id. */
+  /** The index entries, sorted by search key and then by record ID. */
   #postings: Posting[] = [];
-  /** The catalog's `cleared` count when the records were loaded. */
+  /**
+   * How often the catalog had been emptied at load time. If the count changes, the index reloads.
+   */
   #loadedAt: number | undefined;
 
   constructor(catalog: FollowedCatalog, kind: IndexedKind<Value>) {
@@ -61,7 +63,7 @@ export class RecordIndex<Value> {
     });
   }
 
-  /** Reads the records now. Synchronous callers do this at startup, while the disk is awake. */
+  /** Loads the index. Call this at startup, so that synchronous queries need not wake the disk. */
   load(): this {
     this.#load();
     return this;
@@ -101,7 +103,7 @@ export class RecordIndex<Value> {
     return this.#range({ key: prefix, id: "" }, (found) => found.startsWith(prefix));
   }
 
-  /** The records whose key is a folder that contains `path`, or "". It excludes `path` itself. */
+  /** Yields the records keyed by an ancestor folder of `path`, including the root folder "". */
   *above(path: string): Generator<OwnRecord<Value>> {
     for (let end = 0; end < path.length; end = path.indexOf("/", end) + 1 || path.length) {
       yield* this.at(path.slice(0, end));

@@ -52,7 +52,9 @@ const user = v.looseObject({
   /** Seals the user's sessions. A new one ends them all. */
   sessionKey: v.string(),
   secondFactor: v.optional(v.looseObject({
-    /** Not encrypted, since anyone who can read it can also forge sessions with `sessionKey`. */
+    /**
+     * The TOTP secret. It is unencrypted, since a reader of this record can forge sessions anyway.
+     */
     secret: v.string(),
     /** The time step of the last accepted code. Only later steps are valid. */
     lastStep: v.number(),
@@ -143,7 +145,7 @@ export const sharingRecords = {
 /** The id of that record. */
 export const sharingId = "members";
 
-/** There is at most one such record, with the id `loginPolicyId`. */
+/** The storage schema of the login policy, a single record with the ID `loginPolicyId`. */
 export const loginPolicyRecords = {
   folder: loginPolicyFolder,
   shape: v.object({

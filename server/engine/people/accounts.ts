@@ -48,7 +48,7 @@ export type Credential = { readonly key: string; readonly isHeartbeat?: boolean 
 export interface LoginWish {
   readonly name: string;
   readonly password: string;
-  /** From the refusal of an earlier attempt. It replaces the name and the password. */
+  /** The token from the password step of a two-step login, sent instead of name and password. */
   readonly challenge?: string | undefined;
   /** A code from the authenticator app, or a recovery code. */
   readonly code?: string | undefined;
@@ -187,7 +187,7 @@ export class Accounts implements Visitors {
     if ("key" in credential) {
       const found = await this.findKey(keyIdIn(credential.key) ?? "");
       if (found === undefined || !isSame(hashOf(credential.key), found.key.hash)) return undefined;
-      // Storing each heartbeat as a use would keep every node's disk awake.
+      // Record only the first heartbeat as a use of the key, so that idle disks can spin down.
       if (!credential.isHeartbeat || !this.#notedAt.has(found.key.id)) this.noteUse(found.key.id);
       return found.caller;
     }
@@ -242,13 +242,19 @@ export class Accounts implements Visitors {
     return { session: await this.logins.begin(user, origin), device: deviceOf(user) };
   }
 
-  /** As callerOfMaker(), but undefined during a suspension. @throws {SkyringError} not_ready */
+  /**
+   * Returns the creator of a key or link, with their current permissions; undefined if they are
+   * suspended or their credential is no longer valid.
+   * @throws {SkyringError} not_ready
+   */
   async callerOf(maker: Maker): Promise<Caller | undefined> {
     const found = await this.findMaker(maker);
     return found?.isSuspended ? undefined : found?.caller;
   }
 
-  /** As callerOfMaker(), for lists that must keep showing a suspended user's keys and links. */
+  /**
+   * Finds the creator of a key or link, even if suspended, so that lists can still show the item.
+   */
   async findMaker(
     maker: Maker,
   ): Promise<{ readonly caller: Caller; readonly isSuspended: boolean } | undefined> {

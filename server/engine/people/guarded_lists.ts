@@ -194,7 +194,7 @@ async function level(
   granted: readonly string[],
 ): Promise<LevelPage> {
   const byRow = Map.groupBy(granted, (one) => one.slice(0, one.indexOf("/", above.length) + 1));
-  // A key's prefix can end inside a name of this level, and then matches several rows.
+  // List partial prefixes directly: a key limited to `docs/re` can match several rows of `docs/`.
   const pages = await Promise.all(
     (byRow.get("") ?? []).map((prefix) => pool.level(prefix, { order, limit: from + limit })),
   );

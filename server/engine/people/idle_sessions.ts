@@ -9,13 +9,13 @@ import { readLoginPolicy } from "./directory.ts";
 import type { Log } from "../../platform/work/log.ts";
 import type { OwnRecords } from "../own/own_records.ts";
 
-/** By user ID or `tokenOwner`: the time of each session's last recorded activity. */
+/** Records of when each session was last active: one per user, and one for the admin token. */
 const useRecords = {
   folder: `${ownFolders.secret}session-uses/`,
   shape: v.object({ usedAt: v.record(v.string(), v.number()) }),
 } as const;
 
-/** Every node copies each write, so activity is recorded at most this often per timeout. */
+/** The most activity writes per session and timeout period. Each is replicated to every node. */
 const writesPerTimeout = 10;
 const sessionsPerRecordMax = 500;
 const sessionsInMemoryMax = 10_000;
@@ -29,7 +29,7 @@ interface Ports {
 /** One node's view of session activity. */
 export class IdleSessions {
   readonly #ports: Ports;
-  /** Keeps active sessions alive on this node while the pool cannot write. */
+  /** Each session's last activity, kept in memory so that sessions survive failing pool writes. */
   readonly #usedAt = new RecentMap<string, number>(sessionsInMemoryMax);
 
   constructor(ports: Ports) {

@@ -41,7 +41,8 @@ export async function inviteUser(
   const code = `${name}~${randomId()}`;
   const expiresAt = expiryWithin(ports.caller, ports.now() + invitationMs);
   const invitation = { hash: hashOf(code), expiresAt };
-  // An invitation is revoked with the key that created it, which this reset may be about to revoke.
+  // Revoking a key also revokes the invitations created with it. So do not tie this invitation to
+  // the caller's key if the caller is revoking their own keys.
   const isOwnKeyRevoked = revokeKeys && ports.caller.name === name;
   const creator = isOwnKeyRevoked ? { ...ports.caller, keyId: undefined } : ports.caller;
   const inviter = { hash: invitation.hash, maker: makerOf(creator, ports.now()) };
@@ -115,7 +116,7 @@ export async function changePassword(
     readonly revokeKeys?: boolean | undefined;
   },
 ): Promise<NamedUser> {
-  // Validating first keeps a password that is too short from using up the code.
+  // Validate the new password first, so that an invalid one does not waste a second-factor code.
   assertPasswordFits(password);
   const user = await confirmIdentity(ports, { ...given, password: old });
   const fields = await newPassword(password);

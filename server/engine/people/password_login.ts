@@ -40,7 +40,7 @@ export async function logInWithPassword(accounts: Accounts, wish: LoginWish): Pr
     if (next !== undefined && !await redeemCode(accounts, { user, code, source })) {
       throw loginRefused("wrong_code", next);
     }
-    // Logging in with a known browser is how a user unlocks the account for a new one.
+    // A successful login lifts the password lockout that applies to unrecognized browsers.
     await accounts.guesses.clear({ user, factor: "password", source: "unknown" });
     return await accounts.loginOf(user, { address, browser });
   });

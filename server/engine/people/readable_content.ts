@@ -23,7 +23,7 @@ export class ReadableContent {
   readonly #pool: Pick<Pool, "filesByContent" | "block">;
   readonly #known = new RecentMap<Cid, true>(rememberedMax);
 
-  /** @param pool has the member's `filesByContent`, and the `block` of the whole pool */
+  /** @param pool its `filesByContent` must apply the member's permissions, and `block` must not */
   constructor(pool: Pick<Pool, "filesByContent" | "block">) {
     this.#pool = pool;
   }
@@ -41,7 +41,7 @@ export class ReadableContent {
     return this.#known.get(cid) === true;
   }
 
-  /** Those of the CIDs that the member may have. @throws as Pool */
+  /** Returns the CIDs that belong to files which the member may read. @throws as Pool */
   async among(cids: readonly Cid[]): Promise<ReadonlySet<Cid>> {
     const missing = new Set(cids.filter((cid) => !this.knows(cid)));
     const found = (cid: Cid) => missing.delete(cid) && this.#known.set(cid, true);

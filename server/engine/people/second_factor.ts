@@ -31,7 +31,7 @@ import {
 /** What an authenticated user enters again before changing how they log in. */
 export interface Confirmation {
   readonly password: string;
-  /** Required if the user has a second factor. */
+  /** An authenticator or recovery code. Required if the user has a second factor. */
   readonly code?: string | undefined;
   /** The client's IP address, for the log. */
   readonly address: string;
@@ -69,7 +69,7 @@ export async function redeemCode(
 ): Promise<boolean> {
   const { own, now } = accounts.options;
   const { name } = user;
-  // Reading through a quorum first makes right and wrong codes fail alike when there is none.
+  // Read the user through a quorum first, so that an outage fails right and wrong codes alike.
   const { secondFactor } = await requireUser(own, name);
   if (secondFactor === undefined) return false;
   const [hash, lastUse] = [hashRecoveryCode(code), randomId()];

@@ -54,7 +54,8 @@ export async function unseenShares(ports: ActivityPorts): Promise<string[]> {
 
 /** Records that the caller has seen all their shared folders. @throws as OwnRecords.change() */
 export async function markSharesSeen(ports: ActivityPorts): Promise<void> {
-  // A restricted key sees only some of the shares, and would mark the others as new again.
+  // Ignore restricted keys. They see only some shared folders, so saving their list would make the
+  // user's other shared folders appear as new again.
   if (ports.caller.isLimited) return;
   const seenShares = sharedFolders(ports.caller).map(shortHash);
   if (seenShares.join() === ((await readActivity(ports)).seenShares ?? []).join()) return;

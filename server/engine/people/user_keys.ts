@@ -82,7 +82,7 @@ export async function makeUserKey(
       edit(user) {
         const others = keptKeys(user, directory, ports).filter((other) => other.id !== id);
         if (others.length < keysMax) return { ...user, keys: [...others, key] };
-        // Expired keys stay listed, so that people can see why one fails, until space is needed.
+        // Drop expired keys only at the key limit. Until then, users can see why such a key fails.
         const working = others.filter(({ expiresAt = Infinity }) => expiresAt > now());
         if (working.length < keysMax) return { ...user, keys: [...working, key] };
         const text = `Cannot create a key: ${name} already has ${keysMax} keys. Revoke one first`;

@@ -267,7 +267,8 @@ export class CopyCounter {
     }
     if (!ring.isUsable(ring.self)) return undefined;
     const count = tally.result(basis);
-    // Report the zone backlog only if all members responded: an offline one's blocks are unknown.
+    // Report the bytes awaiting a copy in a second zone only if all members responded, since an
+    // offline member's blocks are unknown.
     return count.short > 0 && answering === members.length ? { ...count, zoneBacklog } : count;
   }
 
@@ -346,7 +347,7 @@ export class CopyCounter {
   }
 }
 
-/** The content bytes that one zone's failure would lose now, but not once all owners have them. */
+/** Counts the bytes that one zone's failure would lose now, but not after replication finishes. */
 function singleZoneBytes(blocks: readonly Counted[], members: Roster["members"]): number {
   const zoneOf = new Map(members.map(({ id, zone }) => [id, zone]));
   return blocks.reduce((sum, { holders, owners, need, use }) => {

@@ -68,7 +68,7 @@ const everyMs = 2_000;
 /** While nothing is wanted. The next wanted block wakes the loop. */
 const restMs = 60_000;
 const wantTimeoutMs = 15_000;
-/** After this time, repair looks up the holders again: other blocks may have become urgent. */
+/** The time limit of a repair batch. Repair then replans, since other blocks may now be urgent. */
 const windowMsMax = 60_000;
 /** Asking all tabs is costly, and a lost block mostly stays lost. */
 const rescueAgainMs = 60_000;

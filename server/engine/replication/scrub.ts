@@ -116,7 +116,7 @@ export class Scrub {
       if (verdict === "good") bad += (await this.#options.checkShards?.(held.cid))?.bad ?? 0;
       read.blocks++;
       read.bytes += held.bytes;
-      // Hashing runs on this thread, so requests get their turn after each large block.
+      // Hashing blocks the event loop, so yield to requests after each large block.
       const pauseMs = activity.busy ? held.bytes / compactBusyBytesPerSecond * 1_000 : 0;
       if (held.bytes >= chunkBytesDefault || read.blocks % stepBlocks === 0) {
         await clock.sleep(pauseMs);

@@ -49,7 +49,7 @@ export interface SnapshotOptions extends SnapshotSource {
 const snapshotsKept = 3;
 const everyMs = 2_000;
 const [pauseMsMin, pauseMsMax] = [60_000, 24 * 3_600_000];
-/** If the snapshot interval is at most this, an idle node takes one before its disk spins down. */
+/** The longest snapshot interval at which an idle node snapshots early to let its disk sleep. */
 const earlyPauseMsMax = 3_600_000;
 /** The pause grows with the database, so that snapshots write no more than this on average. */
 const bytesPerMs = 10;
@@ -115,7 +115,7 @@ export function startSnapshots(options: SnapshotOptions): () => Promise<void> {
     if (Math.abs(now() - lacked.at) < pauseMs && free() < lacked.bytes) {
       return { more: false, progress };
     }
-    // Postponing would leave changes unprotected, so a cheap snapshot is taken early instead.
+    // An idle node snapshots a small database early, so that its disk need not wake up later.
     const isEarly = isDiskResting && pauseMs <= earlyPauseMsMax;
     const isDue = hasChanged && (now() - takenAt >= (isEarly ? pauseMsMin : pauseMs));
     if (isDue || isAlone !== wasAlone) {

@@ -136,7 +136,10 @@ function relatedTo(alarms: readonly Hold[], { overwrites }: AuthorCount): Overwr
   ).sort((one, other) => one.at - other.at)[0];
 }
 
-/** Removes the user's clean devices from an attack, so that a recovery keeps their work. */
+/**
+ * Narrows a ransomware alarm to the keys and sessions whose changes look encrypted, so that a
+ * recovery keeps the work from the user's other devices.
+ */
 async function withInfectedKeys(
   { grader }: Search,
   { known = [], ...author }: AuthorCount & {

@@ -26,7 +26,7 @@ import type { AuthorCount } from "./folder_losses.ts";
 /** What grading reads. */
 export interface GradingPorts {
   readonly catalog: Pick<Catalog, "page" | "get">;
-  /** As sampleFile(). */
+  /** Reads samples from the start, middle and end of a file, to check it for encryption. */
   readonly sample: (file: StoredFile) => Promise<Sample>;
 }
 

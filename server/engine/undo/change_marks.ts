@@ -23,7 +23,7 @@ interface MarkQuery {
   readonly signal: AbortSignal;
 }
 
-/** The largest runs that ended before `until`. No run spans that time. */
+/** A cache entry: the largest bursts of changes before `until`. No burst spans that time. */
 interface FinishedRuns {
   readonly runs: readonly Mark[];
   readonly until: number;
@@ -31,11 +31,15 @@ interface FinishedRuns {
 }
 
 const marksMax = 12;
-/** A run gets a mark if it has this many files, or this share of its folder. */
+/**
+ * The timeline shows a burst of changes if it affects this many files, or this fraction of them.
+ */
 const [markedFilesMin, markedShareMin] = [10, 0.2];
-/** The cache expires because purges and folders that are moved in can alter old history. */
+/** How long timeline marks are cached. They expire since purges and moves can alter old history. */
 const cacheMs = 600_000;
-/** Shorter histories are cheap to read, so their marks are always current. */
+/**
+ * The fewest changes for which timeline marks are cached. Shorter histories are cheap to reread.
+ */
 const cachedChangesMin = 200;
 const cachedViewsMax = 200;
 
@@ -48,7 +52,7 @@ export class ChangeMarks {
     this.#ports = ports;
   }
 
-  /** The largest runs since `from`, oldest first. @throws as scanCatalog() */
+  /** Finds the largest bursts of changes since `from`, oldest first. @throws as scanCatalog() */
   async find(query: MarkQuery): Promise<Mark[]> {
     const limit = Math.ceil(markedFilesMin / markedShareMin);
     const files = query.prefixes.values()
@@ -101,7 +105,7 @@ export class ChangeMarks {
   }
 }
 
-/** Selects the runs that no future change can extend, even one from a node with a slow clock. */
+/** Selects the bursts of changes that are too old to grow any further, allowing for clock skew. */
 function finishedRuns(runs: readonly Mark[], now: number): FinishedRuns {
   let until = now - 2 * clockSkewMsMax;
   for (const { since, lastAt } of runs.toSorted((one, other) => other.lastAt - one.lastAt)) {

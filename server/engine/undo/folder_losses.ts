@@ -81,7 +81,8 @@ export async function countLosses(
       }
     }
   }
-  // Count last: a file deleted during the scan would otherwise count twice, and delay a hold.
+  // Count the folder's files after the scan. Otherwise a file deleted during the scan would count
+  // twice, which inflates the folder's size and delays the detection of a mass change.
   const { files, bytes } = await countFiles(ports, { prefix, signal });
   const folder = sumOf(changed, {
     files: Math.max(0, files - changedNow.files),
@@ -91,8 +92,9 @@ export async function countLosses(
 }
 
 /**
- * A file's overwrites, deletions and renames. A rename gets the time of its new name, which is
- * written first, because a restore to a time between its two writes would keep both names.
+ * Lists a file's overwrites, deletions and renames. A rename writes the new name and then deletes
+ * the old one. It is dated by the first write, since restoring to a time in between would keep both
+ * names.
  */
 export function readLosses(
   { catalog }: ChangedScanPorts,

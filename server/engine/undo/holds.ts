@@ -182,7 +182,7 @@ export class Holds implements HoldRules {
     await this.#ports.own().changeIfThere(holdRecords, { id: holdId(folder), edit });
   }
 
-  /** Changes some fields of a held change, unless it has been accepted. */
+  /** Updates the record of a mass change, unless a user has already accepted that change. */
   async update(
     { folder, id }: Hold,
     edit: Parameters<typeof withFields>[1]["edit"],
@@ -213,7 +213,9 @@ export class Holds implements HoldRules {
     await this.#ports.own().change(holdRecords, { id: holdId(folder), edit });
   }
 
-  /** The unresolved alarms that have their own evidence, and that identify a user or key. */
+  /**
+   * The unresolved alarms with a known author, except those derived from another folder's alarm.
+   */
   #alarms(): Hold[] {
     return this.all().filter(({ grade, undoneAt, isRelated, by }) =>
       grade === "encrypted" && undoneAt === null && !isRelated && by !== null

@@ -111,7 +111,9 @@ export class PastFolder {
     return this.#look.at;
   }
 
-  /** A record with an earlier stamp is the same now as at the time of the view. */
+  /**
+   * The cutoff time: records last written before it are the same in the past view as they are now.
+   */
   get changedSince(): number {
     return this.#look.at - clockSlackMs;
   }

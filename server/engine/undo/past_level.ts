@@ -15,7 +15,7 @@ import { folderPart } from "../file_index/index_tables.ts";
 import { PastFolder, type PastPorts } from "./past_folder.ts";
 import { type Looking, viewpointOf } from "./past_pool.ts";
 
-/** `unknown` counts the names below the folder whose history has a gap at that time. */
+/** A page of a folder at a past time. `unknown` counts files whose state then is not recorded. */
 export type PastLevel = LevelPage & { readonly unknown: number };
 
 /** Which rows to return, in name order. Folders come before files. */
@@ -24,7 +24,7 @@ export interface RowRange {
   readonly limit: number;
 }
 
-/** The first rows of a readable part of the folder, and the totals of all its rows. */
+/** A partial listing to merge into a page: its first rows, and the totals of all its rows. */
 type Part = PastLevel;
 
 /** A past listing is marked as partial once it has read the histories of this many files. */
@@ -65,7 +65,10 @@ export async function pastLevel(
   };
 }
 
-/** @returns the changed and the unchanged files; undefined if the index cannot separate them */
+/**
+ * Lists a past folder in two parts: files changed since then, from their histories, and unchanged
+ * files, from the index. Returns undefined if the index cannot be used.
+ */
 async function readIndexed(
   { catalog }: PastPorts,
   past: PastFolder,
@@ -97,7 +100,8 @@ async function readHistories(
     if (files >= historiesMax) return partOf(count.result(false), unknown);
     for (const named of names) {
       const { name, entry } = named;
-      // After a folder merge, only a former name may have changed. The index counts that file.
+      // Skip files that the index already counts as unchanged. They can appear here after a folder
+      // merge, if only the record of a former name has changed.
       if (isChanged && entry.current && entry.changedAt < past.changedSince) continue;
       const state = await past.stateOf(named);
       if (state.kind === "unknown") unknown++;

@@ -7,7 +7,9 @@ import { timelineOf } from "../../../shared/files/timeline_changes.ts";
 import { type Counted, lastPart } from "../../../shared/undo/mass_change.ts";
 import type { Named } from "../../../shared/undo/past_state.ts";
 
-/** A program that moves a folder may copy 100,000 files before it deletes the first. */
+/**
+ * The capacity of the map of recent copies. A client may copy 100,000 files before deleting any.
+ */
 const keysMax = 200_000;
 
 /** The latest copy of each file. Keys and names are hashed to save memory. */
@@ -29,7 +31,9 @@ export class RecentCopies {
     }
   }
 
-  /** Returns a predicate for whether a deleted file was copied. Each copy matches only one. */
+  /**
+   * Returns a test of whether a deleted file was copied. One copy accounts for only one deletion.
+   */
   matcher(): Counted["wasCopied"] {
     const originals = new Map<number, number>();
     return (name, content) => {
@@ -51,7 +55,10 @@ function keysOf(name: string, { isCopy, other = "", content }: NameState): numbe
   return [namesakeKey(name), ...source].map((key) => hashOf(key + content));
 }
 
-/** An upload names no source, so it matches any file of that base name in its top folder. */
+/**
+ * Builds a key from a file's top-level folder and base name. It matches a re-uploaded file to its
+ * original, since an upload does not record a source.
+ */
 function namesakeKey(name: string): string {
   return `${name.slice(0, name.indexOf("/"))}//${lastPart(name)}`;
 }

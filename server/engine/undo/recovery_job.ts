@@ -12,14 +12,16 @@ import { restoreFolder, type UndoOrder, type UndoPorts } from "./undo_job.ts";
 import { planUndo } from "./undo_plan.ts";
 
 interface Progress {
-  /** The current folder, and its checkpoint. */
+  /**
+   * The index of the folder that is being restored. `mark` is the checkpoint within that folder.
+   */
   index: number;
   mark: string;
   summary: string;
   errors: string;
 }
 
-/** Keeps the summary and the error within the size limits of a job's status. */
+/** The maximum length of the summary and of the error text, so that they fit in a job's status. */
 const textLengthMax = 500;
 
 /** Runs the job of a recovery. @throws {SkyringError} conflict if any folder has failed */

@@ -25,7 +25,7 @@ import { viewpointOf } from "./past_pool.ts";
 import type { UndoPorts } from "./undo_job.ts";
 import { planUndo } from "./undo_plan.ts";
 
-/** Whose changes to plan for. Without `at`, the plan suggests a start. */
+/** A request to plan undoing `author`'s changes after `at`. Without `at`, a time is suggested. */
 export interface RecoveryQuery {
   readonly author: string;
   readonly at?: number | undefined;
@@ -34,7 +34,7 @@ export interface RecoveryQuery {
   readonly signal: AbortSignal;
 }
 
-/** `isSuperseded`: someone else has changed the file since, so a recovery skips it. */
+/** A destructive change. If `isSuperseded`, someone else changed the file later, so it is kept. */
 type Loss = Overwrite & { readonly isSuperseded: boolean };
 
 interface Activity {
@@ -50,9 +50,12 @@ interface Activity {
 
 /** How far before a recovery's start time the author's changes are listed and checked. */
 const lookBackMs = 7 * dayMs;
-/** Only this many changes around the start stay in memory. The plan itself has no such limit. */
+/**
+ * How many changes near the recovery's start time are kept in memory for the damage check. This
+ * does not limit how many files are restored.
+ */
 const changesKeptMax = 10_000;
-/** Reading stops after a batch without damage, since each sample may fetch several blocks. */
+/** How many files to check for encryption per batch and in total. Each may fetch several blocks. */
 const [batchFiles, examinedMax] = [16, 1_000];
 
 /** Plans a recovery with the permissions of `folders.caller`. @throws as planUndo() */
@@ -79,7 +82,7 @@ export async function planRecovery(
       additions,
       lostNames: new Set(losses.map(({ name }) => name)),
     });
-    // List the changes again, so that each period is entirely before or after the new start.
+    // If a period of activity spans the new start time, reread the changes to split that period.
     if (periods.some(({ since, lastAt }) => since <= at && at < lastAt)) {
       periods = (await readActivity(ports, { caller, author, at, signal })).periods;
     }
@@ -143,7 +146,7 @@ async function readActivity(
       const place = placeOf(caller, may(caller, "list", current) ? current : name);
       found.places.set(place, Math.max(state.from, found.places.get(place) ?? 0));
       if (name.endsWith("/")) continue;
-      // A rename counts at its new name, which is written first.
+      // Count a rename once, under its new name, and skip the deletion of its old name.
       const isRename = state.other !== undefined && !state.isCopy;
       if (isRename && !hasFile(state)) continue;
       const kind = isRename ? "renamed" : hasFile(state) ? "replaced" : "deleted";
@@ -190,7 +193,7 @@ function periodsOf({ changed, added }: ReturnType<typeof newTallies>): Period[] 
   );
 }
 
-/** Shortens a list that has grown too long to the changes nearest a time. @returns the others */
+/** Trims an oversized list in place, keeping the changes nearest `at`. Returns the removed ones. */
 function keepNearest<Change extends Addition>(changes: Change[], at: number): Change[] {
   if (changes.length <= 2 * changesKeptMax) return [];
   return changes.sort((one, other) => Math.abs(one.at - at) - Math.abs(other.at - at)).splice(
@@ -198,7 +201,7 @@ function keepNearest<Change extends Addition>(changes: Change[], at: number): Ch
   );
 }
 
-/** The outermost folder around a name that the caller can write to, or else can list. */
+/** The outermost ancestor of `name` that the caller can write to or, failing that, can list. */
 function placeOf(caller: Caller, name: string): string {
   const folders = [...name.matchAll(/\//g)].map(({ index }) => name.slice(0, index + 1));
   return folders.find((one) => may(caller, "write", one)) ??
@@ -222,7 +225,7 @@ async function examine(
   }
 }
 
-/** An encrypted copy may have been stored before its original was deleted. */
+/** When damage to a file began: at its change, or earlier if an encrypted copy was stored first. */
 function firstTimeOf({ change, copy }: Finding): number {
   return Math.min(change.at, copy?.writtenAt ?? Infinity);
 }

@@ -55,8 +55,8 @@ export async function followedMoves(ports: ScanPorts, view: View): Promise<Linea
 }
 
 /**
- * The old names of some renames, and of every subfolder that takes another route in combination
- * with the rest of a lineage. A folder can return to its name while such a subfolder does not.
+ * Yields the source folders of `moves`, and the former names of subfolders affected by related
+ * renames. A folder can be back under its original name while one of its subfolders is not.
  */
 function* foldersAffectedBy(moves: readonly FolderMove[], lineage: Lineage): Generator<string> {
   yield* new Set(moves.map(({ from }) => from));

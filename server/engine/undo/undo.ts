@@ -96,9 +96,11 @@ export interface AcceptOptions {
 
 /** Methods throw as those of Pool, and `forbidden`. */
 export interface Undo {
-  /** The caller's own held changes, and those in folders that they may read as a whole. */
+  /**
+   * The mass changes under a hold that the caller made, or whose whole folder the caller may read.
+   */
   holds(): readonly Hold[];
-  /** For each held top folder that the caller sees, the time from which versions are held. */
+  /** Maps each visible top-level folder under a hold to the time since which versions are kept. */
   heldSince(): ReadonlyMap<string, number>;
   /** Accepts changes in a top folder, releases their versions and logs that. @returns them */
   accept(folder: string, options: AcceptOptions): Promise<readonly Hold[]>;
@@ -122,7 +124,7 @@ export interface Undo {
   planRecovery(query: RecoveryQuery): Promise<RecoveryPlan>;
   /** Undoes one author's changes in several folders, and logs that. @throws as start() */
   recover(asked: RecoveryRequest): Promise<JobSnapshot>;
-  /** Hides the notice of one of holds() from the caller. The hold stays. */
+  /** Hides the notice about a mass change from the caller. Earlier versions stay protected. */
   dismiss(hold: Hold): Promise<void>;
   /** Raises an alarm against the caller's key for files that `sync` has held back. */
   reportWithheld(report: WithheldReport): Promise<void>;
@@ -199,7 +201,7 @@ export function createUndo(options: UndoOptions): UndoFor {
 
     async reportWithheld(report) {
       const folder = storedFolder(options, report.folder);
-      // A computer that cannot change the folder is no danger to it.
+      // Raise no alarm if the caller lacks permission to change the folder, and so cannot harm it.
       if (
         !caller.mayWrite || allowedBelow(caller, { action: "delete", prefix: folder }).length === 0
       ) return;

@@ -206,7 +206,7 @@ async function finish(work: Work, progress: Progress): Promise<void> {
 async function noteUndo({ ports, order, signal }: Work, by: string | undefined): Promise<void> {
   const { folder, at, begunAt, author } = order;
   if (author?.startsWith(operationAuthor(""))) {
-    // Reverting a restore brings the damage back, and undoes no mass change.
+    // Undoing an operation, such as a restore, must not mark any mass change as resolved.
     return await ports.holds.noteUndo(folder, { at, begunAt: at });
   }
   let keyId: string | undefined;

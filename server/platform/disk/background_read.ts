@@ -3,8 +3,9 @@
 import type { Database, Statement } from "./database.ts";
 
 /**
- * Reads rows inside a synchronous generator of pages without blocking. It yields empty pages until
- * the rows have arrived. @throws as Database.read()
+ * Lets a synchronous generator run a query on another thread. It yields empty arrays until the
+ * query has finished, and then returns the rows.
+ * @throws as Database.read()
  */
 export function* readInBackground<Row>(
   database: Pick<Database, "read" | "readAsync">,

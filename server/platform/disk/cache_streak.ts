@@ -7,7 +7,10 @@
 
 import process from "node:process";
 
-/** Reads move to the main thread once a series has this duration or this many hits. */
+/**
+ * Reads move to the main thread after `warmUpHits` consecutive cache hits, or `warmUpMs` of only
+ * hits. A gap longer than `pauseMs` restarts the count.
+ */
 export const streakLimits = { warmUpMs: 200, warmUpHits: 128, pauseMs: 50 } as const;
 /** A read faster than this never counts as a cache miss, even if it went to an SSD. */
 const seekMs = 3;
@@ -48,7 +51,7 @@ export class CacheStreak {
   record(tookMs: number): boolean {
     const now = this.#options.now();
     const readsBefore = this.#diskReads;
-    // Without disk activity, a slow read was only waiting for a processor.
+    // A moderately slow read is a cache miss only if the disk was read; otherwise the CPU was busy.
     const isMiss = tookMs > stallMs ||
       tookMs > seekMs && (this.#diskReads = this.#options.diskReads()) !== readsBefore;
     if (isMiss || now - tookMs - this.#lastAt > streakLimits.pauseMs) {

@@ -74,18 +74,19 @@ export interface Database {
   /** Like read(), on another thread. It sees every write that resolved before the call. */
   readAsync<Row>(sql: string, ...params: SqlValue[]): Promise<Row[]>;
   /**
-   * Calls `reads` so that its read() and readOne() calls do not wait for the disk. If their pages
-   * may not be cached, it is interrupted, and called again after another thread has loaded them. So
-   * it must be synchronous, safe to repeat, and make only a few queries. @throws as `reads`
+   * Runs the callback `reads` without blocking on the disk. If a read() or readOne() call may miss
+   * the page cache, the callback is aborted, and rerun after another thread has loaded the pages.
+   * The callback must be synchronous, safe to repeat, and make few queries.
+   * @throws as `reads`
    */
   whenCached<Result>(reads: () => Result): Result | Promise<Result>;
   /**
-   * Loads the pages that `read` needs for each item, so that the same reads do not wait for the
-   * disk afterwards. `read` must be as in whenCached(). Errors are left to those later reads.
+   * Caches the pages that `read` needs for each item, so that the same queries do not block later.
+   * `read` must be synchronous and safe to repeat. Errors are ignored until the real queries run.
    * @returns undefined if there is nothing to wait for
    */
   preload<Item>(items: Iterable<Item>, read: (item: Item) => unknown): Promise<unknown> | undefined;
-  /** Like read(), from memory. For polling one small table that no trigger changes. */
+  /** Like read(), but caches the result. Use it to poll one small table that no trigger changes. */
   readMemoized<Row>(sql: string): readonly Row[];
   /**
    * Makes several reads on one state of the data. They take a quarter of the time, because the

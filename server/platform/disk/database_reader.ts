@@ -17,7 +17,7 @@ import { failureOf } from "./sqlite_failure.ts";
 import { bindable, cacheStatements } from "./sqlite_statement.ts";
 import type { SqlValue } from "./thread_memory.ts";
 
-/** Each interruption repeats all earlier queries. After this many, the rest run uninterrupted. */
+/** How many times whenCached() may restart its callback before it lets queries block instead. */
 const interruptionsMax = 24;
 
 /** Thrown by an interrupted read. Code that treats read errors as damage must rethrow it. */

@@ -204,7 +204,7 @@ function commitWhatWorks(
     .flatMap((some) => commitWhatWorks(opened, some));
 }
 
-/** Only a prepared statement reports the error code that identifies a write refused by a quota. */
+/** Commits with a prepared statement, because only those report the error code of a disk quota. */
 function commitTransaction(opened: DatabaseSync): void {
   (commitStatement ??= opened.prepare("COMMIT")).run();
 }

@@ -39,7 +39,11 @@ export class DirectReader {
     this.#bufferBytes = bytesMax + 2 * pageBytes;
   }
 
-  /** Reads a range into `room`. @returns false if a buffered read is needed instead @throws EIO */
+  /**
+   * Reads a file range into the buffer `room`.
+   * @returns false if the caller must fall back to a buffered read
+   * @throws EIO
+   */
   async read(range: FileRange, room: Uint8Array): Promise<boolean> {
     if (!this.#isSupported) return false;
     const { path } = range;

@@ -65,7 +65,7 @@ export function hasSpareHandles(path: string): boolean {
   }
 }
 
-/** Recognizes the errors of both Deno's and Node's file APIs. */
+/** Whether an error from Deno's or Node's file API means that the file does not exist. */
 export function isMissingFile(thrown: unknown): boolean {
   return hasCode(thrown, ["ENOENT"]);
 }

@@ -3,7 +3,7 @@
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { isDiskFull } from "./disk_errors.ts";
 
-/** Matched against the message, because SQLite's errors carry no system error code. */
+/** Advice for known disk errors. Patterns match the message, since SQLite errors have no errno. */
 const explanations: readonly (readonly [pattern: RegExp, text: string])[] = [
   [
     /\bEROFS\b|Read-only file system \(/,

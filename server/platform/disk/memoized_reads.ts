@@ -24,7 +24,7 @@ export class MemoizedReads {
     this.#read = read;
   }
 
-  /** @throws as the database's reads */
+  /** Returns a query's rows, from memory if possible. @throws as the database's reads */
   rows<Row>(sql: string): readonly Row[] {
     let memo = this.#memos.get(sql);
     if (memo === undefined) {
@@ -36,7 +36,7 @@ export class MemoizedReads {
     return (isChanging ? this.#read(sql) : memo.rows ??= this.#read(sql)) as readonly Row[];
   }
 
-  /** Must be called for every write, as soon as it is queued. */
+  /** Bypasses a table's cached results during a write. Call this as soon as any write is queued. */
   track(statements: readonly Statement[], written: Promise<void>): void {
     const tables = new Set(statements.map(({ sql }) => this.#targetOf(sql)));
     const count = (change: number) => {
@@ -52,7 +52,7 @@ export class MemoizedReads {
     written.then(finish, finish);
   }
 
-  /** Reads now, because the pages that a commit has just written are certain to be cached. */
+  /** Reruns a memoized query right after a commit, while its pages are still in the page cache. */
   #refresh(sql: string, memo: Memo): void {
     try {
       memo.rows = this.#read(sql);

@@ -8,7 +8,7 @@ const bytesPerMs = 100_000;
 /** The largest file that is reloaded after eviction. A larger one is unlikely to stay cached. */
 const reloadBytesMax = 1_024 * MiB;
 
-/** Reads one file ahead. No method throws: SQLite reports any error when it reads the same page. */
+/** Prefetches a database file into the page cache. It ignores errors, which SQLite will report. */
 export class ReadAhead {
   readonly #path: string;
   #file: Deno.FsFile | undefined;
@@ -20,7 +20,7 @@ export class ReadAhead {
     this.#path = path;
   }
 
-  /** Reads the whole file, unless it exceeds `bytesMax`. Errors are left to the real reads. */
+  /** Reads the whole file into the page cache, unless it exceeds `bytesMax`. Errors are ignored. */
   load(bytesMax = Infinity): Promise<void> {
     return this.#loading ??= this.#read(bytesMax).catch(() => undefined).finally(() => {
       this.#loading = undefined;
@@ -37,7 +37,10 @@ export class ReadAhead {
     if (this.#missedMs >= fileBytes / bytesPerMs) void this.load(reloadBytesMax);
   }
 
-  /** Call this after SQLite has closed the file: closing any handle releases its POSIX locks. */
+  /**
+   * Closes the prefetch handle. Close the database first, since closing any handle of a file
+   * releases SQLite's POSIX locks on that file.
+   */
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#loading;

@@ -6,11 +6,14 @@ import { setImmediate } from "node:timers";
 import { hasSpareHandles } from "./disk_errors.ts";
 import type { QueryResult, ReaderRequest, ThreadQuery } from "./reader_worker.ts";
 
-/** Each thread takes about 10 MiB. */
+/** The maximum number of reader threads per database. Each uses about 10 MiB. */
 const threadsMax = 4;
 /** Queries wait this long for a busy thread before another one is started. */
 const queueMsMax = 250;
-/** A new thread may be slow only because the CPU is busy, and more threads would waste memory. */
+/**
+ * How long a new thread may take to start before another is added. A slow start may only mean that
+ * the CPU is busy, and more threads would then waste memory.
+ */
 const startupMsMax = 2_000;
 const surplusIdleMs = 10_000;
 
@@ -19,7 +22,7 @@ interface Job {
   readonly resolve: (result: QueryResult | undefined) => void;
 }
 
-/** Threads are started on demand. No method throws. */
+/** A pool of database reader threads, which are started on demand. No method throws. */
 export class ReaderThreads {
   readonly #path: string;
   readonly #threadsKept: number;
@@ -72,7 +75,7 @@ export class ReaderThreads {
     return new Worker(new URL("./reader_worker.ts", import.meta.url), { type: "module" });
   }
 
-  /** Without jobs, the thread closes its connection and is terminated. */
+  /** Sends queries to a thread. An empty list closes the thread's connection and terminates it. */
   #send(worker: Worker, jobs: readonly Job[]): void {
     const reply = Promise.withResolvers<QueryResult[]>();
     worker.onmessage = ({ data }: MessageEvent<QueryResult[]>) => reply.resolve(data);

@@ -6,12 +6,12 @@ import type { Failure, Statement } from "./database_messages.ts";
 import { failureOf } from "./sqlite_failure.ts";
 import { bindable, cacheStatements } from "./sqlite_statement.ts";
 
-/** Without `returnsRows`, a query only brings its pages into the page cache. */
+/** A query for a reader thread. If `returnsRows` is false, it only warms the page cache. */
 export interface ThreadQuery extends Statement {
   readonly returnsRows: boolean;
 }
 
-/** An empty list of queries closes the connection. */
+/** A batch of queries for a reader thread. An empty batch closes the database connection. */
 export interface ReaderRequest {
   readonly path: string;
   readonly queries: readonly ThreadQuery[];
@@ -21,9 +21,9 @@ export interface ReaderRequest {
 export type QueryResult = { readonly rows: unknown[]; readonly tookMs: number } | Failure;
 
 /**
- * A preload must read the file to fill the OS page cache, so the connection's own cache is dropped
- * after this time, by closing it. `PRAGMA shrink_memory` would empty the caches of all connections
- * to all databases, because Deno builds SQLite with one page pool per process.
+ * How long the connection stays open. Closing it drops SQLite's cache, so that preloads read the
+ * file and fill the OS page cache. `PRAGMA shrink_memory` is unsuitable: it would empty the caches
+ * of all connections, because Deno builds SQLite with one page pool per process.
  */
 const connectionMs = 100;
 

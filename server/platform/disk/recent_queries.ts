@@ -16,11 +16,13 @@ type Row = Record<string, SqlValue> | undefined;
 /** The part of the commit queue that decides whether a stored result is current. */
 export interface CommitState {
   readonly commits: number;
-  /** False while a write may already be visible in the file without being counted. */
+  /**
+   * Whether `commits` counts every visible write. False while a commit is running or has failed.
+   */
   readonly isSettled: boolean;
 }
 
-/** Distinguishes parameters by type as well as value, so that two queries never share a result. */
+/** Builds a query's cache key. It includes parameter types, so that 1 and "1" do not collide. */
 export function queryKey(sql: string, params: readonly SqlValue[], method: string): string {
   return JSON.stringify(params.map((value) => `${typeof value} ${value}`)) + method + sql;
 }

@@ -43,7 +43,7 @@ export class SyncTimes {
     };
   }
 
-  /** Whether syncs cost so much that a large upload should use more memory to need fewer. */
+  /** Whether fsync is so slow that large uploads should buffer more data per fsync. */
   get areCostly(): boolean {
     const latest = this.#samples.slice(-costlySamples);
     return latest.length > 0 && latest.every(({ ms }) => ms >= costlyMs);

@@ -257,7 +257,8 @@ export class Admission {
   #track(connection: Connection): Entry {
     const known = this.#entries.get(connection);
     if (known !== undefined) return known;
-    // Estimate admission's network delay from the handshake, which takes about as many round trips.
+    // Use the handshake's duration to estimate the network delay of the admission protocol, since
+    // both take about the same number of round trips.
     const handshakeMs = Math.max(
       0,
       Math.min(Date.now() - connection.timeline.open, admissionDeadlineMs),

@@ -224,7 +224,7 @@ function attachAsker(
   };
 }
 
-/** Returns a check of whether more of a large reply has arrived since its last call. */
+/** Returns a function that tells whether an unfinished reply has grown since the previous check. */
 function watchReplies(link: Link): () => boolean {
   let seen = link.bytesIn;
   return () => {

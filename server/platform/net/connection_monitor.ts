@@ -13,7 +13,7 @@ import { every } from "../work/clock.ts";
 import { createTimingDriver } from "./timing_driver.ts";
 
 const checkEveryMs = 10_000;
-/** A connection is closed after this much silence, plus the peer's allowance. */
+/** A connection is closed after receiving nothing for this long, plus extra time for slow peers. */
 const silentMsMax = 20_000;
 const keepAliveId = 2 ** 30;
 const firstProbeId = keepAliveId + 1;
@@ -26,7 +26,7 @@ interface Internals {
 
 interface Watched {
   readonly peer: NodeId;
-  /** Undefined if bytes have arrived since the last check. */
+  /** How long the connection has been silent; undefined if bytes arrived since the last check. */
   silentMs: number | undefined;
 }
 
@@ -35,7 +35,7 @@ export class ConnectionMonitor {
   readonly timing: PeerTimingMachine;
   readonly #preferredOf: (peer: NodeId) => Connection | undefined;
   readonly #watched = new Map<Connection, Watched>();
-  /** The connection that each peer's estimate describes. */
+  /** For each peer, the connection on which the round-trip time is measured. */
   readonly #probed = new Map<NodeId, Connection>();
   #stopChecks: (() => void) | undefined;
 
@@ -80,7 +80,7 @@ export class ConnectionMonitor {
     }, { once: true });
   }
 
-  /** Starts a new estimate if the peer's preferred connection has changed. */
+  /** Resets a peer's round-trip estimate if its preferred connection has changed. */
   update(peer: NodeId): void {
     const preferred = this.#preferredOf(peer);
     if (preferred === this.#probed.get(peer)) return;
@@ -93,7 +93,7 @@ export class ConnectionMonitor {
     for (const [connection, watched] of this.#watched) {
       const { peer } = watched;
       watched.silentMs = watched.silentMs === undefined ? 0 : watched.silentMs + checkEveryMs;
-      // Rounding keeps an allowance of a few milliseconds from adding a whole interval.
+      // Round the timeout to the nearest check, so that a few extra ms do not add a whole interval.
       if (watched.silentMs + checkEveryMs / 2 > silentMsMax + this.timing.allowanceMs(peer)) {
         connection.abort(new Error("Closing connection: the peer has stopped responding"));
       } else if (connection === this.#probed.get(peer)) this.timing.refresh(peer);

@@ -47,7 +47,7 @@ import type { StreamPort } from "./stream_port.ts";
 import type { UpgradePort } from "./upgrade_listener.ts";
 import type { PeerTiming } from "../../../shared/peer/peer_timing.ts";
 
-/** Listing the network interfaces is expensive, and the profile needs them twice a second. */
+/** How long this node's addresses are cached. They are slow to list, and needed twice a second. */
 const addressesCacheMs = 5_000;
 
 /** The network settings of a node. */

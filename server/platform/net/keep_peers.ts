@@ -27,7 +27,9 @@ export interface KeepPeers {
   forget(id: NodeId): void;
   /** Whether a kept peer has this IP address. */
   isAt(ip: string): boolean;
-  /** Whether at least one peer is kept, and all of them are connected. */
+  /**
+   * Whether all peers that this node should stay connected to are connected. False if none exist.
+   */
   isComplete(): boolean;
   onEvent(event: PeerEvent): void;
   stop(): Promise<void>;

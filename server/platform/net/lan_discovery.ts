@@ -8,7 +8,10 @@ import { mdns } from "@libp2p/mdns";
 import type { OnAnnounced } from "./found_peers.ts";
 
 const intervalMs = 5_000;
-/** A fully connected node queries only once per this many intervals; new nodes send their own. */
+/**
+ * A node that is connected to all members sends a discovery query only once per this many
+ * intervals. New nodes are still found quickly, through their own queries.
+ */
 const intervalsWhenComplete = 12;
 
 type Components = Parameters<ReturnType<typeof mdns>>[0];

@@ -220,7 +220,8 @@ const muxer: () => StreamMuxerFactory = () =>
     maxInboundStreams: streamsPerConnectionMax,
     maxOutboundStreams: streamsPerConnectionMax,
     maxEarlyStreams: 10,
-    // The connection monitor sends the keep-alives. Yamux needs its own pings only to size windows.
+    // Ping rarely: yamux needs pings only to size its flow-control windows, because the connection
+    // monitor sends the keep-alives.
     keepAliveInterval: 300_000,
     streamOptions: {
       // The initial window stays at its default, because it must be equal on both sides.

@@ -9,7 +9,7 @@ import {
 } from "../../../shared/peer/peer_timing.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
 
-/** Creates a machine that ticks by itself. The caller reports connections, bytes and responses. */
+/** Creates a timer-driven PeerTimingMachine. The caller must report network events to it. */
 export function createTimingDriver(sendProbe: (probe: Probe) => void): PeerTimingMachine {
   let isScheduled = false;
   const machine = new PeerTimingMachine(schedule);

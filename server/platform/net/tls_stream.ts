@@ -20,7 +20,7 @@ import type { ByteStream, StreamListener } from "../../../shared/peer/link.ts";
 
 /** Deno returns one TLS record a call, of 16 KiB. Those of a large frame are used together. */
 const pieceBytesMax = 128 * KiB;
-/** On a slow connection, smaller pieces are delivered, so that the reader sees progress. */
+/** How long to buffer incoming bytes, so that the reader sees progress on a slow connection. */
 const gatherMsMax = 100;
 /** Calls that need not wait end at once. After so many bytes, other work gets its turn. */
 const turnBytes = 256 * KiB;

@@ -58,8 +58,8 @@ export class TlsStreams {
   readonly #failures = new WeakMap<Connection, Map<string, Failure>>();
 
   /**
-   * @param place where this node listens, and the extra time for one round trip on a connection
-   * @param now milliseconds from any start
+   * @param place where this node listens; its `allowanceMs` extends timeouts on slow connections
+   * @param now a monotonic clock, in milliseconds
    */
   constructor(
     { allowanceMs = () => 0, ...place }: DoorPlace & {

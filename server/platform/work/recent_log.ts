@@ -6,12 +6,12 @@ import { createLog, type Log, type LogFields, type LogLevel, logLevels } from ".
 
 type Line = CallOutput<"log.read">["lines"][number];
 
-/** The limit applies to each level separately, so that routine lines do not push out an error. */
+/** The number of lines kept per log level, so that routine lines cannot evict errors. */
 const keptLinesMax = 500;
-/** With these two limits, a response fits in a control message. */
+/** Limits on the number and length of returned log lines, so that they fit in a control message. */
 const [shownLinesMax, lineCharactersMax] = [200, 800];
 const hidden = "[hidden]";
-/** The first group of each pattern is kept, and the rest of the match is hidden. */
+/** Patterns of secrets to redact. The first capture group is kept, and the rest is hidden. */
 const secretPatterns = [
   /()\bsky1[a-z0-9]{16,}/gi,
   /(\/\/)[^\s/@"]+(?=@)/g,
@@ -31,7 +31,7 @@ export class RecentLog implements Log {
   #hasDebug = false;
   #lastId = 0;
 
-  /** `open` creates the process's own log for a minimum level. */
+  /** @param open creates the process's regular logger with a given minimum level */
   constructor(open: (level: LogLevel) => Log, level: LogLevel) {
     this.#open = open;
     this.setLevel(level);
@@ -42,7 +42,7 @@ export class RecentLog implements Log {
   readonly warn: Log["warn"] = this.#writer("warn");
   readonly error: Log["error"] = this.#writer("error");
 
-  /** The dashboard keeps `info` lines even if the process's log omits them. */
+  /** Sets the log level. The in-memory log for the dashboard always includes `info` lines. */
   setLevel(level: LogLevel): void {
     this.#hasDebug = level === "debug";
     const memory = createLog({

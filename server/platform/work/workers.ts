@@ -21,7 +21,10 @@ export interface StepReport {
 export interface WorkerOptions {
   readonly name: string;
   readonly everyMs: number;
-  /** While the disk is resting, a step must not start work that is due only because of the time. */
+  /**
+   * Does one unit of work. If `isDiskResting` is set, it must not start periodic maintenance, so
+   * that the disk can spin down.
+   */
   readonly step: (signal: AbortSignal, isDiskResting?: boolean) => Promise<StepReport>;
 }
 

@@ -65,7 +65,7 @@ interface Work {
 const statementsAtOnce = 500;
 /** A range with more records or roots is compared in parts. */
 const rangeRecordsMax = 512;
-/** A range is already split above this many records if only a few of its parts have changed. */
+/** The record count above which a key range is split, if only a few of its subranges changed. */
 const differingRecordsMax = 16;
 const differingPartsMax = 3;
 
@@ -154,7 +154,7 @@ export class ReferenceFeed {
     { covered, signal }: { readonly covered?: CoveredRanges; readonly signal: AbortSignal },
   ): Promise<number> {
     const { catalog, references: { rows } } = this.#ports;
-    // Each range costs a commit, so splitting a small one pays only if most parts can be skipped.
+    // Split a small range only if most subranges can be skipped, since each one costs a commit.
     const isMostlyCovered = (range: TreeRange) =>
       covered !== undefined &&
       childrenOfRange(range).filter((part) => !covered.covers(part, catalog)).length <=
@@ -295,7 +295,7 @@ function newWork(how: Pick<Work, "signal" | "checks">): Work {
   return { ...how, statements: [], dropped: [], written: Promise.resolve() };
 }
 
-/** The value of `Root.record` for an entry. */
+/** Hashes a catalog entry's key, to identify the entry in the reference table (`Root.record`). */
 export function recordHashOf({ key }: CatalogEntry): number {
   return hashOfText(registerKey(key)) % 2 ** 31;
 }

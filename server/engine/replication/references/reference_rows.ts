@@ -165,12 +165,12 @@ export class ReferenceRows {
     }
   }
 
-  /** As Database.whenCached(). */
+  /** Runs synchronous queries without blocking on the disk; see Database.whenCached(). */
   whenCached<Result>(reads: () => Result): Result | Promise<Result> {
     return this.#opened().whenCached(reads);
   }
 
-  /** As Database.preload(). */
+  /** Caches the database pages that `read` needs for each item; see Database.preload(). */
   preload<Item>(
     items: Iterable<Item>,
     read: (item: Item) => unknown,

@@ -397,7 +397,8 @@ export class ReferenceSweep implements WantedView {
     });
     const ms = isUrgent ? 0 : checkRestMs(clock.now() - began, this.#isDiskResting);
     this.#checkRests = { from: clock.now(), ms };
-    // Sleep here: waiting for the loop's longer interval would keep the disk spinning for hours.
+    // On an idle node, pause here instead of waiting for the worker's next, much later tick.
+    // Otherwise the reference check would keep the disk spinning for hours.
     if (this.#isDiskResting && ms < everyMs) await clock.sleep(ms + 1, signal);
     this.#unsaved ||= 1;
     if (state.check === null) passes.ended = passes.begun;

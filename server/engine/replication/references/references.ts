@@ -223,7 +223,7 @@ export class References {
     const unlisted = Object.values(this.#unlisted);
     let [work, empty] = [0, { from: 0, to: 0 }];
     for (const slot of stale) {
-      // Most slots of a small pool are empty, and one query skips a whole run of them.
+      // Skip to the next slot that has blocks with one query, since a small pool uses few slots.
       if (slot < empty.from || slot > empty.to) {
         empty = { from: slot, to: await this.loadUsedSlotFrom(slot) ?? slotCount };
         work++;
@@ -235,7 +235,7 @@ export class References {
     }
   }
 
-  /** Finds the next slot with blocks, and caches their rows so that its survey needs no disk. */
+  /** Finds the next ring slot that has blocks, and preloads the database rows of those blocks. */
   async loadUsedSlotFrom(from: number): Promise<Slot | undefined> {
     const [{ rows }, { store }] = [this, this.#ports];
     const slot = await rows.whenCached(() => rows.usedSlotFrom(from));
