@@ -1,5 +1,5 @@
 // The remote procedure calls behind the dashboard's pages for logs, settings, restarts and backups.
-// Their state belongs to one node, but any node may serve the page.
+// Any node may serve such a page, so it uses these calls to reach the node that has the data.
 
 import * as v from "valibot";
 import { publicPlanShape, scheduleShape, taskShape } from "../backup/backup_plan.ts";
@@ -35,7 +35,7 @@ export const nodeCalls = {
       allowed: text,
       /** The value saved in the dashboard; empty if there is none. */
       saved: text,
-      /** The value in effect and its source; both null for a default. */
+      /** The setting's effective value and its source. Both are null if the default applies. */
       value: v.nullable(text),
       origin: v.nullable(text),
       /** True if a flag or an environment variable overrides the value saved in the dashboard. */

@@ -24,7 +24,10 @@ export const certificateRequestShape = v.object({
   isRestart: v.optional(v.boolean()),
 });
 
-/** The state of a certificate. `pair` is present only if it should replace the current one. */
+/**
+ * A node's response to a certificate request. It includes `pair`, the certificate and private key,
+ * only if the requesting server should replace the certificate that it currently serves.
+ */
 export const certificateAnswer = answer(
   "Certificate",
   v.object({

@@ -23,13 +23,13 @@ export const revokeKeysField = v.pipe(
   v.description("Revokes all of the user's keys, and the links and keys created with them"),
 );
 
-/** The factors that a user enters again to confirm a change. */
+/** The password and second-factor code that a user enters again to confirm an account change. */
 export const confirmationShape = v.strictObject({ password: text, code: codeField });
 
 /** The secret for a new authenticator app, as text and as an `otpauth:` URI. */
 export const factorSetupAnswer = answer("SecondFactorSetup", challengeShape);
 
-/** The first code of a new authenticator app. */
+/** The request that completes the setup of an authenticator app, with a code from that app. */
 export const factorProofShape = v.strictObject({ challenge: text, code: text });
 
 /** New recovery codes. The pool stores only their hashes. */

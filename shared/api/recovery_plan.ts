@@ -1,10 +1,11 @@
-// A recovery undoes what one key or session has changed since a time, in all folders. The user
-// chooses that time. Evidence only suggests it, and never limits which files are restored.
+// A recovery undoes what one key or session has changed since a start time, in all folders. The
+// user chooses the start time. Signs of ransomware are used to suggest that time, but never to
+// limit which files are restored.
 
 import type { MassChange } from "../undo/mass_change.ts";
 import type { UndoPlan } from "./undo_answers.ts";
 
-/** Changes without a long pause between them. */
+/** A period in which one author changed files without a long pause. */
 export interface Period extends MassChange {
   /** True if this period counts new files, rather than replaced, renamed or deleted ones. */
   readonly isAddition: boolean;
@@ -21,7 +22,10 @@ export interface RecoveryPlan {
   /** The periods in which the author changed files, newest first. */
   readonly periods: readonly Period[];
   readonly folders: readonly UndoPlan[];
-  /** Changed folders that the caller cannot write to, and changed files outside any folder. */
+  /**
+   * What the recovery cannot restore: changed folders that the caller cannot write to, and changed
+   * files that are outside any folder.
+   */
   readonly unreachable: readonly string[];
   /** Files that look encrypted but would not be restored, each with the time of its change. */
   readonly damaged: readonly { readonly name: string; readonly at: number }[];

@@ -3,13 +3,16 @@
 import * as v from "valibot";
 import { answer, text, texts, time } from "./fields.ts";
 
-/** The user's decision on a question. `at` distinguishes repeated answers to the same question. */
+/**
+ * The user's answer to a question that `sync` asked in the dashboard. `at` is the time of the
+ * answer, which distinguishes repeated answers to the same question.
+ */
 export const syncAnswerShape = v.object({ question: text, choice: text, at: time });
 
 /** Shared folders to start and stop syncing. */
 export const selectionShape = v.object({ id: text, select: texts, deselect: texts });
 
-/** What has happened since the previous poll. */
+/** The response to a poll by `sync`: new instructions, and the folders that have changed. */
 export const syncUpdateAnswer = answer(
   "SyncUpdate",
   v.object({

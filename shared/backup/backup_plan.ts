@@ -7,7 +7,10 @@ import { type KeepRule, parseKeepRule } from "./keep_rule.ts";
 
 const dayMs = 86_400_000;
 
-/** How long a shorter retention is delayed, and the minimum age of a pruned run. */
+/**
+ * The delay before a retention rule that keeps fewer backups takes effect. Also, backup runs
+ * younger than this are never pruned.
+ */
 export const retentionDelayMs = 7 * dayMs;
 
 /** The intervals between runs that the dashboard offers. */
@@ -67,7 +70,7 @@ export type Schedule = v.InferOutput<typeof scheduleShape>;
 export type Retention = v.InferOutput<typeof retentionShape>;
 export type BackupTask = v.InferOutput<typeof taskShape>;
 
-/** Applies a pending rule whose time has come. */
+/** Returns the retention in effect at `now`: a pending rule replaces the current one once due. */
 export function retentionAt({ keep, pending }: Retention, now: number): Retention {
   return pending && now >= pending.from
     ? { keep: pending.keep, pending: undefined }

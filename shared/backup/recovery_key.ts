@@ -5,7 +5,10 @@ import { shellCommand } from "../base/shell.ts";
 /** The name under which the dashboard saves a key. */
 export const recoveryFileName = "skyring-recovery-key.txt";
 
-/** A key file with the rescue steps as comments. A disk target has no `region`. */
+/**
+ * Returns the text of a recovery key file: the key, followed by instructions for restoring the
+ * backup. `region` is undefined for a backup to a disk.
+ */
 export function recoveryFile(
   { key, target, region }: { key: string; target: string; region: string | undefined },
 ): string {

@@ -44,5 +44,8 @@ export const peerBusyBurstMs = 50;
 export const doubtsMax = 1_000;
 /** A node trusts nothing from a peer that lied for this long. */
 export const liarMs = 3_600_000;
-/** The time limit of a handshake, which takes several round trips through a full router queue. */
+/**
+ * The timeout of a connection handshake. It is long because a handshake takes several round trips,
+ * and a congested router can delay each of them.
+ */
 export const handshakeMsMax = 30_000;

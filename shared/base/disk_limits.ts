@@ -22,9 +22,12 @@ export const checkBytesMax = 256 * MiB;
 
 /** The store begins a new segment at this size. Compaction rewrites at most this much at once. */
 export const segmentBytesMax = 128 * MiB;
-/** The most bytes of one write to a segment. On a fast disk, each write has its own fsync. */
+/** The maximum size of one write to a segment file. A fast disk gets one fsync per write. */
 export const appendBytesMax = 4 * MiB + 64 * KiB;
-/** The maximum bytes per fsync on a hard disk. At this size, it spends 85% of its time writing. */
+/**
+ * The maximum bytes per fsync on a hard disk. With batches of this size, the disk spends 85% of its
+ * time writing data.
+ */
 export const syncGroupBytesMax = 32 * MiB + 64 * KiB;
 /** The store rewrites a segment when more than this share of it belongs to no block. */
 export const segmentWasteShare = 1 / 3;

@@ -82,7 +82,8 @@ export const recordMessageBytesMax = valueBytesMax + 256 * KiB;
 /** How long a change in a pool of two waits until the other member has it in its catalog. */
 export const secondCatalogMs = 1_000;
 /**
- * The inactivity timeout when asking a member for a record that it brought from an earlier pool.
+ * The inactivity timeout for fetching a record from a node that joined this pool with records from
+ * its previous pool.
  */
 export const offerAskMs = 1_000;
 /** Votes on names kept for lists, and for how long: then the record sweep has found the names. */
@@ -204,7 +205,7 @@ export const operationDeadlineMs = 5_000;
 export const changeDeadlineMs = 10_000;
 /** The longest extension of an operation's deadline while its voters are slow but responsive. */
 export const deadlineExtensionMsMax = 20_000;
-/** How long a proposer sends requests under one ballot. */
+/** How long a consensus proposer may keep sending requests with the same ballot number. */
 export const ballotMsMax = 8_000;
 /** A change with a stamp further ahead than this is refused: it comes from a wrong clock. */
 export const stampAheadMsMax = 60_000;
@@ -352,7 +353,7 @@ export const gatewayAnswerBytesMax = 4 * MiB;
 /** Nodes that one download may try in a row without gaining a byte. */
 export const gatewayResumesMax = 8;
 
-/** The lowest limit on repair, in bytes per second: a large block then takes 16 s. */
+/** The lowest allowed repair bandwidth limit, in bytes/s. At this rate, 1 MiB takes 16 s. */
 export const repairRateMin = 64 * KiB;
 /** Repair asks about this many blocks together, so that the rarest of many are fetched first. */
 export const repairWindowBlocks = 4_096;

@@ -1,6 +1,7 @@
 // Decides when scheduled maintenance may start, so that the disks of an idle node can spin down.
-// The window opens whenever the disk is in use anyway, and once a day. The daily time is the same
-// on all nodes, because one node's maintenance also wakes the disks of its peers.
+// Maintenance is allowed for a short period (the "window") whenever the disk is in use anyway, and
+// once a day. The daily time is the same on all nodes, because one node's maintenance also wakes
+// the disks of its peers.
 
 const dayMs = 86_400_000;
 /** The start of daily maintenance, 03:00 UTC, as an offset from midnight. */

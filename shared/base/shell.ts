@@ -1,7 +1,10 @@
 // Quotes the commands that Skyring prints for people to paste. They contain names that other users
 // chose, so no part of a name may be expanded or executed.
 
-/** Matches words that need no quotes. A leading `=` or `%` does, since zsh or fish expands it. */
+/**
+ * Matches words that need no shell quotes. A word that starts with `=` or `%` does not match,
+ * because zsh or fish would expand it.
+ */
 const plainWord = /^[\w./:@+,-][\w./:@+,=%-]*$/;
 
 /** Quotes `text` as one argument for sh, bash, zsh and fish, unless it needs no quotes. */

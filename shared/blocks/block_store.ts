@@ -54,9 +54,9 @@ export interface BlockStore {
   /** Whether writers should send more blocks without waiting, so that one fsync covers them all. */
   wantsMorePuts?(): boolean;
   /**
-   * Warms the cache for the synchronous store lookups that `read` makes for each item, so that they
-   * do not block on the disk later. `read` may be called any number of times.
-   * @returns undefined if no wait is needed
+   * Loads into the cache the data that `read(item)` looks up in this store, for each item. The same
+   * synchronous lookups then do not block on the disk. `read` may be called any number of times.
+   * @returns a promise for the end of loading, or undefined if there is nothing to wait for
    */
   preload?<Item>(
     items: Iterable<Item>,

@@ -29,7 +29,7 @@ const windowFirst = 4;
 /** A holder gets only as many requests as it can answer in this time. */
 const queueMsMax = 4_000;
 const overdueFactor = 4;
-/** The minimum time before a request counts as overdue, or its holder as unresponsive. */
+/** The minimum wait before a block request counts as overdue, or the peer as unresponsive. */
 export const overdueMinMs = 150;
 const overdueRestMs = 2_000;
 
@@ -83,8 +83,9 @@ export function overdueAt(
 }
 
 /**
- * Whether a peer is expected to deliver a block in a fraction of `waitedMs`. Only then is a
- * duplicate request worthwhile, since both requests share this node's bandwidth.
+ * Whether `peer` is expected to deliver a block in a fraction of `waitedMs`, the time already spent
+ * waiting for another peer. Only then is it worth asking `peer` too, since both requests share this
+ * node's bandwidth.
  * @throws never
  */
 export function isMuchFaster(peer: Peer, waitedMs: number): boolean {

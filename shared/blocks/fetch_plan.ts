@@ -297,7 +297,10 @@ export class FetchPlan {
     this.#hedge(task, at);
   }
 
-  /** Whether a late request still receives data, and no other holder is known to be much faster. */
+  /**
+   * Whether to keep waiting for an overdue block request: its peer is still sending data, and no
+   * other peer with the block is known to be much faster.
+   */
   #isWorthWaiting({ peer, task, startedAt }: Request, now: number): boolean {
     return this.#isSending(peer) &&
       !task.candidates.some((other) => isOpen(task, other) && isMuchFaster(other, now - startedAt));

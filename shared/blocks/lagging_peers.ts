@@ -13,10 +13,13 @@ const noiseMs = 15;
  * peer counts as slow once its score reaches `lagging`.
  */
 const score = { lagging: 4, max: 6, recovery: 2 } as const;
-/** How long writes stop waiting for a peer that timed out, even for a copy in a second zone. */
+/**
+ * For this long after a slow peer has timed out, writes that have enough copies do not wait for it.
+ * This applies even if the peer would store the block's only copy in a second zone.
+ */
 const missedMs = 30_000;
 
-/** One confirmed copy. All times are milliseconds of one clock. */
+/** The timing of a block write that a peer has confirmed. Times are in ms, from the same clock. */
 export interface CopyTiming {
   readonly uploadStartedAt: number;
   readonly startedAt: number;
@@ -28,14 +31,20 @@ export interface CopyTiming {
 /** A response that is still pending after a quorum has responded. */
 export interface PendingResponse {
   readonly now: number;
-  /** How long the quorum took. Peers that share a slow uplink differ by about this much. */
+  /**
+   * How long it took until enough peers had responded. If the transfers share a slow uplink, the
+   * remaining peer can need about as long again.
+   */
   readonly quorumMs: number;
   readonly roundTripMs: number;
   /** The longest round trip to a member of the quorum. */
   readonly quorumRoundTripMs: number;
   /** Whether this is the block's first copy in a second zone, which justifies a longer wait. */
   readonly addsZone: boolean;
-  /** Whether the peer substitutes for one of the block's owners. Repair sends no copies to it. */
+  /**
+   * Whether the peer is a substitute for a node that should store the block. If this write to a
+   * substitute fails, repair does not repeat it.
+   */
   readonly isStandIn: boolean;
 }
 
@@ -55,7 +64,10 @@ export class LaggingPeers {
     return Math.min(graceMsMax, Math.max(graceMsMin, quorumMs));
   }
 
-  /** Records how far a copy was behind its quorum, even if the write did not wait for it. */
+  /**
+   * Updates a peer's lag score when it confirms a block, based on how long after the quorum it
+   * responded. This includes confirmations that the write did not wait for.
+   */
   confirmed(peer: NodeId, copy: CopyTiming): void {
     const { uploadStartedAt, startedAt, quorumAt, confirmedAt } = copy;
     const known = this.#scores.get(peer);

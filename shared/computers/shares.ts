@@ -1,7 +1,7 @@
 // Decides which shared folders `sync --all` syncs, and what they are called on the computer.
 //
-// The computer owns its selection, since it must also work with nodes that cannot store one. The
-// dashboard sends changes to it.
+// The computer stores the selection of folders itself, because it must also work with nodes that
+// cannot store a selection. The dashboard only asks the computer to add or remove folders.
 
 import { sha256Text, toHex } from "../base/hash.ts";
 import { type Caller, may } from "../people/rights.ts";
@@ -37,7 +37,7 @@ export function shareKey(folder: string): string {
   return toHex(sha256Text(folder)).slice(0, 12);
 }
 
-/** The selected share that contains a folder, other than that folder itself. */
+/** Returns an ancestor of `folder` that is a shared folder selected for syncing, if any. */
 export function enclosingShare(shares: readonly Share[], folder: string): string | undefined {
   return shares.find((share) =>
     share.isSelected && share.folder !== folder && folder.startsWith(share.folder)
@@ -45,8 +45,8 @@ export function enclosingShare(shares: readonly Share[], folder: string): string
 }
 
 /**
- * Returns the new selection state of each offered folder. New shares are selected, except that a
- * share never starts syncing separately while an enclosing share already includes its files.
+ * Decides which of the `offered` shared folders to sync. Newly shared folders are selected by
+ * default. However, `a/b/` is not newly selected while `a/` is, since `a/` includes its files.
  */
 export function selectShares(
   offered: readonly string[],

@@ -27,7 +27,7 @@ const count = v.pipe(v.number(), v.integer(), v.minValue(0));
 const name = text(reportLimits.name);
 const lines = list(text(reportLimits.line), reportLimits.lines);
 
-/** The id of a computer, a question or a shared folder. */
+/** A hexadecimal ID of a computer, a shared folder, or a question that `sync` asks the user. */
 export const hexId = v.pipe(v.string(), v.regex(/^[0-9a-f]{1,32}$/));
 
 const questionShape = v.object({
@@ -48,7 +48,10 @@ const detailsShape = v.object({
   ),
   /** True if the running sync pass has made no progress for a long time. */
   isStalled: v.optional(v.boolean()),
-  /** True until every folder has finished one sync pass. Questions for the user may be missing. */
+  /**
+   * True until every folder has finished one sync pass. Until then, the report may not list all the
+   * questions that `sync` has for the user.
+   */
   isStarting: v.optional(v.boolean()),
   /** While `isStarting` is set, the shareKey() of each folder that has finished its first pass. */
   finished: v.optional(list(hexId, reportLimits.finished)),
@@ -66,7 +69,7 @@ const detailsShape = v.object({
     deselected: list(hexId, reportLimits.deselected),
     /** The ID of the last folder selection from the dashboard that the computer has applied. */
     selectionId: v.optional(hexId),
-    /** The id that the same local folder had before it was synced with --all. */
+    /** The computer ID under which this local folder was reported before it used `sync --all`. */
     replaces: hexId,
   })),
 });

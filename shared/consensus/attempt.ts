@@ -12,7 +12,7 @@ import { deadlineExtensionMsMax } from "../base/limits.ts";
 
 /** How many times the retransmission interval may double. Retransmitting is cheap: no fsync. */
 const attemptDoublingsMax = 2;
-/** A deadline is extended by at most this multiple of its length. */
+/** An operation's deadline is extended by at most this multiple of its original timeout. */
 const extensionFactor = 4;
 
 /** Rounds that an operation skips after its first refusal. They double, up to 4,096. */
@@ -54,7 +54,10 @@ export function isExpired({ now, settings }: Core, { attemptAt }: Operation): bo
   return now - attemptAt >= settings.attemptMsMax;
 }
 
-/** The voters whose reply could still complete a phase. Empty if a new ballot is needed. */
+/**
+ * Returns the voters that have not yet replied in the operation's current consensus phase. Returns
+ * none if the operation should retry with a new ballot instead of waiting.
+ */
 export function awaitedVoters(operation: Operation): readonly NodeId[] {
   const { phase, voters, seen, accepted, refused, arriving } = operation;
   if (refused.size + arriving.size > 0) return [];

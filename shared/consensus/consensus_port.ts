@@ -132,7 +132,10 @@ export interface SlotPlacement {
   decidersOf(roster: Roster, slot: Slot): readonly NodeId[];
 }
 
-/** What the network knows about other voters (P12). Safety does not depend on it. */
+/**
+ * The latency and liveness of other voters (CONSENSUS.md P12). Wrong values can slow consensus
+ * down, but cannot make it unsafe.
+ */
 export interface VoterPaths {
   /** The round trip to a distant voter; 0 for this node and for a voter on its LAN. */
   distanceMs(id: NodeId): number;
@@ -147,7 +150,10 @@ export interface ConsensusSettings {
   /** How long a read waits for the first majority before it asks the other deciders, too. */
   readonly fewReadMs: number;
   readonly fastReadMs: number;
-  /** The shortest wait for all voters of a new register, before a majority decides (P8). */
+  /**
+   * The minimum time that a register's first write waits for all voters to accept it. After the
+   * wait, the write falls back to the normal protocol, which needs a majority (CONSENSUS.md P8).
+   */
   readonly createMs: number;
   readonly attemptMs: readonly [low: number, high: number];
   /**

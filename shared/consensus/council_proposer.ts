@@ -244,7 +244,10 @@ export function createCouncilProposer(host: CouncilHost): CouncilProposer {
   };
 }
 
-/** The time for one attempt: two round trips to a majority, and a third as a margin for jitter. */
+/**
+ * The timeout of one attempt to change the roster. It adds three round trips to the LAN timeout:
+ * two to get a majority's votes, and one as a margin for jitter.
+ */
 function attemptMs({ settings, distanceMs }: CouncilHost, { council }: Roster): number {
   const distances = council.map(distanceMs).sort((one, other) => one - other);
   return settings.rosterAttemptMs + 3 * (distances[majority(council.length) - 1] ?? 0);

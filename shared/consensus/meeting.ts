@@ -97,7 +97,8 @@ export function createMeeting(core: Core, options: MeetingOptions): Meeting {
   }
 
   /**
-   * Picks a random peer for the periodic hello message. A stable pool mostly skips distant ones.
+   * Picks a random peer for the periodic hello message. If that peer is outside the LAN and the
+   * pool is stable, it usually returns undefined, so that no message is sent.
    */
   function pickRoutinePeer(peers: ReadonlySet<NodeId>): NodeId | undefined {
     const chosen = core.prng.pick([...peers]);

@@ -310,7 +310,8 @@ export function createProposer(
     } else if (body.kind === "accepted" && operation.phase === "create") {
       if (operation.accepted.has(from)) return;
       if (operation.accepted.add(from).size === majority(operation.voters.length)) {
-        // Wait two more round trips for the other voters: the cost of falling back to a majority.
+        // A majority has accepted, but creating a register in one step needs every voter. Wait two
+        // more round trips for the rest, since falling back to prepare and accept takes as long.
         const tookMs = core.now - operation.attemptAt;
         const waitMs = Math.min(2 * tookMs, core.settings.attemptMsMax / 2);
         operation.until = core.now + Math.max(core.settings.createMs - tookMs, waitMs);
@@ -421,7 +422,11 @@ function askMore(core: Core, operation: Operation, count: number): void {
   operation.unasked = unasked.slice(count);
 }
 
-/** Sends a read to the remaining voters, or retries silent ones. @returns false if none is sent */
+/**
+ * Sends a read request to the voters that have not been asked yet. If the read has timed out
+ * without a majority, it asks every voter that has not replied.
+ * @returns whether any request was sent
+ */
 function askRest(core: Core, operation: Operation): boolean {
   const { phase, seen, deciders } = operation;
   if (phase !== "fast") return false;

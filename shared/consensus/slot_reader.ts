@@ -15,7 +15,10 @@ const answerBytes = 128;
 
 /** Rows read from disk at once: a page of large values must not fill the memory. */
 const rowsPerScan = 16;
-/** How many slots to preload for a handover response. In a large pool, their rows fill it. */
+/**
+ * How many ring slots to preload from disk when a new voter requests their consensus records. In a
+ * large pool, the records of this many slots fill one response.
+ */
 const preloadedSlots = 32;
 
 /**
@@ -51,7 +54,10 @@ export function answerSlotRead(
   }
 }
 
-/** Returns the first queries needed to answer a slot handover, so their pages can be preloaded. */
+/**
+ * Returns the first database queries needed to hand over ring slots to a new voter. The caller uses
+ * the queries to load the database pages into the cache in advance.
+ */
 export function firstReadsOf(
   questions: readonly SlotQuestion[],
 ): ((rows: Core["rows"]) => unknown)[] {

@@ -12,7 +12,10 @@ import type { Ballot } from "./value.ts";
 
 /** A timed request without a reply is considered lost after this time. */
 const lostAfterMs = 10_000;
-/** A voter lags if it needs this multiple of a majority's time, plus a margin for jitter. */
+/**
+ * A voter counts as slow if its vote takes more than `factor` times as long as a majority's votes.
+ * A voter on the LAN is allowed an extra `marginMs` for jitter.
+ */
 const lag = { factor: 3, marginMs: 30 } as const;
 
 interface Voter {
@@ -53,7 +56,10 @@ export class VoteTimes {
     return times[majority(voters.length) - 1] ?? 0;
   }
 
-  /** Whether waiting for this voter takes longer than two rounds with a majority of `voters`. */
+  /**
+   * Whether voter `id` is so slow that two more exchanges with a majority of `voters` (prepare and
+   * accept) would finish before its vote arrives.
+   */
   lags(id: NodeId, voters: readonly NodeId[]): boolean {
     const marginMs = this.#core.paths.distanceMs(id) > 0 ? 0 : lag.marginMs;
     const excessMs = this.#expectedMs(id) - marginMs;

@@ -50,7 +50,10 @@ export interface Deletion extends NewVersion {
 export interface Renamed {
   /** True if the file and its earlier versions do not go to the trash. */
   readonly skipsTrash: boolean;
-  /** Versions that belong to earlier folders of the same name, so the rename leaves them here. */
+  /**
+   * The versions that stay under the file's old name after the rename. They belong to an earlier
+   * folder that had the same name as the file's folder.
+   */
   readonly remaining?: readonly ExpiringVersion[];
   /** The headers of such a tombstone. */
   readonly headers?: FileRecord["headers"];

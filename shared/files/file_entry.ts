@@ -96,9 +96,10 @@ function decodeBody(body: Uint8Array): DecodedBody {
 }
 
 /**
- * Decodes a file's earlier versions. The first letter of each `fate` and each link expiry come from
- * separate record fields: storing them inside a version would need null padding, which nodes of
- * 0.6.0 reject.
+ * Decodes a file's earlier versions. Two properties are stored outside `list`, at matching indexes:
+ * `initials` has the first letter of each version's `fate` (replaced, deleted or moved), and
+ * `expiries` has the expiry of its share links. Storing them inside a version would need null
+ * padding, which nodes of 0.6.0 reject.
  */
 function decodeVersions(
   list: readonly unknown[],

@@ -1,8 +1,8 @@
 // A file's ID survives overwrites, renames, deletion and restore. A copy, or a new file under a
 // reused name, gets a new ID.
 //
-// Only an unfinished rename or a restored backup gives one ID to two names. The tombstone of a
-// renamed file therefore has no ID, and restoring it creates a new file.
+// Two names must not share an ID, except after an unfinished rename or a restore from backup. So
+// when `a` is renamed to `b`, the tombstone at `a` keeps no ID, and restoring `a` gives a new ID.
 
 import { sha256Text, toHex } from "../base/hash.ts";
 import type { Cid } from "../base/ids.ts";

@@ -16,7 +16,10 @@ export const movedVersionsHeader = "skyring-moved-versions";
  * header so that nodes of 0.6.0 preserve and use it too.
  */
 export const endHeader = "skyring-trace";
-/** The header for the time at which a rename brought a version here. Only 0.6.0 writes it. */
+/**
+ * The header that records when a rename moved a version to its current file name. Only release
+ * 0.6.0 writes this header.
+ */
 export const arrivalHeader = "skyring-arrived";
 /** On the empty file that a drive creates before it sends the content. */
 const placeholderHeader = "skyring-placeholder";

@@ -21,7 +21,10 @@ export function arrivalOf(
   return staysInFolder(state.other, name) ? "renamed" : "moved";
 }
 
-/** Whether a name's last file was renamed away, even if a copy remains in the name's trash. */
+/**
+ * Whether the latest change at this path moved its file to another path, as opposed to deleting it.
+ * This is true even if the move left a copy in the trash.
+ */
 export function wasMovedAway({ timeline: [state] = [] }: FileEntry): boolean {
   return state?.content === noFile && !isDeletion(state);
 }

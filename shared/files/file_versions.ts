@@ -63,7 +63,8 @@ export function deletedVersionOf(
   versions: readonly ExpiringVersion[],
 ): { readonly file: ExpiringVersion; readonly deletedAt: number } | undefined {
   const [first] = versions;
-  // Find the deleted file by CID, since the first entry may be an older version deleted by ID.
+  // Find the content that the file had when it was deleted by its CID. It is not always first in
+  // `versions`: the first may be an older version that was deleted separately, by version ID.
   return first &&
     { file: versions.find(({ cid }) => cid === gone?.cid) ?? first, deletedAt: first.replacedAt };
 }

@@ -11,13 +11,16 @@ import { hasFile, isDeletion, type NameState, noFile } from "./timeline.ts";
 import { timelineOf } from "./timeline_changes.ts";
 import { type FileEnd, withEnd } from "./version_fates.ts";
 
-/** A record's name, and the folder renames that the pool remembers. */
+/** A file's path, together with the pool's history of folder renames. */
 export interface Place {
   readonly name: string;
   readonly lineage: Lineage;
 }
 
-/** How far a version's timestamp from 0.6.0 or earlier can be ahead of its timeline entry. */
+/**
+ * In records of 0.6.0 and earlier, a version's `replacedAt` can be later than the time that the
+ * file's history gives for the same change. This is the largest difference that is tolerated.
+ */
 const stampLeadMsMax = 60_000;
 
 /**
@@ -51,8 +54,8 @@ function inferEnd(
 }
 
 /**
- * Returns the index of the timeline state in which a version was current, or in which a rename
- * brought the version to this name. Returns -1 if there is no such state.
+ * Finds the entry in a path's history (its timeline) at which a version was the current content, or
+ * was moved to that path by a rename. Returns the entry's index, or -1 if there is none.
  */
 function findState(entry: FileEntry, { cid, replacedAt, headers }: ExpiringVersion): number {
   const timeline = timelineOf(entry);

@@ -26,7 +26,10 @@ export interface FormerPrefix {
 /** Whether a caller may read a name, or everything below a folder. */
 export type MayRead = (name: string) => boolean;
 
-/** Looks up renames by folder. The same rename is always the same object. */
+/**
+ * An index of folder renames. All lookups return the same object for a given rename, so results can
+ * be compared by identity.
+ */
 export interface MoveIndex {
   /** The renames with this old name, the oldest first. */
   from(folder: string): readonly FolderMove[];
@@ -93,7 +96,10 @@ export class Lineage {
       .reverse();
   }
 
-  /** The time of the last rename from or to each folder that contains a name. */
+  /**
+   * For each ancestor folder of `name`, returns when a folder was last renamed from that path, and
+   * when one was last renamed to that path.
+   */
   lastMoveTimes(name: string): number[] {
     return foldersOf(name).flatMap((folder) => [this.#index.from(folder), this.#index.to(folder)])
       .flatMap((moves) => moves.at(-1)?.movedAt ?? []);

@@ -18,9 +18,11 @@ export function retainedFrom(
 }
 
 /**
- * Stores on each earlier version the expiry of the links to it, which delays its deletion. Only
- * versions in `own` qualify. Copies that a rename left under the old name must expire on time,
- * because they stay hidden only while the pool remembers the rename.
+ * Stores on each earlier version the expiry of its share links, which delays its deletion. This
+ * applies only to `own`, the versions that belong to the folder that now has this path.
+ *
+ * Copies that a rename left under the old name get no extension. They are hidden only while the
+ * pool remembers the rename, so they would become visible if they were kept longer.
  */
 export function withLinkedVersions(
   entry: FileEntry,

@@ -8,7 +8,7 @@ import { shortCid } from "./renames.ts";
 import { hasFile, type NameState, statesMax, unknownFile } from "./timeline.ts";
 import { timelineOf } from "./timeline_changes.ts";
 
-/** How long a move can be undone. After that, its files belong to the destination folder. */
+/** How long after moving files a user can still undo the move. */
 export const undoKeptMs = 7 * 86_400_000;
 
 /**
@@ -27,15 +27,17 @@ export function leftoversOf(
 ): Cid[] {
   const [entry, source] = [entryOf(name), entryOf(origin)];
   const states = timelineOf(entry);
-  // Purge nothing if the timeline is at its size limit: it may have dropped another user's write.
+  // Purge nothing if the history of `name` is at its size limit. Old entries may have been dropped,
+  // including one that shows that another user wrote a version that is now in the trash.
   if (entry.current !== undefined || states.length >= statesMax) return [];
   const isOwnArrival = (state: NameState) =>
     isArrival(state) && state.other === origin && state.by === user &&
     now - state.from < undoKeptMs;
   const hasTrashMoved = timelineOf(source).some(({ keptAt }) => keptAt === name);
   if (!states.some(isOwnArrival) && !hasTrashMoved) return [];
-  // Purge nothing if another file or folder was also renamed to this name. The timeline does not
-  // list the versions that a rename brings, so they could be mistaken for those of the undone move.
+  // Only versions that `user` moved from `origin` to `name` may be purged. If another file or
+  // folder rename also moved versions to `name`, the file's history does not show which versions
+  // came from which rename. In that case, purge nothing.
   const others = states.filter((state) => !isOwnArrival(state));
   if (others.some((state) => isArrival(state) || state.content === unknownFile)) return [];
   const formerNames = lineage.touching(name).filter(({ to }) => name.startsWith(to))
@@ -49,8 +51,9 @@ export function leftoversOf(
 }
 
 /**
- * Whether `user` could purge `target` by undoing a move from a name other than `from`. A file that
- * is merged into such a target must also stay in the trash under its old name.
+ * Whether `user` earlier moved a file to `target` from a path other than `from`, and could purge
+ * the trash of `target` by undoing that move. If so, moving `from` onto `target` must leave a copy
+ * in the trash of `from`, so that such a purge cannot destroy the only copy.
  */
 export function isPurgeableByUndo(
   target: FileEntry,

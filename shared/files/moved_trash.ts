@@ -25,7 +25,8 @@ export function visibleVersions(
   return expiring.filter((version) => {
     const endedAt = endTimeOf(version);
     if (endedAt === undefined) return true;
-    // Ignore access to the file's new path: it must not reveal versions left under the old path.
+    // If `a/` was renamed to `b/`, permission to read `b/` must not reveal the versions that stayed
+    // under `a/`. So exclude the file's current path from the permission check.
     const current = lineage.currentName(name, endedAt);
     return lineage.reveals((one) => one !== current && mayRead(one), name, endedAt);
   });

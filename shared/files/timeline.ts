@@ -70,8 +70,9 @@ export function placeAt(timeline: readonly NameState[], at: number): number {
 }
 
 /**
- * Encodes a timeline as record fields. Nodes of 0.6.0 reject more than `statesMax` states in `p`,
- * so the oldest states overflow into `z`, and `p` ends with an "unknown" placeholder.
+ * Encodes a file's history as the record fields `p` and `z`. Nodes of 0.6.0 reject more than
+ * `statesMax` entries in `p`. So in a longer history, the oldest entries are stored in `z`, and `p`
+ * ends with a placeholder that marks their period as unknown.
  */
 export function wireOfTimeline(
   timeline: readonly NameState[],

@@ -30,9 +30,9 @@ export interface TimedChange {
   /** When the folders that contain the name were last renamed. */
   readonly moveTimes: readonly number[];
   /**
-   * The commit time of the folder rename that is moving this file, if any. Versions left under the
-   * old name get this time, which hides them from a later folder of that name even if the rename
-   * never finishes.
+   * The commit time of the folder rename that is moving this file, if any. Versions that stay under
+   * the old path are marked as removed no later than this time. A new folder that reuses the old
+   * path then does not show those versions, even if the rename never finishes.
    */
   readonly folderMovedAt: number | undefined;
   /** The time that the record gets, if it is known. It may be ahead of `now`. */
@@ -43,7 +43,7 @@ export interface TimedChange {
   readonly heldSince: number | undefined;
 }
 
-/** The size limit of a timeline, for a name that hundreds of files have used in turn. */
+/** The size limit of one path's history. It matters if hundreds of files have used the path. */
 const timelineBytesMax = 64 * 1024;
 
 /** A version ends, and the next one begins, by two readings of a clock. */
@@ -70,7 +70,8 @@ export function withTimeline(before: FileEntry, after: FileEntry, change: TimedC
   const [last] = states;
   const replaced = after.expiring.find(({ cid }) => cid === before.current?.cid);
   const wallTime = Math.min(replaced?.replacedAt ?? now, now);
-  // Allow equal timestamps. Incrementing each would push a burst of changes ahead of the clock.
+  // Let this change have the same timestamp as the previous one. If each change had to be later, a
+  // burst of changes would get timestamps in the future.
   const ahead = [last?.from ?? 0, ...change.follows].filter((time) => time > wallTime);
   const logicalTime = timeAfter([...ahead, ...change.moveTimes], wallTime);
   const from = Math.max(logicalTime, last?.from ?? 0);
@@ -91,8 +92,8 @@ export function withTimeline(before: FileEntry, after: FileEntry, change: TimedC
     first?.from === writtenAt && from === wallTime;
   if (first === undefined || isPlain) return { ...after, timeline: undefined };
   const timeline = [{ ...first, mtime: undefined, mode: undefined, fileId: undefined }, ...earlier];
-  // Date the replacement no earlier than this change, so that a hold that starts with this change
-  // also protects the replaced version.
+  // Make the overwritten version's `replacedAt` no earlier than this change's timestamp. A hold
+  // protects versions replaced since its start, and may start at exactly this change.
   const versions = after.expiring.map((one) =>
     one === replaced && one.replacedAt < from ? { ...one, replacedAt: from } : one
   );
@@ -191,8 +192,8 @@ function shortened(states: NameState[], change: TimedChange): readonly NameState
 }
 
 /**
- * Returns how many states a timeline may keep. The limit grows with each file that was recently
- * moved from this name to another folder, because that file's versions still exist.
+ * Returns how many entries a path's history may keep. The limit grows with each file that was
+ * recently moved from this path to another folder, because that file's versions still exist.
  */
 function stateLimit(states: readonly NameState[], { name, now }: TimedChange): number {
   const movedFiles =

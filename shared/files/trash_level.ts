@@ -32,7 +32,10 @@ export interface TrashPlace {
   readonly home?: string | undefined;
 }
 
-/** The file or subfolder under which a trash page lists a name. */
+/**
+ * Returns the row that represents the deleted file `name` on a trash page: either the file itself,
+ * or the subfolder that contains it.
+ */
 export function trashRowName(name: string, { folder, words, home = "" }: TrashPlace): string {
   const start = Math.max(folder.length, name.startsWith(home) ? home.length : 0);
   const slash = words.length > 0 ? -1 : name.indexOf("/", start);

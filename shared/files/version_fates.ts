@@ -58,9 +58,9 @@ export function arrivingVersions(
   end?: FileEnd,
 ): readonly ExpiringVersion[] {
   return versions.map((version) => {
-    // A record keeps only the newest version per CID, so give the incoming version the newer dates.
-    // The existing duplicate may belong to an earlier folder, and be hidden from this file's
-    // readers.
+    // `target` may already have a version with this CID, left by an earlier folder of the same name
+    // and hidden from this file's readers. A record keeps only the newest version per CID. Give the
+    // incoming version the newer dates of the two, so that it is the one that is kept.
     const listed = target.expiring.find(({ cid }) => cid === version.cid) ?? version;
     const { writtenAt, replacedAt } = listed.replacedAt > version.replacedAt ? listed : version;
     const linkedUntil = Math.max(version.linkedUntil ?? 0, listed.linkedUntil ?? 0) || undefined;

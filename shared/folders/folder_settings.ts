@@ -13,8 +13,8 @@ import { type Attachment, renamed, topOf } from "./attachment.ts";
 type Field = keyof BucketSettings;
 
 /**
- * Maps each folder setting to the ID of the attachment that moves it when the folder is renamed, or
- * to null if it does not move. The type forces an entry for every new setting.
+ * Maps each folder setting to the ID under which a folder rename lists it and moves it to the new
+ * name. Settings that map to null are not moved. The type forces an entry for every new setting.
  */
 const idsByField = {
   policy: "public",

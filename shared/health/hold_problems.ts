@@ -37,7 +37,8 @@ function adviceOn(hold: Hold): string {
       `revoke the key and undo the change. If it was intended, accept it with \`${accept}\`.`;
   }
   const at = new Date(hold.since - 1).toISOString();
-  // Omit the undo command if it would name a user's key: every reader of the folder sees this text.
+  // Omit the undo command if it would contain the ID of a user's key or session, because everyone
+  // who can read the folder sees this advice.
   const undo = hold.keyId === undefined
     ? `undo it with \`${undoCommand(hold, { by: culpritOf(hold), at })}\``
     : "`skyring holds` shows how to undo it";

@@ -48,7 +48,7 @@ export function nextOrderTime(
   { validity, claimedAt, finishedAt, failures }: OrderState,
   { now, isRestart }: { readonly now: number; readonly isRestart: boolean },
 ): number {
-  // A timestamp from a clock that was far ahead must not block renewal until that date.
+  // Ignore timestamps far in the future. They come from a wrong clock, and would block renewal.
   const after = (at: number | null, ms: number) =>
     at === null || at > now + retryMsMax ? 0 : at + ms;
   const firstMs = Math.min(retryMsMin, validity ? (validity.to - validity.from) / 20 : Infinity);

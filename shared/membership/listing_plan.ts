@@ -27,7 +27,11 @@ export interface ListingPlan {
   readonly isSufficient: boolean;
 }
 
-/** Chooses the fastest sufficient set of peers. If none exists, it returns the responsive ones. */
+/**
+ * Chooses the peers that a listing queries. Together they must know every acknowledged change, and
+ * nearby, responsive peers are preferred. If no set of peers suffices, it picks all responsive
+ * ones.
+ */
 export function planListing(
   others: readonly ListingPeer[],
   { council, voters, excluded }: {

@@ -84,8 +84,9 @@ export class LevelCount {
 
 /** Adds a file or subfolder to the totals of a folder. */
 export function addToFolder(sum: FolderRow, part: Omit<FolderRow, "prefix">): FolderRow {
-  // Prefer the dates of files to the date of a folder's placeholder record, because sharing the
-  // folder rewrites that record.
+  // Take a folder's change time from its files if it has any. The time of the record that
+  // represents the folder itself is only a fallback, because sharing the folder also updates that
+  // record.
   const isNewest = (part.files > 0) === (sum.files > 0)
     ? part.changedAt >= sum.changedAt
     : part.files > 0;

@@ -106,7 +106,7 @@ export class BlockAsker {
   #reportsProgress = false;
   readonly #deadline: BlockDeadline;
   #timer: ReturnType<typeof setTimeout> | undefined;
-  /** When block bytes last moved in either direction, and how many blocks have completed. */
+  /** When block data was last sent or received. The next field counts completed transfers. */
   #progressAt = 0;
   #transfers = 0;
   /** When the stream last went from no pending requests to one. */

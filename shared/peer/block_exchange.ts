@@ -26,7 +26,10 @@ export interface ExchangeOptions {
   readonly timeoutMs: number;
   /** Cancels the request. A put that is already being sent still completes. */
   readonly signal?: AbortSignal | undefined;
-  /** Identifies the upload that a block belongs to. Its blocks share a turn in the send queue. */
+  /**
+   * Identifies the upload that a block belongs to. The send queue alternates between uploads,
+   * rather than between individual blocks.
+   */
   readonly upload?: object;
   /** Marks a fetch as low-priority repair traffic. `bytes` is the block's size, or 0 if unknown. */
   readonly repair?: { readonly bytes: number } | undefined;

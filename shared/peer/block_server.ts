@@ -168,7 +168,10 @@ class BlockServer {
     return this.#mayStore && this.#options.getPart !== undefined;
   }
 
-  /** Tells the sender that its block is still arriving, which its socket buffers hide from it. */
+  /**
+   * Tells the sender that its block is still being received. The sender cannot observe this
+   * progress itself once the data is in its socket buffers.
+   */
   #reportProgress(): void {
     this.#progressDueAt = performance.now() + progressEveryMs;
     if (this.#servesParts) this.#say(blockFrame.credit, progressId, encodeCredit(0));
@@ -425,7 +428,8 @@ class BlockServer {
     if (header.payloadBytes < least || header.payloadBytes > most) return false;
     const isPut = header.kind === blockFrame.put;
     if (isPut) this.#putCredit -= header.payloadBytes - putHeaderBytes;
-    // Also check that the peer may store blocks, since an empty block passes the credit check.
+    // Check the peer's permission to store blocks as well as its flow-control credit. An empty
+    // block uses no credit, so the credit check alone would accept one from any peer.
     if (this.#putCredit < 0 || isPut && !(this.#mayStore && this.#link.open)) return false;
     if (isPut) {
       this.#progressDueAt = performance.now() + progressEveryMs;

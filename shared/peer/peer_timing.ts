@@ -18,8 +18,8 @@ const stepMsMax = 2 * timingTickMs;
 const probeEveryMs = 250;
 const probesPendingMax = 256;
 /**
- * The bytes received from a peer that trigger a probe. Idle traffic takes many seconds to reach
- * this amount.
+ * A peer is probed each time this many bytes have arrived from it. An idle connection takes many
+ * seconds to reach this amount, so it is rarely probed.
  */
 const probeAfterBytes = 8 * KiB;
 /** The number of initial probes on a connection. Handshakes inflate the first few samples. */
@@ -39,12 +39,15 @@ const allowedTimeouts = 4;
  * faster than probes can detect the delay.
  */
 const suddenQueueMs = 3_000;
-/** The slack that LAN deadlines already include. It is subtracted from each deadline extension. */
+/**
+ * The network delay that LAN timeouts already allow for. A timeout is extended only by the part of
+ * a peer's delay that exceeds this amount.
+ */
 const lanSlackMs = 400;
 /** The sustained round-trip time from which even a LAN peer is treated as distant. */
 const delayedMsMin = 50;
 const allowanceMsMax = 60_000;
-/** The rate assumed for a large request: an eighth of a 1 Mbit/s connection. */
+/** The transfer rate assumed when extending a large request's timeout: an eighth of 1 Mbit/s. */
 const bytesPerMsMin = 16;
 
 /** The deadline of one response. */
@@ -98,7 +101,10 @@ interface Path {
   bytesSinceProbe: number;
   isHeard: boolean;
   silentMs: number;
-  /** The age of the oldest unanswered probe when the peer was last heard. */
+  /**
+   * An estimate of the queueing delay to the peer: how long the oldest unanswered probe had been
+   * waiting when data last arrived from the peer.
+   */
   backlogMs: number;
 }
 
@@ -144,7 +150,8 @@ export class PeerTimingMachine implements PeerTiming {
   }
 
   onOverdue(peer: NodeId, deadline: ReplyDeadline, callback: () => void): () => void {
-    // Part of the current tick has already passed, and a deadline must not expire early.
+    // If the timer is already running, its next tick comes after less than a full interval. Start
+    // the elapsed time one tick below zero, so that the deadline cannot expire early.
     const wait = { ...deadline, callback, waitedMs: this.isIdle ? 0 : -timingTickMs };
     const { waits } = this.#activate(peer);
     waits.add(wait);
@@ -182,7 +189,8 @@ export class PeerTimingMachine implements PeerTiming {
     this.received(peer, 0);
     const sampleMs = now - sentAt;
     path.estimator.add({ sampleMs, now });
-    // Probing continues until the estimate has caught up with a change in either direction.
+    // Probe again if this sample is far above or below the round-trip estimate, so that the
+    // estimate adapts quickly.
     const { timeoutMs = 0, floorMs = 0 } = path.estimator.current ?? {};
     if (timeoutMs > 2 * sampleMs + outdatedMs || sampleMs > 2 * floorMs + delayedMsMin) {
       this.refresh(peer);
@@ -225,7 +233,10 @@ export class PeerTimingMachine implements PeerTiming {
   }
 }
 
-/** Expires the waits that are overdue. @returns the longest time that any of them has waited */
+/**
+ * Advances a peer's pending deadlines by `stepMs`, and runs the callbacks of those that expire.
+ * @returns the longest time waited among all of these deadlines, expired or not
+ */
 function advanceWaits(
   path: Path,
   { stepMs, allowanceMs }: { readonly stepMs: number; readonly allowanceMs: number },

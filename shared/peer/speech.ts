@@ -80,9 +80,10 @@ function isOutdated({ version }: Speaks, { admits = "" }: Speaks): boolean {
 }
 
 /**
- * Returns the version information to send to a refused peer. Old releases ignore the minimum
- * version in `admits`, so this also requires a made-up feature. The old peer then asks to be
- * upgraded, instead of removing the newer node from the pool.
+ * Returns the version information to send to a peer that this node refuses. Old releases ignore the
+ * minimum version in `admits`, so for them the result also lists a made-up required feature. The
+ * old peer lacks that feature, so it asks to be upgraded instead of removing this node from the
+ * pool.
  */
 export function refusalSpeech(own: Speaks, other: Speaks = silent): Speaks {
   return isOutdated(other, own) ? needing(own, ["a-newer-release"]) : own;

@@ -36,7 +36,8 @@ export function assertMayGuess(
   { factor, now }: { readonly factor: "password" | "code"; readonly now: number },
 ): void {
   const { free, everyMs, max } = perAccount;
-  // The absolute difference keeps a node whose clock was far ahead from extending the wait.
+  // `lastAt` can be far in the future if a node with a wrong clock recorded it. Use the absolute
+  // time difference, so that such a timestamp does not lock the account until that date.
   const waitMs = count >= max ? everyMs : everyMs - Math.abs(now - lastAt);
   if (count < free[factor] || waitMs <= 0) return;
   const advice = count >= max

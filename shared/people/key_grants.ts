@@ -120,7 +120,7 @@ export function limitedBy(caller: Caller, { access, folder, grants: given }: Key
     mayWrite,
     isLimited: true,
   };
-  // `/api/me` returns this list, which must not name folders that the key cannot reach.
+  // Keep only the inherited home folders that this key may see, since `/api/me` reveals the list.
   const inherited = caller.inherited?.filter((folder) => sees(limited, folder));
   return { ...limited, ...inherited && { inherited } };
 }

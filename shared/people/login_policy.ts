@@ -4,7 +4,8 @@ import * as v from "valibot";
 import type { Role } from "./rights.ts";
 
 /**
- * The pool feature that excludes nodes that ignore second factors, suspensions and login policy.
+ * The pool feature for second factors, suspended users and the login policy. Once it is enabled,
+ * the pool refuses older nodes, which would not enforce these rules.
  */
 export const loginRulesFeature = "login-rules";
 
@@ -41,7 +42,10 @@ export function requiresSecondFactor(
     (secondFactor === "admins" && user.role === "admin");
 }
 
-/** The second step of a login. `secret` and `uri` are set if the user must set up an app first. */
+/**
+ * The challenge that asks for a second-factor code during login. It includes `secret` and `uri` if
+ * the user must first set up an authenticator app.
+ */
 export const challengeShape = v.object({
   challenge: v.pipe(v.string(), v.description("Send this back together with the code")),
   secret: v.optional(v.string()),

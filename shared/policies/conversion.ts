@@ -136,8 +136,8 @@ function withoutForms(body: Uint8Array): Uint8Array {
   const { current, expiring, objectVersions: [newest] } = decodeEntry({ body });
   return encodeEntry({
     ...noEntry,
-    // Ignore the file ID and each version's `fate` in the comparison, because any write adds them
-    // to a record from an earlier release.
+    // Leave out the file ID and each version's `fate` when comparing records. Any write adds these
+    // fields to a record from an earlier release, so they do not show that the file has changed.
     current: current && { ...current, ...plain, fileId: undefined },
     expiring: expiring.map((one) =>
       withEnd({ ...one, ...plain, linkedUntil: undefined }, undefined)

@@ -1,6 +1,7 @@
-// Limits the repair bytes in flight from one peer, so that repair adds little queueing delay. It
-// fills an idle connection. When other traffic builds a queue, response times rise and the window
-// shrinks, leaving the connection to that traffic. It never reaches zero, so repair completes.
+// Limits the repair bytes in flight from one peer, so that repair adds little queueing delay. On an
+// idle connection, this limit (the congestion window) grows until repair uses all the bandwidth.
+// When other traffic builds a queue, response times rise and the limit shrinks. The limit never
+// reaches zero, so repair always completes.
 // Source: LEDBAT, RFC 6817, with round trips in place of one-way delays.
 
 import { creditWindowBytes, KiB } from "../base/limits.ts";
@@ -23,7 +24,7 @@ export interface ReceivedPart {
   readonly bytes: number;
   readonly startedAt: number;
   readonly now: number;
-  /** Whether requests are waiting on the limit of bytes in flight. Only then may it grow. */
+  /** Whether the limit on bytes in flight is delaying requests. The limit grows only if so. */
   readonly isWindowFull: boolean;
 }
 
@@ -51,7 +52,10 @@ export class RepairWindow {
     return Math.max(1, Math.floor(this.#bytes / partsPerWindow / partBytesMin)) * partBytesMin;
   }
 
-  /** Records a response, and adjusts the window once the last adjustment has had its effect. */
+  /**
+   * Records a response's timing. Resizes the congestion window once enough responses have been
+   * measured at its current size.
+   */
   received({ bytes, startedAt, now, isWindowFull }: ReceivedPart): void {
     if (now - this.#base.since >= basePeriodMs) {
       this.#base = { currentMs: Infinity, previousMs: this.#base.currentMs, since: now };

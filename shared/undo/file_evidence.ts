@@ -8,7 +8,7 @@ import { extensionOf } from "./mass_change.ts";
 /** `intact`: the new content is a readable file. `opaque`: no evidence either way. */
 export type Evidence = "encrypted" | "intact" | "opaque";
 
-/** Two different contents of a file, each with the name that it had. */
+/** Excerpts of a file's content before and after a change, each with the file's name then. */
 export interface Samples {
   readonly before: Sample & { readonly name: string };
   readonly after: Sample & { readonly name: string };

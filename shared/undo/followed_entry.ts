@@ -90,9 +90,9 @@ function withCurrentNames(
   const { from, other } = state;
   const keptAt = state.keptAt && followed.currentName(state.keptAt, from);
   if (other === undefined) return { ...state, keptAt };
-  // With clock skew, a rename of the destination folder can seem to precede the file's move into
-  // that folder. In that case, use the arrival time in the destination's record, which is always
-  // ordered correctly.
+  // Suppose that a file was moved into `a/`, and `a/` was then renamed. With clock skew, the file's
+  // old record can date the move after the folder rename. If the two times are that close, use the
+  // move's time from the file's record in `a/`, which is always ordered correctly.
   const isAmbiguous = !hasFile(state) &&
     followed.departureTimes(other).some((time) => time < from && from - time < clockSkewMsMax);
   const arrival = isAmbiguous

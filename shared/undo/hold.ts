@@ -20,7 +20,8 @@ export interface FoundChange extends MassChange {
   /** Absent if a node of 0.5.0 has recorded the change. */
   readonly grade?: typeof grades[number] | undefined;
   /**
-   * True if this change is an alarm only because its key or session raised one in another folder.
+   * True if this mass change raised an alarm only because the same key or session had raised an
+   * alarm in another folder.
    */
   readonly isRelated?: boolean | undefined;
   /** The synced folder, and the number of suspicious files in it that `sync` refused to upload. */
@@ -138,7 +139,7 @@ export function culpritOf(change: Pick<MassChange, "by" | "keyId" | "otherKeyIds
     : credentialsOf(change).join();
 }
 
-/** Whether an author, as isMadeBy() understands it, took part in a change. */
+/** Whether any user, key or session in the comma-separated `author` took part in a mass change. */
 export function involves(change: MassChange, author: string): boolean {
   return [undefined, ...credentialsOf(change)].some((keyId) =>
     isMadeBy({ by: change.by ?? undefined, keyId }, author)

@@ -232,7 +232,7 @@ function sizeOf(entry: FileEntry, state: NameState): number {
 
 /** The repositories of git and restic in a folder, and when their program was at work. */
 export class Repositories {
-  /** The time of the earliest change that can show relevant git or restic activity. */
+  /** The cutoff time: older changes are ignored when looking for git or restic activity. */
   readonly from: number;
   readonly #work = new Map<string, { git: number[]; prune: number[] }>();
   readonly #damaged = new Set<string>();

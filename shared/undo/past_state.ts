@@ -160,8 +160,9 @@ export function versionsBefore(
 }
 
 /**
- * Yields `start`, and then each name to which a file has moved from it since `look.at`. The search
- * is depth-first from the earliest rename, which usually leads to the file of that time.
+ * Yields the paths where the file that was at `start` at time `look.at` may be now: first `start`,
+ * then each path reached by later renames. The search is depth-first and follows the earliest
+ * rename first, because that rename usually moved the wanted file.
  */
 function* laterPlaces(start: Named, look: Look): Generator<Named> {
   const seen = new Set<string>();

@@ -13,8 +13,8 @@ export function authorWords(
 }
 
 /**
- * Describes the author of changes that a restore keeps. The text omits any of the author's keys
- * whose changes the restore undoes.
+ * Names the user and keys whose changes a restore leaves in place. If the restore undoes the
+ * changes of one of that user's keys, that key is not named.
  */
 export function keptAuthorWords(
   { by, keyIds }: Parameters<typeof authorWords>[0],

@@ -36,7 +36,7 @@ export const password = "a password for tests";
 export const dayMs = 86_400_000;
 const folderFiles = 100;
 
-/** The name of a file in the tree of departments. */
+/** The path of the generated file with this index, under `office/dept N/year N/case N/`. */
 export function agedName(index: number): string {
   return `${caseFolder(Math.floor(index / folderFiles))}report ${index}.txt`;
 }

@@ -8,8 +8,8 @@ import { waitingSync } from "../http/computer_bench.ts";
 import { password } from "./aged_records.ts";
 
 /**
- * A sample request, its body, and the variables to save from its JSON response. Outside the API,
- * the body is sent as a form.
+ * A sample request, its body, and the variables to save from its JSON response. For routes that are
+ * not part of the API, the body is sent as an HTML form.
  */
 export type Sample = readonly [
   request: string,

@@ -1,5 +1,6 @@
-// No request may read more rows because the pool is larger. The same requests run in a pool and in
-// one with ten times as much of everything. The routes come from the app, so a new one is included.
+// Checks that the number of database rows that a request reads does not grow with the pool. The
+// same requests run in two pools, one with ten times as much data as the other. The list of routes
+// is read from the HTTP app, so new routes are tested automatically.
 
 import assert from "node:assert/strict";
 import { DatabaseSync } from "node:sqlite";
@@ -86,7 +87,7 @@ interface Measurement {
   readonly rows: ReadonlyMap<string, number>;
 }
 
-/** One user's pass over all requests. */
+/** Sends every sample request as one user, and records how many rows each request reads. */
 class Pass {
   readonly results = new Map<string, Measurement>();
   readonly #team: Team;

@@ -29,7 +29,10 @@ import { markOf } from "../../shared/names/catalog_entry.ts";
 import { contentsOf, pastContentsOf } from "../../shared/replication/contents.ts";
 import type { AgedRecord } from "../aged/aged_records.ts";
 
-/** The first segment and root IDs for generated data, above any that the nodes have used. */
+/**
+ * The first IDs for generated segment files and for the database rows of files' root blocks. Both
+ * are higher than any ID that the nodes have already used.
+ */
 const [firstSegment, firstRoot] = [10, 1_000_000];
 
 /** Writes the records to the first node's data folder, and copies the rows to the other nodes. */
@@ -72,7 +75,10 @@ function openForImport(folder: string): DatabaseSync {
   return database;
 }
 
-/** Yields the rows of the records, and meanwhile writes their blocks to every folder. */
+/**
+ * Yields the SQL statements that insert `records`. As a side effect, writes the records' blocks to
+ * each node's data folder.
+ */
 function* importStatements(
   records: Iterable<AgedRecord>,
   { folders, version }: { readonly folders: readonly string[]; readonly version: Ballot },

@@ -72,7 +72,7 @@ export async function startAgedPool(
   return { ...fleet, [Symbol.asyncDispose]: () => running.disposeAsync() };
 }
 
-/** Waits until no node builds its index or runs a background task, and reports those that do. */
+/** Waits until all nodes finish indexing and background tasks. Logs the pending work meanwhile. */
 async function untilSettled(fleet: Fleet): Promise<void> {
   for (let [quiet, reportedAt] = [0, Date.now()]; quiet < 3; await pause(pollMs)) {
     const tasks: string[] = [];

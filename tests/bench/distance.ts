@@ -1,6 +1,6 @@
-// `deno task bench --only distance [--rows a,b]`: Skyring beside Garage on emulated internet
-// connections. It needs root. The rows mostly wait for the network, so both stores run at the same
-// time, each in its own lab.
+// `deno task bench --only distance [--rows a,b]` compares Skyring with Garage on emulated internet
+// connections. It needs root. The benchmarks mostly wait for the network, so both stores run at the
+// same time, each in its own emulated network.
 
 import assert from "node:assert/strict";
 import { KiB, MiB } from "../../shared/base/limits.ts";
@@ -45,7 +45,8 @@ const extremeCases: readonly UploadCase[] = [
   { count: 4, bytes: 512 * KiB, upMbit: 1, roundTripMs: 300, loss: 0.02 },
 ];
 
-// Rows that remove the delay come last, because nodes remember the shortest round trip for a while.
+// Benchmarks that switch off the emulated network delay must come last. Nodes remember their
+// shortest round trip for a while, which would distort any benchmark that follows.
 const rowsByLayout: Readonly<Record<Layout, Readonly<Record<string, Row>>>> = {
   "three sites": {
     uploads: (sites) => measureUploads(sites, usualCases),
@@ -56,7 +57,7 @@ const rowsByLayout: Readonly<Record<Layout, Readonly<Record<string, Row>>>> = {
   office: { idle: measureIdle, repair: measureRepair, office: measureOffice },
 };
 
-/** Measures the named rows; by default, all but `extremes`. */
+/** Runs the benchmarks named in `rows`. By default, runs all except the one named "extremes". */
 export async function distanceCosts(
   report: Report,
   { rows, program }: { readonly rows: readonly string[] | undefined; readonly program: Program },
@@ -158,7 +159,7 @@ async function measureOffice(sites: Sites): Promise<Figures> {
 }
 
 async function measureIdle(sites: Sites): Promise<Figures> {
-  // Several exchanges repeat once a minute, so a shorter sample would miss or overweight them.
+  // Measure for a full minute, because nodes send some background messages only once a minute.
   const [home, seconds] = [sites.host(2), 60];
   const total = async () => await home.sentBytes() + await home.receivedBytes();
   await waitFor(20_000);
@@ -167,7 +168,10 @@ async function measureIdle(sites: Sites): Promise<Figures> {
   return [["idle home node", (await total() - before) / seconds * 30 * 86_400 / 1e9, "GB a month"]];
 }
 
-/** Measures repair over a slow connection. Skyring only, since it restarts and queries a node. */
+/**
+ * Measures repair over a slow connection. Garage is skipped, because the benchmark needs to restart
+ * and query a Skyring node.
+ */
 async function measureRepair(sites: Sites): Promise<Figures> {
   if (sites.nodes.length === 0) return [];
   const { bytesPerByte, rate } = await repairHome(sites, 40 * MiB);

@@ -6,7 +6,10 @@ import type { NodeChild } from "../e2e/node_child.ts";
 import { siteRoundTripMs, type Sites } from "../lab/sites.ts";
 import { quantile } from "./report.ts";
 
-/** Named operations that run in order. In each pass, all get the same new name to work on. */
+/**
+ * The operations to time, by label. They run in order, and the sequence is repeated several times.
+ * In each repetition, every operation receives the same new file name.
+ */
 type Operations = Readonly<Record<string, (name: string) => Promise<unknown>>>;
 
 const passes = 4;
@@ -26,7 +29,10 @@ export async function addedRoundTrips(
   return Object.keys(operations).map((name) => [name, (far(name) - near(name)) / siteRoundTripMs]);
 }
 
-/** @returns the lower quartile by operation, in ms, since load only ever adds time */
+/**
+ * Times each operation repeatedly, and returns a lookup from its label to its duration in ms. The
+ * duration is the lower quartile, because other load on the machine can only slow a run down.
+ */
 async function timeEach(operations: Operations): Promise<(label: string) => number> {
   const times: Record<string, number[]> = {};
   for (let pass = 0; pass < passes; pass++) {

@@ -20,7 +20,10 @@ import type { ByteStream, StreamListener } from "../../../shared/peer/link.ts";
 
 /** Deno returns one TLS record a call, of 16 KiB. Those of a large frame are used together. */
 const pieceBytesMax = 128 * KiB;
-/** How long to buffer incoming bytes, so that the reader sees progress on a slow connection. */
+/**
+ * The longest time that incoming bytes are buffered before they are passed to the stream's reader.
+ * The limit lets the reader see progress on a slow connection.
+ */
 const gatherMsMax = 100;
 /** Calls that need not wait end at once. After so many bytes, other work gets its turn. */
 const turnBytes = 256 * KiB;
@@ -91,7 +94,7 @@ export class TlsStream extends TypedEventEmitter<MessageStreamEvents> implements
     this.#onWritten = listener;
   }
 
-  /** Reports the size of each read, before the bytes are gathered for `onBytes`. */
+  /** Sets a listener that gets the byte count of each socket read at once, without buffering. */
   onRead(listener: (bytes: number) => void): void {
     this.#onRead = listener;
   }
