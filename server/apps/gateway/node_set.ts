@@ -79,7 +79,8 @@ interface Entry {
   failures: number;
   readonly deadline: PollDeadline;
   /**
-   * A distant node whose polls time out, but which is not yet gone. It is used as a last resort.
+   * Whether this is a distant node whose polls time out, but not yet often enough to consider it
+   * offline. Such a node gets requests only as a last resort.
    */
   isLate: boolean;
   /** The poll in progress. For a distant node, it can outlast several polling intervals. */
@@ -135,7 +136,7 @@ export class NodeSet {
   readonly #stopping = new AbortController();
   #polling: Promise<void> = Promise.resolve();
   #timer: ReturnType<typeof setTimeout> | undefined;
-  /** The pending request for the node list, kept until a polling round uses its result. */
+  /** The latest request for the node list. It is kept until read, so a late reply is not lost. */
   #netmap: Promise<{ readonly learned: Map<string, string> | undefined }> | undefined;
   #turn = 0;
   readonly #earlyUntil = performance.now() + earlyMs;
@@ -351,7 +352,10 @@ export class NodeSet {
     return { challenge, headers: response.headers, status: response.status };
   }
 
-  /** Polls a node, but waits only the LAN timeout, so a distant node delays no other's polls. */
+  /**
+   * Polls a node, and waits at most the LAN timeout. A slower poll continues in the background, so
+   * that a distant node does not delay the polling of other nodes.
+   */
   async #ask(entry: Entry): Promise<void> {
     entry.polling ??= this.#pollNode(entry).finally(() => entry.polling = undefined);
     await (entry.deadline.allowanceMs > 0
@@ -379,7 +383,8 @@ export class NodeSet {
       const isTimeout = error instanceof DOMException && error.name === "TimeoutError";
       if (isTimeout) entry.deadline.noteTimeout();
       const mayBeQueued = isTimeout && entry.deadline.isDistant;
-      // A timeout is not a failure while transfers progress: they can starve a live node's polls.
+      // File transfers can fill the connection to a distant node and make its polls time out. Do
+      // not count such a timeout as a failure if data has moved since the poll was sent.
       if (!mayBeQueued || entry.connections.progressAt < sentAt) entry.failures += 1;
       entry.isLate = mayBeQueued && (entry.answers || entry.isLate) &&
         entry.failures < gatewayGonePolls;
@@ -414,7 +419,10 @@ export class NodeSet {
     leaving.abort();
   }
 
-  /** Reads the node list. A distant node's late response is kept for a later round. */
+  /**
+   * Fetches the node list. After the LAN timeout it returns undefined, but the request continues,
+   * and a later call returns its result.
+   */
   async #netmapOf(node: KnownNode): Promise<Map<string, string> | undefined> {
     this.#netmap ??= this.#fetchNetmap(node).then((learned) => ({ learned }));
     const result = await within(this.#netmap, this.#lanTimeoutMs);

@@ -23,12 +23,12 @@ export class PollDeadline {
     this.#lanMs = lanMs;
   }
 
-  /** True until the node has responded as fast as one on a LAN. */
+  /** Whether the node is outside the LAN, judging by latency. Remote nodes start as distant. */
   get isDistant(): boolean {
     return !this.#isLocal && (this.#roundTrip.current?.isDistant ?? true);
   }
 
-  /** The time to add to a deadline that suits a LAN. */
+  /** How much longer than the LAN timeout to wait for this node; 0 unless it is distant. */
   get allowanceMs(): number {
     if (!this.isDistant) return 0;
     const usualMs = this.#lanMs + roundTripsPerPoll * (this.#roundTrip.current?.timeoutMs ?? 0);

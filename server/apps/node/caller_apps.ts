@@ -44,7 +44,8 @@ export function appForAll(node: Services, routes: Routes): App {
     const isWhole = caller.kind === "token" || caller.kind === "stranger";
     const response = await (isWhole ? route : appOfUser(caller).fetch)(request, connection);
     if (response.headers.has(waitedHeader) && await stillHolds?.() === false) {
-      // The caller's permissions changed during the wait, so the response must not be sent.
+      // The caller's permissions changed during this long poll. Discard the response, and repeat
+      // the request with the current permissions and without waiting.
       const url = new URL(request.url);
       url.searchParams.delete("wait");
       const { method, headers, signal } = request;

@@ -115,7 +115,8 @@ async function startRestart(
     .sort((one, other) => Number(one.id === self) - Number(other.id === self));
   if (nodes.length === 0) throw new SkyringError("not_found", "Cannot find that node");
   const starts = await Promise.all(nodes.map(async ({ id }) => {
-    // An empty boot ID restarts nothing, so this only checks that the node permits a restart.
+    // Check that the node permits restarts. This call does not restart it, since a node restarts
+    // only if `bootId` matches its current boot ID.
     await callNode(id, "restart.now", { bootId: "" });
     return `${id}:${(await callNode(id, "restart.state", {})).bootId}`;
   }));

@@ -71,7 +71,7 @@ export interface NodeDisk {
     /** The IDs of this run of the node process and of the previous run. */
     readonly run: string;
     readonly previous: string;
-    /** The previous run, if the database is exactly as that run left it. */
+    /** The node process's previous run; undefined if the database may have changed since then. */
     readonly last: LastRun | undefined;
   };
   stop(): Promise<void>;
@@ -163,7 +163,8 @@ async function openFiles(options: NodeDiskOptions): Promise<NodeDisk> {
     check?.damaged();
     options.onFailed(error);
   };
-  // Rewrite the WAL first: after a failed fsync, it may have commits only in the page cache.
+  // After a failed fsync, some commits in SQLite's write-ahead log may exist only in the page
+  // cache. Rewrite the log to make them durable before opening the database.
   await rewriteDurably(`${path}-wal`);
   const awake = createAwakeClock();
   const database = await openDatabase({

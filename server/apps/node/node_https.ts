@@ -22,7 +22,10 @@ export function makeCertificates({ engines: { own }, network, log }: HttpsParts)
   return certificates;
 }
 
-/** Starts renewing the node's own certificate. @returns a function that stops it and the service */
+/**
+ * Starts renewing the node's own certificate.
+ * @returns a function that stops both the renewal and the node's certificate service
+ */
 export function startHttps(
   { engines, network, certificates }: HttpsParts & { readonly certificates: PoolCertificates },
 ): () => Promise<void> {

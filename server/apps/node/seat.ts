@@ -251,7 +251,8 @@ async function takeSecrets(
   folder: string,
 ): Promise<Pick<Seat, "secrets" | "token" | "tokenMade" | "awaitsToken">> {
   const others = [...config.join, ...config.advertise];
-  // Remote browser tabs need a secret, but adding one to an existing pool would break its links.
+  // With --https, generate a pool secret, which remote browser peers need. Do so only for a new
+  // pool, because adding a secret to an existing pool would invalidate its links.
   const isNewPublicPool = config.https.length > 0 && config.join.length === 0 && isPrimaryNode() &&
     (await readSecret(folder, "token") ?? await secretOfNeighbours("token", config)) === undefined;
   const beyond = isNewPublicPool || !isLoopback(config.host) ||

@@ -27,7 +27,10 @@ interface RouterPorts {
   readonly handlers: CallHandlers;
 }
 
-/** The timeouts of calls to other nodes. A change gets longer, as it may test a backup target. */
+/**
+ * The timeouts for read-only and for modifying calls to other nodes. The latter is longer, because
+ * such a call may have to test a backup target.
+ */
 const [readMsMax, changeMsMax] = [8_000, 28_000];
 
 /** Serves the calls of other nodes, and returns the function that makes calls. */

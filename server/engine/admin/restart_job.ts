@@ -30,7 +30,8 @@ export async function runRestart(ports: RestartPorts, run: JobRun): Promise<void
   const starts = String(run.params["starts"]).split(",").map((start) => start.split(":"));
   for (const [index, [id = "", bootId = ""]] of starts.entries()) {
     const node = ports.nodes().find((one) => one.id === id) ?? { id, name: id };
-    // The restart request or its reply may be lost. The boot ID makes a retry safe.
+    // Retry, since the restart request or its reply may be lost. A node that has already restarted
+    // has a new boot ID, and ignores a request with the old one.
     for (let attempt = 0; attempt < attemptsMax; attempt++) {
       await waitUntil(ports, {
         run,

@@ -204,7 +204,8 @@ export async function listKeys(
 }
 
 /**
- * The working keys with a grant on a folder, above it, or anywhere in `subtrees`.
+ * Finds the valid access keys with a permission on `folder`, on one of its ancestors, or anywhere
+ * in `subtrees`.
  * @throws as Pool.entries()
  */
 export function keysNear(

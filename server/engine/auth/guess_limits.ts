@@ -14,7 +14,10 @@ import type { Log } from "../../platform/work/log.ts";
 import type { OwnRecords } from "../own/own_records.ts";
 import { hashOf, sessionKeyMark, type SessionOwner } from "./credentials.ts";
 
-/** The stored counts of failed logins, by user ID. A count with an outdated `epoch` is ignored. */
+/**
+ * The stored counts of failed logins, by user ID. Each count's `epoch` is a fingerprint of the
+ * account's credentials (epochOf()). The count is ignored once that fingerprint changes.
+ */
 const guessRecords = {
   folder: `${ownFolders.secret}login-failures/`,
   shape: v.object({
@@ -34,7 +37,10 @@ type Account = SessionOwner["stored"] & {
   readonly secondFactor?: { readonly secret: string } | undefined;
 };
 
-/** Identifies a failure counter. Unknown user names have no `stored`, but are limited too. */
+/**
+ * Identifies a counter of failed logins. `user.stored` is the account record. It is absent if the
+ * user does not exist, but attempts for such a name are limited too.
+ */
 interface Guess {
   readonly user: { readonly name: string; readonly stored?: Account };
   readonly factor: "password" | "code";
@@ -52,7 +58,7 @@ interface LocalFailures {
   count: number;
   lastAt: number;
   running: number;
-  /** The write in progress: how many failures it adds, and the resulting stored total. */
+  /** The counter update being saved: how many failed logins it adds, and the new stored total. */
   writing?: { readonly added: number; readonly total: number } | undefined;
   /** The last queued write. Writes run in order, so a reset never overtakes a failure. */
   write: Promise<void>;
@@ -80,7 +86,8 @@ export class GuessLimits {
     const { writing } = local;
     const stored = await this.stored(guess);
     if (writing !== local.writing) return await this.check(guess, verify);
-    // Subtract failures that an unfinished write has already stored, so they do not count twice.
+    // While failed logins are being saved, they can be in both the stored and the in-memory count.
+    // Subtract that overlap, so that they do not count twice.
     const overlap = writing !== undefined && stored.count >= writing.total ? writing.added : 0;
     const now = this.#ports.now();
     assertMayGuess({
@@ -166,9 +173,12 @@ export class GuessLimits {
 }
 
 /**
- * A value whose change resets a failure counter. Revoking all sessions resets the count of wrong
- * passwords, because the user's known browsers are forgotten too. The count of wrong codes stays:
- * any unrestricted key can revoke sessions, so its holder could otherwise guess without a limit.
+ * Returns a fingerprint of an account's credentials. When it changes, the count of failed logins
+ * restarts at zero.
+ *
+ * For passwords, it changes when all sessions are revoked, since that also forgets the user's known
+ * browsers. For second-factor codes, it changes only with the password or the factor. Otherwise the
+ * holder of an unrestricted key could get unlimited guesses by revoking sessions repeatedly.
  */
 function epochOf(account: Account, factor: Guess["factor"]): string {
   if (factor === "password") return sessionKeyMark(account);

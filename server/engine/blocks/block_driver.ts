@@ -225,7 +225,8 @@ export class BlockDriver implements BlockExchange, TabExchange {
     const { streams } = this.#options;
     // Report zero for a peer on this machine, whose round trip reflects load rather than distance.
     if (streams.firstHop?.(peer) === undefined) return 0;
-    // Refresh the round-trip measurement, since replies to small writes do not trigger a probe.
+    // Keep the peer's round-trip time up to date here. If the only traffic is small writes, their
+    // replies do not trigger a new measurement.
     streams.timing.refresh(peer);
     return streams.timing.distanceMs(peer);
   }

@@ -53,7 +53,10 @@ const fetchLimits = {
   patienceMs: fetchPatienceMs,
   roundsMax: fetchRoundsMax,
 } as const;
-/** The timeout of a search for holders, which waits for every member, even an unresponsive one. */
+/**
+ * The timeout for asking nodes which blocks they have. The search waits for all nodes, so one
+ * unresponsive node delays it by this long.
+ */
 const haveTimeoutMs = 3_000;
 /** The expected time of a holder without a rating. */
 const unknownMs = 50;
@@ -74,7 +77,7 @@ export interface FetchOptions {
   readonly need?: number | undefined;
   /** Peers that may have the blocks although they do not own them, most likely first. */
   readonly hints?: readonly NodeId[];
-  /** Returns the `repair` option for the requests of a block or shard. */
+  /** Returns the request option that marks a block's fetch as low-priority repair traffic. */
   readonly repairOf?: (id: Cid) => ExchangeOptions["repair"];
   /** Called for each peer that sent wrong bytes. This pull does not ask that peer again. */
   readonly onLiar?: (peer: NodeId) => void;

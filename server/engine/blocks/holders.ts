@@ -152,7 +152,8 @@ async function askPeer(
     const asked = untilAborted(exchange.have(peer, cids, options), signal);
     const answer = await whileUsable(ring, peer, asked);
     if (answer?.ok) return answer.held;
-    // Retry a busy peer for longer if the query renews leases, since that needs the peer's disk.
+    // A query that renews leases (protection from garbage collection) has to wait for the peer's
+    // disk. For such a query, keep retrying a "busy" reply for longer.
     const busyMsMax = lease ? livePeerTimeouts * timeoutMs : timeoutMs;
     if (answer?.code !== "busy" || busyMs + pause >= busyMsMax) return undefined;
     busyMs += pause;

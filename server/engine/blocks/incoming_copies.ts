@@ -5,8 +5,9 @@ import { waitFor } from "../../../shared/peer/wait.ts";
 
 const pollMs = 20;
 /**
- * While block copies keep arriving, repair waits at least `inTransitMs`, and until
- * `inTransitBlocks` further copies have finished.
+ * Repair waits for the block copies that this node is receiving. If new ones keep arriving, it
+ * stops waiting once `inTransitMs` have passed and the initial number of copies, plus
+ * `inTransitBlocks` more, have finished.
  */
 const inTransitMs = 1_000;
 const inTransitBlocks = 2;

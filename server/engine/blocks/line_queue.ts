@@ -34,7 +34,7 @@ interface Waiter {
   readonly settle: (transfer: Transfer | undefined) => void;
 }
 
-/** The blocks of one direction of a connection. */
+/** The queue of block transfers for one direction of a connection. */
 export class LineQueue {
   readonly #window: LineWindow;
   readonly #waiting = new Set<Waiter>();
@@ -118,7 +118,10 @@ export class LineQueue {
     return turn.ticket;
   }
 
-  /** Starts queued blocks up to the in-flight limit, skipping those of peers that must wait. */
+  /**
+   * Starts as many queued transfers as the limit on bytes in flight allows. If one peer's next
+   * block cannot start yet, the blocks of other peers may overtake it.
+   */
   #next(): void {
     clearTimeout(this.#timer);
     const waits = new Map<NodeId, number>();

@@ -98,7 +98,7 @@ export class PushLanes {
     }
   }
 
-  /** Readmits usable nodes that were excluded for a temporary reason. */
+  /** Resumes sending to temporarily excluded nodes that are usable, ignoring their backoff. */
   forgive(): void {
     for (const lane of this.#lanes.values()) if (this.#reopen(lane)) lane.outAt = undefined;
   }

@@ -239,7 +239,8 @@ export class SentCopies {
       if (done) break;
       if (!isCandidate(peer)) continue;
       tried.add(peer);
-      // After the quorum, skip a slow owner: it may have the block, or be fetching it by repair.
+      // Once a quorum has the block, send no copy to an owner that this write already found slow.
+      // That node may have the block already, or be fetching it through repair.
       if (round.quorum !== undefined && this.#isDeferredOwner(peer, block.cid)) break;
       const bytes = isCoded ? this.#shardAt(pointOf(ring, peer), attempt) : block.bytes;
       if (bytes === undefined) continue;
@@ -260,7 +261,8 @@ export class SentCopies {
         onStored,
       });
       if (outcome !== "stored") isFree = isCoded;
-      // Try another node if a slow node is not an owner: repair completes copies only on owners.
+      // "deferred" means that the write stopped waiting for a slow node. If that node owns the
+      // block, repair will deliver its copy. If it does not, continue with another node.
       if (outcome === "stored" || outcome === "deferred" && !isStandIn) break;
     }
     return isFree;
@@ -378,7 +380,10 @@ export class SentCopies {
     }
   }
 
-  /** Whether a block needs more copies. After a quorum, copies deferred to repair count too. */
+  /**
+   * Whether a block needs more copies. Once a quorum has the block, a slow owner counts as having a
+   * copy, because it will fetch one through repair.
+   */
   #isWeak(row: number, needed: number): boolean {
     const count = this.#ledger.countOf(row);
     if (count >= needed) return false;
@@ -388,7 +393,8 @@ export class SentCopies {
     const { deferred } = this.#stragglers;
     const lacking = [...deferred].filter((id) => !this.#ledger.has(row, id));
     if (count + lacking.filter((id) => this.#isOwner(id, cid)).length >= needed) return false;
-    // Resend only if a node that keeps up can take the copy; a slow one would be deferred again.
+    // If slow nodes lack the block, resend it only if some other node can take the copy. The write
+    // would not wait for a slow node on a second attempt either.
     return lacking.length === 0 ||
       targetsOf(ring, cid).some((id) => !deferred.has(id) && this.#mayGet(id, row));
   }

@@ -12,8 +12,8 @@ import { LaggingPeers } from "../../../shared/blocks/lagging_peers.ts";
 import type { HoldersPorts } from "./holders.ts";
 
 /**
- * How long a slow peer may stall after the quorum before its copy goes to another node. A stalled
- * peer may never fetch that copy by repair.
+ * How long a slow peer may make no progress, once a write has its quorum, before its copy is sent
+ * to another node. Leaving the copy to repair is unsafe, since a stalled peer may never fetch it.
  */
 const deferredStallMs = 1_000;
 
@@ -55,7 +55,9 @@ export class Stragglers {
   readonly #startedAt: number;
   #stallMs = pushStallMs;
   #sweptAt: number;
-  /** The end of this process's last pause. Earlier silence is not a peer's fault. */
+  /**
+   * When this process last resumed after being frozen. Peers' delays are counted only from then.
+   */
   #resumedAt = -Infinity;
 
   constructor(ports: HoldersPorts) {
@@ -87,7 +89,8 @@ export class Stragglers {
     },
   ): Promise<ReadonlyMap<NodeId, T>> {
     const round: Round = { startedAt: this.#ports.clock.now() };
-    // Never replace a peer for a slow query: it still has its blocks, which would all be resent.
+    // Do not substitute another node for a peer that is slow to answer a query. The peer still has
+    // its blocks, and all of them would be sent again to the substitute.
     const isReplaceable = () => false;
     const responses = new Map<NodeId, T>();
     await Promise.all(peers.map(async (peer) => {

@@ -16,7 +16,10 @@ export interface Usage {
 }
 
 interface Total extends Usage {
-  /** The index generation at which this total was read; undefined if the total is outdated. */
+  /**
+   * The value of FileIndex.generation when this total was read. The total must be reread if this is
+   * undefined or no longer matches.
+   */
   validAt?: number | undefined;
   /** The usage changes during a pending index query, to be added to the query's result. */
   sinceQuery?: Usage | undefined;
@@ -79,8 +82,9 @@ export class BucketUsage {
     const total = key.kind === "file" && this.#totals.get(quotaPrefixOf(key.name) ?? "");
     if (!total) return;
     const [old, next] = [countedIn(decodeEntry(before?.value)), countedIn(decodeEntry(value))];
-    // Never lower the usage for renamed content, which may still exist under another name. Mark the
-    // total as outdated instead, so that the exact value is read from the index.
+    // After a rename, two names can share content that counts toward the quota only once. Removing
+    // one name may then free nothing. So do not lower the cached usage; mark it as outdated, and
+    // the next read gets the exact value from the index.
     const isExact = old.renamed.length + next.renamed.length === 0;
     if (!isExact) total.validAt = undefined;
     for (const usage of total.sinceQuery ? [total, total.sinceQuery] : [total]) {

@@ -140,8 +140,8 @@ export async function dropUpload(
         return own.remove({ folder }, name.slice(folder.length));
       },
     );
-  // Delete the locally known parts while asking other nodes for any that were just stored. Those
-  // are deleted afterwards, or they would keep counting toward the quota.
+  // Delete the upload's parts that this node knows, and meanwhile fetch an up-to-date list from
+  // other nodes. Then delete any further parts on that list, or they would keep using quota.
   const [, latest] = await allInOrder([
     recordsOf(own, upload).then(remove),
     recordsOf(own, upload, { fresh: true }),

@@ -99,7 +99,7 @@ export class BulkRun {
     );
   }
 
-  /** Aborts the run after a cancellation has already marked its job's record as ended. */
+  /** Stops running a cancelled job. The job's stored record must already be marked as ended. */
   leave(): void {
     this.#abort.abort(new JobLeft());
   }
@@ -110,8 +110,8 @@ export class BulkRun {
   }
 
   /**
-   * Saves the position from which the job can resume. Unless `commits` is set, nothing is written
-   * for a minor checkpoint, or before the job has moved to the background.
+   * Saves the position from which the job can resume. The job's record in the pool is updated only
+   * if `commits` is set, or if the job runs in the background and `isMinor` is not set.
    */
   async save(mark: string, { commits = false, isMinor = false } = {}): Promise<void> {
     this.signal.throwIfAborted();

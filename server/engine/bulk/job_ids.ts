@@ -20,8 +20,9 @@ export function jobIdFor({ id, keyId }: Caller, salt: string = newOperationId())
 }
 
 /**
- * Removes all file names from the status of someone else's job. The state stays visible, because a
- * job that a node of 0.6.0 started has a random ID, and its owner still needs to poll it.
+ * Removes all file names from a job's status, unless the caller is an admin or the job ID shows
+ * that the caller started it. Progress stays visible: job IDs from 0.6.0 nodes identify no user,
+ * and whoever started such a job must still be able to poll it.
  */
 export function redactJob(job: JobSnapshot, caller: Caller): JobSnapshot {
   const expected = jobIdFor(caller, job.id.slice(0, randomDigits));

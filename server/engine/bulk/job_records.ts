@@ -97,7 +97,8 @@ export class JobRecords {
     if (undo === undefined) return;
     try {
       await this.#own.change(undoRecords, { id, edit: () => ({ user, keyId, startedAt, undo }) });
-      // Job IDs are random, so checking the next few each time eventually finds all expired ones.
+      // Check the few undo records that follow this job's ID, and delete the expired ones. Job IDs
+      // are random, so over many jobs every record gets checked.
       const sample = { after: undoRecords.folder + id, limit: undoSampleSize };
       for (const old of (await this.#own.list(undoRecords, sample)).items) {
         if (startedAt - old.value.startedAt > undoKeptMs) {
@@ -105,7 +106,7 @@ export class JobRecords {
         }
       }
     } catch {
-      // Jobs must run and be cancellable in a full pool, even if no undo can be offered.
+      // Ignore a failure to save the undo data: jobs must run and be cancellable in a full pool.
     }
   }
 
@@ -161,8 +162,8 @@ export class JobRecords {
   }
 
   /**
-   * Removes the record of a job on `node`, unless a client polls the job or its parameters are
-   * stored in a separate file.
+   * Removes the record of a finished job that ran on `node`. The record is kept if a client polls
+   * for the result, or if the job's parameters are stored in a separate file.
    */
   removeIfUnneeded(id: string, node: string): Promise<boolean> {
     const test = (record: JobRecord) =>

@@ -19,9 +19,9 @@ export interface MoveMarks {
 }
 
 /**
- * Reads the source and target folder entries, whose headers identify a move in progress. An entry
- * without `expectedId` is reread from a quorum, since a crash can leave the local catalog
- * incomplete.
+ * Reads the entries of a move's source and target folders. During the move, a header in each has
+ * the move's ID. If that ID is not `expectedId`, the entry is reread from a quorum, since a crash
+ * can leave the local catalog incomplete.
  */
 export async function readMarks(
   pool: Pool,

@@ -12,7 +12,7 @@ export interface Pass {
   readonly commits?: boolean;
   /** The pass runs with the permissions that its user had at the start, even if they are gone. */
   readonly mustFinish?: boolean;
-  /** Whether this pass is cleanup that is always safe, and so runs even if the job is inactive. */
+  /** Whether this pass only cleans up, and so skips the check that the job may still continue. */
   readonly isCleanup?: boolean;
 }
 

@@ -6,7 +6,10 @@
 
 import type { Pool } from "../files/pool.ts";
 
-/** Bounds how long an operation that only reads can miss a revoked permission or a cancellation. */
+/**
+ * How long a catalog refresh is reused. The limit ensures that an operation soon notices a revoked
+ * permission or a cancellation, even if it writes nothing.
+ */
 const reuseMsMax = 1_000;
 
 /** The catalog refreshes of one operation. */
@@ -16,9 +19,9 @@ export class SharedRefresh {
   #last: { readonly isFresh: Promise<boolean>; expiresAt: number } | undefined;
 
   /**
-   * Creates the refresh state of one operation.
-   * @param emptyRecord an existing empty record, normally the job's, whose block empty uploads
-   * reuse
+   * Creates the catalog refresh state of one operation.
+   * @param emptyRecord the name of an existing zero-byte record, normally the job's. The
+   * operation's zero-byte uploads reuse that record's block instead of storing their own
    */
   constructor(pool: Pick<Pool, "find">, emptyRecord?: string) {
     this.#pool = pool;
@@ -46,7 +49,10 @@ export class SharedRefresh {
     this.#last = undefined;
   }
 
-  /** Returns a pool whose fresh listings share refreshes, and whose writes expire them. */
+  /**
+   * Wraps `pool` so that consecutive reads share one catalog refresh. After a write through the
+   * wrapper, the next read refreshes the catalog again.
+   */
   wrap(pool: Pool): Pool {
     const expiring =
       <Args extends unknown[], Result>(write: (...args: Args) => Promise<Result>) =>

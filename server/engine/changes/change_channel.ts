@@ -15,7 +15,7 @@ import {
   sourceRequest,
 } from "./change_source.ts";
 
-/** The limits of the channel between members. */
+/** The limits of the channel on which nodes read each other's change logs. */
 export const changeChannelLimits: ChannelLimits = {
   messageBytesMax: 1.75 * 2 ** 20,
   concurrencyMax: 32,

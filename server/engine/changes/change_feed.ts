@@ -78,7 +78,7 @@ const outageMsPerFile = 1;
 export class ChangeFeed {
   readonly #ports: ChangeFeedPorts;
   readonly #polls = new Set<Poll>();
-  /** The first and the latest of each peer's consecutive failures. */
+  /** For each peer whose change log cannot be read, when the first and latest attempts failed. */
   readonly #failures = new Map<NodeId, { readonly firstAt: number; readonly lastAt: number }>();
   #isStopped = false;
 
@@ -155,7 +155,8 @@ export class ChangeFeed {
     const wakesAll = isAccount || name.startsWith(renameFolder);
     if (isOwnName(name) && !wakesAll) return;
     for (const poll of this.#polls) {
-      // Ending the request lets the client learn of a new or revoked share immediately.
+      // End every long poll when an account changes, so that clients learn of a new or revoked
+      // share immediately.
       if (isAccount) poll.deadline = 0;
       if (wakesAll || poll.prefixes.some((prefix) => name.startsWith(prefix))) poll.wake.abort();
     }
@@ -190,7 +191,8 @@ export class ChangeFeed {
       this.#failures.set(node, { firstAt: since, lastAt: now() });
     }
     const isOverdue = now() - since >= await this.#outageLimit(request.prefixes);
-    // Expire the cursor only if this node reaches the pool. Otherwise relisting would not help.
+    // An expired cursor makes the client list all files again. That helps only if this node's
+    // catalog is up to date, so otherwise keep the cursor valid and let the client retry.
     if (isOverdue && await freshCatalog()) throw cursorExpired("node");
     const text =
       "Cannot read changes: the node that issued the cursor is not responding; try again";
@@ -210,7 +212,8 @@ export class ChangeFeed {
 /** The prefixes that contain every name that a caller can list, and a text that identifies them. */
 function viewOf(caller: Caller, asked: string): { prefixes: string[]; scope: string } {
   if (isOwnName(asked)) throw ownNameRefused(asked);
-  // A pattern can match a top folder that does not exist yet, so it has no fixed prefixes.
+  // A permission with a name pattern can match top-level folders that are created later. For a
+  // caller with such a permission, watch the whole requested prefix.
   const patterns = asked.includes("/") ? [] : caller.grants.filter(({ isPattern }) => isPattern);
   const forms = [...new Set([asked, asked.normalize("NFC")])];
   const allowed = forms.flatMap((prefix) => allowedBelow(caller, { action: "list", prefix }));

@@ -54,7 +54,8 @@ export async function readChanges(
 ): Promise<SourcePage | null> {
   const { changeLog, catalog } = ports;
   await ports.assertReadable();
-  // The page is also stale while a full disk keeps changes in memory, and so out of the log.
+  // Mark the page as stale if this node may lack other nodes' changes, or if it has unsaved
+  // changes. On a full disk, those stay in memory and are missing from the change log.
   const stale = !await ports.freshCatalog() || !catalog.isSaved;
   const head = await changeLog.head();
   const { after = head } = request;

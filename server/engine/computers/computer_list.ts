@@ -27,7 +27,7 @@ export interface Computer extends StoredComputer {
   readonly user: string | null;
   readonly isOwn: boolean;
   readonly keyLabel: string | undefined;
-  /** Whether the key of its last report has since been revoked, expired or suspended. */
+  /** Whether the access key that the computer last used is now revoked, expired or suspended. */
   readonly hasInvalidKey: boolean;
 }
 
@@ -80,7 +80,10 @@ export async function findComputer(ports: ComputerPorts, id: string): Promise<Co
   return computer;
 }
 
-/** The caller's computers that have an unanswered question. It reads only this node's memory. */
+/**
+ * Lists the caller's computers on which `sync` is waiting for the user to answer a question. It
+ * reads only this node's memory.
+ */
 export function waitingComputers(
   { own, caller }: Pick<ComputerPorts, "own" | "caller">,
 ): { readonly id: string; readonly name: string }[] {

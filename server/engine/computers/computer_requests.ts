@@ -39,7 +39,10 @@ type SyncUpdate = Shaped<typeof syncUpdateAnswer>;
 type Wait = Pick<ChangeQuery, "cursor" | "waitMs" | "signal">;
 
 const computersPerUserMax = 40;
-/** The stored time of last contact is refreshed at most this often, and never by a heartbeat. */
+/**
+ * The minimum interval between writes that only update a computer's time of last contact. An idle
+ * computer's heartbeats never cause such a write.
+ */
 const storeSeenMs = 3_600_000;
 const changesPerPoll = 1_000;
 
@@ -115,8 +118,9 @@ export async function pollUpdate(
 }
 
 /**
- * The time of the latest rename that involves these shared folders. It can be ahead of this node's
- * clock, so reporting only the clock's time could make `sync` mistake an old rename for a new one.
+ * Returns the time of the latest rename of these shared folders or their ancestors. `sync` gets the
+ * folder names with a timestamp, and follows any rename after it. That timestamp must be later than
+ * all past renames, even one dated ahead of this node's clock.
  */
 function lastRenameAt(own: OwnRecords, shares: readonly string[]): number {
   const renames = own.localIndex(renameRecords);
@@ -137,7 +141,10 @@ async function mayAccess(
   return await accounts.findKey(stored.keyId ?? "") === undefined;
 }
 
-/** Keeps the durable part of a report, and drops the instructions that it shows were applied. */
+/**
+ * Merges a sync report into a computer's stored record, omitting transient fields such as progress.
+ * Drops the user's answers and folder selection once the computer has applied them.
+ */
 function withReport(
   old: StoredComputer | undefined,
   report: SyncReport,
@@ -166,8 +173,8 @@ function contentOf({ report: { details, ...summary }, keyId }: StoredComputer): 
 }
 
 /**
- * Lists the caller's shared folders, each under one name. During a rename, both names are shared,
- * and listing both would make the computer download the folder twice.
+ * Lists the folders shared with the caller. While `a/` is being renamed to `b/`, the caller has
+ * access to both. Only `a/` is listed then, or the computer would download the folder twice.
  */
 async function settledShares(ports: ComputerPorts): Promise<string[]> {
   const [shares, renames] = [sharesOf(ports.caller), ports.own.localIndex(renameRecords)];
@@ -187,7 +194,8 @@ async function changedFolders(
   const deselected = new Set(stored?.report.details?.shares?.deselected);
   const folders = [`${caller.name}/`, ...sharesOf(caller)]
     .filter((folder) => may(caller, "list", folder) && !deselected.has(shareKey(folder)));
-  // Restricting the caller keeps changes in other folders from ending the wait, even for an admin.
+  // Read the change feed with access to only the synced folders. Otherwise a change in any other
+  // readable folder, which for an admin means all of them, would end the long poll.
   const grants = folders.map((folder) => ({ folder, access: "read" as const }));
   const reader: Caller = { ...caller, role: "member", grants };
   const query = { ...wait, prefix: "", limit: changesPerPoll };

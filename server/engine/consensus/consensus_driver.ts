@@ -238,14 +238,18 @@ class Driver implements ConsensusDriver {
     this.#loadingOperations.add(resolve);
     loading.then(() => {
       if (!this.#loadingOperations.delete(resolve)) return;
-      // Deduct the loading time from a write's deadline: garbage collection relies on that limit.
+      // Count the time spent loading rows from disk toward a write's deadline. Garbage collection
+      // assumes that no write takes longer than its deadline.
       const leftMs = deadlineMs - (change.kind === "get" ? 0 : now() - calledAt);
       resolve(leftMs > 0 ? this.#begin(key, change, leftMs) : { kind: "busy" });
     }).catch(() => resolve({ kind: "no_quorum" }));
     return promise;
   }
 
-  /** Fails waiting operations when the node leaves its pool, so that none runs in a merged pool. */
+  /**
+   * Fails the operations that are waiting for a disk read. Called when the node leaves its pool to
+   * merge with another, so that an operation meant for the old pool does not run in the new one.
+   */
   #abandonLoadingOperations(): void {
     for (const resolve of this.#loadingOperations) resolve({ kind: "no_quorum" });
     this.#loadingOperations.clear();

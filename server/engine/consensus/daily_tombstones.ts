@@ -15,7 +15,8 @@ export function withDailyTombstones(rows: RegisterRows, database: Database): Reg
       const cutoff = dailyMaintenanceBefore(beforeMs);
       if (cutoff === finishedCutoff) return [];
       const read = () => rows.tombstones({ beforeMs: cutoff, limit });
-      // Consensus cannot wait for a disk to spin up, so preload the rows for its next scan.
+      // Consensus must not block while a disk spins up. If the rows must first be loaded, do that
+      // in the background and return none for now. A later call returns them.
       const loading = cutoff === preloadedCutoff ? undefined : database.preload([cutoff], read);
       void loading?.then(() => preloadedCutoff = cutoff);
       if (loading !== undefined) return [];

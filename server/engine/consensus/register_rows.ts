@@ -77,7 +77,7 @@ interface Overlay {
   endedBy: number | undefined;
 }
 
-/** The page size for loading the key filter. */
+/** How many keys each query reads when loading the keys of all consensus registers on disk. */
 const keysPerRead = 500;
 
 interface StoredRow {

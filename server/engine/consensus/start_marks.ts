@@ -35,7 +35,8 @@ export function createStartMarks(
   database: Database,
   onFailed: (error: unknown) => void,
 ): StartMarks {
-  // Memoized, so that a peer that reconnects during a disk stall does not block the node.
+  // Cache the query of the `member_start` table, which runs when a peer reconnects. Reading it from
+  // a stalled disk would block the node's main thread.
   const find = (id: NodeId): SignedStart | undefined => {
     const row = database.readMemoized<SignedStart & { readonly id: NodeId }>(
       "SELECT id, starts, boot, signature FROM member_start",

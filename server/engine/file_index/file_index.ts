@@ -59,7 +59,10 @@ export class FileIndex {
   readonly #file: IndexFile | undefined;
   readonly #store: IndexStore | IndexThread;
   #session: Session | undefined;
-  /** The catalog's fingerprint before the queued changes, for validating the index as it opens. */
+  /**
+   * The catalog's fingerprint at startup. If the index file has the same fingerprint when it is
+   * opened, it needs only the changes queued since then, and no full comparison with the catalog.
+   */
   #baseline: string | undefined;
   readonly #pending: IndexChange[] = [];
   #backlogBytes = 0;
@@ -87,7 +90,10 @@ export class FileIndex {
     return this.#generation;
   }
 
-  /** Whether automatic recovery keeps failing, or a build waits for space. It reads nothing. */
+  /**
+   * Whether the index keeps failing despite automatic recovery, or its build is paused on a full
+   * disk. This getter does not access the disk.
+   */
   get hasFailed(): boolean {
     return this.#unrecovered >= attemptsMax || this.#session?.build?.needsSpace === true;
   }
@@ -161,7 +167,10 @@ export class FileIndex {
     });
   }
 
-  /** Indexes one name per child of a folder, so that a partial listing shows every child. */
+  /**
+   * Indexes a folder's direct files and one file from each subfolder, up to a page in all. A
+   * listing can then show these children while the index is still being built.
+   */
   async addChildren(prefix: string): Promise<void> {
     const names = await this.#source.children(prefix);
     await this.#source.betweenMerges(() => this.record(this.#source.records(names)));

@@ -37,7 +37,7 @@ const orders = { name: "sort", size: "size DESC, sort", changed: "changed DESC, 
 const pictureGapMax = 2_048;
 const inRange = "AND name >= ? AND name < ?";
 
-/** The queries of this file, by their operation names. */
+/** The folder queries that the index worker can run, by name. */
 export const folderQueries = {
   readLevel,
   readTotals,
@@ -150,7 +150,10 @@ function readRecent(
     }));
 }
 
-/** The folder at a prefix. If the prefix ends inside a name, all subfolders that match it. */
+/**
+ * Finds the folders that a prefix selects: `a/` selects that folder, and `a/b` selects the
+ * subfolders of `a/` whose names start with `b`.
+ */
 function branchesAt(
   tables: IndexTables,
   { tree, prefix }: { readonly tree: Tree; readonly prefix: string },

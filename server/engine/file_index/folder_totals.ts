@@ -137,8 +137,9 @@ export class FolderTotals {
   }
 
   /**
-   * Finds the newest change below a folder. Folder entries count only if there are no files,
-   * because merely sharing a folder rewrites its entry.
+   * Finds the newest change below a folder. The entries that represent folders themselves count
+   * only if there are no files. Otherwise sharing a folder, which rewrites its entry, would look
+   * like a change of its contents.
    */
   #newestIn({ id, files, ...folder }: OpenFolder): Newest | undefined {
     const newest = (from: string, value: number): Newest[] =>

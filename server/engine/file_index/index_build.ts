@@ -16,7 +16,10 @@ export type IndexCall = <Name extends keyof IndexOperations>(
   argument: Parameters<IndexOperations[Name]>[0],
 ) => Promise<ReturnType<IndexOperations[Name]>>;
 
-/** The index's read access to the catalog. `last` is a page's last name, unless no page follows. */
+/**
+ * The methods with which the index reads the catalog. In paged results, `last` is the name after
+ * which to continue, or undefined on the final page.
+ */
 export interface IndexSource {
   /** Identifies the catalog's state after the last change that was sent to the index. */
   fingerprint(): string;

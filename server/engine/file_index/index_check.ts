@@ -21,8 +21,9 @@ const wrongFolder = `SELECT name FROM folders AS folder
   ) LIMIT 1`;
 
 /**
- * Finds quota totals that differ from their folder's size. It skips folders with object versions or
- * content shared by a rename, where the two may differ.
+ * SQL that finds folders whose quota usage differs from their total file size. It skips folders
+ * where a difference is valid: those with S3 object versions, and those where a rename has left the
+ * same content under several names.
  */
 const wrongUsage = `SELECT prefix FROM usage
   LEFT JOIN folders ON folders.name = prefix AND tree = ${trees.live}

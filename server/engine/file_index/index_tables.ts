@@ -49,7 +49,10 @@ export interface StoredFolder {
   /** The newest modification or deletion time, and its author. */
   readonly changed: number;
   readonly author: string;
-  /** The newest upload or deletion time. Uploads can carry an older modification time. */
+  /**
+   * When a file below this folder was last uploaded or deleted. Unlike `changed`, it ignores the
+   * modification times that clients supply.
+   */
   readonly stored: number;
 }
 
@@ -157,7 +160,10 @@ export function prefixRange(prefix: string): [from: string, to: string] {
   return [prefix, `${prefix}\u{10FFFF}`];
 }
 
-/** The indexed text of a name. The padding makes each of its characters begin a trigram. */
+/**
+ * Normalizes a name for the trigram search index. Two slashes are appended, so that even the name's
+ * last two characters each begin a trigram.
+ */
 export function searchTextOf(name: string): string {
   return `${foldName(name)}//`;
 }

@@ -10,7 +10,10 @@ import { FolderTotals, type OpenFolder } from "./folder_totals.ts";
 import { folderPart, type IndexTables, searchTextOf, trees } from "./index_tables.ts";
 import { factsOf, type IndexedRecord, type RecordFacts } from "./record_facts.ts";
 
-/** Versions replaced at or before these times have expired. The trash may expire sooner. */
+/**
+ * The expiry cutoffs for the versions of existing files (`live`) and of deleted files (`trash`). A
+ * version that was replaced or deleted at or before its cutoff has expired.
+ */
 export interface Cutoffs {
   readonly live: number;
   readonly trash: number;

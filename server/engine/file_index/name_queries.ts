@@ -21,7 +21,10 @@ export interface SearchSlice<Cursor> {
   readonly next: Cursor | undefined;
 }
 
-/** The rows that one query has read: a JSON array of possible matches, and the last position. */
+/**
+ * The result of one SQL search query: a JSON array of the names that may match, the number of rows
+ * examined, and the position of the last row.
+ */
 interface Candidates<Cursor> {
   readonly names: string;
   readonly count: number;
@@ -36,7 +39,7 @@ const trigramsMax = 24;
  */
 const alternativesMax = 200;
 
-/** The queries of this file, by their operation names. */
+/** The search, lookup and quota queries that the index worker can run, by name. */
 export const nameQueries = {
   scanNames,
   compileSearch,
@@ -53,8 +56,9 @@ function scanNames(
   query: WordQuery & { readonly rows: number },
 ): SearchSlice<string> {
   const { table, tree, prefixes, after = "" } = query;
-  // SQLite rules out most names much faster than JavaScript, but folds only ASCII. Wildcards in the
-  // word merely let more names through.
+  // Prefilter the names with SQL LIKE, which is much faster than matching in JavaScript. LIKE
+  // ignores case only for ASCII, so all non-ASCII names pass. A `%` or `_` in the search word needs
+  // no escaping, since it only lets more names through to the exact check.
   const [longest] = query.words.map(foldName).sort((one, other) => other.length - one.length);
   const mayMatch = "tree = ?5 AND (name LIKE ?6 OR length(name) < octet_length(name))";
   const sql = `SELECT json_group_array(name) FILTER (WHERE ${mayMatch}) AS names, count(*) AS count,
@@ -90,7 +94,8 @@ function compileSearch(
   const step = Math.ceil(trigrams.length / trigramsMax);
   const nextTerm = `SELECT term FROM ${table}_terms WHERE term >= ? LIMIT 1`;
   const alternatives = folded.filter((word) => /^\P{C}{1,2}$/u.test(word)).flatMap((word) => {
-    // Start with the word padded to a trigram, since an empty OR list would be a syntax error.
+    // Always include one term, the word padded to three characters. Otherwise, if no indexed
+    // trigram began with the word, the OR list would be empty, which is a syntax error.
     const terms = [[...word, "/", "/"].slice(0, 3).join("")];
     for (let from = word; terms.length <= alternativesMax;) {
       const term = tables.get<{ term: string }>(nextTerm, from)?.term;
@@ -111,7 +116,7 @@ function matchNames(
     /** The result of compileSearch(). */
     readonly match: string;
     readonly afterId: number;
-    /** An upper bound for the names to return, set once the caller has enough earlier matches. */
+    /** Return only names that sort before this one. Set once the caller has a full result page. */
     readonly before: string | undefined;
   },
 ): SearchSlice<number> {
@@ -174,7 +179,7 @@ function readUsage(
   return { bytes: 0, spareBytes: 0, ...tables.get<object>(sql, prefix) };
 }
 
-/** Whether several renamed versions below a quota's prefix have this content. */
+/** Whether a rename has left several references to the content `cid` below a quota's folder. */
 function isSharedByRename(
   tables: IndexTables,
   { prefix, cid }: { readonly prefix: string; readonly cid: string },

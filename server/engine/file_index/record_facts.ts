@@ -44,18 +44,22 @@ export interface RecordFacts {
   readonly entry: FileEntry;
   readonly item: TreeItem | undefined;
   /**
-   * When the newest expired version was replaced; `nextExpiring` is the same for the oldest
-   * unexpired one. The record is reindexed when the expiry cutoff leaves this range.
+   * `lastExpired` is when the file's newest expired version was replaced, and `nextExpiring` is
+   * when its oldest unexpired version was. The file must be reindexed once the expiry cutoff is no
+   * longer between these two times.
    */
   readonly lastExpired: number | null;
   readonly nextExpiring: number | null;
   readonly contentHashes: ReadonlySet<number>;
 }
 
-/** The lookup key of all files that have inner blocks below their root. */
+/** The index key for all files with intermediate blocks between their root and data blocks. */
 export const deepFilesKey = "deep";
 
-/** The lookup key for files that have this base name and store older versions in separate pages. */
+/**
+ * The index key for files that have the same last path segment as `name`, and whose version history
+ * has overflowed from the file's record into separate pages.
+ */
 export function pagedVersionsKey(name: string): string {
   return `paged/${name.slice(folderPart(name).length)}`;
 }

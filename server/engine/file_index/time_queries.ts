@@ -16,7 +16,7 @@ export interface ChangeQuery {
 
 type Sums = Pick<StoredFolder, "names" | "files" | "size">;
 
-/** The queries of this file, by their operation names. */
+/** The time-based queries that the index worker can run, by name. */
 export const timeQueries = { readChangedNames, readUnchangedLevel };
 
 /**
@@ -51,7 +51,9 @@ function readChangedNames(
 function readUnchangedLevel(tables: IndexTables, { prefix, since, limit, including }: {
   readonly prefix: string;
   readonly since: number;
-  /** How many subfolders, and how many files, to return at least, if that many exist. */
+  /**
+   * The minimum number of results, if enough exist. Subfolders and files are counted separately.
+   */
   readonly limit: number;
   /** Subfolders to return even if they are beyond the limit. */
   readonly including: readonly string[];

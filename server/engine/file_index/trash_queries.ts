@@ -25,7 +25,7 @@ function visibleRange(prefix: string): string[] {
   return [...prefixRange(prefix), ...prefixRange(hiddenFrom(prefix))];
 }
 
-/** The queries of this file, by their operation names. */
+/** The trash and version queries that the index worker can run, by name. */
 export const trashQueries = {
   readTombstones,
   readTrashSize,
@@ -58,7 +58,7 @@ function readTombstones(tables: IndexTables, { prefix, after, limit }: {
   return tables.all(sql, ...params, stamp, stamp, name, limit);
 }
 
-/** The number and size of the deleted files and folder markers below a prefix. */
+/** Counts the deleted files and deleted folder entries below a prefix, and sums their sizes. */
 function readTrashSize(
   tables: IndexTables,
   { prefix, by, since }: Pick<TrashSelection, "by" | "since"> & { readonly prefix: string },
@@ -89,7 +89,7 @@ function readTrashChildren(tables: IndexTables, { folder, except, limit }: {
   return { rows, omitted: row.child_files + row.child_folders - excepted - rows.length };
 }
 
-/** When each of these files was deleted. Folder markers are left out. */
+/** Returns the deletion time of each named file in the trash. Folders are skipped. */
 function readDeletionTimes(tables: IndexTables, names: readonly string[]): DatedName[] {
   const sql = `SELECT name, changed AS deletedAt FROM names
     WHERE name = ? AND tree = ${trees.trash} AND kind = ${kinds.file}`;

@@ -110,7 +110,8 @@ export function knownOf(
   } = file;
   const blocks = codecOf(cid) === "raw" ? 1 : file.blocks;
   const [modifiedAt, by] = [value?.stamp[0] ?? 0, contentAuthorOf(file)];
-  // An ID can be derived only for a current file, not for a kept version or a bare CID.
+  // If no file ID is stored, derive one, but only for the current version of a user's file. A kept
+  // version, an internal record or content requested by CID gets no derived ID.
   const hasId = file.fileId !== undefined || !("kind" in file || writer === "" || isOwnName(name));
   return {
     name,

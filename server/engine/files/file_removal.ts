@@ -149,8 +149,8 @@ export async function predecessorsOf(
   const [entry, time] = [decodeEntry(value), changeTime(ports)];
   const movedTo = recentNewName(entry, { name, now: time.now });
   if (movedTo === undefined) return [];
-  // A new file inherits no versions if its folder was renamed after the previous file moved away:
-  // the same path now belongs to a different folder.
+  // A new `a/x` normally inherits the versions of an `a/x` that was just renamed away. Inherit none
+  // if `a/` itself was renamed in between, because the new file is then in a different folder.
   if ((await ports.renames.lineage()).pathOf(name, lastStateTime(entry)).length > 0) return [];
   return versionsThatLeft(entry, await entryOf(ports, movedTo), time);
 }

@@ -86,7 +86,10 @@ export interface WritePorts
 /** What a write has once its blocks are stored. */
 interface Stored {
   readonly file: FileRecord;
-  /** The versions of the file that was just renamed away from this name, if prefetched. */
+  /**
+   * Earlier versions that the new file inherits from a file that had the same name until a recent
+   * rename. If omitted, they are looked up during the write.
+   */
   readonly predecessors?: readonly ExpiringVersion[];
   readonly copies: { readonly least: number; readonly zones: number };
   /** The earlier versions that it brings from its old name. */
@@ -172,8 +175,8 @@ export function createFileWrites(ports: WritePorts, pool: Pick<Pool, "open">): W
     adopt(cid, options) {
       const entry = knownEntry(ports, options.name);
       const isRestore = entry.expiring.some((one) => one.cid === cid);
-      // Only uploads set mtime. An upload gets a new file ID even if it matches a file in the
-      // trash.
+      // Only a restore may reuse the file ID of an earlier version with the same content. An
+      // upload, recognizable by its `mtime`, must not take the ID of a matching file in the trash.
       const provenance = options.mtime === undefined ? provenanceOfVersion(entry, cid) : undefined;
       const named = () => link(ports, { cid, restoresLabels: true, provenance }, options);
       const work = isRestore ? named : () => trimmed(named());
@@ -236,8 +239,9 @@ function push(
 }
 
 /**
- * Returns the stored block of `emptyRecord`, so that a zero-byte upload need not store its own.
- * That record protects the block from garbage collection.
+ * Lets a zero-byte upload reuse the block of an existing zero-byte record, named by `emptyRecord`.
+ * That record keeps the block from being garbage collected.
+ * @returns the block's details, or undefined if the upload must store its own block
  */
 function storedEmptyBlock(ports: WritePorts, { contentLength, emptyRecord }: PushOptions) {
   if (contentLength !== 0 || emptyRecord === undefined) return undefined;
@@ -291,7 +295,8 @@ function pastSource(
   name: string,
   { file, brought, movedFrom: other, endsNewName }: PastVersion,
 ): Source {
-  // Do not charge a renamed file to the quota again: it is already counted under its new name.
+  // When undoing a rename, do not charge the file to the quota: it is already counted under the
+  // name that it is being moved back from.
   const isCounted = other !== undefined;
   const source = { cid: file.cid, fields: file, like: file, brought, origin: { other }, isCounted };
   const entry = knownEntry(ports, other ?? name);
@@ -328,8 +333,9 @@ async function renamed(
   { name, isClaimed, isUnconfirmed, movesWithFolder }: Parameters<Pool["rename"]>[1],
 ): Promise<Source> {
   if (isOwnRecord(from.name)) throw ownNameRefused(from.name);
-  // Skip the quorum read if the local catalog has the version of the source file that the caller
-  // saw. With `isUnconfirmed`, that version is verified later, before the new name is written.
+  // Avoid a quorum read of the source file if the local catalog has the version that the caller
+  // wants to rename. `isUnconfirmed` means that this version may be outdated. It is then verified
+  // later, before the new name is written.
   const known = ports.catalog.get(fileKey(from.name))?.value;
   const isKnown = !isClaimed && known !== undefined && known.stamp[0] === from.modifiedAt;
   if (isUnconfirmed && !isKnown) throw conditionFailed(from.name, known);

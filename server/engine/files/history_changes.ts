@@ -69,7 +69,7 @@ export interface HistoryPorts extends PullPorts, FileRecordsPorts {
   readonly linkedUntil?: LinkedUntil;
   /** Records a renamed file's new name in the share links that serve its current version. */
   readonly relocateLinks?: (fileId: string, name: string) => Promise<void>;
-  /** Fetches renames of a name's folders that this node missed while it was offline. */
+  /** Fetches any renames of `name`'s parent folders that happened while this node was offline. */
   readonly fetchMissedRenames?: (name: string) => Promise<void>;
   readonly renames: { lineage(): Promise<Lineage>; intactLineage(): Lineage };
   /** In ms since the epoch. */
@@ -92,7 +92,7 @@ interface HistoryChange extends Omit<ChangeOptions, "lock"> {
   readonly edit: EntryEdit;
   /** Whether the file is new, renamed or restored (the default). This determines its file ID. */
   readonly provenance?: Provenance | undefined;
-  /** Timestamps of changes to other names. This change is ordered after them. */
+  /** Timestamps that this change must come after, such as that of a renamed file's old name. */
   readonly follows?: readonly number[] | undefined;
   /** For an admin who explicitly purges versions. */
   readonly overridesHold?: boolean | undefined;
@@ -141,7 +141,10 @@ export class Histories {
     return withPagesOf((page) => this.versionsOf(page), work, opened);
   }
 
-  /** Changes the record of a name. Every change maintains its ID and history, and obeys a hold. */
+  /**
+   * Edits a file's record, and keeps its file ID and version history up to date. Earlier versions
+   * that a hold protects after a mass change are kept, unless `overridesHold` is set.
+   */
   async change(
     name: string,
     {

@@ -110,7 +110,8 @@ export interface PushOptions extends ChangeCaller, FileAttributes, ContentOption
   /** A check that starts once the content is stored. If it rejects, the name is not written. */
   readonly finalCheck?: ((name: string) => Promise<void>) | undefined;
   /**
-   * The name of a zero-byte record whose block an empty upload reuses. It must outlive the write.
+   * The name of an existing zero-byte record. A zero-byte upload reuses that record's block instead
+   * of storing its own, so the record must exist until the upload completes.
    */
   readonly emptyRecord?: string | undefined;
   /** Called when the whole content has come. */
@@ -229,7 +230,10 @@ export interface PastVersion {
   readonly brought: readonly ExpiringVersion[];
   /** The file's current name, if it was renamed within the restored folder. */
   readonly movedFrom: string | undefined;
-  /** Whether the undo deletes `movedFrom` next, instead of restoring another file there. */
+  /**
+   * Whether the undo will delete the file's current name (`movedFrom`) after restoring its old
+   * name. False if the undo restores a different file under the current name.
+   */
   readonly endsNewName?: boolean;
 }
 

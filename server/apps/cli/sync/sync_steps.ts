@@ -43,7 +43,7 @@ export interface Round extends Pass {
   readonly common: SyncState["common"];
   readonly progress: Progress;
   readonly sources: DownloadSources;
-  /** The local folders that this round has created. */
+  /** The local folders that sync has created since it planned the current steps. */
   readonly created: Map<string, LocalEntry>;
   readonly claims: Claims;
   /** The local path for a name without a slash at its end. */
@@ -52,7 +52,7 @@ export interface Round extends Pass {
 
 /** What everybody may do with a folder that is no longer private. */
 const permissionsOfPublic = 0o055;
-/** The number of the last phase in which sync steps run; see turnOf(). */
+/** Sync steps run in numbered phases, which turnOf() assigns. This is the last phase. */
 export const lastTurn = 5;
 
 /**
@@ -148,7 +148,7 @@ function sideOf<T>(side: ReadonlyMap<string, T>, name: string): T {
   return found;
 }
 
-/** Whether the folders above a name are still those for which the round was planned. */
+/** Whether no local parent folder of `name` was replaced since the sync steps were planned. */
 export function hasSameFolders({ survey, created }: Round, name: string): boolean {
   return foldersAbove(name).every((above) => {
     const folder = created.get(above) ?? survey.here.get(above);
@@ -165,7 +165,10 @@ function requireSameFolders(round: Round, name: string): void {
   if (!hasSameFolders(round, name)) throw changedMeanwhile(name);
 }
 
-/** The path for an incoming file. It must not lead through a link or an unscanned folder. */
+/**
+ * Returns the local path for an incoming file. Throws if a parent path exists that sync has neither
+ * scanned as a folder nor created, since it could be a symbolic link.
+ */
 function newPlaceOf(round: Round, name: string): string {
   for (const folder of foldersAbove(`${name}.`)) {
     if (round.survey.here.has(folder) || round.created.has(folder)) continue;
@@ -175,7 +178,10 @@ function newPlaceOf(round: Round, name: string): string {
   return placeOf(round, name);
 }
 
-/** Records a write in the remote tree at once, since a node without a feed would not report it. */
+/**
+ * Adds a file that sync has just stored to its cached listing of the pool. A node without a change
+ * feed would not report the write.
+ */
 function stored({ remote }: Round, file: KnownFile): KnownFile {
   remote.record({ name: file.name, file });
   return file;
@@ -245,7 +251,7 @@ async function push(round: Round, name: string): Promise<string> {
   return `uploaded ${name}${round.tally.addTransfer("uploaded", { bytes: file.size, keptBytes })}`;
 }
 
-/** Downloads a file. @returns the size note for its output line, or "" */
+/** Downloads a file. @returns the transfer size as text to print for the user, or "" */
 async function fetchInto(
   round: Round,
   { name, onPlace }: { name: string; onPlace: (path: string) => Promise<void> | void },
@@ -270,7 +276,8 @@ async function fetchInto(
       return onPlace(path);
     },
   });
-  // Make the next check hash the downloaded file, which the user may already have changed or moved.
+  // The user may already have edited or moved the downloaded file. Record its metadata as
+  // unreliable, so that sync hashes the file before treating it as unchanged.
   const placed = hasSameFolders(round, name) ? entryAt(path) : undefined;
   if (placed === undefined) round.common.set(name, commonOf({ mtime: -1 }, file));
   else note(round, { name, local: { ...placed, isRecent: true }, file });
@@ -348,7 +355,7 @@ async function deleteThere(round: Round, name: string): Promise<string> {
   return `moved ${name} to the pool's trash`;
 }
 
-/** Whether a name exists on a case-insensitive disk only because it matches another spelling. */
+/** Whether a case-insensitive disk has `name` only in another case, such as `A.txt` for `a.txt`. */
 function hasOtherCase(round: Round, name: string): boolean {
   if (!round.survey.ignoresCase(name) || infoAt(placeOf(round, name)) === undefined) return false;
   return [...foldersAbove(name), name].map((one) => placeOf(round, one)).some((path) =>

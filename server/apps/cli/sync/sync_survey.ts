@@ -55,7 +55,7 @@ export interface Survey extends CheckedSides {
   /** The device of the folder itself, and the disks inside it that are mounted now. */
   readonly device: number;
   readonly mounts: Mounts;
-  /** The disks to expect in the next round, and the folders whose disk is missing now. */
+  /** The mounts that sync expects at its next check. `away` lists folders whose disk is missing. */
   readonly expectedMounts: Mounts;
   readonly away: readonly string[];
   /** All names that were looked up in the sync database, including those that were not found. */
@@ -74,7 +74,10 @@ interface Loading extends Pick<Listing, "scope" | "held" | "common"> {
 
 const comparedAtOnce = 4;
 
-/** Loads these names, and the others that planning them requires. It changes nothing. */
+/**
+ * Loads the local, remote and last synced entries of `names`, and of related names that planning
+ * needs, such as parent folders. It changes nothing.
+ */
 export function loadSides(pass: Pass, names: readonly string[]): Listing {
   const { root, scanner, scanner: { rules, unsent }, seen: { device }, state: { database } } = pass;
   const scope = withContext(database, names);
@@ -151,7 +154,8 @@ function loadLocal(
     held.set(bare(name), { why, isFault: true });
   } else if (!isFolder(name) && isRestless(entry)) {
     held.set(name, {});
-    // If this still-changing file was also renamed, skip its old name too, so it is not deleted.
+    // This file is skipped because it is still changing. If it was also renamed, skip its old name
+    // too, or sync would delete the pool's copy before uploading the new one.
     for (const [old, base] of entry.inode ? synced.where("inode = ?", entry.inode) : []) {
       if (isSameIdentity(entry, base) && !local.has(old)) held.set(old, {});
     }
@@ -229,7 +233,10 @@ function holdAbsentDisks(
   return { expectedMounts: disks.mounts, away: disks.missing };
 }
 
-/** Skips folders that were replaced by a symbolic link to the outside, so they are not deleted. */
+/**
+ * Skips each synced folder that was replaced by a symbolic link pointing outside the sync root.
+ * Otherwise its files would look deleted, and sync would delete them in the pool.
+ */
 function holdLinkedFolders({ here, there, common, held }: Loading, root: string): void {
   const links = [...here].filter(([, entry]) => kindOf(entry) === "link");
   if (links.length === 0) return;

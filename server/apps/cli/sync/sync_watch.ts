@@ -12,19 +12,23 @@ import { isOwnName } from "../local/local_name.ts";
 import { unsentListName } from "../local/unsent_list.ts";
 import type { SyncedFolder, SyncSession } from "./sync_pass.ts";
 
-/** How often a side is checked while its events are unavailable. */
+/** The polling interval for the local folder or the pool when change events are unavailable. */
 export const pollMs = 10_000;
-/** Deletions are sent after this long without another, so that `rm -r` is judged as a whole. */
+/**
+ * How long local deletions must pause before sync sends them, and the longest wait for that pause.
+ * Waiting lets the check for mass deletions see a whole `rm -r` at once.
+ */
 const [removalPauseMs, removalsMsMax] = [1_500, 30_000];
 /**
- * The longest wait for ongoing deletions in a share's local folder. Removing a large share takes
- * minutes, and must not be mistaken for deleting its files in the pool.
+ * The longest wait for deletions to finish in the local copy of a shared folder. Removing the whole
+ * copy can take minutes. If sync ran halfway through, it would delete the missing files in the
+ * pool.
  */
 const shareRemovalsMsMax = 30 * 60_000;
 
 type Watched = SyncedFolder & Partial<Pick<SyncSession, "host" | "scanner">>;
 
-/** Watches both sides until stop() is called. */
+/** Watches the local folder and the pool for changes until stop() is called. */
 export class SyncWatch {
   /** Whether the system has dropped events, so that only a full scan finds all changes. */
   hasLostEvents = false;
@@ -64,7 +68,10 @@ export class SyncWatch {
     return hasChanged;
   }
 
-  /** Updates the watchers after a pass, and restarts the file watcher if the disks have changed. */
+  /**
+   * Gives the watchers the ignore rules and change feed cursor of the latest sync pass. Restarts
+   * the file watcher if the mounted disks have changed.
+   */
   follow(pass: { disks: string; rules: IgnoreRules; cursor?: string | undefined }): void {
     if (this.#last !== undefined && this.#last.disks !== pass.disks) {
       this.#tasks.push(this.#watchDisk());
@@ -166,7 +173,10 @@ export class SyncWatch {
     }
   }
 
-  /** Waits for a change in the pool. One item is enough, since the pass rereads the feed. */
+  /**
+   * Waits for a change in the pool. It requests only one item from the change feed, because the
+   * sync pass that follows reads the changes itself.
+   */
   async #pollFeed(signal: AbortSignal): Promise<void> {
     const options = { waitMs: changeWaitSecondsMax * 1_000, limit: 1, signal };
     try {
@@ -174,12 +184,13 @@ export class SyncWatch {
         const { items, renames, cursor } = await this.#command.client.files
           .changes(`${this.#synced.folder}/`, { ...options, cursor: this.#cursor });
         const hasChanges = items.length + renames.length > 0;
-        // Stop polling after a change, so that it cannot repeatedly trigger a pass that fails.
+        // After a change, stop polling until a sync pass supplies a new cursor. Otherwise, if the
+        // pass failed, the same change would trigger it again and again.
         this.#cursor = hasChanges ? undefined : cursor;
         if (hasChanges) this.#note();
       }
     } catch {
-      // The next pass reports what is wrong with the pool.
+      // Ignore the error: the next sync pass contacts the pool too, and reports any failure.
       await waitFor(pollMs / 2, signal);
       if (!signal.aborted) this.#note();
     }
@@ -196,7 +207,7 @@ export class SyncWatch {
           if (kind === "resync" || (kind === "file" && isOurs)) this.#note();
         }
       } catch {
-        // The next pass reports what is wrong with the pool.
+        // Ignore the error: the next sync pass contacts the pool too, and reports any failure.
       }
       await waitFor(pollMs, signal);
       this.#note();

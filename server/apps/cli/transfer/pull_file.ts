@@ -27,7 +27,7 @@ export interface Pulled {
   readonly cid: string;
   /** Bytes that an earlier, interrupted pull left. */
   readonly resumed: number;
-  /** Bytes that were taken from a local file. Absent if there were none. */
+  /** How many bytes were copied from a local file instead of downloaded. Absent if none were. */
   readonly unchanged?: number;
 }
 
@@ -158,7 +158,8 @@ async function fillPart(
     else progress.add(chunk.length);
     counted = kept;
   }
-  // Set the date before the flush, but the mode after it: a read-only part file cannot be resumed.
+  // Set the modification time before the partial file is flushed, but its permissions only
+  // afterwards. An interrupted download could not resume if the partial file were read-only.
   if (content.cid === file.cid) setAttributes(part.path, { ...file, mode: undefined });
   await part.finish(async () => {
     await onPlace?.();

@@ -135,7 +135,10 @@ function parseLifetime(text: string): number {
   throw misuse(`Cannot use --for ${text}: ${durationAdvice(text)}`);
 }
 
-/** If a file and a folder have the same name, `--follow` means the folder, as it always has. */
+/**
+ * Returns the link options if `--follow` names a single file, and otherwise undefined. If a folder
+ * has the same name as the file, the folder takes precedence, as in earlier releases.
+ */
 async function followedFile(
   { client, args: { flags, operands: [name = "", ...others] } }: Command,
 ): Promise<{ names: string[]; follow: true } | undefined> {

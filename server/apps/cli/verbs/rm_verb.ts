@@ -73,7 +73,8 @@ async function rm(command: Command): Promise<ExitCode | void> {
   const files = removed.filter((name) => !markers.has(name) && !name.endsWith("/")).length;
   const [operand = "", other] = operands;
   const undo = shellCommand("restore", [operand], ["--undo", `${operation}-${files}`]);
-  // Promise a full undo only if --detach removed no permissions or links, which stay removed.
+  // `restore` does not bring back permissions or links that --detach removed. If there were any,
+  // the hint promises only to restore the files.
   const effect = ended.length === 0 ? "undoes it" : "restores the files";
   const hint = other === undefined && files > 0 ? `; ${undo} ${effect}` : "";
   const said = names.length === 0 ? "no file was left" : `moved ${what} to the trash${hint}`;
@@ -208,7 +209,8 @@ async function warnOfLinks({ client, terminal }: Command, names: readonly string
     }
   } catch (error) {
     if (!(error instanceof SkyringError)) throw error;
-    // Restricted keys and nodes before 0.7.0 always refuse the lookup, which needs no warning.
+    // Warn only about temporary failures. The link lookup always fails with a restricted key or on
+    // a node older than 0.7.0.
     if (error.retriable) terminal.warn(`cannot check for links to these files: ${error.message}`);
   }
   for (const { id, names, follow } of links.values()) {

@@ -170,7 +170,8 @@ async function printUndo(
 ): Promise<void> {
   const [at, by] = [startedAt - 1, operationAuthor(id)];
   const place = `${folder}@${localIsoTime(at)}`;
-  // Suggest an undo command only if the changes record this job, which 0.6.0 nodes do not do.
+  // The suggested undo command selects changes by job ID. Nodes running 0.6.0 do not record that
+  // ID, so first check that some change has it.
   const { isAuthorFound } = await client.files.undo.plan(folder, at, { by });
   terminal.remark(
     isAuthorFound

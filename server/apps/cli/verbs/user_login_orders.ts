@@ -113,7 +113,8 @@ async function changeOwnFactor(command: Command, [word = ""]: readonly string[])
 
 async function setUpApp({ client, terminal }: Command, setup: unknown): Promise<unknown> {
   const { challenge, secret, uri = "" } = readShape(allFieldsOf(factorSetupAnswer), setup);
-  // Half blocks fit in 80 columns, and fixed colors keep a light theme from inverting the code.
+  // Draw the QR code with half-block characters, so that it fits in 80 columns. Force white on
+  // black, since a light terminal theme would invert it.
   const picture = renderUnicodeCompact(uri, { border: 2 }).replace(/.+/g, "\x1b[97;40m$&\x1b[0m");
   terminal.complain(
     `${picture}\nScan this with an authenticator app, or enter the key ${secret}\n`,

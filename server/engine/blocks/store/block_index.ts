@@ -238,7 +238,10 @@ function heldOf(row: HeldRow): HeldBlock {
   };
 }
 
-/** All CIDs. Only the first page is read on this thread. @throws as Database.read() */
+/**
+ * Yields the CIDs of all stored blocks in pages. Pages after the first are read on a background
+ * thread. @throws as Database.read()
+ */
 export function* cidPages(database: Database): Generator<readonly Cid[]> {
   const [sql, limit] = ["SELECT cid FROM blocks WHERE cid > ? ORDER BY cid LIMIT ?", 500];
   for (let page = database.read<{ cid: Cid }>(sql, "", limit);;) {

@@ -17,7 +17,7 @@ import { isMissingFile } from "../../../platform/disk/disk_errors.ts";
 import { Semaphore } from "../../../platform/work/semaphore.ts";
 import { isOfLargeLeaf } from "../shards/shard_format.ts";
 
-/** The total size of the ranges that are assumed to be in the page cache, and their number. */
+/** Limits on the total size and number of file ranges remembered as being in the page cache. */
 const cachedMax = { bytes: 2 ** 32, ranges: 16_384 };
 /** How long a range is assumed to stay in the page cache after it was read. */
 const recentMs = 60_000;
@@ -97,7 +97,8 @@ export class BlockReader {
   }
 
   /**
-   * Lets the next read of a range use the page cache. `readAt` is the time of its last cached read.
+   * Marks a file range so that its next read uses the page cache instead of direct I/O. `readAt` is
+   * when the range was last read through the page cache, if ever.
    */
   noteCached(range: FileRange, readAt = -Infinity): void {
     this.#cachedAt.set(

@@ -67,7 +67,8 @@ export function createBlockSpace(options: SpaceOptions): BlockSpace {
   };
 
   const claim = (kind: BlockKind, bytes: number): Refusal | undefined => {
-    // Always accept empty blocks: a full pool needs internal records to delete or revoke access.
+    // Accept an empty block even if the node is full. Internal records use such blocks, and
+    // deleting files or revoking access must still be able to write those records.
     if (bytes === 0) return undefined;
     const used = held()[kind] + claimed[kind];
     const limit = kind === "leaf" ? capacityBytes : limitBy(innerBlocksLimit);

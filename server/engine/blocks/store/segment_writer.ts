@@ -92,7 +92,7 @@ export class SegmentWriter {
   #leaving = false;
   #failed: SkyringError | undefined;
   #largeAt = -Infinity;
-  /** Bytes since the last pause between two writes, and the time of the last write. */
+  /** The current burst of writes: its total bytes, and the time of its latest write. */
   #transfer = { bytes: 0, at: -Infinity };
   #arrivedAt = -Infinity;
   #onArrival: (block: BlockToWrite) => void = () => {};
@@ -247,7 +247,10 @@ export class SegmentWriter {
     return start;
   }
 
-  /** Takes more blocks for the open group commit. It waits for more only after large blocks. */
+  /**
+   * Takes more queued blocks for the current group commit, if the previous batch had a large block.
+   * If that batch had only large blocks, it may wait briefly for another to arrive.
+   */
   async #nextBatch(last: readonly Waiting[], groupBytes: number): Promise<Waiting[]> {
     const waitMs = this.#arrivedAt + openGroupMsMax.silence - performance.now();
     if (!last.some(({ block }) => isLarge(block))) return [];
