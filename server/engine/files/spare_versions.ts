@@ -112,7 +112,10 @@ interface NamedVersions {
   readonly isRenamed: boolean;
   readonly versions: readonly (Pick<ExpiringVersion, "cid" | "replacedAt"> & {
     readonly bytes: number;
-    /** The eviction order. A version that a link needs counts as the newest. */
+    /**
+     * When the version was replaced or, if later, when its last share link expires. Versions with
+     * the earliest time are evicted first.
+     */
     readonly neededAt: number;
   })[];
 }

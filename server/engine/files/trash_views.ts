@@ -1,8 +1,9 @@
-// The trash as totals, as pages by folder, and as recent deletions.
+// Queries the trash: its total size, its contents by folder, and the recent deletions.
 //
-// The file index knows nothing of permissions. It answers for a prefix if the caller sees every
-// deleted file there, which is the usual case. A prefix that reuses the name of a renamed folder
-// can hide some files from the caller, so its deleted files are read one by one.
+// The file index ignores permissions, so it is used only if the caller may see every deleted file
+// under the requested prefix. That is the usual case. But a folder that reuses the name of a
+// renamed folder can have deleted files that the caller must not see. Such a folder's deleted files
+// are read and checked one by one.
 
 import { decodeEntry } from "../../../shared/files/file_entry.ts";
 import { seesAllVersions } from "../../../shared/files/moved_trash.ts";
@@ -38,11 +39,11 @@ interface Candidate {
   readonly row?: TrashRow<DeletedFile>;
 }
 
-/** What one prefix contributes to a page: its newest rows, and the number of older ones. */
+/** The newest trash rows under one name prefix, and the number of older rows left out. */
 interface Section {
   readonly rows: readonly Candidate[];
   readonly omitted: number;
-  /** True if a limit was reached, so that further rows are not counted. */
+  /** Whether the search or scan stopped at its limit, so that the row count may be too low. */
   readonly isCut?: boolean;
 }
 
@@ -129,7 +130,8 @@ async function readLevel(
   { prefixes, ...query }: TrashLevelQuery & { readonly prefixes: readonly string[] },
 ): Promise<TrashLevel> {
   const sections = await Promise.all(prefixes.map((prefix) => readSection(index, prefix, query)));
-  // Group by displayed row, since one subfolder can contain several shared folders.
+  // Merge the results that belong to one row of the page. For example, the shared folders `a/x/`
+  // and `a/y/` are queried separately, but are shown as the single row `a/`.
   const groups = Map.groupBy(
     sections.flatMap(({ rows }) => rows),
     ({ name }) => trashRowName(name, query),

@@ -83,7 +83,8 @@ async function* itemsOf(
       catalog.withVersions("file", { prefix, after, limit, hidden: ownFolder })
     );
     isMore = entries.length === limit;
-    // Shrink the batch on reaching a subfolder, since the listing skips all but its first name.
+    // A subfolder is listed as a single row, so reading more than one of its files is wasted work.
+    // If this batch ended inside a subfolder, restart with a batch size of one.
     const endsInSubfolder = commonOf(entries.at(-1)?.key.name ?? "") !== undefined;
     limit = endsInSubfolder ? 1 : Math.min(namesAtOnce, 2 * limit);
     for (const entry of entries) {

@@ -41,7 +41,8 @@ export async function attachmentsOf(
     AttachmentQuery,
 ): Promise<Attachment[]> {
   const { own, accounts, now } = ports;
-  // Read the links first, because a fresh read also updates the catalog for the other lookups.
+  // Read the links first. With `isSure`, this read fetches the other nodes' latest changes, so the
+  // lookups below see those changes too.
   const index = await own.index(linkRecords, { fresh: isSure });
   const directory = await accounts.directory();
   const bucket = topOf(folder);

@@ -51,7 +51,8 @@ export class FolderLinks {
   }
 
   /**
-   * Yields the links within a folder, placing a link to a moved file at the file's new location.
+   * Yields the share links within a folder. If a linked file has moved, its link is listed under
+   * the file's current folder.
    */
   *shownWithin(folder: string): Generator<Attachment> {
     yield* this.toFoldersWithin(folder);
@@ -69,7 +70,10 @@ export class FolderLinks {
     yield* this.#located(this.#index.below(linkKeys.pick + folder));
   }
 
-  /** Yields the file links in a folder or its ancestors whose stored file list may be truncated. */
+  /**
+   * Yields the multi-file links of a folder and its ancestors that may share more files than their
+   * records have room to list.
+   */
   *truncated(folder: string): Generator<Attachment> {
     yield* this.#working(this.#index.above(linkKeys.truncated + folder));
     yield* this.#working(this.#index.at(linkKeys.truncated + folder));

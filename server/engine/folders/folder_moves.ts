@@ -95,7 +95,7 @@ interface FolderMove extends Pair, Pick<MoveMarks, "ids"> {
   readonly rename: RenameCheck | undefined;
 }
 
-/** A validated move. */
+/** The plan for executing a move request that has passed validation. */
 export interface MovePlan extends TransferPlan<FolderMove> {
   /** By the clock of the node that took the request. */
   readonly startedAt: number;

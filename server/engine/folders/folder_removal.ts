@@ -51,7 +51,7 @@ interface Detachment {
   readonly audit: PreparedEntry;
 }
 
-/** A validated deletion. */
+/** The plan for executing a delete request that has passed validation. */
 export interface DeletePlan extends Plan, Deletion {
   readonly folders: readonly Detachment[];
 }

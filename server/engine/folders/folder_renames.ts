@@ -208,7 +208,8 @@ export class FolderRename {
     const begun = await this.#record();
     const { begunAt: lastChangeAt, hasVersions } = await survey(names, [begun.from], () => false);
     const record = { ...begun, movedAt: Math.max(lastChangeAt, await this.#nextTimestamp()) };
-    // Assume that there is trash to move if another pending rename could still bring some here.
+    // Another pending rename could still move deleted files into this folder's trash. If there is
+    // such a rename, assume that the trash must be moved, even if it is empty now.
     const hasTrash = (await names.renames.pending()).length !== 1 ||
       hasVersions;
     const trash = hasTrash ? {} : { trashMovedUntil: record.movedAt };

@@ -68,7 +68,7 @@ export async function attachmentsOfRows(
     link.folder.startsWith(folder) && isKnownTo(ports.caller, link);
   function* selectLinks(links: FolderLinks): Generator<Attachment> {
     for (const name of [folder, ...folders, ...files]) yield* links.to(name);
-    // Take one link per subfolder, since the listing only shows whether it has any shared content.
+    // One link per subfolder is enough: the listing only shows whether a subfolder has any links.
     for (const name of folders) yield* links.into(name).filter(isShown).take(1);
     const parents = files.map((name) => name.slice(0, name.lastIndexOf("/") + 1));
     for (const parent of new Set([folder, ...parents])) yield* links.truncated(parent);

@@ -1,5 +1,5 @@
-// Gives a folder job a view of the pool that enforces its user's permissions, and that reuses one
-// catalog refresh for several listings.
+// Gives a folder job, such as a move, access to the pool with the permissions of the job's user.
+// The job fetches other nodes' catalog changes once for several listings, instead of once for each.
 
 import type { Caller } from "../../../shared/people/rights.ts";
 import type { BulkRun } from "../bulk/bulk_run.ts";

@@ -20,7 +20,10 @@ interface Ports {
   readonly freshCatalog: FreshCatalog;
 }
 
-/** Returns a function that adds any missed rename of a name's folders to the local catalog. */
+/**
+ * Returns a function that takes a file name, and updates the local catalog with any renames of the
+ * file's ancestor folders that this node has missed.
+ */
 export function watchMissedRenames(
   { netmap, streams, records, freshCatalog }: Ports,
 ): (name: string) => Promise<void> {
@@ -45,7 +48,8 @@ export function watchMissedRenames(
       foldersOf(name).map((folder) =>
         records.read(fileKey(renameRecordName(folder)), { deadlineMs: staleReadMs }).catch(
           (error) => {
-            // Ignore an unavailable rename record: a write must need only the file's own voters.
+            // Continue if the rename record cannot be read. Its voters may be offline, and a write
+            // must succeed whenever the written file's own voters have a quorum.
             if (!isRefusal(error)) throw error;
           },
         )

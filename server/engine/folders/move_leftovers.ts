@@ -12,7 +12,10 @@ import type { Pool } from "../files/pool.ts";
 import { authorOf } from "../people/guarded_pool.ts";
 import type { FolderWork } from "./operation_kind.ts";
 
-/** Purges the trash entries left by undoing a move. `pairs` are the names of the reverse move. */
+/**
+ * Purges the trash entries that are left behind when a move is undone. `pairs` are the sources and
+ * destinations of the move back.
+ */
 export function purgeLeftovers(work: FolderWork, pairs: readonly Pair[]): Pass {
   const [prefix, originOf] = [commonPrefix(pairs), newNames(pairs)];
   const read = (name: string) => entryOf(work.names, name);

@@ -128,8 +128,8 @@ async function stateOf(
   const { movedAt } = record;
   if (await isMoveUnfinished(pool, pair)) {
     if (movedAt === undefined) return "uncommitted";
-    // The unfinished move may be an interrupted undo, so check for a later rename in the opposite
-    // direction.
+    // The folders are flagged as being moved, either by the original move or by an interrupted undo
+    // of it. A later rename in the opposite direction means that an undo set the flags.
     const back = await lastRename(own, pair.to.normalize("NFC"));
     return back?.to === pair.from && back.begunAt >= movedAt ? "moved" : "committed";
   }
@@ -139,7 +139,10 @@ async function stateOf(
   return isStillThere ? "moved" : "other";
 }
 
-/** Plans the move back. It refuses to merge, since a new folder of that name may be shared. */
+/**
+ * Plans moving folders back to their old names. It fails if a new folder has taken an old name:
+ * that folder may be shared, so merging into it could expose files.
+ */
 function planMoveBack(check: CheckPorts, pairs: readonly Pair[]): Promise<MovePlan> {
   return moveKind.plan(check, { kind: "move", pairs: pairs.map(reversed), onTaken: "refuse" });
 }
@@ -217,8 +220,8 @@ async function returnFile(
   const end = states.findIndex(({ content }) => content === noFile);
   const arrival = states.slice(0, end === -1 ? undefined : end).find((state) =>
     state.operation === plan.operation ||
-    // Also match by time and old name: the folder move may have been resumed under another
-    // operation ID, or by an older node that records none.
+    // The operation ID can differ if the folder move was resumed, and older nodes record none. So
+    // also accept any rename from the file's old name since the move began.
     item.state !== "other" && !state.isCopy && state.from >= plan.since &&
       state.other === renamed(file.name, reversed(item))
   );

@@ -21,7 +21,10 @@ interface Ports extends NamePorts {
 /** How many of the latest renames of a path or its parents are followed to find its new name. */
 const candidatesMax = 8;
 
-/** The current name of what was last called `name`; undefined if the name is still in use. */
+/**
+ * Returns the current name of the file or folder that was most recently called `name`. Returns
+ * undefined if `name` still exists.
+ */
 export async function findNewName(
   ports: Ports,
   caller: Caller,
@@ -83,8 +86,8 @@ async function followFolder(
   { lineage, folder, times }: { lineage: Lineage; folder: string; times: readonly number[] },
 ): Promise<string | undefined> {
   if (times.length === 0 || (await facts.usageOf(folder)).exists) return undefined;
-  // Ignore renames older than the last deletion under this path. The path was reused, and a
-  // redirect would hide the newer folder's trash.
+  // If files were deleted under this path after a rename, a new folder has reused the path. Ignore
+  // such a rename, because redirecting to its target would hide the new folder's trash.
   const deletedAt = await facts.lastDeletedAt(folder) ?? 0;
   for (const at of times.filter((time) => time >= deletedAt)) {
     const current = lineage.currentName(folder, at);

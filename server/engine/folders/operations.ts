@@ -120,7 +120,8 @@ export class Operations {
       ? toHex(sha256Text(JSON.stringify(operation.pairs))).slice(0, 32)
       : undefined;
     const refresh = new SharedRefresh(this.#ports.wholePool);
-    // Start the catalog refresh for validation now, to overlap with the search for an earlier job.
+    // Validating the move needs an up-to-date catalog. Start refreshing the catalog now, in
+    // parallel with the search for an earlier job for the same move.
     if (key !== undefined) void refresh.refresh();
     const earlier = key === undefined ? undefined : await this.#findEarlier(caller, key);
     if (earlier?.isEnded === false) return await this.follow(caller, { id: earlier.id, waitMs });
@@ -296,7 +297,8 @@ async function runKind(
         shown: report({ isComplete }),
         isComplete,
       };
-      // Repeating a few short passes after a crash costs less than a checkpoint for each.
+      // A checkpoint between two job passes is minor (optional) if the last one was recent.
+      // Repeating a few short passes after a crash is cheaper than saving after every pass.
       const isMinor = checkpoint.after === undefined && performance.now() - savedAt < saveEveryMs;
       if (!isMinor) savedAt = performance.now();
       return run.save(JSON.stringify(progress), { ...options, isMinor });
@@ -319,8 +321,8 @@ function reporterOf(
   run.cancellationNote = () =>
     kind.cancellationNote?.(tally, plan) ?? `${kind.verb} at least ${count()}`;
   return ({ isComplete } = { isComplete: false }) => {
-    // A finished job can be short of its total, because it does not count the files that others
-    // removed, or that it changed between its last checkpoint and a crash.
+    // Show a successful job as 100% done even if it counted fewer files than planned. The count
+    // omits files that someone else removed, and files processed just before a crash.
     if (
       isComplete && tally.failed + tally.held + (tally.foreign ?? 0) === 0 &&
       tally.files < plan.total

@@ -93,7 +93,7 @@ interface Known {
   readonly pending: readonly FolderMove[];
 }
 
-/** The recent renames in this node's catalog. Only those that a query needs are read. */
+/** The recent folder renames in this node's catalog. Their records are read on demand. */
 export class KnownRenames implements RenameRules {
   readonly #ports: KnownRenamesPorts;
   #known: Known | undefined;
@@ -250,7 +250,10 @@ export async function lastRename(own: OwnRecords, from: string): Promise<RenameR
   return (await own[read](renameRecords, idOf(from)))?.value;
 }
 
-/** Stores a rename and deletes some expired rename records. `isFinal` waits for reachable nodes. */
+/**
+ * Stores a folder rename, and deletes some expired rename records. With `isFinal`, it waits until
+ * every reachable node has the new record.
+ */
 export async function noteRename(
   own: OwnRecords,
   rename: RenameRecord,
@@ -340,7 +343,8 @@ export function renamesBetween(
   if (after === undefined) return [];
   const { from, to, begunAt, movedAt } = after;
   const [moves, last] = [movesIn(after), movesIn(before).at(-1)];
-  // Find the last rename that was already reported. Its job may have increased `movedAt` since.
+  // Find the old record's last rename in the new record; only the renames after it are new. Compare
+  // with `>=`, because a rename's `movedAt` is increased when its job finishes.
   const reported = moves.findIndex((move) => move.to === last?.to && move.movedAt >= last.movedAt);
   const finished = moves.slice(reported + 1);
   const hasStarted = movedAt === undefined && (before?.begunAt !== begunAt || before.to !== to);

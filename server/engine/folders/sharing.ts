@@ -192,9 +192,10 @@ export async function withOtherNames<Change extends Pick<UserChange, "grants">>(
 }
 
 /**
- * Makes room for a share, if needed, by revoking the holder's oldest shares of folders that have no
- * files, trash or versions. Until then they are kept, so that a recreated folder stays shared.
- * @returns the holder's remaining permissions
+ * If a user or group has no room for another share, revokes their oldest shares of folders that
+ * have no files, trash or versions. Such shares are otherwise kept, so that a folder that is
+ * deleted and recreated stays shared.
+ * @returns the remaining permissions of the user or group
  */
 async function evictDeletedShares(
   ports: FolderPorts,

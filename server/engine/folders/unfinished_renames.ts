@@ -22,7 +22,7 @@ export function followUnfinishedRenames(
   const moveIdIn = (entry: CatalogEntry | undefined): string | undefined =>
     decodeEntry(entry?.value).current?.headers?.[moveHeader];
   const moveIdOf = (folder: string): string | undefined => moveIdIn(catalog.get(fileKey(folder)));
-  /** The folders that may be flagged as part of a move in progress. */
+  /** Folders whose catalog entry may have the move-in-progress header. Each call rechecks them. */
   let marked: Set<string> | undefined;
   catalog.onChange((changes) => {
     for (const { entry } of changes) {

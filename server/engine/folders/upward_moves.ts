@@ -41,7 +41,8 @@ export async function hasOtherNames(pool: Pool, { from, to }: Pair): Promise<boo
 }
 
 /**
- * Describes the target folder's other contents, which the moved permissions would expose.
+ * Reports whether the target of an upward move (`a/b/` to `a/`) has live or deleted files outside
+ * the source. Permissions that move from `a/b/` to `a/` would expose those files.
  * @throws {SkyringError}
  */
 export async function contentsAround(
@@ -50,7 +51,8 @@ export async function contentsAround(
 ): Promise<RenameFacts["targetHeld"]> {
   const { from, to, source, settings } = facts;
   if (attachedWithin(source, selfOverlapOf(facts)).length > 0) throw overlapError(facts);
-  // A share of one subfolder must never become a share of a whole home folder.
+  // Treat a home folder as non-empty, so that moving a shared subfolder up cannot end up sharing
+  // the whole home folder.
   const isHome = source.some(({ kind, folder }) => kind === "own-folder" && folder === to);
   if (isHome || await hasOtherNames(pool, facts)) return "files";
   const [outer, inner] = await Promise.all([pool.trashSize(to), pool.trashSize(from)]);

@@ -18,8 +18,9 @@ export async function orderCertificate(order: AcmeOrder): Promise<TlsPair> {
   useFetch();
   const polling = { backoffMin: 500, backoffMax: 5_000, backoffAttempts: 20 };
   const client = new acme.Client({ directoryUrl, accountKey, ...polling });
-  // Left to itself, auto() sends an empty update for an existing account, which strict CAs reject.
-  // If this lookup fails, auto() registers the account, or reports why it cannot.
+  // Look up the ACME account first. Otherwise client.auto() sends an empty update for an existing
+  // account, which strict CAs reject. A failed lookup is ignored: auto() then registers the
+  // account, or reports why it cannot.
   const contact = email === undefined ? {} : { contact: [`mailto:${email}`] };
   await client.createAccount({ onlyReturnExisting: true, ...contact }).catch(() => undefined);
   const key = await acme.crypto.createPrivateEcdsaKey();

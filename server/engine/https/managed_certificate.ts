@@ -33,7 +33,10 @@ const cacheShape = v.pipe(
 const tickMs = 500;
 const namesEveryMs = 10_000;
 const retryMsMax = 60_000;
-/** How many failed requests go unreported, since failures are normal while a node is joining. */
+/**
+ * How many certificate requests may fail before an error is reported. A few failures are normal
+ * while a node is joining the pool.
+ */
 const silentErrors = 5;
 
 /** The certificate that a server obtains from its pool. */
@@ -74,7 +77,7 @@ export class ManagedCertificate {
     return this.#failure;
   }
 
-  /** Whether a host name or address is among those that the server requests. */
+  /** Whether this host name or IP address is one that the server requests its certificate for. */
   covers(name: string): boolean {
     return this.#names.includes(name);
   }

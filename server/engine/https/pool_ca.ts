@@ -24,7 +24,7 @@ export async function createCa(): Promise<TlsPair> {
     permittedSubtrees: new asn.GeneralSubtrees(permitted),
   });
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
-    // Trust stores look a CA up by its name, so two pools must not share one.
+    // Add a random suffix: trust stores look CAs up by name, so each pool's CA needs a unique name.
     name: `CN=Skyring pool CA ${crypto.randomUUID().slice(0, 8)}`,
     keys,
     ...commonFields(caDays),

@@ -1,9 +1,9 @@
 // Provides the HTTPS certificates of a pool's nodes and gateways, from secret records.
 //
-// Servers with the same public names share one ACME certificate, because CAs limit duplicates. Its
-// record also contains the claim of the node that is ordering, and the backoff. So the whole pool
-// places one order at a time, and a restart reuses the certificate that was issued. Certificates
-// from the pool CA cost nothing, so each server gets its own, and only the CA is stored.
+// Servers with the same public names share one ACME certificate, because CAs limit duplicates. The
+// certificate's record also says which node is ordering it, and when a failed order may be retried.
+// So only one node orders it at a time, and a restart reuses the issued certificate. The pool's own
+// CA has no such limits, so each server gets its own certificate, and only the CA is stored.
 
 import { createHash, createPublicKey, generateKeyPairSync } from "node:crypto";
 import * as v from "valibot";
@@ -63,7 +63,10 @@ const unordered: OrderRecord = {
   failure: null,
 };
 const orderPollMs = 1_000;
-/** How often a server polls after its order has failed, so that the failure stays reported. */
+/**
+ * How often a server asks for its certificate again after a failed ACME order. The node reports the
+ * failure only as long as some server keeps asking.
+ */
 const failurePollMs = 60_000;
 const saveRetryMs = 5_000;
 const stopMsMax = 2_000;
@@ -113,7 +116,7 @@ export class PoolCertificates {
     };
   }
 
-  /** The error of a failed order for a certificate that a server has recently requested. */
+  /** Why an ACME order failed. Certificates that no server has asked for recently are ignored. */
   failure(): string | undefined {
     const since = this.#ports.now() - 3 * failurePollMs;
     return this.#failures.values().find(({ askedAt }) => askedAt > since)?.text;

@@ -13,7 +13,10 @@ export const privateDomains: readonly string[] = [
   "localhost",
 ];
 
-/** Source: RFC 1918, RFC 4193, and RFC 6598, whose range VPNs such as Tailscale use. */
+/**
+ * The IP ranges that the pool CA may certify: loopback, private networks (RFC 1918, RFC 4193), and
+ * the shared range that VPNs such as Tailscale use (RFC 6598).
+ */
 export const privateRanges: readonly string[] = [
   "10.0.0.0/8",
   "172.16.0.0/12",

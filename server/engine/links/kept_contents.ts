@@ -114,12 +114,14 @@ async function keeps(
 }
 
 async function findName(ports: ContentPorts, sought: SoughtContent): Promise<string | undefined> {
-  // Also search the file's paths from before any folder rename, where older moves are recorded.
+  // Also follow moves from the paths that the file had before its folders were renamed. A move is
+  // recorded under the path that the file had at the time.
   const lineage = await ports.renames.lineage();
   for await (const name of followMoves(ports.catalog, lineage.formerNames(sought.name))) {
     if (await keeps(ports, { ...sought, name })) return name;
   }
-  // Older object versions are stored outside their record, so the index lacks their CIDs.
+  // Search the index by CID, and then by base name. A file in a versioned bucket can store its
+  // older versions outside its record, and the index lacks the CIDs of those versions.
   for (const key of [sought.cid, pagedVersionsKey(sought.name)]) {
     const records = recordsByContent(ports.catalog.index, { prefixes: [""], key }, indexWaitMs);
     for await (const { name } of records) {

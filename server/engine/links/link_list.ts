@@ -139,7 +139,8 @@ export async function changeExpiry(
   const old = await findLink(ports, { id: linkIdIn(link) ?? "", caller });
   if (old.expiresAt <= ports.now()) throw unknownLink();
   const [{ id }, expiresAt] = [old, Math.floor(expiryWithin(caller, requested))];
-  // A link uses its creator's permissions, so a folder's owner may only shorten it.
+  // A link grants access with its creator's permissions, so only the creator or an admin may extend
+  // it. The owner of the shared folder may only make it expire sooner.
   if (expiresAt > old.expiresAt && caller.role !== "admin" && old.maker?.id !== caller.id) {
     throw new SkyringError(
       "forbidden",
@@ -192,7 +193,10 @@ export async function endLink(
   await tryToUpdateRetention(ports, { id, record, signal }, { old: expiryOf(id, record) });
 }
 
-/** Updates the retention of a new or revoked link's versions. This is best effort. */
+/**
+ * After a link is created or revoked, updates how long the file versions that it serves are kept.
+ * This is best effort.
+ */
 export async function tryToUpdateRetention(
   ports: LinkPorts,
   link: Parameters<typeof fixedContentsOf>[1],

@@ -45,7 +45,7 @@ const shape = v.object({
   fileId: v.optional(v.string()),
   /** The linked file's last known name, if it has moved. The file is identified by `fileId`. */
   location: v.optional(v.string()),
-  /** The versionKey() of each fixed version. Links from before 0.7.0 have none. */
+  /** The versionKey() of each file version that the link is pinned to. Absent before 0.7.0. */
   versions: v.optional(v.array(v.string())),
   /** The link's expiry time, if it was changed. It overrides the time encoded in the link's ID. */
   expiresAt: v.optional(v.number()),
@@ -145,11 +145,14 @@ export interface MakerRights {
   may(action: "read" | "create", name: string): boolean;
 }
 
-/** Finds and retains the files of links, regardless of permissions (linked_files.ts). */
+/**
+ * Finds the files that share links point to, and keeps the linked versions from expiring. It does
+ * not check permissions. See linked_files.ts.
+ */
 export interface LinkedFiles {
-  /** Finds the names of the file with this ID in the local catalog. A rename can give it two. */
+  /** Finds a file's names in the local catalog by its ID. During a rename, a file has two names. */
   namesOf(fileId: string, likelyName?: string): Promise<string[]>;
-  /** The ID of a name's current or deleted file. */
+  /** The ID of the file at this path or, if there is none, of the file last deleted there. */
   idOf(name: string): string | undefined;
   /** Runs best-effort work now, or in the background after the file index has finished building. */
   whenIndexed(work: () => Promise<void>): Promise<void>;

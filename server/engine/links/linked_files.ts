@@ -1,5 +1,5 @@
-// Connects links with the records of their files: finds a followed file by its ID, and tells writes
-// which versions a link still needs (shared/files/linked_versions.ts).
+// Connects share links with file records. It finds a linked file by its ID, even after a rename. It
+// also tells file writes which versions to keep for links (shared/files/linked_versions.ts).
 
 import { isRefusal } from "../../../shared/base/errors.ts";
 import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts";
@@ -65,7 +65,8 @@ export function createLinkedFiles(ports: PoolPorts): LinkedFiles {
       // A file that has not moved is found without the index, which may be rebuilding.
       if (likelyName !== "" && await catalog.whenCached(() => idOf(likelyName) === fileId)) {
         if (entryOf(likelyName).current !== undefined) return [likelyName];
-        // A deleted file can still exist under a second name, such as one from a restored backup.
+        // The file was deleted under this name, but may exist under another, as after a backup was
+        // restored. Search for other names only if the index is ready.
         if (!await isIndexed()) return [];
       }
       return (await namesWith(fileId)).filter((name) => idOf(name) === fileId);
@@ -74,7 +75,8 @@ export function createLinkedFiles(ports: PoolPorts): LinkedFiles {
       await ports.freshCatalog();
       const isAffected = ({ cid, linkedUntil = 0 }: ExpiringVersion) =>
         linkedUntil === expiry.old && cids.includes(cid);
-      // Lowering `linkedUntil` is safe: the write extends it to cover the version's other links.
+      // This may shorten a version's retention (`linkedUntil`). That is safe even if other links
+      // need the version, because writing the record extends the retention to cover them.
       const edit = (entry: FileEntry) => ({
         ...entry,
         expiring: entry.expiring.map((one) =>

@@ -11,7 +11,10 @@ import type { Catalog } from "../names/catalog.ts";
 export const indexWaitMs = 5_000;
 const namesMax = 16;
 
-/** Yields the given names, then the targets of their recorded moves. Each is only a candidate. */
+/**
+ * Yields the names that a moved file may have now: first the `start` names, then every name that
+ * files were moved to from those. The caller must check each name.
+ */
 export async function* followMoves(
   catalog: Pick<Catalog, "getAny" | "whenCached">,
   start: readonly string[],

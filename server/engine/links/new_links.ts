@@ -102,7 +102,8 @@ export async function createLink(
     const url = linkPath({ ...target, id: id.replace(/-.*/, "") }, await ports.keyOf(id));
     return { ...await listedLink(ports, { id: linkIdIn(url) ?? id, value: record }), url };
   }
-  // Retain any linked version that was overwritten on a node that did not yet know of the link.
+  // Another node may have overwritten a linked file before it learned of this link. Make sure that
+  // the overwritten version is kept for the link.
   await tryToUpdateRetention(ports, { id, record, signal: maker.signal });
   await removeExpired(ports);
   return { ...await listedLink(ports, { id, value: record }), expiresAt };

@@ -89,7 +89,10 @@ export async function readLinkList(opened: OpenFile, signal: AbortSignal): Promi
   throw new SkyringError("not_found", "Cannot open link: its list of files cannot be read");
 }
 
-/** Opens the current version of a followed file. @throws {SkyringError} not_found, forbidden */
+/**
+ * Opens the file of a link that always serves the file's current version.
+ * @throws {SkyringError} not_found, forbidden
+ */
 async function openFollowed(
   ports: LinkPorts,
   link: LinkRecord & { readonly fileId: string; readonly rights: MakerRights },
@@ -116,7 +119,10 @@ async function openFollowed(
   throw linkRefused(fault);
 }
 
-/** Whether a file has moved to the home folder of a user who cannot see or revoke its link. */
+/**
+ * Whether a linked file has moved into another user's home folder. That user can neither see nor
+ * revoke the link.
+ */
 async function isInForeignHome(
   { isUser }: LinkPorts,
   { folder, maker }: LinkRecord,

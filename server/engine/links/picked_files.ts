@@ -65,7 +65,8 @@ async function* pickedFiles(
 ): AsyncGenerator<readonly FileInfo[]> {
   const uncounted = { after: undefined, limit: pageFiles, counted: false };
   const names = picks.filter((pick) => !pick.endsWith("/"));
-  // Refresh the catalog once, and fail if it is stale: an archive cannot report missing files.
+  // Fail unless the catalog is up to date. Otherwise a downloaded archive could silently lack
+  // files. This one refresh also serves the folder listings below.
   const named = await pool.list({ ...uncounted, prefix: "", names, fresh: true });
   requireWhole(named);
   yield named.items;

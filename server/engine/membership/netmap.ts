@@ -211,8 +211,9 @@ export function createNetmap(options: NetmapOptions): Netmap {
 }
 
 /**
- * Waits briefly until a node that was paused has caught up. An overloaded machine pauses its node
- * often, and catching up takes one round trip, so a request should not fail because of it.
+ * If this node's process was just suspended, waits briefly until its view of the pool is current
+ * again. An overloaded machine suspends processes often, and catching up takes only one round trip,
+ * so requests wait instead of failing.
  */
 export async function waitUntilResumed(netmap: Pick<Netmap, "paused" | "onEvent">): Promise<void> {
   if (!netmap.paused()) return;

@@ -16,7 +16,10 @@ import { unlessStalled } from "../../platform/net/timing_driver.ts";
 export interface Reach {
   /** Whether a member has not answered yet since it was doubted. */
   isSilent(id: NodeId): boolean;
-  /** Whether a member is unresponsive and also disconnected or stalled, rather than just slow. */
+  /**
+   * Whether a member is unreachable rather than just slow: a probe of it has failed, and its
+   * connection is closed or stalled.
+   */
   isCut(id: NodeId): boolean;
   /** Notes that a member did not answer in time. `ask` resolves when it answers. */
   doubt(id: NodeId, ask: (signal: AbortSignal) => Promise<unknown>): void;

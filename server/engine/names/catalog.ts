@@ -93,7 +93,7 @@ const cachedBytesMax = 16 * 2 ** 20;
 
 /** The catalog of this node. Methods throw as Database.read() and write() do. */
 export class Catalog implements CatalogView {
-  /** Folder totals, search and other lookups that the order of names cannot answer. */
+  /** The index for folder totals, search and other queries that a sorted name list cannot serve. */
   readonly index: FileIndex;
   readonly #options: CatalogOptions;
   readonly #rows: CatalogRows;
@@ -140,8 +140,9 @@ export class Catalog implements CatalogView {
   }
 
   /**
-   * Saves buffered entries, then verifies the next `ranges` ranges of the saved catalog summary
-   * against the database rows. A mismatch, as after lost disk writes, causes all rows to be reread.
+   * Saves buffered entries, then checks the catalog's saved hash tree against the database rows.
+   * Each call checks the next `ranges` key ranges. A mismatch, as after lost disk writes, rebuilds
+   * the tree from all rows.
    */
   async audit(ranges = 1): Promise<void> {
     if (!this.isSaved) await this.#queue.inTurn(() => this.#rows.save());
@@ -301,7 +302,7 @@ export class Catalog implements CatalogView {
     return this.#summary.live(kind);
   }
 
-  /** Live files and folder markers, without the pool's internal records. */
+  /** The number of live files and explicitly created folders, excluding internal records. */
   get userFiles(): number {
     return this.count("file") - this.#ownFiles;
   }

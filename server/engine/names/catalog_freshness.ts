@@ -1,38 +1,44 @@
-// Makes listings complete. The local catalog may lack the newest changes of other nodes, so before
-// a listing this node fetches what it lacks from a set of peers, usually with one small message
-// each. For members outside that set, the peers and this node look up their recent votes instead.
+// Brings the local catalog up to date before a listing. In one refresh, called a round, this node
+// fetches the changes that it lacks from a set of peers, usually with one small message each. The
+// changes made by the remaining members are found in the recent consensus votes of those peers and
+// of this node.
 //
-// If a peer is late and another set can do without it, both attempts run, and the first to finish
-// wins. Otherwise the listing keeps waiting for that peer.
+// If a peer is slow and a different set of peers would suffice, that set is queried too, and the
+// first set to finish wins. Otherwise the listing keeps waiting for the slow peer.
 //
-// Callers share a round. A caller that arrives during a round waits for the next one, because the
-// current one may have missed newer changes.
+// Concurrent listings share a round. A listing that starts during a round waits for the next one,
+// because the current round may have missed newer changes.
 
 import type { NodeId } from "../../../shared/base/ids.ts";
 import type { ListingPlan } from "../../../shared/membership/listing_plan.ts";
 
-/** The shortest wait for a peer before a second attempt starts without it. */
+/** The minimum time that a catalog refresh waits for a slow peer before also trying other peers. */
 const hedgeMsMin = 250;
 const roundMsMax = 30_000;
 
-/** The outcome of asking a node for changes. `silent`: no response. `refused`: it may lack some. */
+/**
+ * The outcome of asking a node for catalog changes. `silent`: the node did not respond. `refused`:
+ * the query failed for another reason, so changes may be missing.
+ */
 export type QueryResult = "done" | "silent" | "refused";
 
 export interface FreshnessOptions {
-  /** Chooses the fastest sufficient set of peers that avoids `excluded`, if there is one. */
+  /** Chooses the fastest peers that together know every change, avoiding `excluded` if possible. */
   readonly plan: (excluded: ReadonlySet<NodeId>) => ListingPlan;
   /**
-   * Fetches a peer's own changes, and the changes by `omitted` members that the peer voted on. An
-   * undefined `peer` means this node. The promise never rejects.
+   * Fetches the catalog changes that `peer` made. It also fetches the changes that `peer` voted on
+   * for the `omitted` members, which are not queried directly. An undefined `peer` means this node.
+   * The promise never rejects.
    */
   readonly query: (peer: NodeId | undefined, omitted: readonly NodeId[]) => Promise<QueryResult>;
-  /** Reports a peer that later rounds should avoid until it responds. */
+  /** Called when a peer is slow, so that later catalog refreshes avoid it until it responds. */
   readonly onLate: (peer: NodeId) => void;
 }
 
 /**
- * Returns a function that waits for a round that starts after the call. It resolves with true if
- * the catalog then has every change that was acknowledged before. @throws as `plan` does
+ * Returns a function that refreshes the local catalog from peers. That function resolves with true
+ * if the catalog now has every change that the pool acknowledged before the call.
+ * @throws as `plan` does
  */
 export function createFreshness(options: FreshnessOptions): () => Promise<boolean> {
   let running = Promise.resolve(true);
@@ -74,7 +80,8 @@ async function runRound({ plan, query, onLate }: FreshnessOptions): Promise<bool
     const scheduleHedge = () => {
       if (isOver || isHedged) return;
       clearTimeout(hedgeTimer);
-      // Delay the hedged attempt by its expected cost: twice the time that responses have taken.
+      // Before trying other peers, wait twice as long as the responses so far have taken. That is
+      // about how long a query of other peers would take.
       const tookMs = performance.now() - beganAt;
       if (missing.size > 0) {
         hedgeTimer = setTimeout(hedge, Math.max(hedgeMsMin - tookMs, 2 * tookMs));

@@ -1,10 +1,11 @@
-// Restores the changes that a crash removed from the catalog. At startup, it compares the registers
-// in the vote log with the catalog, and reads those that are ahead through a quorum. If an older
-// release crashed in this data folder, the log is unreliable and every register is compared.
+// Restores the catalog changes that were lost in a crash. Each name has a consensus register, and
+// the vote log lists the recently written registers. At startup, each listed register that is newer
+// than its catalog entry is read through a quorum. If an older release crashed in this data folder,
+// the log is unreliable and every register is checked.
 //
-// The node is not ready until the first attempt has ended, because a lost change may be a revoked
-// key. If some names have no quorum, the node then serves requests and keeps retrying, and listings
-// report that they may be incomplete.
+// The node is not ready until it has attempted this recovery once, because a lost change may be the
+// revocation of a key. If some names have no quorum, the node then serves requests and keeps
+// retrying, and listings report that they may be incomplete.
 
 import { setImmediate as turn } from "node:timers/promises";
 import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
@@ -24,11 +25,14 @@ import type { RegisterHead } from "../consensus/written_rows.ts";
 export interface CatalogRecoveryOptions {
   readonly database: Database;
   readonly catalog: Pick<Catalog, "versionOf" | "settled" | "failures">;
-  /** Whether the catalog has been compared with a peer's, which is cheaper than quorum reads. */
+  /**
+   * Whether the catalog has synced with a peer. Recovery waits for that, because a sync restores
+   * lost changes more cheaply than quorum reads do.
+   */
   readonly isCompared: () => boolean;
   /** False while the database check after a power failure prevents this node from voting. */
   readonly mayVote: () => boolean;
-  /** Settles a register through a quorum, and merges its value into the catalog. */
+  /** Reads a record's agreed value from a quorum, and merges that value into the catalog. */
   readonly read: (key: RecordKey) => Promise<{ readonly stale: boolean }>;
 }
 
@@ -56,14 +60,18 @@ export class CatalogRecovery {
   }
 
   /**
-   * Finds the registers that are ahead of the catalog. Call it before the node votes.
+   * Finds the consensus registers that are newer than their catalog entries. Call it at startup,
+   * before the node votes.
    * @throws as Database.read() and write()
    */
   async prepare(
     { run, previous, unswept }: {
       readonly run: string;
       readonly previous: string;
-      /** The registers that the previous run left unchecked, if it saved them at a clean stop. */
+      /**
+       * The consensus registers that the node had not yet checked against the catalog when it last
+       * stopped. Undefined unless it saved this list during a clean shutdown.
+       */
       readonly unswept: readonly RegisterHead[] | undefined;
     },
   ): Promise<void> {
@@ -85,12 +93,13 @@ export class CatalogRecovery {
       next = database.together(() => compare(after));
     }
     const claim = claimVoteLog(run, isLogReliable ? [] : [...this.#pending.keys()]);
-    // Ignore a full disk: without this write, the next start just compares every register.
+    // Ignore a full disk. If this write is lost, the next start distrusts the vote log and checks
+    // every register against the catalog, which is slower but correct.
     await undefinedIf("metadata_full", database.write(claim));
     if (this.isComplete) this.#endAttempt();
   }
 
-  /** Starts the quorum reads, if any are needed. */
+  /** Starts recovering the catalog's lost changes in the background, if there are any. */
   start(workers: Pick<Workers, "start">): void {
     if (this.isComplete) return;
     const step = (signal: AbortSignal): Promise<StepReport> => this.#step(signal);
@@ -102,20 +111,24 @@ export class CatalogRecovery {
     return this.#pending.size === 0;
   }
 
-  /** Whether the first attempt has ended, successfully or not. */
+  /** Whether the first attempt to recover the catalog has ended, successfully or not. */
   get hasAttempted(): boolean {
     return this.#hasAttempted;
   }
 
-  /** Waits up to `ms` for the first attempt, and returns whether recovery is complete. */
+  /**
+   * Waits up to `ms` for the first attempt at catalog recovery to end. Returns whether all lost
+   * changes have been recovered.
+   */
   async completesWithin(ms: number): Promise<boolean> {
     if (!this.#hasAttempted) await within(this.#attempt.promise, ms);
     return this.isComplete;
   }
 
   /**
-   * Delays a request during the first attempt. A node that reaches no peer is exempt, so that it
-   * can still serve stale reads. @throws {SkyringError} not_ready
+   * Makes a request wait until catalog recovery has been attempted once. If the node has not
+   * reached any peer yet, it returns at once, so that an isolated node can serve stale reads.
+   * @throws {SkyringError} not_ready
    */
   async assertAttempted(): Promise<void> {
     if (this.#hasAttempted || !this.#options.isCompared()) return;
@@ -139,7 +152,8 @@ export class CatalogRecovery {
     const recovered: string[] = [];
     let failed = 0;
     await forEachConcurrent([...this.#pending], readsAtOnce, async ([register, vote]) => {
-      // Each read without a quorum lasts until its deadline, so an attempt must give up early.
+      // Skip the remaining names once many reads have failed. Without a quorum, each read waits for
+      // its full timeout, so trying them all would take too long.
       if (signal.aborted || failed >= readsAtOnce) return;
       try {
         if (!this.#isAhead(vote) || !(await read(vote.key)).stale) {

@@ -66,15 +66,18 @@ export interface CatalogSyncOptions extends CatalogComparisonOptions {
 }
 
 const everyMs = 5_000;
-/** Catalog ranges verified per step. The audit then ends in about 5 minutes, so disks can sleep. */
+/**
+ * How many key ranges of the catalog's hash tree each sync step checks against the database. At
+ * this rate, the check ends about 5 minutes after startup, and an idle disk can then spin down.
+ */
 const auditedRangesPerStep = 64;
-/** The interval of comparisons with a distant peer while nothing changes. It saves traffic. */
+/** How often an unchanged catalog is compared with a distant peer's: rarely, to save traffic. */
 const distantEveryMs = 30_000;
 /** How often an idle node saves the time of its last catalog sync: daily, so its disk can sleep. */
 const comparedNoteMs = catalogStaleMsMax / 15;
 /**
  * How often a busy node saves the time of its last catalog sync. After an outage, that time shows
- * whether the catalog is outdated (rule T4).
+ * whether the catalog is outdated (rule T4 in shared/consensus/CONSENSUS.md).
  */
 const busyNoteMs = 600_000;
 
@@ -87,7 +90,7 @@ export class CatalogSync {
   #heard = 0;
   #synced = false;
   #lastMark = "";
-  /** When each peer was last compared without finding a difference. */
+  /** For each peer, when a comparison with its catalog last found nothing new. */
   readonly #equalAt = new Map<NodeId, number>();
   readonly #startedAt: number;
   #following: Pick<Roster, "lineage"> | undefined;
@@ -291,8 +294,8 @@ export class CatalogSync {
         return { kind: "done" };
       case "compare": {
         const answers = answerClaims(catalog, request.claims);
-        // During crash recovery, tell the peer that more changes exist. Its request for them then
-        // waits for the recovery.
+        // During crash recovery, this catalog may lack changes, so tell the peer that more exist.
+        // The peer then requests them, and that request waits for the recovery.
         const rest = this.#options.recovery?.isComplete === false && { changes: [], more: true };
         return { kind: "answers", answers, mark: catalog.mark, ...rest };
       }

@@ -107,8 +107,9 @@ function pageParams(kind: RecordKind, page: NamePage): (string | number)[] {
 }
 
 /**
- * Restricts a SELECT to a page's prefix and to the names after `after`, in order. It reads the two
- * ranges around the hidden folder, because a filter would visit every internal record.
+ * Restricts a SELECT to the names that have the requested prefix and sort after `after`, in order.
+ * To skip the hidden folder of internal records, it reads the name ranges before and after that
+ * folder. A simple filter would have to visit every internal record.
  */
 function visibleRows(select: string, after = "?4"): string {
   const rows = `${select} AND kind = ?1 AND name <> ${after}`;
@@ -247,7 +248,10 @@ export function readMarks(database: Tables, range: { from: number; to: number })
   );
 }
 
-/** A request for a page of entries in key order. `within` stops it at the end of a name prefix. */
+/**
+ * A request for a page of catalog entries in key order. With `within`, the page ends at the last
+ * name that has the given prefix.
+ */
 export interface KeyPage {
   readonly after: RecordKey | null;
   readonly limit: number;

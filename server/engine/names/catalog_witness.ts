@@ -31,7 +31,10 @@ export interface CatalogWitnessOptions {
 
 /** Entries in one answer: a few megabytes at most. */
 const rowsMax = 4_096;
-/** How long failed comparisons are retried. One that makes progress is never interrupted. */
+/**
+ * How long this node keeps retrying to compare its catalog with those of all live peers. The limit
+ * only prevents further retries; it does not abort a running comparison.
+ */
 const compareMsMax = 15_000;
 const compareAgainMs = 250;
 const recentMs = 1_000;

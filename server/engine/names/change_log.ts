@@ -1,10 +1,11 @@
-// The order in which files changed in this node's catalog, for the change feed. Triggers append
-// each changed name in the catalog's transaction, and drop the oldest entries. They are temporary,
-// so an older release can use the database; the log is then discarded.
+// Logs the order in which files changed in this node's catalog, for the change feed. SQLite
+// triggers append each changed name in the catalog's transaction, and drop the oldest entries. The
+// triggers are temporary, so an older release can still use the database. If one does, the log is
+// discarded.
 //
-// Sequence numbers alone are ambiguous: a power failure or a restored data folder reuses them. So
-// each start begins an epoch with a random id, and a position is valid only if its number is within
-// the part of its epoch that survived.
+// Sequence numbers can be reused after a power failure, or after a data folder is restored. So each
+// node start begins an epoch with a random ID, and a log position is an epoch plus a sequence
+// number. A position is valid only if the log still assigns that number to that epoch.
 
 import { randomBytes } from "node:crypto";
 import { undefinedIf } from "../../../shared/base/errors.ts";
@@ -144,7 +145,8 @@ export class ChangeLog {
   }
 
   /**
-   * The live files among `names`. It bypasses the catalog's cache, which can lag behind the log.
+   * Reads the live files among `names` directly from the database, because the catalog's cache can
+   * lag behind the change log.
    */
   readFiles(names: readonly string[]): Promise<ListedName[]> {
     const sql = `SELECT name, stamp_ms AS changedAt, body FROM json_each(?) AS asked

@@ -40,8 +40,8 @@ export function createFreshCatalog(ports: FreshCatalogPorts): FreshCatalog {
   function plan(excluded: ReadonlySet<NodeId>): ListingPlan {
     const { self } = netmap;
     const roster = netmap.roster() ?? { members: [], council: [] };
-    // Skip distant peers only if all live nodes run this release. Skipping relies on other nodes
-    // remembering their recent votes, and older releases can silently drop some.
+    // A listing can skip a distant peer, and find that peer's changes in other nodes' recent votes.
+    // Older releases can silently forget votes, so skip only if all live nodes run this release.
     const isUniform = netmap.aliveOthers().every((id) => netmap.profileOf(id)?.version === version);
     const others = roster.members.filter(({ id }) => id !== self).map(({ id }) => ({
       id,
@@ -82,7 +82,8 @@ export function createFreshCatalog(ports: FreshCatalogPorts): FreshCatalog {
     );
     let isFresh = await refresh();
     if (!isFresh && maySkip) {
-      // Retry without skipping distant members, whose changes the queried voters may not know.
+      // The refresh may have failed because it skipped distant members, and the other nodes did not
+      // know all their changes. Retry, and query the distant members directly.
       coverage.clear();
       isFresh = await refresh();
     }
@@ -92,9 +93,9 @@ export function createFreshCatalog(ports: FreshCatalogPorts): FreshCatalog {
 }
 
 /**
- * Tracks which peers a listing may skip, because their latest changes can be found in other nodes'
- * recent votes. After a voter joins or restarts, it may lack earlier votes, so each peer must be
- * queried directly once more.
+ * Tracks which peers need not be queried before a listing. Once a peer has been queried, its later
+ * changes can be found in other nodes' recent votes. But a voter that joins or restarts may lack
+ * those votes, so every peer must then be queried once more.
  */
 function trackCoverage({ streams, netmap, catalog, settledEpoch }: FreshCatalogPorts) {
   const queriedIn = new Map<NodeId, string>();
@@ -107,7 +108,10 @@ function trackCoverage({ streams, netmap, catalog, settledEpoch }: FreshCatalogP
   return {
     has: (peer: NodeId): boolean => queriedIn.get(peer) === basis(),
     clear: (): void => queriedIn.clear(),
-    /** Starts a direct query. @returns a function to call if it succeeds */
+    /**
+     * Call this before querying a peer for its changes. Call the returned function if the query
+     * succeeds, so that later listings may skip the peer.
+     */
     begin(peer: NodeId): () => void {
       const began = basis();
       const counts = queriedIn.get(peer) !== began && settledEpoch() === netmap.roster()?.epoch;

@@ -23,7 +23,8 @@ const touchBodies = `SELECT max(substr(body, -1)) FROM (SELECT body FROM catalog
 /** Converts an entry for the index. Secret records lose their body, so no query can find them. */
 export function indexedRecord(entry: CatalogEntry, mark: EntryMark = markOf(entry)): IndexedRecord {
   const { key: { name }, value: { stamp: [stamp], deleted, body } } = entry;
-  // Sending a view to a worker would copy its entire buffer.
+  // Copy a body that is a view into a larger buffer. Otherwise, posting it to the index worker
+  // would copy that whole buffer.
   const isView = body.length < body.buffer.byteLength;
   return {
     name,
@@ -34,7 +35,7 @@ export function indexedRecord(entry: CatalogEntry, mark: EntryMark = markOf(entr
   };
 }
 
-/** The reads from which an index is built. */
+/** Creates the functions through which the file index reads the catalog. */
 export function indexSourceOf({ rows, database, fingerprint, betweenMerges }: {
   readonly rows: CatalogRows;
   readonly database: Database;

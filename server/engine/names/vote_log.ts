@@ -1,9 +1,11 @@
-// A durable list of the registers that this node wrote recently. The catalog commits later than the
-// registers and without fsync, so a crash can leave it behind them. This log lets the next start
-// find the affected names without reading every register (catalog_recovery.ts).
+// A durable list of the consensus registers that this node wrote recently. The catalog commits
+// later than the registers and without fsync, so after a crash it can lack their latest values.
+// This log lets the next start find those names without reading every register
+// (catalog_recovery.ts).
 //
-// Triggers append to the log in the transaction of each vote, so it costs no extra fsync. They are
-// temporary, because an older release that opens this database would never trim the log.
+// SQLite triggers append to the log in each vote's transaction, so logging needs no extra fsync.
+// The triggers are temporary, because an older release that opens this database would never trim
+// the log.
 //
 // Invariant: the log lists every register that is newer than its catalog entry, unless an older
 // release, which does not log its votes, has used the database since claimVoteLog().
@@ -33,7 +35,10 @@ export function readVoteLogRun(database: Database): string | undefined {
   return database.readOne<{ run: string }>("SELECT run FROM vote_log_run")?.run;
 }
 
-/** Statements that add missing registers to the log, and record that `run` logs all its votes. */
+/**
+ * Returns SQL statements that add `registers` to the vote log, and mark the log as complete for
+ * `run`, the ID of this run of the node process.
+ */
 export function claimVoteLog(run: string, registers: readonly string[]): Statement[] {
   return [{
     sql: "INSERT INTO vote_log (key) SELECT unhex(value) FROM json_each(?)",
@@ -61,8 +66,9 @@ export function readVotePage(
 }
 
 /**
- * Removes the entries up to `through`, but keeps one for each register in `except`. No fsync is
- * needed: if this commit survives a power failure, so do the catalog's earlier commits.
+ * Removes the vote log entries up to sequence number `through`, but keeps the newest entry of each
+ * register in `except`. No fsync is needed: if the removal survives a power failure, so do the
+ * earlier catalog commits that made the entries unnecessary.
  */
 export async function trimVoteLog(
   database: Database,

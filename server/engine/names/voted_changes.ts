@@ -30,14 +30,20 @@ interface Vote {
 export class VotedChanges {
   readonly #now: () => number;
   readonly #isDistant: (id: NodeId) => boolean;
-  /** The last vote per LAN proposer and register, so that competing proposals are all kept. */
+  /**
+   * This node's latest votes on proposals from nodes in its LAN. They are keyed by proposer and
+   * register, so that competing proposals for one register do not overwrite each other.
+   */
   readonly #near = new RecentMap<string, Vote>(votedChangesMax);
   /**
    * This node's votes on proposals from outside the LAN. Listings may rely on these votes instead
-   * of querying the proposers, so the votes never expire. `#evictedAt` records evictions.
+   * of querying the proposers, so they never expire. They are evicted only if the map is full.
    */
   readonly #distant = new Map<string, Vote>();
-  /** When a distant proposer's vote was last evicted although the catalog lacked its change. */
+  /**
+   * For each distant proposer, when this node last evicted a vote for a change that was not in the
+   * catalog yet. Listings cannot rely on the remaining votes for a while after that.
+   */
   readonly #evictedAt = new Map<NodeId, number>();
   #catalog: Pick<Catalog, "versionOf"> | undefined;
   #lastAt = -Infinity;
@@ -70,8 +76,9 @@ export class VotedChanges {
   }
 
   /**
-   * Finds this node's votes for changes by `makers` that the catalog lacks, and reads those names
-   * through a quorum. The votes are then dropped, so that a failed proposal is read only once.
+   * Adds missing changes to the catalog: those that the `makers` nodes proposed and this node voted
+   * on. Each affected name is read through a quorum. Its votes are then dropped, so that a failed
+   * proposal is not read again.
    * @throws {SkyringError} not_ready if votes were evicted recently; any error of `read`
    */
   async settle(

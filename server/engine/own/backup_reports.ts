@@ -14,7 +14,10 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import type { OwnRecords } from "./own_records.ts";
 import { ownFolders } from "../../../shared/names/own_names.ts";
 
-/** Backup reports with urgent writes, so that every node's dashboard shows a change at once. */
+/**
+ * Like `backupRecords`, but a write waits until every reachable node has it, so that all dashboards
+ * show the change at once.
+ */
 const urgentRecords = { ...backupRecords, isUrgent: true } as const;
 
 /** Advice that an admin has dismissed for the whole pool. */
@@ -51,9 +54,9 @@ export async function removeBackupReport(own: OwnRecords, id: string): Promise<v
 }
 
 /**
- * Records in a backup's report which node runs it, and how often. A deleted report is recreated, so
- * that a scheduled backup cannot be hidden. Another member's report is taken over only if `claim`
- * is set, and `claim: "new"` also clears the run history.
+ * Records in a backup's status report which node runs the backup, and how often. A deleted report
+ * is recreated, so that a scheduled backup cannot be hidden. If the report names another node of
+ * the pool, it is changed only if `claim` is set. `claim: "new"` also clears the run history.
  */
 export async function announcePlan(own: OwnRecords, { name, node, nodes, everyMs, now, claim }: {
   readonly name: string;
@@ -65,8 +68,8 @@ export async function announcePlan(own: OwnRecords, { name, node, nodes, everyMs
 }): Promise<void> {
   const id = backupIdOf(name);
   const known = own.localIndex(backupRecords).all().find((one) => one.id === id)?.value;
-  // Take over the report if its node ID is no longer in the pool, since this node keeps its backup
-  // plans when its ID changes.
+  // If the report names a node that is no longer in the pool, assign it to this node. The old ID
+  // may have been this node's own, since backup plans survive a change of node ID.
   const isSettled = known?.node === node
     ? known.everyMs === everyMs
     : nodes().some((one) => one.id === known?.node);
@@ -103,7 +106,7 @@ export function needsBackupReminder(own: OwnRecords): boolean {
     !own.localIndex(dismissals).all().some(({ id }) => id === "backup");
 }
 
-/** Hides the reminder on every node. */
+/** Hides the reminder to set up a backup, on every node's dashboard. */
 export async function dismissBackupReminder(own: OwnRecords): Promise<void> {
   await own.change(dismissals, { id: "backup", edit: () => ({}) });
 }

@@ -79,7 +79,8 @@ export class FolderFacts {
   async isPurged(folder: string): Promise<boolean> {
     const isUnused = async (): Promise<boolean> =>
       !(await this.usageOf(folder)).exists && await this.lastDeletedAt(folder) === undefined;
-    // Only a folder that looks unused is worth asking the other nodes about.
+    // Check the local catalog first, which is cheap. Only if the folder looks unused, fetch the
+    // other nodes' changes and check again.
     return await isUnused() && !await this.hasVersions(folder, { isSure: true }) &&
       await isUnused();
   }

@@ -175,7 +175,7 @@ export class OwnRecords {
     { id, edit, isLikelyNew = false }: {
       readonly id: string;
       readonly edit: (value: Value | undefined) => Value;
-      /** Tries to create the record first, which saves a round trip if it does not exist. */
+      /** If true, tries to create the record without reading it first, to save a round trip. */
       readonly isLikelyNew?: boolean;
     },
   ): Promise<void> {

@@ -48,7 +48,8 @@ export class RecordIndex<Value> {
   /** The index entries, sorted by search key and then by record ID. */
   #postings: Posting[] = [];
   /**
-   * How often the catalog had been emptied at load time. If the count changes, the index reloads.
+   * The catalog's `cleared` counter when this index was loaded. If the counter changes, the catalog
+   * has been emptied, and the index must be reloaded.
    */
   #loadedAt: number | undefined;
 

@@ -58,7 +58,10 @@ const user = v.looseObject({
     secret: v.string(),
     /** The time step of the last accepted code. Only later steps are valid. */
     lastStep: v.number(),
-    /** A random ID, by which a request recognizes that its own write used up a code. */
+    /**
+     * A random ID chosen by the request that last redeemed a code. If two requests submit the same
+     * code, only the one that finds its own ID here succeeds.
+     */
     lastUse: v.optional(v.string()),
     recoveryHashes: v.array(v.string()),
   })),
@@ -150,7 +153,7 @@ export const loginPolicyRecords = {
   folder: loginPolicyFolder,
   shape: v.object({
     ...loginPolicyShape.entries,
-    /** Inactivity before this time does not count toward the timeout. */
+    /** When the session timeout was last enabled or shortened. Earlier inactivity is ignored. */
     idleSince: v.number(),
   }),
   isUrgent: true,
@@ -177,7 +180,7 @@ export const keyUseRecords = {
 export const activityRecords = {
   folder: `${ownFolders.secret}user-activity/`,
   shape: v.object({
-    /** Sync reports that nodes of 0.6.0 have received. Later nodes use computerRecords. */
+    /** The user's sync status reports, as stored by 0.6.0. Later releases use computerRecords. */
     syncs: v.optional(v.array(v.object({ ...syncReportShape.entries, at: v.number() }))),
     /** Hashes of the shared folders that the user has seen listed. */
     seenShares: v.optional(v.array(v.string())),

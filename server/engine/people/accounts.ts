@@ -103,7 +103,7 @@ export interface AccountsOptions {
   readonly catalog: Pick<Catalog, "onChange" | "cleared">;
   /** Whether this node has compared its catalog with the others. */
   readonly isInStep: () => boolean;
-  /** Waits briefly for the first catalog comparison after a start. */
+  /** Waits briefly until this node has synced its catalog with a peer since startup. */
   readonly waitUntilInStep?: () => Promise<void>;
   /** Resolves once every node checks rights. @throws as Features.use() */
   readonly switchOn: () => Promise<void>;
@@ -213,7 +213,8 @@ export class Accounts implements Visitors {
     // An admin must reach a node that finds no pool. So a login since its start works at once.
     const isNew = (id: string) => expiryOfSession(id) - sessionMs > this.#startedAt - 1_000;
     const isUncertain = () => !this.options.isInStep() && !tokenSessions.some(isNew);
-    // An open dashboard reconnects as soon as its node restarts, and must not get the login form.
+    // A restarted node cannot check sessions until its catalog has synced. Wait for the sync, or a
+    // dashboard that reconnects right after the restart would be sent to the login form.
     if (isUncertain()) await this.options.waitUntilInStep?.();
     if (isUncertain()) {
       const text =

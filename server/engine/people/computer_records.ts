@@ -10,7 +10,7 @@ import type { OwnRecords } from "../own/own_records.ts";
 
 const shape = v.object({
   report: syncReportShape,
-  /** The last stored contact. The real one may be later, since heartbeats are not stored. */
+  /** When the computer last contacted the pool, not counting heartbeats, which are not stored. */
   seenAt: v.number(),
   keyId: v.optional(v.string()),
   answers: v.array(syncAnswerShape),
@@ -27,7 +27,7 @@ export const computerRecords = {
   isUrgent: true,
 } as const;
 
-/** The owner of computers that sync with the admin token. */
+/** The placeholder owner ID for computers that sync with the admin token instead of as a user. */
 export const tokenOwnerId = "token";
 
 /** The user's id, or `tokenOwnerId`. */

@@ -194,7 +194,8 @@ async function level(
   granted: readonly string[],
 ): Promise<LevelPage> {
   const byRow = Map.groupBy(granted, (one) => one.slice(0, one.indexOf("/", above.length) + 1));
-  // List partial prefixes directly: a key limited to `docs/re` can match several rows of `docs/`.
+  // A permitted prefix can end in the middle of a name: `docs/re` matches both `docs/readme` and
+  // `docs/reports/`. List such a prefix's rows, instead of summing it up as one subfolder.
   const pages = await Promise.all(
     (byRow.get("") ?? []).map((prefix) => pool.level(prefix, { order, limit: from + limit })),
   );

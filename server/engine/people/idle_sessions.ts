@@ -15,7 +15,10 @@ const useRecords = {
   shape: v.object({ usedAt: v.record(v.string(), v.number()) }),
 } as const;
 
-/** The most activity writes per session and timeout period. Each is replicated to every node. */
+/**
+ * How many times per inactivity timeout a session's last activity is saved, at most. The number is
+ * low because each write is replicated to every node.
+ */
 const writesPerTimeout = 10;
 const sessionsPerRecordMax = 500;
 const sessionsInMemoryMax = 10_000;
@@ -61,7 +64,7 @@ export class IdleSessions {
     return false;
   }
 
-  /** Deletes the record of a removed user. */
+  /** Deletes the session activity record of a user who has been removed. */
   forget(owner: string): Promise<void> {
     return this.#ports.own.remove(useRecords, owner);
   }

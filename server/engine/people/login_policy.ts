@@ -35,7 +35,8 @@ export async function changeLoginPolicy(
       edit(stored = defaultLoginPolicy) {
         const policy = apply(stored);
         const isShorter = (policy.idleMinutes ?? Infinity) < (stored.idleMinutes ?? Infinity);
-        // A shorter timeout counts from now, since earlier activity was not recorded often enough.
+        // If the timeout gets shorter, restart every session's idle time. Activity was saved too
+        // rarely for the new timeout, so active sessions could otherwise look idle.
         return { ...policy, idleSince: isShorter ? ports.now() : stored.idleSince };
       },
     }));

@@ -40,7 +40,7 @@ export async function logInWithPassword(accounts: Accounts, wish: LoginWish): Pr
     if (next !== undefined && !await redeemCode(accounts, { user, code, source })) {
       throw loginRefused("wrong_code", next);
     }
-    // A successful login lifts the password lockout that applies to unrecognized browsers.
+    // Wrong passwords can lock an account for unrecognized browsers. A successful login unlocks it.
     await accounts.guesses.clear({ user, factor: "password", source: "unknown" });
     return await accounts.loginOf(user, { address, browser });
   });

@@ -23,7 +23,10 @@ export class ReadableContent {
   readonly #pool: Pick<Pool, "filesByContent" | "block">;
   readonly #known = new RecentMap<Cid, true>(rememberedMax);
 
-  /** @param pool its `filesByContent` must apply the member's permissions, and `block` must not */
+  /**
+   * @param pool `pool.filesByContent` must return only files that the user may read, whereas
+   * `pool.block` must read any block without checking permissions
+   */
   constructor(pool: Pick<Pool, "filesByContent" | "block">) {
     this.#pool = pool;
   }

@@ -1,4 +1,4 @@
-// The shares and uploads that are new to a user.
+// Tracks which shared folders, and which uploads through links, a user has not seen yet.
 
 import type * as v from "valibot";
 import { sha256Text, toHex } from "../../../shared/base/hash.ts";

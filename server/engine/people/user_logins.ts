@@ -43,7 +43,10 @@ export async function endLogin(
   await finishCommand(ports, pending);
 }
 
-/** Revokes all sessions of a user, including unlisted ones. @throws as endLogin() */
+/**
+ * Revokes all of a user's sessions, even any missing from the session list.
+ * @throws as endLogin()
+ */
 export async function endAllLogins(ports: PeoplePorts, name: string): Promise<void> {
   assertSelfOrAdmin(ports.caller, name);
   await withAudit(

@@ -267,8 +267,8 @@ export class CopyCounter {
     }
     if (!ring.isUsable(ring.self)) return undefined;
     const count = tally.result(basis);
-    // Report the bytes awaiting a copy in a second zone only if all members responded, since an
-    // offline member's blocks are unknown.
+    // `zoneBacklog` is the number of bytes that still need a copy in a second zone. Report it only
+    // if all members responded, since an offline member may already have such copies.
     return count.short > 0 && answering === members.length ? { ...count, zoneBacklog } : count;
   }
 
@@ -347,7 +347,10 @@ export class CopyCounter {
   }
 }
 
-/** Counts the bytes that one zone's failure would lose now, but not after replication finishes. */
+/**
+ * Counts the bytes that would be lost if a single zone failed now. Blocks that would still depend
+ * on a single zone after replication has finished are not counted.
+ */
 function singleZoneBytes(blocks: readonly Counted[], members: Roster["members"]): number {
   const zoneOf = new Map(members.map(({ id, zone }) => [id, zone]));
   return blocks.reduce((sum, { holders, owners, need, use }) => {

@@ -355,7 +355,10 @@ export class Repair {
     this.#budget.take(bytes);
   }
 
-  /** Repair yields to other traffic, unless a block has only one of three or more copies. */
+  /**
+   * Returns the throttling options for repairing a block. The repair is not throttled (undefined)
+   * if the block should have three or more copies and has only one left.
+   */
   #pacingOf({ block, holders, need = 1 }: Job): ExchangeOptions["repair"] {
     const { ring } = this.#options;
     const usable = holders.filter((id) => ring.isUsable(id));

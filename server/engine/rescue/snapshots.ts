@@ -49,7 +49,10 @@ export interface SnapshotOptions extends SnapshotSource {
 const snapshotsKept = 3;
 const everyMs = 2_000;
 const [pauseMsMin, pauseMsMax] = [60_000, 24 * 3_600_000];
-/** The longest snapshot interval at which an idle node snapshots early to let its disk sleep. */
+/**
+ * An idle node takes its next snapshot early, so that its disk need not spin up for it later. It
+ * does so only if its regular snapshot interval, which grows with the database, is at most this.
+ */
 const earlyPauseMsMax = 3_600_000;
 /** The pause grows with the database, so that snapshots write no more than this on average. */
 const bytesPerMs = 10;

@@ -45,9 +45,9 @@ export interface Search extends Pick<Counted, "wasCopied"> {
   readonly now: number;
   readonly bytesLeast: number;
   readonly grader: Grader;
-  /** The unresolved alarms of other folders. */
+  /** The unresolved ransomware alarms of folders other than the one being scanned. */
   readonly alarms: readonly Hold[];
-  /** An upper bound for the files that an author has recently changed in other folders. */
+  /** Returns an upper bound on how many files the user `by` recently changed in other folders. */
   readonly filesElsewhere: (by: string | null) => number;
   readonly signal: AbortSignal | undefined;
 }
@@ -129,7 +129,10 @@ export async function findChanges(ports: FinderPorts, search: Search): Promise<F
   return { changes, folder, others, ungraded };
 }
 
-/** The first change in this folder by a key or session that has an alarm in another folder. */
+/**
+ * Finds the scanned folder's earliest change that was made with a suspect key or session: one that
+ * has triggered a ransomware alarm in another folder.
+ */
 function relatedTo(alarms: readonly Hold[], { overwrites }: AuthorCount): Overwrite | undefined {
   return overwrites.filter((loss) =>
     alarms.some((alarm) => loss.at >= alarm.since - pauseMs && isMadeBy(loss, culpritOf(alarm)))

@@ -98,7 +98,8 @@ export class Grader {
   /** @param reportedUntil the end of a change of this author that was reported as ordinary */
   async grade(author: AuthorCount, reportedUntil = 0): Promise<Grade> {
     const changes = author.overwrites.toSorted((one, other) => one.at - other.at);
-    // Each key gets its own samples, so that a busy clean computer cannot hide an infected one.
+    // Sample each access key's changes separately. Otherwise many normal changes from one computer
+    // could crowd out the few from a computer with ransomware.
     const ranges = [
       ...Map.groupBy(changes, ({ keyId }) => keyId).values(),
       ...newestRanges.map((count) => changes.slice(-count)),
@@ -177,7 +178,10 @@ export class Grader {
     return start;
   }
 
-  /** Compares a file with the content that replaced it, under its own name or another. */
+  /**
+   * Checks a change for signs of encryption, by comparing the file's old content with its
+   * replacement. The replacement may be stored under a different name.
+   */
   async examine(change: Overwrite): Promise<Finding> {
     const { name, renamedTo } = change;
     const before = change.before && { ...change.before, name };

@@ -1,6 +1,7 @@
-// Finds the largest runs of changes in a folder, which the dashboard marks on its timeline. That
-// reads every file that was replaced or deleted in the retention period, and a user who browses the
-// past needs the marks on every page. So finished runs are cached, and only newer changes are read.
+// Finds the largest bursts of changes in a folder, which the dashboard marks on the folder's
+// history timeline. Finding them requires reading every file that was replaced or deleted in the
+// retention period, and every page of the history shows them. So bursts that have ended are cached,
+// and only newer changes are read.
 
 import { RecentMap } from "../../../shared/base/recent_map.ts";
 import { clockSkewMsMax } from "../../../shared/files/history_time.ts";
@@ -32,7 +33,8 @@ interface FinishedRuns {
 
 const marksMax = 12;
 /**
- * The timeline shows a burst of changes if it affects this many files, or this fraction of them.
+ * A burst of changes is marked on the dashboard's history timeline if it affects at least this many
+ * files, or at least this fraction of the folder's files.
  */
 const [markedFilesMin, markedShareMin] = [10, 0.2];
 /** How long timeline marks are cached. They expire since purges and moves can alter old history. */
@@ -68,7 +70,7 @@ export class ChangeMarks {
   async #readThroughCache(query: MarkQuery): Promise<Mark[]> {
     const { caller, prefixes, from } = query;
     const [lineage, now] = [await this.#ports.renames.lineage(), this.#ports.now()];
-    // After a rename, the same prefix can refer to a different folder.
+    // Include rename times in the cache key: after a rename, a path can refer to another folder.
     const folders = prefixes.map((prefix) => [prefix, lineage.lastMoveTimes(prefix)]);
     const key = JSON.stringify([caller, folders]);
     const cached = this.#cache.get(key);

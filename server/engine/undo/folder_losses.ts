@@ -92,9 +92,9 @@ export async function countLosses(
 }
 
 /**
- * Lists a file's overwrites, deletions and renames. A rename writes the new name and then deletes
- * the old one. It is dated by the first write, since restoring to a time in between would keep both
- * names.
+ * Lists a file's overwrites, deletions and renames. A rename has two steps: it writes the new name,
+ * then deletes the old one. It is listed with the time of the first step, because a restore to a
+ * time between the steps would leave the file under both names.
  */
 export function readLosses(
   { catalog }: ChangedScanPorts,

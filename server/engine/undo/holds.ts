@@ -72,7 +72,7 @@ export interface WithheldReport {
 interface Watched {
   /** By author: files replaced or deleted since the last scan began, whether they count or not. */
   unseen: Map<string | null, Amount>;
-  /** When a file was last replaced or deleted. */
+  /** When any file in the watched folder was last replaced or deleted. */
   changedAt?: number;
   /** Whether a file was written since the last scan. Only writes can reveal encryption. */
   hasWrites?: boolean;
@@ -100,7 +100,7 @@ export class Holds implements HoldRules {
   readonly grader: Grader;
   readonly #watched = new Map<string, Watched>();
   readonly #copies = new RecentCopies();
-  /** The alarms for which other folders have been queued for a scan. */
+  /** The alarms that have already triggered a scan of the other folders that their user changed. */
   #spread = new Set<string>();
   #records: { readonly cleared: number; readonly all: Map<string, HoldRecord> } | undefined;
   #isRecounted = false;
@@ -214,7 +214,8 @@ export class Holds implements HoldRules {
   }
 
   /**
-   * The unresolved alarms with a known author, except those derived from another folder's alarm.
+   * Returns the unresolved ransomware alarms that are attributed to a user. It omits alarms that
+   * were raised only because the same key or session caused an alarm in another folder.
    */
   #alarms(): Hold[] {
     return this.all().filter(({ grade, undoneAt, isRelated, by }) =>
@@ -222,7 +223,11 @@ export class Holds implements HoldRules {
     );
   }
 
-  /** Queues the other folders of each new alarm's author for a scan. @returns whether any is new */
+  /**
+   * For each new ransomware alarm, schedules a scan of the other folders that the same user
+   * changed.
+   * @returns whether there was a new alarm
+   */
   #spreadAlarms(): boolean {
     const [alarms, now] = [this.#alarms(), this.#ports.now()];
     const fresh = alarms.filter(({ folder, id }) => !this.#spread.has(folder + id));

@@ -112,7 +112,8 @@ export class PastFolder {
   }
 
   /**
-   * The cutoff time: records last written before it are the same in the past view as they are now.
+   * A time slightly before the one being viewed, to allow for clock skew. A file that was last
+   * written before this time has not changed since the viewed time.
    */
   get changedSince(): number {
     return this.#look.at - clockSlackMs;

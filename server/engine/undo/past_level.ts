@@ -24,7 +24,10 @@ export interface RowRange {
   readonly limit: number;
 }
 
-/** A partial listing to merge into a page: its first rows, and the totals of all its rows. */
+/**
+ * One of several listings that are merged into a page. It has only its first rows, but its totals
+ * cover all of its rows.
+ */
 type Part = PastLevel;
 
 /** A past listing is marked as partial once it has read the histories of this many files. */
@@ -100,8 +103,8 @@ async function readHistories(
     if (files >= historiesMax) return partOf(count.result(false), unknown);
     for (const named of names) {
       const { name, entry } = named;
-      // Skip files that the index already counts as unchanged. They can appear here after a folder
-      // merge, if only the record of a former name has changed.
+      // Skip unchanged files, which are counted separately from the index. After a folder merge,
+      // the scan for changes can return such a file because the record at its former path changed.
       if (isChanged && entry.current && entry.changedAt < past.changedSince) continue;
       const state = await past.stateOf(named);
       if (state.kind === "unknown") unknown++;

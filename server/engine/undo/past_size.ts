@@ -40,7 +40,8 @@ export async function countPast(
     return { ...await call("readPastSize", folder), hasKeptVersions, isWhole };
   });
   if (seesAllVersions(folder, { lineage, mayRead })) return indexed;
-  // Recount from the catalog: the index includes hidden versions of a former folder of this name.
+  // The index's totals include versions that the caller may not see, left by an earlier folder of
+  // the same name. Count the visible versions from the catalog instead.
   const size = { ...indexed, versions: 0, deleted: 0 };
   let names = 0;
   for await (const page of scanCatalog(ports, { kind: "file", prefix: folder, signal })) {

@@ -16,7 +16,10 @@ const keysMax = 200_000;
 export class RecentCopies {
   readonly #names = new RecentMap<number, number>(keysMax);
 
-  /** Notes the latest change of a name. `isNew` is true if the name had no record before. */
+  /**
+   * Updates the map of recent copies after a file was written or deleted. `isNew` is true if the
+   * catalog had no record of the file's name before.
+   */
   note({ name, entry }: Named, { isNew }: { readonly isNew: boolean }): void {
     const [state, earlier] = timelineOf(entry);
     if (state === undefined) return;

@@ -1,5 +1,6 @@
-// Restores one author's changes in several folders, as one job. A folder that fails does not stop
-// the others. An alarm counts as resolved only if a new plan finds nothing left to restore.
+// Undoes the changes of one key or session in several folders, as one job. A failure in one folder
+// does not stop the others. A ransomware alarm is marked as resolved only if a check after the
+// restore finds nothing left to restore.
 
 import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import { tokenHolder } from "../../../shared/people/rights.ts";
@@ -58,7 +59,8 @@ async function resolveHolds(
 ): Promise<void> {
   for (const hold of ports.holds.all()) {
     if (!folder.startsWith(hold.folder) || !involves(hold, author)) continue;
-    // Record a restore even if the pool is unchanged, so that `sync` offers to repair local files.
+    // If `sync` refused to upload the damaged files, the pool may have had nothing to restore.
+    // Record a restore anyway, so that `sync` offers to repair the files on the computer.
     if (hold.withheld) {
       await restoreRecorder(ports, { folder, at: order.at, startedAt: begunAt }).record(
         hold.by ?? undefined,

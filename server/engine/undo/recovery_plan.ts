@@ -29,30 +29,33 @@ import { planUndo } from "./undo_plan.ts";
 export interface RecoveryQuery {
   readonly author: string;
   readonly at?: number | undefined;
-  /** The author's mass changes that the recovery is about. */
+  /** The detected mass changes that this recovery should undo. */
   readonly holds: readonly Hold[];
   readonly signal: AbortSignal;
 }
 
-/** A destructive change. If `isSuperseded`, someone else changed the file later, so it is kept. */
+/**
+ * An overwrite, rename or deletion of a file. `isSuperseded` means that someone else changed the
+ * file afterwards, so the recovery leaves the file alone.
+ */
 type Loss = Overwrite & { readonly isSuperseded: boolean };
 
 interface Activity {
   by: string | undefined;
   readonly periods: Period[];
-  /** The time of the last change in each folder that can be restored as a unit. */
+  /** Maps each folder to restore to the time when the key or session last changed it. */
   readonly places: Map<string, number>;
   readonly losses: Loss[];
   readonly additions: Addition[];
-  /** How many changes were left out of the damage check to bound memory. */
+  /** How many changes were discarded to limit memory use, and so not checked for encryption. */
   dropped: number;
 }
 
 /** How far before a recovery's start time the author's changes are listed and checked. */
 const lookBackMs = 7 * dayMs;
 /**
- * How many changes near the recovery's start time are kept in memory for the damage check. This
- * does not limit how many files are restored.
+ * How many changes are kept in memory to be checked for encryption. Those nearest the restore point
+ * are kept. This does not limit how many files are restored.
  */
 const changesKeptMax = 10_000;
 /** How many files to check for encryption per batch and in total. Each may fetch several blocks. */
@@ -82,7 +85,8 @@ export async function planRecovery(
       additions,
       lostNames: new Set(losses.map(({ name }) => name)),
     });
-    // If a period of activity spans the new start time, reread the changes to split that period.
+    // The plan groups changes into periods of activity. If the adjusted restore point falls inside
+    // a period, regroup the changes, so that each period is entirely before or after that point.
     if (periods.some(({ since, lastAt }) => since <= at && at < lastAt)) {
       periods = (await readActivity(ports, { caller, author, at, signal })).periods;
     }
@@ -208,7 +212,10 @@ function placeOf(caller: Caller, name: string): string {
     folders.find((one) => may(caller, "list", one)) ?? name;
 }
 
-/** Examines changes in order for as long as some look encrypted, and then a sample of the rest. */
+/**
+ * Checks changed files for encryption, batch by batch. It stops when both a batch and a sample of
+ * the remaining files look clean, or after `examinedMax` files.
+ */
 async function examine(
   { holds: { grader } }: UndoPorts,
   changes: readonly Loss[],
@@ -225,7 +232,10 @@ async function examine(
   }
 }
 
-/** When damage to a file began: at its change, or earlier if an encrypted copy was stored first. */
+/**
+ * When the attack on a file began. Ransomware may write an encrypted copy before it deletes the
+ * original, so this is the earlier of the two times.
+ */
 function firstTimeOf({ change, copy }: Finding): number {
   return Math.min(change.at, copy?.writtenAt ?? Infinity);
 }

@@ -55,8 +55,9 @@ export async function followedMoves(ports: ScanPorts, view: View): Promise<Linea
 }
 
 /**
- * Yields the source folders of `moves`, and the former names of subfolders affected by related
- * renames. A folder can be back under its original name while one of its subfolders is not.
+ * Yields the old names of folders that a restore may have to rename back. These are the sources of
+ * `moves`, and the former names in any chain of renames that involves the same folders. The chains
+ * matter because a folder can be back under its original name while one of its subfolders is not.
  */
 function* foldersAffectedBy(moves: readonly FolderMove[], lineage: Lineage): Generator<string> {
   yield* new Set(moves.map(({ from }) => from));

@@ -1,5 +1,6 @@
-// Validates a restore before its first write. Exposing or expiring files needs a confirmation, and
-// exceeding the quota is refused. Reversible surprises, such as clashing names, are only warnings.
+// Validates a restore before its first write. The user must confirm a restore that would give more
+// people access to files, or put files under an expiry rule. A restore that would exceed the quota
+// is refused. Reversible side effects, such as name conflicts, only produce warnings.
 
 import { hasCode, isRefusal, type SkyringError } from "../../../shared/base/errors.ts";
 import { RecentMap } from "../../../shared/base/recent_map.ts";

@@ -97,7 +97,8 @@ export interface AcceptOptions {
 /** Methods throw as those of Pool, and `forbidden`. */
 export interface Undo {
   /**
-   * The mass changes under a hold that the caller made, or whose whole folder the caller may read.
+   * Lists the mass changes whose earlier versions are currently protected from purging. Callers see
+   * the changes that they made themselves, and those in folders that they may list in full.
    */
   holds(): readonly Hold[];
   /** Maps each visible top-level folder under a hold to the time since which versions are kept. */
@@ -126,9 +127,12 @@ export interface Undo {
   recover(asked: RecoveryRequest): Promise<JobSnapshot>;
   /** Hides the notice about a mass change from the caller. Earlier versions stay protected. */
   dismiss(hold: Hold): Promise<void>;
-  /** Raises an alarm against the caller's key for files that `sync` has held back. */
+  /**
+   * Raises a ransomware alarm for the caller's key, because `sync` found suspicious local files and
+   * refused to upload them.
+   */
   reportWithheld(report: WithheldReport): Promise<void>;
-  /** The status of a restore. Only its owner and admins see the names in it. */
+  /** A restore job's status. File names are shown only to admins and the user who started it. */
   job(id: string): Promise<JobSnapshot>;
   /** The restores that concern a folder. `author` is an earlier user or key of the computer. */
   restores(
@@ -296,12 +300,16 @@ async function checkRestore(
   };
 }
 
-/** A restore's start time: after every change so far, even one by a node whose clock is ahead. */
+/**
+ * Returns the timestamp to record as a restore's start. It is no earlier than any change in the
+ * folder, even a change made by a node whose clock is fast.
+ */
 async function startTime(ports: UndoPorts, folder: string): Promise<number> {
   await ports.freshCatalog();
   const now = ports.now();
   let begunAt = now;
-  // Only a recently written record can have a change that is dated in the future.
+  // Look for changes with future timestamps. Clock skew is bounded, so only recently written
+  // records need to be scanned.
   for await (
     const page of scanChanged(ports, { prefix: folder, since: now - 3 * clockSkewMsMax })
   ) {

@@ -1,4 +1,4 @@
-// Lets a key filter load a large table without blocking the main thread on the disk.
+// Runs the queries that load a table's keys into a Bloom filter, without blocking the main thread.
 
 import type { Database, Statement } from "./database.ts";
 

@@ -20,7 +20,10 @@ const seekMs = 3;
 const stallMs = 100;
 
 export interface StreakOptions {
-  /** Whether a write is waiting for the disk. Even a cached read may then wait for the journal. */
+  /**
+   * Whether a write is waiting for the disk. Even a read from the page cache may then block on the
+   * file system's journal.
+   */
   readonly isStalled: () => boolean;
   readonly now?: () => number;
   /** A counter that grows when this process reads from a disk; NaN if it is unavailable. */

@@ -20,7 +20,10 @@ import type { SqlValue } from "./thread_memory.ts";
 /** How many times whenCached() may restart its callback before it lets queries block instead. */
 const interruptionsMax = 24;
 
-/** Thrown by an interrupted read. Code that treats read errors as damage must rethrow it. */
+/**
+ * Thrown to abort a whenCached() callback whose query might block on the disk. It is not a failure,
+ * so code that treats read errors as database corruption must rethrow it.
+ */
 export const readInterruption = new Error("The read will be repeated once its pages are cached");
 
 export interface ReaderOptions {
@@ -66,7 +69,8 @@ export class DatabaseReader {
       throw new SkyringError("stopped", "Cannot read: the database is stopped");
     }
     const startedAt = performance.now();
-    // Assume cached pages only if the same SQL ran recently; other queries read other pages.
+    // Recent cache hits say nothing about a different query, which reads different pages. So assume
+    // that this query's pages are cached only if the same SQL ran recently.
     const isFrequent = startedAt - (this.#lastRunAt.get(sql) ?? -Infinity) <= streakLimits.pauseMs;
     const key = isFrequent && this.#streak.isActive ? undefined : queryKey(sql, params, method);
     if (key !== undefined) {
@@ -99,7 +103,8 @@ export class DatabaseReader {
     this.#attempt = (attempt.loaded?.size ?? 0) < interruptionsMax ? attempt : undefined;
     try {
       const result = reads();
-      // The caller may have caught the interruption, and returned an incomplete result.
+      // Discard the result if a query was aborted: the callback may have caught `readInterruption`
+      // and returned incomplete data.
       if (attempt.missing === undefined) return result;
     } catch (thrown) {
       if (attempt.missing === undefined) throw thrown;

@@ -204,7 +204,10 @@ function commitWhatWorks(
     .flatMap((some) => commitWhatWorks(opened, some));
 }
 
-/** Commits with a prepared statement, because only those report the error code of a disk quota. */
+/**
+ * Commits the transaction with a prepared statement. Unlike exec(), a prepared statement reports
+ * the error code that identifies an exceeded disk quota.
+ */
 function commitTransaction(opened: DatabaseSync): void {
   (commitStatement ??= opened.prepare("COMMIT")).run();
 }

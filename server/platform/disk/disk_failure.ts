@@ -42,10 +42,14 @@ export function diskFailure(
   return new SkyringError("disk_failed", `Cannot ${action} ${path}: ${text}`, options);
 }
 
-/** Explains a raw disk error from anywhere in a data folder, and returns others unchanged. */
+/**
+ * Converts a known operating system disk error into a `disk_failed` error that names the path and a
+ * remedy. Any other error is returned unchanged.
+ */
 export function withDiskAdvice(error: unknown, folder: string): unknown {
   if (error instanceof SkyringError || explainDiskError(error) === undefined) return error;
-  // Deno quotes the path, except in operations on an open file.
+  // Take the quoted path from Deno's error message. Errors on an already open file have no path, so
+  // name the data folder instead.
   const path = /'([^']+)'/.exec(messageOf(error))?.[1] ?? folder;
   return diskFailure(error, { action: "use", path });
 }

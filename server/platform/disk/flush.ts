@@ -29,7 +29,7 @@ export async function flushNames(paths: readonly string[]): Promise<void> {
   for (const path of paths) {
     for (let up = dirname(path); !folders.has(up); up = dirname(up)) folders.add(up);
   }
-  // The dot makes a symbolic link to a folder resolve to that folder.
+  // Append "/." so that, if a folder is a symbolic link, its target is flushed.
   await flushContents([...folders].map((folder) => `${folder}/.`));
 }
 

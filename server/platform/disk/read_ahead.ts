@@ -29,8 +29,9 @@ export class ReadAhead {
   }
 
   /**
-   * Loads the file once cache misses have cost as much time as loading does. This at most doubles
-   * the disk's work if the file does not stay cached.
+   * Records a read that missed the page cache. Once such reads have taken as long as a sequential
+   * read of the whole database would, the database is prefetched. Even a useless prefetch therefore
+   * at most doubles the disk's work.
    */
   recordMiss({ tookMs, fileBytes }: { readonly tookMs: number; readonly fileBytes: number }): void {
     this.#missedMs += tookMs;

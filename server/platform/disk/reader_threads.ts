@@ -69,7 +69,8 @@ export class ReaderThreads {
 
   #spawn(): Worker | undefined {
     if (this.#busy.size > 0 && performance.now() - this.#spawnedAt < startupMsMax) return undefined;
-    // Probe with the WAL file: closing a handle of the database would release SQLite's POSIX locks.
+    // The check for free file handles opens and closes a file. Give it the WAL file, because
+    // closing any handle of the database file would release SQLite's POSIX locks.
     if (this.#busy.size >= threadsMax || !hasSpareHandles(`${this.#path}-wal`)) return undefined;
     this.#spawnedAt = performance.now();
     return new Worker(new URL("./reader_worker.ts", import.meta.url), { type: "module" });

@@ -55,7 +55,8 @@ function run(path: string, { sql, params, returnsRows }: ThreadQuery): QueryResu
       database.exec("PRAGMA busy_timeout = 5000; PRAGMA temp_store = MEMORY");
       prepare = cacheStatements(database);
     }
-    // To preload, only count the rows: MATERIALIZED reads every column without creating objects.
+    // If the query only warms the page cache, count its rows instead of building JavaScript
+    // objects. MATERIALIZED makes SQLite still read every selected column.
     const text = returnsRows ? sql : `WITH q AS MATERIALIZED (${sql}) SELECT count(*) FROM q`;
     const rows = prepare(text).all(...params.map(bindable));
     return { rows, tookMs: performance.now() - startedAt };

@@ -13,11 +13,12 @@ const recentLoadMs = 100;
 
 type Row = Record<string, SqlValue> | undefined;
 
-/** The part of the commit queue that decides whether a stored result is current. */
+/** The database's commit status, used to decide whether a cached query result is still valid. */
 export interface CommitState {
   readonly commits: number;
   /**
-   * Whether `commits` counts every visible write. False while a commit is running or has failed.
+   * Whether the `commits` counter includes every write that a query could see. It is false during a
+   * commit, and after a failed one.
    */
   readonly isSettled: boolean;
 }

@@ -24,7 +24,10 @@ export function cacheStatements(database: DatabaseSync): (sql: string) => Statem
   };
 }
 
-/** The library binds every number as a float, but SQL expressions need whole ones as integers. */
+/**
+ * Converts a whole number to a BigInt, so that SQLite receives an integer. node:sqlite binds every
+ * JavaScript number as a float.
+ */
 export function bindable(value: SqlValue): SqlValue {
   return Number.isSafeInteger(value) ? BigInt(value as number) : value;
 }

@@ -224,7 +224,10 @@ function attachAsker(
   };
 }
 
-/** Returns a function that tells whether an unfinished reply has grown since the previous check. */
+/**
+ * Returns a function that reports whether a partly received reply is still arriving, that is,
+ * whether more bytes have come in since the function's previous call.
+ */
 function watchReplies(link: Link): () => boolean {
   let seen = link.bytesIn;
   return () => {

@@ -93,7 +93,8 @@ export class ConnectionMonitor {
     for (const [connection, watched] of this.#watched) {
       const { peer } = watched;
       watched.silentMs = watched.silentMs === undefined ? 0 : watched.silentMs + checkEveryMs;
-      // Round the timeout to the nearest check, so that a few extra ms do not add a whole interval.
+      // Silence is measured in whole check intervals. Round the timeout to the nearest interval, so
+      // that a timeout of a few ms more does not delay closing by a whole interval.
       if (watched.silentMs + checkEveryMs / 2 > silentMsMax + this.timing.allowanceMs(peer)) {
         connection.abort(new Error("Closing connection: the peer has stopped responding"));
       } else if (connection === this.#probed.get(peer)) this.timing.refresh(peer);

@@ -9,8 +9,8 @@ import type { OnAnnounced } from "./found_peers.ts";
 
 const intervalMs = 5_000;
 /**
- * A node that is connected to all members sends a discovery query only once per this many
- * intervals. New nodes are still found quickly, through their own queries.
+ * A node that is connected to all members sends only one in this many of its periodic mDNS queries.
+ * New nodes are still found quickly, because they send queries themselves.
  */
 const intervalsWhenComplete = 12;
 

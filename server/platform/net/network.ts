@@ -23,7 +23,9 @@ export interface Channel {
 }
 
 export interface RequestOptions {
-  /** The timeout on a LAN. The channel extends it for a slow or distant peer (PeerTiming). */
+  /**
+   * The request's timeout for a LAN peer. It is extended for slow or distant peers (PeerTiming).
+   */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
 }

@@ -5,7 +5,10 @@
 import type { MultiaddrConnection, Transport, Upgrader } from "@libp2p/interface";
 import { handshakeMsMax } from "../../../shared/base/connection_limits.ts";
 
-/** A handshake that is aborted earlier than this was cancelled, rather than timed out. */
+/**
+ * The minimum time after which an aborted dial is assumed to have timed out. An earlier abort is a
+ * deliberate cancellation, and always stops the handshake.
+ */
 const slowMsMin = 2_000;
 
 /** Patches a transport, so that a dial timeout does not abort a handshake in progress. */
@@ -41,7 +44,10 @@ export function allowSlowHandshakes<T extends Transport>(transport: T): T {
   return transport;
 }
 
-/** Observes incoming data without a listener, which would take the bytes from the handshake. */
+/**
+ * Returns a function that tells whether the peer has sent any data. It wraps dispatchEvent(),
+ * because a message listener would consume bytes that the handshake needs.
+ */
 function watchResponse(connection: MultiaddrConnection): () => boolean {
   const dispatch = connection.dispatchEvent.bind(connection);
   let hasResponded = false;

@@ -65,7 +65,10 @@ interface Work {
 const statementsAtOnce = 500;
 /** A range with more records or roots is compared in parts. */
 const rangeRecordsMax = 512;
-/** The record count above which a key range is split, if only a few of its subranges changed. */
+/**
+ * If only a few subranges of a catalog key range have changed, and the range has more records than
+ * this, its subranges are checked separately so that the unchanged ones are skipped.
+ */
 const differingRecordsMax = 16;
 const differingPartsMax = 3;
 
@@ -154,7 +157,8 @@ export class ReferenceFeed {
     { covered, signal }: { readonly covered?: CoveredRanges; readonly signal: AbortSignal },
   ): Promise<number> {
     const { catalog, references: { rows } } = this.#ports;
-    // Split a small range only if most subranges can be skipped, since each one costs a commit.
+    // Checking a key range's subranges separately costs one database commit each. So split a small
+    // range only if most of its subranges are unchanged and can be skipped.
     const isMostlyCovered = (range: TreeRange) =>
       covered !== undefined &&
       childrenOfRange(range).filter((part) => !covered.covers(part, catalog)).length <=

@@ -397,8 +397,8 @@ export class ReferenceSweep implements WantedView {
     });
     const ms = isUrgent ? 0 : checkRestMs(clock.now() - began, this.#isDiskResting);
     this.#checkRests = { from: clock.now(), ms };
-    // On an idle node, pause here instead of waiting for the worker's next, much later tick.
-    // Otherwise the reference check would keep the disk spinning for hours.
+    // On an idle node, sleep through the short pause between check steps here. Waiting for the
+    // worker's next tick each time would stretch the check, and keep the disk spinning, for hours.
     if (this.#isDiskResting && ms < everyMs) await clock.sleep(ms + 1, signal);
     this.#unsaved ||= 1;
     if (state.check === null) passes.ended = passes.begun;
@@ -417,7 +417,7 @@ export class ReferenceSweep implements WantedView {
 
   #isSaveDue(): boolean {
     const { changes, soonestMs, quietMs, latestMs } = checkpointing;
-    // Save soon after the last change, because a later checkpoint would wake an idle disk.
+    // Once changes have stopped, save the checkpoint soon, before the idle disk spins down.
     const isLast = this.#state.check === null && this.#since("feed") >= quietMs;
     const waitMs = this.#unsaved >= changes ? soonestMs : isLast ? quietMs : latestMs;
     return this.#unsaved > 0 && this.#since("save") >= waitMs;
