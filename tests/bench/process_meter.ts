@@ -42,7 +42,10 @@ function statusBytes(pid: number, field: string): number {
   return Number(new RegExp(`${field}:\\s+(\\d+) kB`).exec(status)?.[1] ?? NaN) * 1024;
 }
 
-/** The CPU time of the threads that a process has now, in ms, with a resolution of nanoseconds. */
+/**
+ * Returns a process's CPU time in ms, measured to the nanosecond. Threads that have already exited
+ * are not counted.
+ */
 export function preciseCpuMsOf(pid: number): number {
   let nanoseconds = 0;
   for (const { name } of Deno.readDirSync(`/proc/${pid}/task`)) {

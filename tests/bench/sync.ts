@@ -1,5 +1,6 @@
-// What a running sync of two computers costs, beside Syncthing. Both computers start with the same
-// files. All traffic passes through relays on loopback that count the bytes.
+// Compares the resources that Skyring and Syncthing use to keep two computers in sync. Both
+// computers start with the same files. All traffic passes through relays on loopback that count the
+// bytes.
 
 import { join } from "node:path";
 import { MiB } from "../../shared/base/limits.ts";
@@ -133,7 +134,7 @@ function fill(root: string, count: number): void {
   writeLargeFiles(join(root, "large"));
 }
 
-/** Always writes the same incompressible files. */
+/** Fills a new folder with incompressible 1 MiB files, which are identical on every call. */
 function writeLargeFiles(folder: string): void {
   Deno.mkdirSync(folder);
   const prng = createPrng(1);

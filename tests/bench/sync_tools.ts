@@ -28,7 +28,7 @@ export const syncTools: Readonly<
   syncthing: { needs: ["syncthing"], create: createSyncthing },
 };
 
-/** Turns off everything with which Syncthing would contact another host. */
+/** Syncthing options that disable every feature that would contact another host. */
 const offline = {
   globalAnnounceEnabled: false,
   localAnnounceEnabled: false,
@@ -92,7 +92,8 @@ async function createSyncthing({ folder, cleanup }: Site): Promise<SyncTool> {
     traffic: () => [bytesOf(line)],
     start: (side) =>
       startRival(["syncthing", "serve", "--no-restart", `--home=${homeOf(side)}`], {
-        // Without its monitor process, Syncthing is a direct child and ends with the benchmark.
+        // STMONITORED stops Syncthing from running under its own monitor process. Syncthing is then
+        // a direct child of the benchmark, and exits with it.
         env: { ...env, STMONITORED: "yes" },
       }),
   };

@@ -1,4 +1,4 @@
-// Browser workflows of a new admin. Node n0 serves the dashboard, and node n1 runs the tasks.
+// Browser workflows of a new admin. Node n0 serves the dashboard, and node n1 runs the backups.
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
@@ -44,7 +44,10 @@ async function upload(page: Page, field: string, buffer: Buffer): Promise<void> 
   );
 }
 
-/** @returns the path of the downloaded recovery key */
+/**
+ * Sets up a backup to an S3 store in the dashboard, and waits for the first run.
+ * @returns the path of the downloaded recovery key
+ */
 export async function setUpBackup(
   page: Page,
   { pool, store }: { pool: NodePool; store: Store },
@@ -82,7 +85,10 @@ export async function setUpBackup(
   return path;
 }
 
-/** Kills the backup's node, purges a folder, and restores it from the earlier of two runs. */
+/**
+ * Kills and restarts the node that runs the backup. Then purges a folder, and restores the folder
+ * from the earlier of two backup runs.
+ */
 export async function restorePurgedFolder(page: Page, pool: NodePool): Promise<void> {
   const node = pool.node(0);
   await pool.node(1).kill();
@@ -112,7 +118,7 @@ export async function restorePurgedFolder(page: Page, pool: NodePool): Promise<v
   await expectPage(page, "edit", /Change this backup/);
 }
 
-/** Stops every node, and runs the rescue command that the saved file gives. */
+/** Stops every node, and runs the `skyring rescue` command given in the recovery key file. */
 export async function rescueWithoutPool(
   pool: NodePool,
   { keyPath, store }: { keyPath: string; store: Store },

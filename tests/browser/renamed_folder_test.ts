@@ -1,4 +1,5 @@
-// Uploads from a page whose folder is renamed before they start, and while they are in flight.
+// Tests that a dashboard upload reaches its folder, even if the folder is renamed before the upload
+// starts and again during the transfer.
 
 import assert from "node:assert/strict";
 import { needing } from "../gate/needs.ts";

@@ -181,7 +181,7 @@ async function shares({ page, context }: Watched, base: string): Promise<void> {
 async function adds({ page }: Watched, pool: NodePool): Promise<void> {
   await page.evaluate(`(${dropFiles})([{ name: "from the tab.bin", bytes: 3_000_000 }])`);
   await seen(page, "#tab-added", /stored in the pool/);
-  // The tutorial tells its reader to watch this counter.
+  // Check that the "uploaded" counter rises, because the tutorial tells users to watch it.
   await seen(page, "#tab-rates", /uploaded\s*[1-9]/);
   const answer = await fetch(`${pool.node(1).url}/api/files/from%20the%20tab.bin`);
   assert.equal(answer.status, 200);

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { freePort } from "../e2e/free_port.ts";
 import { until } from "../e2e/until.ts";
 
-/** One browser window. `await using` closes it, with its display. */
+/** A WebKit browser window. Disposal closes the window and its virtual display. */
 export class WebKit implements AsyncDisposable {
   readonly #driver: Deno.ChildProcess;
   #url: string;

@@ -1,4 +1,4 @@
-// The main tasks in WebKit, against a real node.
+// Tests the most common user tasks in the WebKit browser engine, against a real node.
 
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
@@ -46,7 +46,8 @@ Deno.test(
 
       await t.step("a link offers the file, and it arrives complete", async () => {
         await browser.goto(await createLink(node, { names: ["a.bin"] }));
-        // WebDriver cannot operate the save dialog, so a page fetches the button's address.
+        // WebDriver cannot operate the save dialog. Instead of clicking the download button, fetch
+        // the button's URL with a script.
         const href = await browser.run(`return document.querySelector("a.btn-main").href`);
         await browser.goto(`${node.url}/ui/tab`);
         const digest = await browser.run(`

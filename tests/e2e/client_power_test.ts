@@ -1,5 +1,6 @@
-// Power cuts under the commands that write local files. After exit code 0 the result must be
-// intact, and after a cut at any earlier flush the same command must succeed when it is repeated.
+// Tests power cuts during the commands that write local files. If a command exited with code 0, its
+// output must survive a cut. If the cut interrupted the command, running it again must complete the
+// output.
 
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
@@ -11,7 +12,10 @@ import { inProcess, LocalPool } from "../pool/local_pool.ts";
 import { runVerb } from "../pool/local_verbs.ts";
 import { change, contentsOf } from "../unit/server/apps/cli/sync/synced_folders.ts";
 
-/** Pass `-- --every-flush` to try all cuts instead of a sample. */
+/**
+ * Returns the number of the next disk flush at which to cut the power. Only a sample of the flushes
+ * is tested, unless the test runs with `-- --every-flush`.
+ */
 const nextCut = (flush: number) => Deno.args.includes("--every-flush") ? flush + 1 : flush * 2 + 1;
 const sizes = { "a": 10, "inner/b": 20_000, "inner/deep/c": 200_000 };
 const files = Object.fromEntries(
@@ -79,8 +83,8 @@ function casesOf(
   safe: string,
   succeed: (folder: string, ...words: string[]) => Promise<void>,
 ): Record<string, Case> {
-  // A cut may leave temporary files. If it tears a file whose upload `sync` has not yet recorded,
-  // the torn file is kept as a conflict copy.
+  // Ignore temporary files and conflict copies when comparing, since a power cut can leave both.
+  // `sync` makes a conflict copy if the cut damaged a file before its upload was recorded.
   const hasFiles = (...path: string[]) => {
     const found = [...contentsOf(join(...path))].filter(([name]) =>
       !/\.skyring-|\(conflict/.test(name)

@@ -28,7 +28,7 @@ export async function mustRun(host: LabHost, line: string): Promise<string> {
   return text;
 }
 
-/** A browser whose cookies are stored on the host. */
+/** Returns a function that imitates a browser by running curl with a cookie jar on `host`. */
 export function browserOf({ host, origin, trust }: Visit): Browse {
   return (path, form = {}) => {
     const fields = Object.entries(form).flatMap((field) => ["--data-urlencode", field.join("=")]);
@@ -59,12 +59,16 @@ export async function logInWithSecondFactor(visit: Visit): Promise<void> {
   await mustRun(visit.host, "rm jar");
   const prompt = await browse("/login", { name: "anna", password });
   assert.doesNotMatch(await browse("/ui/devices"), /Create its key/);
-  // Use the next period's code, which is already valid, because the setup used the current one.
+  // A TOTP code works only once, and the setup used the current one. Log in with the code for the
+  // next 30 seconds, which the server already accepts.
   const code = app.generate({ timestamp: Date.now() + 30_000 });
   await browse("/login", { challenge: challengeIn(prompt), code });
 }
 
-/** Returns the last Copy button text that matches `pattern`, as the Linux steps come last. */
+/**
+ * Returns the text that one of the page's Copy buttons would copy. If several texts match
+ * `pattern`, returns the last, because the page lists the Linux commands last.
+ */
 export function copied(page: string, pattern: RegExp): string {
   const entities: Record<string, string> = { amp: "&", quot: '"', "#39": "'", gt: ">", lt: "<" };
   const text = [...page.matchAll(/data-copy="([^"]*)"/g)]
@@ -80,7 +84,8 @@ export async function connectComputer(visit: Visit): Promise<void> {
   const trust = `export SKYRING_HOME=~; ${visit.trust}`;
   const page = await browserOf(visit)("/ui/devices", { label: "Laptop" });
   const key = /id="made".*?data-copy="([^"]+)"/s.exec(page)?.[1];
-  // The lab cannot reach the registry that an installation needs, so npm only downloads.
+  // Replace `npm install` with `npm cache add`, which only downloads the package. A full
+  // installation needs the npm registry, which the test network cannot reach.
   const install = copied(page, /^npm install.* https:/).replace("install", "cache add");
   await mustRun(host, `${trust}; ${install} --no-update-notifier`);
   await mustRun(host, "mkdir -p .local Skyring; ln -s ~/bin .local/bin; echo hi > Skyring/a.txt");

@@ -14,8 +14,9 @@ const marked = (bytes: number) =>
   Buffer.concat([bytesOf(1, bytes), Buffer.from(failureMarker), bytesOf(2, bytes)]);
 
 /**
- * Uploads that trigger a write failure: in a block segment through the file's content, and in
- * SQLite's log through the file's name.
+ * Uploads that contain `failureMarker`, the text that makes the emulated drive reject a write. In a
+ * file's content, the text fails a write to the block store. In a file's name, it fails a write to
+ * SQLite's log.
  */
 const uploads = [
   { path: "/api/files/report.pdf", body: marked(50_000), file: "blocks/segments/1" },
@@ -53,7 +54,8 @@ Deno.test({
         assertSameBytes(await (await node.request(path)).bytes(), body, path);
       }
 
-      // After an error, ext4 still lets a file be opened for writing, but rejects the writes.
+      // Check that the node refuses to start on an aborted ext4 file system, where opening a file
+      // for writing succeeds but every write fails.
       await node.end();
       await command("mount", ["-o", "remount,abort", drive.path]).catch(() => undefined);
       node.spawn();

@@ -66,8 +66,8 @@ Deno.test({
         await Promise.all([peer, pool.add()].map((other) => other.start()));
         await pool.formed();
         await settled();
-        // Wait until records are handed over to the new nodes, since that reads the disk on the
-        // main thread.
+        // Wait until the node has handed records over to the new nodes. The handover reads the disk
+        // on the main thread, so it would block the node once the test stalls the disk.
         await until("the end of the handover's writes", async () => {
           const before = drive.counts();
           await waitFor(2_500);

@@ -310,7 +310,7 @@ function tokenServices({ token }: Partial<HttpConfig>): Pick<Services, "prove" |
   return { prove, changeToken: () => Promise.resolve([]) };
 }
 
-/** Services that only a real node has. */
+/** Stubs for the services that need a real node, which this fixture does not run. */
 const absentServices: Pick<Services, "callNode" | "thumbnails" | "fingers"> = {
   callNode: () => Promise.reject(new SkyringError("not_found", "Cannot find that node")),
   thumbnails: { of: () => Promise.resolve(undefined) },

@@ -1,5 +1,5 @@
-// Expired and deleted things do not count toward a limit, a refusal names the remedy, and a partial
-// result says that it is partial.
+// Tests the pool's limits, such as the maximum number of shares. Expired and deleted entries must
+// not count toward a limit, a refusal must name the remedy, and a partial result must say so.
 
 import assert from "node:assert/strict";
 import { withOffice } from "./office.ts";

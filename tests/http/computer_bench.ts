@@ -10,7 +10,7 @@ import { type Ask, asking, type Person } from "./team.ts";
 
 const password = "seven quiet herons fishing";
 
-/** The report of a computer that is waiting for an answer. */
+/** A sample status report from a computer whose sync is waiting for the user's decision. */
 export const waitingSync = {
   id: "b",
   computer: "laptop",

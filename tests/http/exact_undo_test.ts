@@ -49,7 +49,10 @@ Deno.test("the command that `restore` prints keeps all work since the restore", 
     })
   ));
 
-/** Blocks the first call of a method for the file `e` until its job is cancelled. */
+/**
+ * Makes the first rename or removal of a file named `e` hang until the calling job is cancelled.
+ * @returns a function that tells whether that call has started
+ */
 function stall({ ports: { pool } }: Office, method: "rename" | "remove"): () => boolean {
   const { rename, remove } = pool;
   let isStalled = false;
@@ -158,7 +161,8 @@ Deno.test("an Undo stops before its commit if its user loses access", () =>
     const body = new URLSearchParams("pick=anna/p/&into=team/offers");
     const { text } = await anna("POST /ui/files/move", { body });
     const { rename } = pool;
-    // Delay the job until it publishes its progress, because only then does it recheck permissions.
+    // Revoke anna's access during the undo job. Then delay the job until it has published its
+    // progress, because a job rechecks permissions only at that point.
     const isListed = async () => /moved back 0 of/.test((await anna("GET /api/jobs")).text);
     pool.rename = async (file, options) => {
       pool.rename = rename;

@@ -42,7 +42,8 @@ Deno.test("Markdown runs nothing, and loads pictures only from the pool", async 
   for (const [text, html] of cases) {
     assert.equal((await renderMarkdown(text, "in/notes.md"))?.trim(), html);
   }
-  // Repeated references to a long URL or title would expand to 2 MB without markdown-it's limit.
+  // Markdown that references a long URL or title 200 times could expand to 2 MB of HTML. Check that
+  // the renderer limits this expansion.
   const long = "x".repeat(10_000);
   for (const target of [`https://a.test/${long}`, `a.png "${long}"`]) {
     for (const use of ["[a] ", "![a] ", "[a]\n\n", "^[[a]] "]) {

@@ -182,7 +182,11 @@ Deno.test("a drive can write to a shared folder whose marker was deleted", () =>
     assert.equal((await carl("PUT /dav/anna/work/a", { body: "a" })).status, 201);
   }));
 
-/** Ways to get the only copy of anna's file `sub/d` into anna/study/x/, without its history. */
+/**
+ * Ways for bob to put the content of anna's file `sub/d` at bob/x/d, without the file's history.
+ * The test then moves bob/x/ into anna's folder and undoes the move, which must not purge anna's
+ * content.
+ */
 const detours: Record<string, (office: Office) => Promise<unknown>> = {
   async "overwriting and renaming it"({ bob }) {
     await put(bob, { "anna/study/sub/d": "junk" });

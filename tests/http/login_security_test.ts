@@ -21,7 +21,7 @@ interface Scene extends Team {
   pass(ms: number): void;
   /** Posts Anna's name and password as JSON, unless `fields` replaces them. */
   logIn(fields?: object): Promise<Reply>;
-  /** A browser with the cookies of a response. */
+  /** Returns a request function that sends the cookies set by `reply`, as a browser would. */
   browserOf(reply: Reply): Ask;
 }
 

@@ -1,4 +1,4 @@
-// A real HTTP server on loopback that serves plain HTTP and TLS on one port.
+// Tests a real server on loopback that serves both plain HTTP and TLS on one port.
 
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
@@ -29,7 +29,8 @@ async function startServer(names: readonly string[], limits = {}) {
   await until("the cached certificate", () => Deno.stat(options.cachePath).catch(() => undefined));
   first.stop();
   assert.equal(Deno.statSync(options.cachePath).mode, 0o100600);
-  // The second instance gets no certificate from the pool, as after a restart without a quorum.
+  // Simulate a restart without a quorum: the pool provides no certificate, so this new instance
+  // must load the one cached on disk.
   const certificate = new ManagedCertificate(options);
   const publicPort = freePort();
   const https = {

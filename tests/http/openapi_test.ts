@@ -170,7 +170,10 @@ async function* partRequests(
   yield [`POST ${at}/{id}`, `${path}/${id}`, { parts: [(await begin()).parts[0].cid] }];
 }
 
-/** These requests need a user's key, and each depends on the previous response. */
+/**
+ * Yields sample responses of the second factor routes. These routes are called separately because
+ * they need a user's key, and each request depends on the previous response.
+ */
 async function* secondFactorAnswers(ask: Fixture["ask"]): AsyncGenerator<[string, unknown]> {
   const headers: Record<string, string> = { "content-type": "application/json" };
   const send = async (method: string, path: string, body: object) =>

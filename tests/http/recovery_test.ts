@@ -17,7 +17,7 @@ import { moment, put, share, textOf } from "./past_steps.ts";
 import { type Ask, asking } from "./team.ts";
 
 const folders = ["anna", "team/offers", "carl/project"];
-/** The number of files in each folder. Each is below the mass change threshold of 100. */
+/** The file count of each test folder. No folder alone reaches the mass change threshold of 100. */
 const counts = [3, 60, 42];
 const clean = /no damaged files and nothing left behind/;
 

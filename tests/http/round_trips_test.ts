@@ -33,7 +33,8 @@ function changeBehindCatalog(change: () => Promise<unknown>): Disposable {
 Deno.test("independent lookups of a request share their round trips", async () => {
   let trips = 0;
   let current: Promise<unknown> | undefined;
-  // Operations that start while a round trip is in progress join it.
+  // Simulate a 15 ms round trip. Operations that start during it wait for the same timer, so
+  // concurrent operations count as one round trip.
   const travel = () =>
     current ??= sleep(15).then(() => {
       trips++;
@@ -83,7 +84,8 @@ Deno.test("independent lookups of a request share their round trips", async () =
     using _delay = interceptQuorum(travel);
     const expected = Object.fromEntries(rows.map(([label, count]) => [label, count]));
     const fewest: Record<string, number> = {};
-    // Cold caches or a loaded machine can split a round trip, but never merge two dependent ones.
+    // Repeat each request, and keep its lowest round trip count. Cold caches or a loaded machine
+    // can make a count too high, but never too low.
     const isOver = () => rows.some(([label, count]) => (fewest[label] ?? Infinity) > count);
     for (let pass = 0; pass < 20 && isOver(); pass++) {
       for (const [label, , run] of rows) {

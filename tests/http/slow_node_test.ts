@@ -22,7 +22,8 @@ Deno.test("a silent request continues for as long as the node confirms it", asyn
   const probed = Promise.withResolvers<void>();
   let probes = 0;
   const server = createHttpServer(async (request) => {
-    // Nine probes, 15 seconds apart, outlast the 120-second timeout of an upload.
+    // Delay the upload's response until the client has asked nine times whether the upload is still
+    // pending. At one probe per 15 seconds, this exceeds the client's 120-second timeout.
     if (request.method === "PUT") await Promise.all([request.text(), probed.promise]);
     else if (++probes === 9) probed.resolve();
     return new Response("{}");

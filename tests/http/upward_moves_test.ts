@@ -1,4 +1,5 @@
-// A folder replaces its parent, as after unpacking an archive into a folder of the same name.
+// Tests moving a folder onto its parent, such as `p/p/` to `p/`. Users do this after unpacking an
+// archive into a folder of the same name.
 
 import assert from "node:assert/strict";
 import { rename, statusFor, withCommandLine, withOffice } from "./office.ts";

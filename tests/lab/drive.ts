@@ -31,7 +31,7 @@ export interface DriveOptions {
 export class Drive implements AsyncDisposable {
   /** The mount point. */
   readonly path: string;
-  /** The live settings and counters. */
+  /** The drive's settings and I/O counters. Changing a setting takes effect immediately. */
   readonly state: DriveSettings & DriveCounts;
   /**
    * A command prefix that gives a program a different uptime after each remount, so that a node
@@ -121,7 +121,8 @@ export class Drive implements AsyncDisposable {
     await Deno.writeTextFile(device, "");
     const main = fileURLToPath(new URL("./drive_main.ts", import.meta.url));
     const args = [`${this.#folder}/image`, device, this.path, String(seed + boot)];
-    // Detached, the process survives a crash or Ctrl-C of the test, and can still unmount.
+    // Run the drive's process in its own session, so that it can still unmount the drive if the
+    // test crashes or is interrupted with Ctrl-C.
     this.#server = new Deno.Command("setsid", {
       args: [
         "--fork",

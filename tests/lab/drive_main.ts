@@ -68,7 +68,11 @@ function serve(): void {
   }
 }
 
-/** Waits until standard input or one of `others` is readable. A negative timeout means none. */
+/**
+ * Waits until standard input or a file descriptor in `others` is readable. A negative timeout waits
+ * indefinitely.
+ * @returns whether standard input has closed
+ */
 function hasInputClosed(others: readonly number[], timeoutMs: number): boolean {
   const pollIn = 1;
   const entries = new Int32Array([0, ...others].flatMap((file) => [file, pollIn]));
@@ -87,7 +91,8 @@ function replyTo(opcode: number, body: Buffer): Reply {
     const [low, high] = [size % 2 ** 32, Math.floor(size / 2 ** 32)];
     return struct(104, { 0: 3_600, 16: 1, 24: low, 28: high, 76: mode, 80: 1, 96: pageBytes });
   }
-  // FOPEN_DIRECT_IO, because a page cache below the loop device would hide reads from the drive.
+  // Reply with FOPEN_DIRECT_IO to disable caching of the FUSE file. Otherwise, the kernel would
+  // serve some reads from its page cache, and the emulated drive would never see them.
   if (opcode === opcodes.open) return struct(16, { 8: 1 });
   if (![opcodes.read, opcodes.write, opcodes.fsync].includes(opcode)) return ENOSYS;
   if (Date.now() < state.stalledUntil) state.stalledRequests++;

@@ -20,7 +20,7 @@ export interface DriveSettings {
   writeFailures: number;
   /** The number of upcoming writes containing `failureMarker` that fail with EIO. */
   markedFailures: number;
-  /** The number of the flush, as counted by `flushes`, just before which the power fails. */
+  /** Schedules a power failure just before the Nth flush since the drive was created. */
   powerOffAtFlush: number;
   /** 1 once power has failed. Every request then fails with EIO. */
   isOff: number;

@@ -16,7 +16,10 @@ export interface LinkEmulator {
   stop(): Promise<void>;
 }
 
-/** Reroutes `port`, an interface in the namespace `network`. Open connections survive. */
+/**
+ * Routes the traffic of the interface `port`, in the network namespace `network`, through a new
+ * link emulator. Open connections survive.
+ */
 export async function insertEmulator(
   { network, port }: { readonly network: string; readonly port: string },
 ): Promise<LinkEmulator> {

@@ -11,7 +11,10 @@ import { LinkQueue } from "./link_queue.ts";
 // Source: Linux, fcntl.h, if_tun.h and poll.h
 const [O_RDWR, O_NONBLOCK, POLLIN] = [0x2, 0x800, 0x1];
 const [TUNSETIFF, IFF_TAP, IFF_NO_PI] = [0x400454ca, 0x2, 0x1000];
-/** Bounds the reads in one pass, so that a fast sender cannot delay deliveries. */
+/**
+ * The maximum number of Ethernet frames to read from a device at a time. Without a limit, a fast
+ * sender would keep the emulator from delivering queued frames on time.
+ */
 const framesPerPass = 256;
 
 const libc = Deno.dlopen("libc.so.6", {

@@ -13,7 +13,7 @@ export interface LinkShape {
   readonly loss: number;
 }
 
-/** The shape of a connection that no test has changed. */
+/** The default properties of an emulated connection: 10 Gbit/s, with no delay or loss. */
 export const fastLink: LinkShape = {
   upMbit: 1e4,
   downMbit: 1e4,

@@ -13,14 +13,15 @@ import type { Sites } from "./sites.ts";
 
 /** What it cost to move data across a connection. */
 export interface TransferCost {
-  /** Bytes on the connection, including packet headers, per byte of remote copies. */
+  /** The bytes transferred, including packet headers, per byte of data copied to remote nodes. */
   readonly bytesPerByte: number;
-  /** Bytes of remote copies per second. */
+  /** The rate at which data was copied to remote nodes, in bytes per second. */
   readonly rate: number;
 }
 
 /**
- * Uploads concurrently through host 0 of three sites, and waits until both remote copies are sent.
+ * Uploads `count` files concurrently to host 0, and waits until the hosts at the other two sites
+ * have received their copies.
  */
 export async function uploadAtOnce(
   sites: Sites,
@@ -47,8 +48,8 @@ export async function uploadAtOnce(
 }
 
 /**
- * Waits until a byte counter shows only idle traffic.
- * @returns its value, and when the load ended
+ * Polls a connection's byte counter until the connection has been nearly idle for two seconds.
+ * @returns the byte count and the time at which the connection became idle
  */
 async function untilQuiet(read: () => Promise<number>) {
   let [total, endedAt] = [await read(), performance.now()];

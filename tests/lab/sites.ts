@@ -15,7 +15,7 @@ import { formPool, labSecret } from "./lab_pool.ts";
  */
 export type Layout = "three sites" | "office";
 
-/** The initial round trip between two sites. */
+/** The round-trip time between two sites, unless a test changes their connections. */
 export const siteRoundTripMs = 100;
 /** The store's S3 key, in the only format that Garage accepts. */
 export const siteKey = { id: `GK${"ab".repeat(12)}`, secret: "cd".repeat(32) } as const;
@@ -71,8 +71,10 @@ export class Sites implements AsyncDisposable {
   }
 
   /**
-   * Sends one S3 request to host `at`, without retries. `target` follows the bucket's name, and its
-   * query must be in canonical form. @throws unless the request succeeds
+   * Sends one S3 request to host number `at`, without retries. `target` is the part of the URL
+   * after the bucket name. Its query string is signed as given, so it must be in SigV4 canonical
+   * form.
+   * @throws unless the request succeeds
    */
   async s3(
     method: string,

@@ -105,7 +105,8 @@ async function notifications(pool: LocalPool): Promise<void> {
   assert.equal((await post(first, "/ui/settings/notify", { url: "ntfy.sh/topic" })).status, 422);
   const saved = await post(first, "/ui/settings/notify", { url: `http://${host}/hidden-topic` });
   assert.equal(saved.status, 303, saved.text);
-  // Poll the second node: if it is busy, it may see the setting only after the write has returned.
+  // Wait until the second node shows the saved address. A busy node may learn of a new setting only
+  // after the request that saved it has returned.
   await until("the address", async () => (await second("GET /ui/settings")).text.includes(host));
   const failed = await post(second, "/ui/settings/notify/test");
   assert.match(`${failed.status} ${failed.text}`, /^422 .*Cannot .*500/s);

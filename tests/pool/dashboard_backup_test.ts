@@ -86,7 +86,7 @@ async function runsOnDisk({ run }: Scene): Promise<number[]> {
   return items.map(({ at }: { at: number }) => at);
 }
 
-/** Restarts n1, with its clock-dependent plan fields moved into the past. */
+/** Restarts node n1 as if `elapsedMs` had passed, by backdating its saved backup schedules. */
 async function restartAfter({ pool }: Scene, elapsedMs: number): Promise<void> {
   const path = join(pool.node(1).folder, "backups/plans.json");
   await pool.node(1).stop();

@@ -1,4 +1,4 @@
-// The file index of a real node: after its loss, and under `doctor`.
+// Tests a real node's file index: how the node recovers from losing it, and how `doctor` checks it.
 
 import assert from "node:assert/strict";
 import { inProcess, LocalPool } from "./local_pool.ts";

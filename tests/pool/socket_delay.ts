@@ -7,8 +7,8 @@ export function delaySockets(ms: number, isDelayed: (socket: Socket) => boolean)
   const { push } = Socket.prototype;
   const choices = new WeakMap<Socket, boolean>();
   Socket.prototype.push = function (this: Socket, chunk, encoding) {
-    // Decide once per socket whether to delay it. A closed socket has no address to decide by, and
-    // its EOF must not overtake delayed data.
+    // Remember whether each socket is delayed. `isDelayed` needs the socket's address, which is
+    // gone once the socket closes. Asking again then could let the EOF overtake delayed data.
     if (!choices.has(this)) choices.set(this, isDelayed(this));
     if (!choices.get(this)) return push.call(this, chunk, encoding);
     // Timers of equal length fire in order, which preserves the order of the stream.

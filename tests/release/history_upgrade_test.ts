@@ -1,4 +1,5 @@
-// Every user sees the same trash, versions and past before and after an upgrade or a downgrade.
+// Tests that an upgrade or downgrade does not change what each user sees in the trash, in version
+// lists, and in listings as of an earlier time.
 
 import assert from "node:assert/strict";
 import { NodePool } from "../e2e/node_pool.ts";
@@ -82,8 +83,9 @@ async function renameDuringHold({ admin, bob }: People): Promise<number> {
 }
 
 /**
- * Fills and renames team/draft/ twice, and then lets carl read a third folder of that name.
- * @returns a time before each rename
+ * Reuses the name team/draft/ for three successive folders. The first two are filled and renamed,
+ * and carl gets read access to the third.
+ * @returns a time before each of the two renames
  */
 async function reuseNames({ admin, bob }: People, round: number): Promise<number[]> {
   const times: number[] = [];

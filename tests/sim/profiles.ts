@@ -55,7 +55,10 @@ export interface Profile {
   readonly mistakes: number;
   /** Milliseconds an un-synced write waits for the disk, at most. */
   readonly syncMs: number;
-  /** Gives some nodes a distant connection or a slow disk, and enables deadline extensions. */
+  /**
+   * The maximum network and fsync delays to add to some nodes. Setting this also lets consensus
+   * attempts run past their usual deadline.
+   */
   readonly slowness?: { readonly delayMsMax: number; readonly fsyncMsMax: number };
   /** Age at which tombstones may be dropped. */
   readonly tombstoneMs: number;

@@ -108,8 +108,8 @@ function reusesBallot(stage: Stage): void {
 /** The old configuration left a value with a high round at one decider. It must stay beaten. */
 function ballotWithoutEpoch(stage: Stage): void {
   const [a, b, c, d, p, fresh] = [1, 2, 3, 4, 5, 6];
-  // Drop all prepares of one operation to raise the proposer's round. For the next operation,
-  // voters a and c promise, and only voter a accepts.
+  // First raise proposer p's ballot round, by dropping all prepare messages of one operation. In
+  // p's next operation, let voters a and c promise, but let only voter a accept the value.
   const deaf = stage.drop(letters(stage, ["prepare"], { from: [p] }));
   stage.answered(p);
   deaf();

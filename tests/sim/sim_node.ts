@@ -28,7 +28,7 @@ export interface NodeWorld {
   readonly settings: ConsensusSettings;
   /** Longest delay of an unsynced write; 0: every write is durable at once. */
   syncMs: number;
-  /** What the network reports to a node about the other voters. */
+  /** Returns the interface through which `node` learns other voters' latency and liveness. */
   pathsOf(node: SimNode): VoterPaths | undefined;
   /** Called for each output when the machine makes it. */
   observe(node: SimNode, output: ConsensusOutput): void;

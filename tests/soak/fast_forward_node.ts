@@ -1,5 +1,5 @@
-// A node whose wall clock starts at 01:00 UTC. Each SIGUSR2 runs the timers of its next 30 minutes
-// without waiting for them, and then prints a line.
+// Runs a node with a fake clock that starts at 01:00 UTC. Each SIGUSR2 advances the clock by 30
+// minutes, fires the timers that become due, and prints "skipped N minutes".
 
 import { dailyMaintenanceBefore } from "../../shared/base/maintenance_window.ts";
 

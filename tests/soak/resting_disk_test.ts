@@ -25,7 +25,8 @@ Deno.test({
         }
         await drive.sync();
       };
-      // The first version's block becomes due for collection during the idle hour.
+      // Overwrite a file, so that its old block becomes due for garbage collection during the hour
+      // in which the disk must stay idle.
       for (const seed of [1, 2]) await store(node, "file", bytesOf(seed, 5_000));
       await skipTo(30);
       const before = drive.counts();

@@ -62,7 +62,10 @@ for (const nodes of renameSizes) {
   });
 }
 
-/** Runs `tell` with consecutive seeds until time is up. It returns a report if its seed fails. */
+/**
+ * Calls `tell` with consecutive seeds until time is up. `tell` runs one story, and returns a
+ * failure report, or undefined if the story passed.
+ */
 async function trySeeds(tell: (seed: number) => Promise<string | undefined>): Promise<void> {
   const endsAt = performance.now() + seconds * 1_000;
   const failed: number[] = [];

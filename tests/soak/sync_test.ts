@@ -47,7 +47,7 @@ for (const node of ["this release", "the last release"]) {
       const { root, line } = computer;
       line.isCut = prng.chance(0.1);
       if (prng.chance(0.04)) await computer.crash();
-      // Pausing sync lets the test know exactly which text it overwrites.
+      // Pause sync, so that it cannot change a file between the test reading and overwriting it.
       using _paused = computer.pause();
       const [name, old = ""] = prng.pick([...filesOf(root)]) ?? [];
       const top = name?.split("/")[0];

@@ -14,7 +14,10 @@ import { doubtsOf, type KnownFile, readKnownFile } from "./file_info.ts";
 import type { NameCipher } from "./hidden_names.ts";
 
 export interface ChangeOptions extends CallOptions {
-  /** The cursor of the previous page. Omit it to get the first cursor, before you list. */
+  /**
+   * The cursor returned with the previous page of changes. To start, omit it to get an initial
+   * cursor, and only then list the existing files.
+   */
   readonly cursor?: string | undefined;
   /** How long to wait if nothing has changed, up to 50 seconds. Default: 0. */
   readonly waitMs?: number | undefined;
@@ -24,8 +27,8 @@ export interface ChangeOptions extends CallOptions {
 
 export interface RenameCondition {
   /**
-   * A cursor of the change feed. The call fails with `precondition_failed` if a folder that
-   * contains the name has been renamed since then. Nodes up to 0.6.0 ignore it.
+   * A change feed cursor. The call fails with `precondition_failed` if one of the file's parent
+   * folders was renamed after the cursor was issued. Nodes up to 0.6.0 ignore this option.
    */
   readonly unlessRenamed?: string | undefined;
 }
@@ -54,7 +57,7 @@ const pageShape = v.object({
   ...fieldsOf(changesAnswer, ["renames", "cursor", "more"]).entries,
   items: v.array(v.object({ name: v.string(), file: v.unknown() })),
 });
-/** How long a node may stay silent after the wait has ended. */
+/** The time that a node gets to respond to a long poll, in addition to the requested `waitMs`. */
 const responseMs = 30_000;
 
 /** The request headers for the option `unlessRenamed`. */
@@ -72,7 +75,9 @@ export async function fetchChanges(
 ): Promise<ChangePage> {
   const wait = Math.min(changeWaitSecondsMax, Math.ceil(waitMs / 1_000));
   const query = new URLSearchParams({
-    // Names are encrypted per path segment, so send whole segments and filter the rest locally.
+    // Names are encrypted per path segment, so the node cannot match part of a segment. For the
+    // prefix `a/b`, an encrypting client requests `a/`, and filters the names after decrypting
+    // them.
     prefix: cipher?.hide(prefix.slice(0, prefix.lastIndexOf("/") + 1)) ?? prefix,
     ...cursor !== undefined && { cursor, wait: String(wait) },
     ...limit !== undefined && { limit: String(limit) },

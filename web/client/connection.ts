@@ -177,8 +177,9 @@ async function askAny(nodes: Nodes, given: Request): Promise<WholeAnswer> {
     let last: Failure | undefined;
     const bases = nodes.inOrder(request.except);
     for (const base of bases) {
-      // Extend a read's timeout only if no other node is left to try, because a node with a hung
-      // disk also reports the request as pending.
+      // A request's timeout is normally extended while the node reports that it is still working. A
+      // node with a hung disk reports that too. A read therefore gets extensions only on the last
+      // node, and otherwise times out and tries the next one.
       const mayExtend = !isRead(request) || base === bases.at(-1);
       const answer = await askOne(base, request, { mayExtend });
       if ("response" in answer) {
@@ -210,7 +211,8 @@ interface Failure {
 }
 
 /**
- * With `mayExtend`, the timeout restarts whenever the node confirms that the request is pending.
+ * Sends a request to one node. With `mayExtend`, the timeout restarts whenever the node confirms
+ * that it is still working on the request.
  */
 async function askOne(
   base: string,
@@ -248,7 +250,7 @@ async function askOne(
 
 /** Reads a whole body. Each piece counts as progress, so a slow connection does not time out. */
 async function readBody(response: Response, watch: QuietWatch): Promise<Uint8Array> {
-  // Streams are slower than arrayBuffer(), which matters for many small responses.
+  // Read a small body with arrayBuffer(), which has less overhead per response than a stream.
   const isSmall = Number(response.headers.get("content-length") ?? Infinity) <= 16 * KiB;
   if (isSmall || response.body === null) return new Uint8Array(await response.arrayBuffer());
   return await bytesIn(response.body, watch.touch);

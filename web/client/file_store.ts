@@ -26,7 +26,8 @@ export function fileStore(path: string): SetStore {
       const roots = await read(files, path);
       edit(roots);
       await files.writeFile(`${path}.new`, JSON.stringify(Object.fromEntries(roots), undefined, 1));
-      // Without a flush, a power failure could replace all trusted roots with an empty file.
+      // Flush the new file before renaming it over the old one. Otherwise, a power failure could
+      // leave an empty file, and lose the saved Merkle roots of all file sets.
       const written = await files.open(`${path}.new`, "r+");
       await written.sync().finally(() => written.close());
       await files.rename(`${path}.new`, path);

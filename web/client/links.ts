@@ -86,7 +86,10 @@ export class Links {
     }
   }
 
-  /** Returns the links from list() that point to `names`: up to 1,000 current or deleted files. */
+  /**
+   * Returns the share links that point to any of the given files. `names` may have up to 1,000 file
+   * names, including those of deleted files.
+   */
   async find(names: readonly string[], call: CallOptions = {}): Promise<LinkInfo[]> {
     if (this.#hidesNames || names.length === 0) return [];
     const { value } = await this.#connection.askJson("POST", "/api/links/find", {

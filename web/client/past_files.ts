@@ -72,7 +72,7 @@ export interface DeletedFile extends PastVersion {
   readonly name: string;
   readonly deletedAt: number;
   readonly deletedBy?: string | undefined;
-  /** The ID of the deletion, if it has one. */
+  /** The ID of the operation that deleted this file, if any. `trash.restore()` can undo it. */
   readonly operation?: string | undefined;
   /** True if a hold keeps it after a mass change. Only an admin can purge it then. */
   readonly isHeld?: boolean | undefined;

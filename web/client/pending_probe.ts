@@ -11,7 +11,10 @@ export type PendingProbe = (signal: AbortSignal) => Promise<boolean>;
  */
 export const probeOfResponse: WeakMap<Response, PendingProbe> = new WeakMap();
 
-/** Creates the headers that label one request to the node at `base`, and the probe for it. */
+/**
+ * Creates an ID for one request to the node at `base`. Returns the headers that carry the ID, and a
+ * function that asks the node whether it is still working on that request.
+ */
 export function labelRequest(
   base: string,
 ): { readonly headers: Readonly<Record<string, string>>; readonly isPending: PendingProbe } {

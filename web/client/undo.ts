@@ -47,7 +47,10 @@ export interface HeldChange {
   readonly keyIds?: readonly string[] | undefined;
   /** The author to pass as `by` to restore() in order to undo this change. */
   readonly undoBy?: string | undefined;
-  /** True if the evidence for the alarm is in another folder. */
+  /**
+   * True if this change is an alarm only because its key or session raised an alarm in another
+   * folder.
+   */
   readonly isRelated?: boolean | undefined;
   /** The synced folder, and the number of suspicious files in it that `sync` refused to upload. */
   readonly withheld?: { readonly folder: string; readonly files: number } | undefined;

@@ -173,8 +173,8 @@ class CrowdPage {
 
   #statusOf({ source, isInRoom }: CrowdProgress): string {
     if (this.#state === "saved") {
-      // Always add advice over plain HTTP, since a page cannot detect that its download was
-      // blocked.
+      // Over plain HTTP, the browser may block the download, and the page cannot detect that. The
+      // message therefore always explains how to unblock the file.
       const outcome = isSecureContext
         ? "Download complete."
         : "Received. If your browser blocks the file, choose “Keep” in its list of downloads.";

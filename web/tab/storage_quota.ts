@@ -2,7 +2,10 @@
 
 import { GiB } from "../../shared/base/limits.ts";
 
-/** To prevent fingerprinting, Chromium reports at most this much free space, whatever it allows. */
+/**
+ * The most free space that Chromium reports to a site, even if the real quota is larger. Chromium
+ * caps the value to prevent fingerprinting.
+ */
 const maskedFreeBytes = 10 * GiB;
 
 /** Returns the quota in bytes, or null if the browser does not reveal it. */

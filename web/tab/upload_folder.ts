@@ -1,9 +1,12 @@
-// Keeps the dashboard's uploads in their folder if somebody renames it. Otherwise they would
-// recreate the old name, and split the folder in two.
+// Makes dashboard uploads follow their destination folder when it is renamed. Otherwise, after `a/`
+// is renamed to `b/`, the remaining uploads would recreate `a/`.
 
 import type { TrackedFolder } from "../../shared/folders/tracked_folder.ts";
 
-/** The timeout for looking up the folder's current name. Uploads then use the last known name. */
+/**
+ * The timeout for looking up the destination folder's current name. If the lookup times out,
+ * uploads use the last known name.
+ */
 const lookupMsMax = 10_000;
 
 /** The destination of files that were dropped together. */
@@ -38,7 +41,8 @@ export class UploadFolder {
     if (result.status !== 0) await this.#refresh();
     const to = (this.name + path).normalize("NFC");
     if (to === from) return { ...result, name: from };
-    // After a 403, retry under the new name: the uploader's permission has moved with the folder.
+    // The folder was renamed, and the user's permission moved with it. If the upload to the old
+    // path was therefore refused, retry at the new path.
     if (result.status === 403) return await this.upload(path, send);
     const isStored = result.status === 200 || result.status === 201;
     return { ...result, name: isStored && await moveFile({ from, to }) ? to : from };

@@ -130,7 +130,8 @@ async function renameKeepsPast(step: Aftermath, lines: string[]): Promise<string
   const query = queryOf({ prefix, at: stage.timeOf(point.step), limit: "1000" });
   const { items } = await new Visitor(stage, { who, url, lines }).get(`/api/files${query}`);
   const expected = Map.groupBy(rows.filter(({ folder }) => folder === prefix), ({ name }) => name);
-  // After a folder merge, several past files can map to one name. Accept any one of them.
+  // If folders were merged since the requested time, several files from that time can have the same
+  // path now. The listing may show any one of them.
   for (const [name, pasts] of expected) {
     const [found] = await contentsIn(
       admin,

@@ -90,8 +90,9 @@ const move: Step = {
     );
     // Clients of earlier releases give the new name, and then delete the old one.
     const isSplit = way === "api" && outcome === "done" && dice.chance("split", 0.4);
-    // If this content already has an unfinished rename, another rename may count twice toward the
-    // quota. Otherwise, a client could bypass the quota by never deleting the old names.
+    // Some clients rename in two requests: create the new name, then delete the old one. If an
+    // earlier rename of this content never deleted its old name, the pool may charge the quota for
+    // both names this time. That stops clients from making free copies through unfinished renames.
     const mayCountTwice = (isSplit || way === "sync") && outcome === "done" &&
       model.files.values().some(({ unfinishedRename }) => unfinishedRename === content.id);
     const fitsTwice = !mayCountTwice ||

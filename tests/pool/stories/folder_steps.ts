@@ -272,8 +272,8 @@ export function byAttachments(model: Model, { from, to, who, way }: Pair & Actor
     versions.every(({ lockedUntil }) => lockedUntil <= model.now),
     !mayStrandVersions || "either",
     isAdmin(model, who) || mayMemberMove(model, { from, to, who }),
-    // Accept either outcome if it depends on whether the destination still has an empty folder or
-    // trash from earlier use, which the model does not track.
+    // The rename's outcome can depend on whether an empty folder or trash remains at the
+    // destination. The model does not track those, so it then accepts both success and refusal.
     (hasAttachments(model, from) ? isUnused : isMerge || !hasAttachments(model, to)) || "either",
   );
 }

@@ -38,7 +38,8 @@ export const loginSteps: Step[] = [{
         const started = await visitor.json("POST", path, { password });
         if (!started.ok) return started;
         const { challenge, secret } = JSON.parse(started.text);
-        // The node's clock may be skewed, so derive its time from the challenge's 15-minute expiry.
+        // Compute the TOTP code for the node's clock, which may be skewed. The node's time is the
+        // challenge's expiry time minus 15 minutes.
         const code = totpCode(secret, Number(challenge.split("~")[2]) - 15 * 60_000);
         const answer = await visitor.json("PUT", path, { challenge, code });
         if (!answer.ok) return answer;

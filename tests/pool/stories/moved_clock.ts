@@ -15,8 +15,8 @@ export class MovedClock {
 
   constructor() {
     const [RealDate, realFetch] = [Date, fetch];
-    // Capture the node's skew when `Date.now` is accessed, since the function may be called
-    // elsewhere.
+    // Bind `Date.now` to the calling node's clock skew when the property is read. A node may store
+    // the function, and call it later outside that node's async context.
     const clockOfCaller = () => {
       const skewMs = this.#skewMs.getStore() ?? 0;
       return () => RealDate.now() + this.aheadMs + skewMs;
@@ -49,7 +49,7 @@ export class MovedClock {
     }
   }
 
-  /** Runs `start`, and all the work that it causes, with a clock that is further ahead. */
+  /** Runs `start`, and all async work that it causes, with `skewMs` added to the clock. */
   withSkew<Result>(skewMs: number, start: () => Result): Result {
     return this.#skewMs.run(skewMs, start);
   }

@@ -12,7 +12,10 @@ export interface File {
 
 interface Slot {
   current?: File | undefined;
-  /** Earlier versions and trash, which every reader of the name must see. */
+  /**
+   * The sizes that identify this path's earlier and deleted versions. Everyone who can read the
+   * path must see these versions.
+   */
   readonly past: Set<number>;
 }
 
@@ -22,7 +25,10 @@ interface Trace {
   readonly sizes: readonly number[];
   /** The value of `name` after applying all later folder renames. */
   currentName: string;
-  /** The paths whose readers may see these leftover versions, before and after later renames. */
+  /**
+   * The paths whose readers may see the versions that a move left behind. `name` is the path as
+   * first recorded, and `currentName` is the same path after later folder renames.
+   */
   readonly audiences: { readonly name: string; currentName: string }[];
 }
 
@@ -64,13 +70,15 @@ export class RenameModel {
     for (const size of past) this.slot(to).past.add(size);
     if (current) this.set(to, current);
     this.slots.set(from, { past: new Set() });
-    // Copies that earlier moves left under the source name may move too, like any other version.
+    // An earlier move may have left copies of versions in the trash at `from`. The pool may move
+    // those copies along with the file, so allow them to appear at `to`.
     const carried = this.#traces.filter((one) => one.currentName === from).flatMap((one) =>
       one.sizes
     );
     this.#addTrace(to, carried);
-    // A move leaves copies in the old name's trash only if readers may lose access, or if replacing
-    // the destination may evict versions.
+    // The pool may keep copies of the moved versions in the trash at `from` in two cases. One is a
+    // move to another top-level folder, which the file's readers may be unable to access. The other
+    // is a move that overwrites a file, where the combined history may exceed the version limit.
     if (topOf(from) === topOf(to) && !replaces) return;
     this.#addTrace(from, [...past, ...current ? [current.size] : []]);
   }
@@ -91,7 +99,8 @@ export class RenameModel {
   }
 
   /**
-   * The sizes of the versions that moves left under `name` and that a reader of `folder` may see.
+   * Moving a file can leave copies of its versions behind. Returns the sizes of such copies at the
+   * path `name`, limited to those that a reader of `folder` may see.
    */
   tracesFor(name: string, folder: string): Set<number> {
     const allowed = this.#traces.filter((trace) =>

@@ -64,7 +64,10 @@ async function missRename({ stage, admin, carl }: PoolVenue): Promise<void> {
   assert.deepEqual(await names(carl, "trash"), ["team/draft/new"]);
 }
 
-/** Lets rename records reach a catalog only through quorum operations, as in a long catch-up. */
+/**
+ * Simulates nodes whose catalogs lag behind. Until the result is disposed, a node learns of a
+ * folder rename only through a quorum read or write, never through catalog replication.
+ */
 function withholdRenames(): Disposable {
   const [{ merge }, { decided }, { catchUp }] = [
     Catalog.prototype,

@@ -9,14 +9,17 @@ import { parentOf, topOf } from "./model.ts";
 import { RenameModel, type Snapshot } from "./rename_model.ts";
 import type { Venue } from "./rename_venues.ts";
 
-/** The maximum pauses per story, so that the story ends before any version expires. */
+/**
+ * How often a story may advance the clock to take a snapshot. The limit keeps file versions from
+ * expiring during the story.
+ */
 const pausesMax = 20;
 const tops = ["work/", "bob/"];
 const folders = ["work/a/", "work/b/", "work/c/", "work/a/a/", "work/b/a/", "bob/a/", "bob/b/"];
 const fileNames = ["x", "y", "z"];
 /**
- * The maximum writes to files with the same base name. Merges can collect all these versions in one
- * file, and the pool would evict some from a longer list.
+ * The maximum number of writes to files with the same base name, such as `a/x` and `b/x`. Folder
+ * merges can combine their versions in one file, which must stay within the pool's version limit.
  */
 const writesPerFileNameMax = 18;
 
@@ -91,7 +94,8 @@ async function changeFile(story: Story, dice: Dice): Promise<void> {
   const folder = choose(dice, "folder", folders);
   if (file && kind === "move") {
     const to = folder + file.name.at(-1);
-    // Within a folder, a rename may be part of an editor's save, which has its own tests.
+    // Skip moves onto an existing file, and moves within the file's own folder. The pool may treat
+    // the latter as an editor saving a file, which other tests cover.
     if (model.slot(to).current || to.startsWith(parentOf(file.name))) return;
     say(story, `move ${file.name} to ${to}`);
     await move(bob, file.name, to);
@@ -160,7 +164,8 @@ async function checkPast({ venue: { bob } }: Story, { at, files }: Snapshot): Pr
   }
   for (const [folder, moved] of Map.groupBy(files, ({ currentName }) => parentOf(currentName))) {
     const listed = await list(bob, `prefix=${folder}&at=${at}`);
-    // After a folder merge, several past files can map to one name. Accept any one of them.
+    // If folders were merged since the snapshot, several of its files can have the same path now.
+    // The listing may show any one of them.
     for (const [name, sources] of Map.groupBy(moved, ({ currentName }) => currentName)) {
       const { size } = listed.find((one) => one.name === name) ?? {};
       assert.ok(sources.some((one) => one.size === size), `${name} at ${at} is ${size}`);

@@ -13,7 +13,7 @@ import { Visitor } from "./visitor.ts";
 
 /** A pool without files, with the members anna, bob and carl. */
 export interface Venue extends Readonly<Record<"admin" | "bob" | "carl", Ask>> {
-  /** Chooses who serves the next requests. @returns a description of the choice */
+  /** Chooses the node that serves the next requests. @returns a description of the choice */
   chooseNode(dice: Dice): Promise<string>;
   /**
    * Renames or merges a folder as the user bob, and awaits completion. `say` logs injected faults.

@@ -29,7 +29,7 @@ export class Stage {
   #values = new Map([["TOKEN", testToken]]);
   /** The time after each step. A story overwrites those of the story before it. */
   readonly #times = new Map<number, number>();
-  /** The largest difference between two clocks. Nodes get their own clocks at the first reset. */
+  /** The largest difference between two nodes' clocks. Zero until reset() first skews them. */
   #skewMs = 0;
   #delay: Disposable | undefined;
   readonly #home = Deno.env.get("SKYRING_HOME");

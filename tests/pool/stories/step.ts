@@ -210,7 +210,8 @@ export function byQuota(
   if (model.buckets.values().every(({ quota }) => quota === undefined)) return "done";
   const next = copyOf(model);
   apply(next);
-  // Count replaced object versions too: they use quota until the replacing write has succeeded.
+  // Count the object versions that this change replaces, because they use quota until the write has
+  // succeeded.
   for (const [name, { kept }] of model.files) {
     const remaining = next.files.get(name)?.kept ?? [];
     remaining.push(...kept.filter(({ step }) => !remaining.some((one) => one.step === step)));

@@ -73,7 +73,10 @@ export async function earlierOf(
   return (await admin.get(filePath(name, { view: "versions" })))?.items ?? [];
 }
 
-/** The contents under each name, including versions that the model no longer requires. */
+/**
+ * Returns the content IDs of each file's stored versions, by file name. This includes old versions
+ * that the pool still has, although the model would allow it to purge them.
+ */
 export async function surveyContents(admin: Visitor, model: Model): Promise<Map<string, string[]>> {
   const stored = new Map<string, string[]>();
   for (const [name, entry] of model.files) {

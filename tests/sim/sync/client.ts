@@ -81,7 +81,8 @@ export function createClient(world: World, owner: string): SkyringClient {
 function requester(world: World, owner: string) {
   const start = world.starts.get(owner);
   const travel = async () => {
-    // A job outlives the process that started it, which must not resume when the job ends.
+    // If the sync process that sent this request has since been killed, never resolve. Otherwise, a
+    // pool job that finishes later would resume the code of the dead process.
     await (world.starts.get(owner) === start ? world.clock.turn(owner) : new Promise(() => {}));
     if (!world.fault("lost request", 0.004)) return;
     throw new SkyringError("unreachable", "Cannot reach the pool", { retriable: true });

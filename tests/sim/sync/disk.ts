@@ -30,7 +30,7 @@ export class Disk {
   readonly #clock: Scheduler;
   readonly #root: Inode;
   readonly #freeNumbers: number[] = [];
-  /** The durable entries of the folders that have changed since the last fsync. */
+  /** The entries that each changed folder had at the last fsync. A power cut may restore them. */
   readonly #unflushed = new Map<Inode, Map<string, Inode>>();
   #inodes = 0;
 

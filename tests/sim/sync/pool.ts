@@ -140,8 +140,8 @@ export class ModelPool {
     this.log.push({ ...move });
     for (const share of shares) this.shares.delete(share);
     await forEachFile(true);
-    // Files still in `linked` were deleted at the source during the job, so delete their copies
-    // too.
+    // `linked` now has only files that the job copied to the new folder, but that a user then
+    // deleted from the old folder. Delete them from the new folder too.
     for (const [name, cid] of linked) {
       if (this.files.get(renamed(name, job))?.cid === cid) this.delete(renamed(name, job));
     }

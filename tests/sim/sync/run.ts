@@ -68,8 +68,8 @@ async function play(world: World, { computers, users, acts, faults }: Phase): Pr
   let actsLeft = 2 + prng.int(18);
   const offline = prng.chance(0.4) ? prng.pick(computers) : undefined;
   const maybeAct = (user: Place | undefined) => {
-    // The user who edits the pool directly does nothing during a rename job, because that user
-    // could not tell which folder is shared.
+    // One simulated user edits the pool directly. Skip that user's actions while a folder is being
+    // renamed, because the user could not tell which folder is shared and might put a secret in it.
     if (!user || user.owner === "pool" && pool.jobs.size > 0 || actsLeft-- <= 0) return;
     act(world, user, acts);
   };
@@ -96,7 +96,10 @@ async function play(world: World, { computers, users, acts, faults }: Phase): Pr
   }
 }
 
-/** Syncs until nothing changes. Only a computer that has lost events gets a full scan. */
+/**
+ * Runs sync passes on all computers until nothing changes. A computer rescans its whole disk only
+ * if its file watcher has lost events.
+ */
 async function settle(world: World, computers: readonly Computer[]): Promise<void> {
   const { clock, counts } = world;
   while (await clock.step());
@@ -122,7 +125,10 @@ async function settle(world: World, computers: readonly Computer[]): Promise<voi
   }
 }
 
-/** A user whose operations also go to a disk that is not synced, which gives the expected files. */
+/**
+ * Wraps `place` so that each user operation is also applied to a reference disk that sync never
+ * touches. The reference disk then has the files that are expected after syncing.
+ */
 function mirrored(world: World, place: Place): Place {
   const copy = onDisk(new Disk("copy", world.clock));
   for (const [name, text] of place.contents()) copy.write(name, text);

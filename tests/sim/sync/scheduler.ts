@@ -14,7 +14,7 @@ export class Scheduler {
     this.#prng = prng;
   }
 
-  /** Resolves when the operation is chosen, or never if its owner is killed first. */
+  /** Waits until the scheduler resumes the caller. Never resolves if `owner` is killed first. */
   turn(owner: string): Promise<void> {
     return new Promise((resume) => this.#waiting.push({ owner, resume }));
   }

@@ -158,7 +158,10 @@ export function act(world: World, given: Place, acts: readonly typeof allActs[nu
   if (parent !== "") perform[world.prng.pick(acts) ?? "create"]();
 }
 
-/** Traces each operation, and notes which texts the user has discarded. */
+/**
+ * Wraps a user's file operations to log each one. Contents that the user overwrites or deletes are
+ * excluded from the data loss check.
+ */
 function recording(
   world: World,
   { place, contents }: { readonly place: Place; readonly contents: ReadonlyMap<string, string> },

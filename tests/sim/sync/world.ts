@@ -17,7 +17,7 @@ export class World {
   readonly trace: (line: string) => void;
   readonly violations: string[] = [];
   readonly counts: Record<string, number> = {};
-  /** The texts that no user has overwritten or deleted. */
+  /** The file contents that no user has overwritten or deleted, which sync must not lose. */
   readonly wanted = new Set<string>();
   /** How often each computer has started `sync`. */
   readonly starts = new Map<string, number>();
@@ -27,7 +27,8 @@ export class World {
   /** The path last touched by a user or a download. Simulated users favor it, to provoke races. */
   hotName = "";
   /**
-   * For each computer, the position in the pool's change log up to which it may know of renames.
+   * For each computer, the position in the pool's change log at its last listing, or at the start
+   * of a folder rename that was still running then. The computer may be unaware of later renames.
    */
   readonly #reads = new Map<string, number>();
   readonly #raced = new Set<string>();
@@ -77,9 +78,9 @@ export class World {
   }
 
   /**
-   * Exempts a write from the check for leaked secrets if it raced with a rename on nodes of 0.6.0,
-   * which cannot reject such writes. A write has raced if another folder was renamed to its
-   * destination after the writer's last listing.
+   * Exempts a write from the check for leaked secrets if it raced with a folder rename. For
+   * example, a computer lists the pool, a shared folder is renamed to `b/`, and the computer then
+   * uploads `b/secret`. This applies only to nodes of 0.6.0, which cannot reject such a write.
    */
   noteWrite(owner: string, { name, texts }: { name: string; texts: readonly string[] }): void {
     const isRaced = !this.hasFeed && this.pool.log.slice(this.#reads.get(owner))

@@ -52,7 +52,7 @@ export function ComputerPage({ view, frame }: PageProps<ComputerView>) {
   );
 }
 
-/** The part of the page that refreshes. */
+/** Shows a computer's sync status. This part of the computer's page refreshes automatically. */
 export function ComputerStatus({ computer, now }: StatusView) {
   const { report, report: { details }, seenAt, selection } = computer;
   const state = computerState(computer, now);

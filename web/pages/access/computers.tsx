@@ -59,7 +59,7 @@ export function ComputersPage({ view, frame }: PageProps<ComputersView>) {
   );
 }
 
-/** The part of the page that refreshes. */
+/** Shows the list of computers. This part of the Computers page refreshes automatically. */
 export function ComputersPart({ view }: { readonly view: ComputersView }) {
   const { computers: { length }, computers, now } = view;
   const troubled =
@@ -87,7 +87,8 @@ export function ComputersPart({ view }: { readonly view: ComputersView }) {
 export function ComputerTable({ computers, now, showsUsers }: ComputersView) {
   const order = Object.keys(stateLooks);
   const rows = computers.map((computer) => ({ ...computer, state: computerState(computer, now) }));
-  // Healthy rows keep their place when a pass starts or ends.
+  // Give "offline", "syncing" and "synced" the same rank, so that a computer's row does not move
+  // whenever a sync pass starts or ends.
   const rank = (state: ComputerState) => Math.min(order.indexOf(state), order.indexOf("offline"));
   rows.sort((a, b) =>
     rank(a.state) - rank(b.state) ||

@@ -1,5 +1,6 @@
-// The pages of a second factor: the code prompt, the setup, the recovery codes, and the section of
-// the Account page. The first three are shown before a session exists, so they load no other file.
+// The pages for two-factor login: the code prompt, the setup, the recovery codes, and a section of
+// the Account page. The first three can appear before the user is logged in, so they load no
+// separate stylesheets or scripts.
 
 import { raw } from "hono/html";
 import type { UserRow } from "../../../shared/api/people_answers.ts";
@@ -11,7 +12,10 @@ import { Outcome } from "../base/outcome.tsx";
 import { Section } from "../base/picture.tsx";
 import { Sheet } from "../base/sheet.tsx";
 
-/** Asks for a code. If the challenge has a secret, it first shows how to add that to an app. */
+/**
+ * The page that asks for a second factor code. During setup, the page also shows how to add the new
+ * secret to an authenticator app.
+ */
 export function ChallengePage({ style, challenge, secret, uri, next, refusal }: Challenge & {
   readonly style: string;
   readonly next: string;

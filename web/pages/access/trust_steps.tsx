@@ -22,7 +22,7 @@ export function TrustSteps(
   { ca, url, userAgent, path = "ui/devices" }: {
     readonly ca: PoolCaView;
     readonly url: string;
-    /** The page to continue on, relative to `url`. */
+    /** The page to link to once the device trusts the CA, as a path relative to `url`. */
     readonly path?: string;
     readonly userAgent: string;
   },

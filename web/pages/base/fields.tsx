@@ -14,7 +14,7 @@ interface FieldProps {
  */
 const verbatim = { autocomplete: "off", autocapitalize: "none", spellcheck: false } as const;
 
-/** One line of technical text, such as an address. */
+/** A labelled single-line input for technical text, such as an address. */
 export function TextField({ label, ...input }: FieldProps) {
   return (
     <label class="field">
@@ -40,7 +40,10 @@ export function SelectField({ label, name, value, options }: FieldProps & {
   );
 }
 
-/** Text that is pasted, or uploaded with file_field.js. Read it with pastedOrUploaded(). */
+/**
+ * A form field whose text can be pasted or loaded from a file. Loading needs the script
+ * file_field.js. The server reads the submitted value with pastedOrUploaded().
+ */
 export function PasteOrUpload(
   { label, name, value, fileLabel }: FieldProps & { readonly fileLabel: string },
 ) {

@@ -58,7 +58,7 @@ export interface FrameView {
   } | null;
   /** How many things on these pages are new to a member. */
   readonly unseen?: Partial<Record<PageName, number>>;
-  /** The visitor's computers whose sync is waiting for an answer. */
+  /** The visitor's computers on which sync is waiting for the visitor to make a decision. */
   readonly waitingComputers?: readonly { readonly id: string; readonly name: string }[] | undefined;
   /** The address of this page; a form returns to it. */
   readonly here: string;
@@ -109,7 +109,7 @@ export function homeHref(home: string | undefined): string {
   return home === undefined ? "/ui/files" : `/ui/files?${new URLSearchParams({ prefix: home })}`;
 }
 
-/** The page of a syncing computer. */
+/** Returns the URL of a syncing computer's status page. */
 export function computerHref(id: string): string {
   return `/ui/computer?${new URLSearchParams({ name: id })}`;
 }

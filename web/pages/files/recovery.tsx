@@ -26,7 +26,10 @@ import { AuthorGroups, JobProgress, PlanGroups } from "./undo.tsx";
 
 /** What the visitor can do about the author of a change. */
 export interface Cause {
-  /** The still valid keys and sessions that made the change, if the visitor may revoke them. */
+  /**
+   * The keys and sessions that made the mass change, limited to those that are still valid and that
+   * the visitor may revoke.
+   */
   readonly keys: readonly { readonly id: string; readonly label?: string | undefined }[];
   /** True if keys made it, and none of them works any more. */
   readonly isRevoked: boolean;
@@ -42,9 +45,12 @@ export interface RecoveryView {
   /** The finished restore that was started from this page. */
   readonly job: JobSnapshot | undefined;
   readonly isAdmin: boolean;
-  /** Whether the visitor can read every folder that the author can change. */
+  /** Whether the visitor can read every folder that the key or session under review can change. */
   readonly seesAll: boolean;
-  /** Other changes that are not undone yet, in the same folders or by the same user. */
+  /**
+   * Other mass changes that have not been undone, and that have the same folder or user as the
+   * changes under review.
+   */
   readonly others: readonly Hold[];
 }
 

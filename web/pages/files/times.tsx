@@ -168,7 +168,10 @@ export function recoveryHref(
   return `/ui/undo?${new URLSearchParams({ folder, ...id && { change: id } })}`;
 }
 
-/** One red banner for each key or session with alarms, and one line for each other change. */
+/**
+ * Shows the notices about mass changes: one red banner for each key or session with an unresolved
+ * ransomware alarm, and one line for each remaining mass change.
+ */
 export function HoldNotices(
   { holds, prefix }: { readonly holds: readonly Hold[]; readonly prefix: string },
 ) {

@@ -27,7 +27,7 @@ export interface PickerView extends Selection, Pick<FilesView, "shares" | "peopl
   readonly above: readonly string[];
   /** The writable folders in it. */
   readonly below: readonly string[];
-  /** The offsets of the adjacent pages of subfolders, if there are any. */
+  /** The offsets of the previous and next page of the subfolder list, if those pages exist. */
   readonly previous?: number | undefined;
   readonly next?: number | undefined;
   readonly isIndexing?: boolean;

@@ -1,4 +1,5 @@
-// "Add a machine": the commands that install Skyring and join this pool, and the nodes that arrive.
+// The "Add a machine" page. It shows the commands that install Skyring and join this pool, and
+// lists new nodes as they join.
 
 import { shellWord } from "../../../shared/base/shell.ts";
 import type { NodeSnapshot } from "../../../shared/membership/status.ts";
@@ -93,7 +94,8 @@ function Steps(
   // On Windows, double a trailing backslash, which would otherwise escape the closing quote.
   const quote = (text: string): string =>
     isWindows ? `"${text.replace(/\\$/, "\\\\")}"` : shellWord(text);
-  // npm's own --cafile would replace the public CAs, which it needs for its registry.
+  // Make npm trust the pool CA through NODE_EXTRA_CA_CERTS. npm's --cafile option would replace the
+  // public CAs, and npm could then no longer reach its registry.
   const trust = !ca
     ? ""
     : isWindows

@@ -22,7 +22,10 @@ const places: readonly (readonly [command: RegExp, name: string, href: string])[
 /** The commands for which Remedies has buttons. */
 const ofButtons = /`(skyring (health --accept|holds|restore)|--trash-newer)\b/;
 
-/** A command between backticks. Its quoted names may contain backticks and full stops. */
+/**
+ * Matches a shell command between backticks. Single-quoted arguments in the command may themselves
+ * contain backticks and full stops.
+ */
 const codeSpan = /`((?:'[^']*'|\\.|[^`'\\])*)`/;
 const sentence = new RegExp(`(?:${codeSpan.source}|.)+?(?:\\. (?=[A-Z])|$)`, "gs");
 

@@ -1,4 +1,5 @@
-// The pool's backups with their runs, whether a node or the command line makes them.
+// The page that lists the pool's backups and their runs. It covers both backups that nodes run and
+// backups made from the command line.
 
 import {
   type BackupCondition,

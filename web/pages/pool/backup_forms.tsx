@@ -10,14 +10,14 @@ import { Command, Notice, Section } from "../base/picture.tsx";
 import { Confirm } from "../base/sheet.tsx";
 import type { PlanStatus } from "./backup_status.tsx";
 
-/** The kinds of targets, with their names. */
+/** The display name of each kind of backup target. */
 export const targetKinds = {
   s3: "an S3 store",
   friend: "a friend's pool",
   disk: "a disk",
 } as const;
 
-/** The fields as last submitted, so that a refused form loses nothing. */
+/** The submitted field values, used to fill in the form again after an error. */
 type Entered = Readonly<Record<string, string | undefined>>;
 
 interface SetupView extends FormOutcome {
@@ -163,7 +163,7 @@ function Submit({ label }: { readonly label: string }) {
   );
 }
 
-/** Step 2: the admin saves the key, and proves that by sending it back. */
+/** Step 2 of the backup setup: the admin saves the recovery key, and submits it as proof. */
 export function RecoveryKeyPage(
   { view, frame }: PageProps<FormOutcome & CallOutput<"backup.draft"> & { readonly node: string }>,
 ) {

@@ -82,7 +82,8 @@ function titleOf(task: BackupTask): string {
 
 function TaskProgress({ task, progress }: { task: BackupTask; progress: PlanStatus["progress"] }) {
   const { label = "opening the target", done = 0, total = 0 } = progress ?? {};
-  // Hide the total once the run reaches it, since it is only an estimate of the pool's size.
+  // The progress total is only an estimate of the pool's size. Hide the total once the backup has
+  // processed that much.
   const hasTotal = total > done;
   return (
     <div class="up is-wanted">

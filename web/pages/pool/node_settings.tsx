@@ -135,7 +135,7 @@ export function EditSettingsPage({ view, frame }: PageProps<EditView>) {
   );
 }
 
-/** Links to each node that has another value for a setting. */
+/** Lists the other nodes on which a setting has a different value, with a link to each. */
 function Differences(
   { others, flag, value }: Pick<EditView, "others"> & { flag: string; value: string | null },
 ) {

@@ -1,4 +1,4 @@
-// The nodes: a card for each, or a table when they are many (busy ones first).
+// The Nodes page. It shows a card for each node, or a table if the pool has many nodes.
 
 import { bar } from "../../charts/bar.ts";
 import { toneOf } from "../../charts/glyph.ts";
@@ -26,7 +26,10 @@ import { ProblemNotice } from "./problem_list.tsx";
 /** With more nodes than this, the page has a table. */
 export const cardsMax = 24;
 
-/** The Nodes page. `told` is a command just sent to `skyring cluster`, which the page confirms. */
+/**
+ * The Nodes page. If the user has just sent a command to a `skyring cluster` test pool, `told`
+ * describes the command, and the page shows a confirmation.
+ */
 export function NodesPage(
   { view, frame, told = null }: PageProps<PoolView> & {
     readonly told?: { readonly order: ClusterOrder; readonly name: string } | null;

@@ -10,7 +10,9 @@ interface RestartView extends FormOutcome {
   /** The node to restart; undefined for a rolling restart of all nodes. */
   readonly node: NodeSnapshot | undefined;
   readonly nodes: readonly NodeSnapshot[];
-  /** The name of a restarting node that is the only relay between some others. */
+  /**
+   * The name of a node whose restart would disconnect other nodes, since it is their only relay.
+   */
   readonly relay: string | undefined;
 }
 

@@ -1,4 +1,4 @@
-// Tests that a shorter backup retention applies only after a delay, and the recovery key file.
+// Tests the recovery key file, and the delay before a shortened backup retention takes effect.
 
 import assert from "node:assert/strict";
 import {

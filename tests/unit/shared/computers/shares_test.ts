@@ -1,4 +1,4 @@
-// The selection and the local names of shared folders.
+// Tests which shared folders a computer syncs, and which local folder names they get.
 
 import assert from "node:assert/strict";
 import { localPath } from "../../../../server/apps/cli/local/local_name.ts";

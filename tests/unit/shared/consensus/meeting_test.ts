@@ -4,7 +4,7 @@ import { consensusSettings } from "../../../../shared/consensus/consensus.ts";
 import { createMeeting } from "../../../../shared/consensus/meeting.ts";
 import { foundingRoster } from "../../../../shared/consensus/roster_change.ts";
 
-/** Counts the greetings that one member of a pair sends to the other in two minutes. */
+/** Counts the roster discovery messages that a node sends to its only peer in two minutes. */
 function greetings({ distanceMs = 100, isSettled = true, isAlive = true }) {
   const [self, peer] = [asNodeId("a"), asNodeId("b")];
   const founded = foundingRoster({ founder: self, foundedAt: 1, salt: "", capacity: 1, zone: "z" });

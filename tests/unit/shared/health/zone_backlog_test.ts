@@ -3,7 +3,10 @@ import { healthOf } from "../../../../shared/health/health.ts";
 import { BacklogHistory } from "../../../../shared/health/zone_backlog.ts";
 import { poolOf } from "./sample_pool.ts";
 
-/** The health report after an hour in which the backlog had these sizes. */
+/**
+ * Returns the health report after one simulated hour. `bytesAt` gives, for each second, the bytes
+ * that are waiting to be copied to another zone.
+ */
 function reportAfter(bytesAt: (second: number) => number) {
   const history = new BacklogHistory();
   for (let second = 0; second <= 3_600; second++) {

@@ -43,7 +43,10 @@ class SlowEnd extends EventTarget {
   }
 }
 
-/** @returns the kind of each answer, and the whole seconds until the last one */
+/**
+ * Sends block requests over a simulated slow stream.
+ * @returns the kind of each response, and the time until the last response in whole seconds
+ */
 async function exchange(
   ask: (asker: BlockAsker) => Promise<Answer>[],
   { diskMs = 0, frozenAt = Infinity } = {},

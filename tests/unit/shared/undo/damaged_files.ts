@@ -21,7 +21,7 @@ const frames: Record<string, readonly [head: string, tail: string]> = {
 
 export const extensions = [...Object.keys(frames), "txt"];
 
-/** A file with the header and the end that its extension implies. */
+/** Generates a sample file with the header and trailer of the format that `name` implies. */
 export function documentOf(name: string, size = 6_000): Buffer {
   const frame = frames[name.split(".").at(-1) ?? ""];
   if (frame === undefined) return Buffer.alloc(size, `Dear customer, this is ${name}.\n`);

@@ -54,7 +54,8 @@ Deno.test("pushBytes() and openDag() work over libp2p, also when a holder stops 
     };
     const content = testBytes(48 * MiB + 11);
     const pushAt = performance.now();
-    // These nodes run no repair, so the upload waits for the third copy even on a loaded machine.
+    // Make the upload wait for the third copy, however slow a peer is. These test nodes run no
+    // repair, so a skipped copy would never be created.
     const lagging = Object.assign(new LaggingPeers(), { graceMs: () => Infinity });
     const result = await pushBytes({ ...portsOf(0), lagging }, pieces(content));
     assert.deepEqual([result.least, result.zones, result.blocks], [3, 3, 49]);

@@ -33,7 +33,7 @@ Deno.test("the file index equals a full scan after random changes and crashes", 
   const [prng, database, { path }, now] = [createPrng(77), memoryDatabase(), file, () => time];
   const change = async ({ catalog }: IndexedNode) => {
     for (let batch = 0; batch < 4; batch++) {
-      // The clock sometimes moves back, which returns expired files to the trash.
+      // Sometimes move the clock backwards, so that expired trash entries become visible again.
       time += prng.int(1_500_000) - 500_000;
       await catalog.merge(Array.from({ length: prng.int(25) }, () => randomEntry(prng, time)));
     }

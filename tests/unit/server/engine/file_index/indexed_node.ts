@@ -24,7 +24,10 @@ let round = 0;
 
 export type IndexedNode = Awaited<ReturnType<typeof openNode>>;
 
-/** Opens a test node. Without `path`, it ignores any index file, as earlier releases do. */
+/**
+ * Opens a test node whose file index is stored at `path`. Without `path`, the node does not update
+ * any index file, which simulates an earlier release.
+ */
 export async function openNode(
   database: Database,
   { path, now }: { readonly path?: string | undefined; readonly now: () => number },

@@ -11,7 +11,10 @@ import { inVirtualTime } from "../../../../sim/erasure/virtual_time.ts";
 
 type Peer = Partial<ListingPeer> & { readonly ms?: number; readonly result?: QueryResult };
 
-/** A node with these peers. A query is logged as "b-c": peer b, with member c omitted. */
+/**
+ * Returns a function that refreshes a node's catalog from simulated peers, and reports the queries
+ * sent. "b-c" means that peer b was asked for its own changes and for those of the skipped peer c.
+ */
 function poolOf(peers: Record<string, Peer>) {
   const ids = Object.keys(peers).map(asNodeId);
   const late = new Set<string>();

@@ -48,7 +48,8 @@ Deno.test("VotedChanges keeps a distant member's vote until it is settled", asyn
   for (let at = 0; at <= votedChangesMax; at++) votes.note(register(`f${at}`), by(well, 2));
   const names: string[] = [];
   const read = ({ name }: { readonly name: string }) => {
-    // Add a vote during the first read. The read's result may be older than such a vote.
+    // Record a new vote for the file while the file is first being read. That read may miss the
+    // voted change, so the file must be read a second time.
     if (names.push(name) === 1) votes.note(register(name), by(gone, 3));
     return Promise.resolve();
   };

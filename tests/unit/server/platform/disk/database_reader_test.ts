@@ -59,7 +59,8 @@ Deno.test({
       assert.ok(Date.now() < drive.state.stalledUntil, "a page was not preloaded");
       drive.stall(0);
 
-      // A query on a reader thread also empties the main thread's SQLite cache.
+      // Check that a repeated query does not wait for a stalled disk, even after a query on a
+      // worker thread has emptied the main thread's SQLite cache.
       const poll = () => database.whenCached(() => sizeOf(11));
       await poll();
       await database.readAsync("SELECT value FROM flag");
@@ -93,7 +94,8 @@ Deno.test("a repeated query returns exactly what the database holds", async () =
       assert.deepEqual(row.value, value);
     }
 
-    // Block this thread, so that the commit becomes visible before its acknowledgement arrives.
+    // Block this thread while another thread commits the write. The next read then runs after the
+    // commit, but before this thread has been notified of it.
     const written = database.write([{ sql: "DELETE FROM item WHERE rowid = 1", params: [] }]);
     await Promise.resolve();
     const deadline = Date.now() + 60_000;

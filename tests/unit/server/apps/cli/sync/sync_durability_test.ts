@@ -1,4 +1,4 @@
-// `sync` does not spread what a power failure or a failing disk did to local files.
+// Tests that `sync` does not upload damage that a power failure or a failing disk caused locally.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
