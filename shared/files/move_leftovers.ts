@@ -63,6 +63,7 @@ export function isPurgeableByUndo(
   return arrivals.length > 0 && arrivals.every(({ other, by }) => other !== from && by === user);
 }
 
-function isArrival(state: NameState): boolean {
+/** Whether a rename gave the name this state. */
+export function isArrival(state: NameState): boolean {
   return hasFile(state) && state.other !== undefined && !state.isCopy;
 }

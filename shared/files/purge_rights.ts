@@ -2,6 +2,7 @@
 // user, and may purge whatever it may delete.
 
 import { type Caller, controls, may } from "../people/rights.ts";
+import { contentAuthorOf } from "./file_record.ts";
 import type { HistoryItem } from "./kept_list.ts";
 
 /** What stands in the way of purging a deleted file. */
@@ -30,8 +31,8 @@ export function mayPurge(caller: Caller, name: string): boolean {
 }
 
 /**
- * Whether a limited user may move a kept version to the trash: one of a file that they
- * deleted, or their own version of a file that nobody deleted. Removing a marker loses nothing.
+ * Whether a limited user may move a kept version to the trash, where it expires. They must have
+ * uploaded it, and nobody else may have deleted the file since. Removing a marker loses nothing.
  */
 export function mayRemoveVersion(
   user: string,
@@ -40,5 +41,5 @@ export function mayRemoveVersion(
   const version = history[at];
   if (version?.kind !== "file") return true;
   const marker = history.slice(0, at).findLast((item) => item.kind === "marker");
-  return (marker ?? version).by === user;
+  return contentAuthorOf(version) === user && (marker === undefined || marker.by === user);
 }

@@ -35,6 +35,8 @@ export interface Tally {
   held: number;
   /** The number of files skipped because the caller does not own their folder. */
   foreign?: number;
+  /** Why the result is incomplete, apart from files that failed. It makes the job fail. */
+  shortfall?: string | undefined;
 }
 
 /** With names in three-byte characters, so many still fit into the job's record. */

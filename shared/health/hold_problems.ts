@@ -1,4 +1,4 @@
-// The problems of mass changes: a warning if the files look encrypted, and otherwise a notice.
+// The problems of mass changes: a warning until an alarm is undone, and otherwise a notice.
 
 import {
   acceptCommand,
@@ -6,6 +6,7 @@ import {
   type Hold,
   holdWords,
   isAlarm,
+  isUrgent,
   undoCommand,
   utcText,
   verdictWords,
@@ -21,7 +22,7 @@ export function holdProblems(holds: readonly Hold[]): Problem[] {
       action: `The pool keeps the earlier versions until ${utcText(hold.until)}, even if it gets ` +
         `full. ${adviceOn(hold)}`,
     }),
-    ...!isAlarm(hold) && { severity: "info" },
+    ...!isUrgent(hold) && { severity: "info" },
     // A change that 0.5.0 has recorded was posted without an id, and must not be posted again.
     ...hold.grade !== undefined && { id: hold.id },
   }));

@@ -88,8 +88,10 @@ export class Notices {
         const isCounted = ["copies_missing", "blocks_unavailable"].includes(problem.code);
         if (isOn || isUnsure || (isCounted && isCounting)) continue;
         // Nothing was wrong, or the change has turned into an alarm: neither is a resolution.
-        if (isCalmChange(problem)) this.#posted.delete(key);
-        else notices.push({ key, event: "resolved", problem });
+        // An alarm that was posted before its undo does get one.
+        if ([problem, this.#posted.get(key) ?? problem].every(isCalmChange)) {
+          this.#posted.delete(key);
+        } else notices.push({ key, event: "resolved", problem });
       } else if (isOn && isFirst && !elsewhere.has(key) && this.#hasRoomFor(problem, notices)) {
         if (!isApart || problem.code === "no_quorum") {
           notices.push({ key, event: "problem", problem });

@@ -1,11 +1,13 @@
 // Every Undo that Skyring prints or shows reverts one operation, and nothing else.
 
 import assert from "node:assert/strict";
+import { revertingOperation } from "../../server/api/dashboard/files/undo_offers.ts";
+import type { Caller } from "../../shared/people/rights.ts";
 import { until } from "../e2e/until.ts";
 import { MovedClock } from "../pool/stories/moved_clock.ts";
-import { submit } from "./html_forms.ts";
+import { fieldsOfForm, submit } from "./html_forms.ts";
 import { type Office, withCommandLine, withOffice } from "./office.ts";
-import { moment, names, put, restore, share, textOf } from "./past_steps.ts";
+import { moment, move, names, put, restore, share, textOf } from "./past_steps.ts";
 
 const revert = "/ui/files/revert";
 
@@ -153,6 +155,91 @@ Deno.test("Undo of many selected files skips a name that another file has taken"
     assert.match((await submit(anna, text, revert)).text, /39 files were moved back\. 1 file was/);
     assert.equal((await names(bob, "files?prefix=team/")).length, 3);
     assert.deepEqual(await names(bob, "trash"), []);
+  }));
+
+/** Each leaves a copy of anna/p/a in team/offers/p/ that an undo must not purge. */
+const hindrances: Record<
+  string,
+  Partial<Record<"before" | "during", (office: Office) => Promise<unknown>>>
+> = {
+  "another file was once renamed to its name": {
+    async before({ bob }) {
+      await move(bob, "team/offers/a.txt", "team/offers/p/a");
+      await bob("DELETE /api/files/team/offers/p/a");
+    },
+  },
+  "it is locked": {
+    before: ({ order }) =>
+      order("PATCH /api/buckets/team", {
+        versioning: "Enabled",
+        lock: { retention: { mode: "COMPLIANCE", days: 1 } },
+      }),
+  },
+  "a colleague renamed it": {
+    during: ({ bob }) => move(bob, "team/offers/p/a", "team/offers/p/z"),
+  },
+  "it became an earlier version of a colleague's file": {
+    async during({ bob }) {
+      await bob("DELETE /api/files/team/offers/p/a");
+      await put(bob, { "team/offers/p/a": "his" });
+    },
+  },
+};
+
+for (const [why, { before, during }] of Object.entries(hindrances)) {
+  Deno.test(`"Cancel and undo" reports a file that stays readable because ${why}`, () =>
+    withOffice(async (office) => {
+      const { anna, bob, services } = office;
+      await put(anna, { "anna/p/a": "private", "anna/p/e": "e" });
+      await before?.(office);
+      const isStalled = stall(office, "rename");
+      const body = { from: "anna/p/", to: "team/offers/p/", confirm: true };
+      const { id } = (await anna("POST /api/moves?wait=1500", { body })).json.job;
+      await until(
+        "the job",
+        async () => isStalled() && await textOf(bob, "team/offers/p/a") === "private",
+      );
+      await during?.(office);
+      const pageOf = async (id: string) => (await anna(`GET /ui/job?id=${id}`)).text;
+      const page = await pageOf(id);
+      const warning = /The undo is incomplete: 1 file is still readable in team\/offers/;
+      assert.match((await submit(anna, page, revert)).text, warning);
+      // A long undo shows only its job's page, so the job itself must fail.
+      const caller = await callerOf(office, "anna");
+      const job = await services.operations.start(
+        caller,
+        revertingOperation(fieldsOfForm(page, revert), caller),
+      );
+      await until("the failed job", async () => /data-state="failed"/.test(await pageOf(job.id)));
+      assert.match(await pageOf(job.id), warning);
+    }));
+}
+
+async function callerOf({ services }: Office, name: string): Promise<Caller> {
+  return (await services.accounts.directory()).users.get(name)?.caller ?? assert.fail(name);
+}
+
+Deno.test("Undo asks before it takes other people's later work to another folder", () =>
+  withOffice(async (office) => {
+    const { anna, bob } = office;
+    const moveBy = async (query: string) =>
+      (await anna("POST /ui/files/move", { body: new URLSearchParams(query) })).text;
+    await put(anna, { "anna/p/a": "a", "anna/single": "s" });
+    const page = await moveBy("pick=anna/p/&pick=anna/single&into=team/offers");
+    await put(bob, { "team/offers/p/his": "added", "team/offers/single": "edited" });
+    const before = await office.names();
+    const { status, text } = await submit(anna, page, revert);
+    assert.deepEqual([status, await office.names()], [409, before]);
+    assert.match(
+      text,
+      /2 files that others.*offers\/p\/his \(bob\) moves to anna\/p\/his.*single/s,
+    );
+    assert.match((await submit(anna, text, revert)).text, /3 files were moved back\.</);
+    assert.deepEqual(await names(bob, "trash"), ["team/offers/p/his", "team/offers/single"]);
+
+    const renamed = await moveBy("pick=team/offers/sub/&into=team/offers&as=new");
+    await put(bob, { "team/offers/new/his": "same readers" });
+    assert.match((await submit(anna, renamed, revert)).text, /2 files were moved back\.</);
   }));
 
 Deno.test("an Undo stops before its commit if its user loses access", () =>

@@ -269,8 +269,11 @@ Deno.test("Undo of a move into a shared folder purges the files there, or says t
     await bob("DELETE /api/files/team/offers/report");
     const undo = await move("team/offers/");
     await bob("PUT /api/files/team/offers/d/added", { body: "added since" });
-    const told = await send(anna, "files/revert", undo);
-    assert.match(told, /1 file is still in the trash of team\/offers/);
+    assert.match(await send(anna, "files/revert", undo), /Nothing has been moved back yet/);
+    assert.match(
+      await send(anna, "files/revert", `${undo}&confirm=1`),
+      /3 files were moved back\.</,
+    );
     const { items } = (await bob("GET /api/files/team/offers/report?view=versions")).json;
     assert.deepEqual(items.map(({ by }: { by: string }) => by), ["bob"]);
     const left = (await trash(bob, "team/")).sort();

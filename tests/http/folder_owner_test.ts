@@ -61,7 +61,7 @@ Deno.test("the owner keeps a copy of files that a colleague moves out and purges
     );
   }));
 
-Deno.test("a colleague deletes only versions that they stored or deleted", () =>
+Deno.test("a colleague deletes only versions that they uploaded", () =>
   withShare(async ({ anna, bob, order }) => {
     await order("PATCH /api/buckets/anna", { versioning: "Enabled" });
     const name = "anna/study/v";
@@ -77,7 +77,35 @@ Deno.test("a colleague deletes only versions that they stored or deleted", () =>
     assert.deepEqual([await remove(anna, marker), await remove(bob, his)], [204, 204]);
     assert.equal((await order("GET /api/audit")).items[0].action, "version.delete");
     await bob(`DELETE /api/files/${name}`);
-    assert.equal(await remove(bob, hers), 204);
+    assert.equal(await remove(bob, hers), 403, "deleting her file does not make it his");
+  }));
+
+Deno.test("the owner's kept versions survive a colleague's moves and deletions", () =>
+  withShare(async ({ anna, bob, order }) => {
+    await order("PATCH /api/buckets/anna", { versioning: "Enabled" });
+    await put(anna, { "anna/study/sub/d": "d", "anna/study/out/e": "e" });
+    await move(bob, "anna/study/a", "anna/study/renamed");
+    await move(bob, "anna/study/sub/", "anna/study/other/");
+    await move(bob, "anna/study/out/", "bob/out/");
+    await move(bob, "anna/study/b", "bob/b");
+    for (const name of ["a", "renamed", "other/d", "out/e", "b"]) {
+      const path = `/api/versions?name=anna/study/${name}`;
+      const { id } = (await anna(`GET ${path}`)).json.items.find((one: { cid?: string }) =>
+        one.cid
+      ) ?? assert.fail(`${name} has no kept version`);
+      assert.equal((await bob(`DELETE ${path}&id=${id}`)).status, 403, name);
+    }
+    for (const body of [{ versioning: "Suspended" }, { expireDays: 1 }]) {
+      assert.equal((await bob("PATCH /api/buckets/anna", { body })).status, 403);
+    }
+  }));
+
+Deno.test("a member cannot drop a bucket's kept versions by moving it into their own folder", () =>
+  withOffice(async ({ bob, order }) => {
+    await order("PATCH /api/buckets/team", { versioning: "Enabled" });
+    await bob("POST /api/moves", { body: { from: "team/", to: "bob/team/", confirm: true } });
+    const { items } = await order("GET /api/versions?name=team/offers/a.txt");
+    assert.ok(items.some(({ cid }: { cid?: string }) => cid));
   }));
 
 Deno.test("the owner lists and revokes a colleague's links, and others are told why not", () =>

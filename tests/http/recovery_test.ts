@@ -3,6 +3,8 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { join } from "node:path";
+import { holdProblems } from "../../shared/health/hold_problems.ts";
+import { isFault } from "../../shared/health/problem.ts";
 import { until } from "../e2e/until.ts";
 import {
   damaged,
@@ -74,7 +76,7 @@ for (const [family, layout] of Object.entries(layouts)) {
       await put(carl, { "carl/project/plan": "plan" });
       await share(carl, "carl/project/", "anna");
       const browser = await logIn(office, "anna");
-      const [laptop, phone] = [await keyOf("anna", {}), await keyOf("anna", {})];
+      const [laptop, phone] = [await keyOf("anna", { label: "Laptop" }), await keyOf("anna", {})];
       const names = folders.flatMap((folder, index) =>
         Array.from(
           { length: counts[index] ?? 0 },
@@ -104,6 +106,9 @@ for (const [family, layout] of Object.entries(layouts)) {
         );
         await look(office);
         assert.equal((await order("GET /api/holds")).items.length, 3);
+        const undo = office.services.undoFor((await admin("GET /api/me")).json);
+        const faults = () => holdProblems(undo.holds()).map(isFault);
+        assert.deepEqual(faults(), [true, true, true]);
 
         const visitor = family.startsWith("Lock") ? admin : browser;
         const page = await follow(visitor, (await visitor("GET /ui/files")).text, "Recover…");
@@ -118,7 +123,14 @@ for (const [family, layout] of Object.entries(layouts)) {
           (await laptop("GET /api/me")).status,
           (await phone("GET /api/me")).status,
         ], [401, 200]);
-        assert.doesNotMatch(await press(visitor, result, "/ui/undo/accept"), /Recover…/);
+        assert.match(result, /by anna \(Laptop\)/);
+        assert.deepEqual(faults(), [false, false, false]);
+        const released = await press(visitor, result, "/ui/undo/accept");
+        assert.doesNotMatch(released, /Recover…/);
+        assert.match(
+          released,
+          visitor === admin ? /was released\.</ : /was released\. Still on hold: carl\/ and team\//,
+        );
         assert.equal((await order("GET /api/holds")).items.length, visitor === admin ? 0 : 2);
         assert.match((await admin("GET /api/audit")).text, /hold\.release.*recovery\.start/);
       });
@@ -190,3 +202,15 @@ Deno.test("a second computer that holds files back joins its user's alarm", () =
     const [{ keyIds }] = (await order("GET /api/holds")).items;
     assert.deepEqual(keyIds, computers.map(({ key }) => key.id));
   }));
+
+Deno.test("`holds --accept` names the folders that are still held", () =>
+  withOffice((office) =>
+    withCommandLine(office, async ({ run }) => {
+      const undo = office.services.undoFor((await office.anna("GET /api/me")).json);
+      for (const folder of ["anna/docs", "team/offers"]) {
+        await undo.reportWithheld({ id: "a", folder, files: 120 });
+      }
+      assert.match((await run("holds", "--accept", "anna")).complaints, /still on hold: team\//);
+      assert.equal((await run("holds", "--accept", "team")).complaints, "");
+    })
+  ));

@@ -97,7 +97,10 @@ Deno.test("after an undo, sync holds back local changes without its state, until
     change(annas.folder, "here/.skyring-sync", "encrypted");
     annas.answers.push("n", "n");
     for (const flags of [[], ["--reset"]]) {
-      assert.match(await failureOf(annas, ...sync, ...flags), /reverted your changes/);
+      assert.match(
+        await failureOf(annas, ...sync, ...flags),
+        /on [\d-]+ [\d:]+ UTC reverted your changes/,
+      );
     }
     await bobs.run(...sync);
     assert.deepEqual(filesOf(bobs), good);

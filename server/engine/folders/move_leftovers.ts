@@ -6,9 +6,8 @@ import { leftoversOf } from "../../../shared/files/move_leftovers.ts";
 import { newTally } from "../../../shared/files/tally.ts";
 import { type Purged, purgeFiles } from "../bulk/purges.ts";
 import type { Pass } from "../bulk/runner.ts";
-import { parseTrashCursor, trashCursorText, trashPages } from "../bulk/trash_pages.ts";
-import { changeEach, entryOf, isFolder, type Pair } from "../bulk/work.ts";
-import type { Pool } from "../files/pool.ts";
+import { parseTrashCursor, trashCursorText } from "../bulk/trash_pages.ts";
+import { changeEach, entryOf, type Pair } from "../bulk/work.ts";
 import { authorOf } from "../people/guarded_pool.ts";
 import type { FolderWork } from "./operation_kind.ts";
 
@@ -51,19 +50,6 @@ export function purgeLeftovers(work: FolderWork, pairs: readonly Pair[]): Pass {
       return trashCursorText(next);
     },
   };
-}
-
-/** How many of the moved files the caller still sees in the trash under the old names. */
-export async function countLeftovers(pool: Pool, pairs: readonly Pair[]): Promise<number> {
-  const newNameOf = newNames(pairs);
-  let count = 0;
-  for await (const { items } of trashPages(pool, commonPrefix(pairs))) {
-    for (const { name, cid } of items) {
-      const moved = isFolder(name) ? undefined : newNameOf(name);
-      if (moved !== undefined && (await pool.peek(moved))?.cid === cid) count++;
-    }
-  }
-  return count;
 }
 
 function newNames(pairs: readonly Pair[]): (name: string) => string | undefined {

@@ -32,7 +32,7 @@ import { assertMay } from "../people/guarded_pool.ts";
 import { releaseAccess, releaseSettings } from "./attachment_changes.ts";
 import { attachmentsOf } from "./attachments.ts";
 import { moveKind, type MovePlan } from "./folder_moves.ts";
-import { countLeftovers, purgeLeftovers } from "./move_leftovers.ts";
+import { purgeLeftovers } from "./move_leftovers.ts";
 import {
   type CheckPorts,
   type FolderWork,
@@ -41,11 +41,14 @@ import {
   shownNames,
 } from "./operation_kind.ts";
 import { lastRename, noteRename } from "./rename_records.ts";
+import { assertNoLaterWork, describeLeftovers, type Destination } from "./reversal_checks.ts";
 import type { UndoOffer } from "./undo_offer.ts";
 
 /** The move to undo. */
 export interface MoveReversal extends Required<Omit<UndoOffer, "deleted" | "isExact">> {
   readonly kind: "revert";
+  /** Whether files that others have added or edited since may move too. */
+  readonly isConfirmed?: boolean | undefined;
 }
 
 interface Item extends Pair {
@@ -62,7 +65,7 @@ interface ReversalPlan extends Plan, Pick<UndoOffer, "operation" | "since"> {
 export const reversalKind: OperationKind<MoveReversal, ReversalPlan> = {
   verb: "moved back",
 
-  async plan(check, { moved, merged, operation, since }) {
+  async plan(check, { moved, merged, operation, since, isConfirmed }) {
     const items: Item[] = [];
     for (const pair of moved) {
       for (const name of [pair.from, pair.to]) assertMay(check.ports.caller, "write", name);
@@ -78,6 +81,7 @@ export const reversalKind: OperationKind<MoveReversal, ReversalPlan> = {
       onTaken: "keep",
       isConfirmed: true,
     });
+    if (!isConfirmed) await assertNoLaterWork(check, destinationsOf({ items, since }));
     const targets = items.filter(({ isMerge }) => !isMerge).map(({ to }) => to);
     const { total } = await survey(check.names, targets, () => true);
     const what = `undo the move of ${shownNames(moved.map(({ from }) => from))}`;
@@ -85,8 +89,6 @@ export const reversalKind: OperationKind<MoveReversal, ReversalPlan> = {
   },
 
   passes(work, plan) {
-    const isWhole = ({ state, isMerge }: Item) =>
-      !isMerge && (state === "moved" || state === "committed");
     const rest = plan.items.filter((item) => !isWhole(item));
     const files = rest.filter(({ to }) => !isFolder(to)).map((item) => ({ name: item.to, item }));
     const handle = (page: Readonly<typeof files>) =>
@@ -105,13 +107,20 @@ export const reversalKind: OperationKind<MoveReversal, ReversalPlan> = {
         folderPasses(work, { plan, item })
       ),
       purgeLeftovers(work, plan.items.map(reversed)),
+      step(async () => {
+        work.tally.shortfall = await describeLeftovers(work, destinationsOf(plan));
+      }, { mustFinish: true }),
     ];
   },
-
-  remarks: async ({ pool }, { plan }) => ({
-    inTrash: await undefinedIf("forbidden", countLeftovers(pool, plan.items.map(reversed))) ?? 0,
-  }),
 };
+
+function isWhole({ state, isMerge }: Item): boolean {
+  return !isMerge && (state === "moved" || state === "committed");
+}
+
+function destinationsOf({ items, since }: Pick<ReversalPlan, "items" | "since">): Destination[] {
+  return items.map((item) => ({ ...item, since, isWhole: isWhole(item) }));
+}
 
 function reversed({ from, to }: Pair): Pair {
   return { from: to, to: from };

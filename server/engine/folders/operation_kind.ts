@@ -38,8 +38,6 @@ export interface Remarks {
   readonly ended?: readonly string[];
   /** Of a move: whether the old name is in use again, so that a repeated request is a new one. */
   readonly isRenewed?: boolean;
-  /** Of an undone move: the files that are still in the trash under the old names. */
-  readonly inTrash?: number;
   /** Of a deletion: what was removed, what is still attached, and whether there is more. */
   readonly detached?: readonly Attachment[];
   readonly attached?: readonly Attachment[];

@@ -38,7 +38,7 @@ export type Operation =
 
 /** What an operation has done. It may still be running. */
 export interface Outcome
-  extends Pick<Tally, "files" | "bytes" | "failed" | "held" | "foreign">, Remarks {
+  extends Pick<Tally, "files" | "bytes" | "failed" | "held" | "foreign" | "shortfall">, Remarks {
   /** The first of the names that were left as they were. */
   readonly stayed: readonly Failure[];
   readonly isDone: boolean;
@@ -215,7 +215,13 @@ export class Operations {
       async () => await kind?.remarks?.(ports, { plan, failed, isRepeated }),
       "The job has finished, but its summary is not available yet",
     );
-    return { ...outcome, ...remarks, undo: parseOffer(params["undo"]) };
+    const shortfall = progress?.tally.shortfall;
+    return {
+      ...outcome,
+      ...remarks,
+      ...shortfall && { shortfall },
+      undo: parseOffer(params["undo"]),
+    };
   }
 }
 
@@ -308,6 +314,7 @@ async function runKind(
     throw error;
   });
   if (tally.failed > 0) throw incomplete(tally, kind);
+  if (tally.shortfall) throw new SkyringError("conflict", tally.shortfall);
 }
 
 /** Returns a function that publishes the tally, and sets the run's note for a cancellation. */

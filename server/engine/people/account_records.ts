@@ -92,6 +92,8 @@ const user = v.looseObject({
   /** Their ids. */
   groups: v.array(v.string()),
   keys: v.array(key),
+  /** The last revoked keys, so that a recovery can still name the computer. */
+  revokedKeys: v.optional(v.array(v.object({ id: v.string(), label: v.string() }))),
 });
 
 const group = v.looseObject({
@@ -190,3 +192,13 @@ export const activityRecords = {
     seenUploads: v.optional(v.record(v.string(), v.number())),
   }),
 } as const;
+
+const revokedKeysMax = 10;
+
+/** The user without one key, or without any if `id` is omitted. The labels are remembered. */
+export function withKeysRevoked(user: StoredUser, id?: string): StoredUser {
+  const revoked = user.keys.filter((key) => id === undefined || key.id === id);
+  const labels = [...user.revokedKeys ?? [], ...revoked.map(({ id, label }) => ({ id, label }))];
+  const keys = user.keys.filter((key) => !revoked.includes(key));
+  return { ...user, keys, revokedKeys: labels.slice(-revokedKeysMax) };
+}

@@ -12,7 +12,7 @@ import type { Caller, Grant } from "../../../shared/people/rights.ts";
 import { keepFolder } from "../files/folder_marks.ts";
 import type { Pool } from "../files/pool.ts";
 import type { OwnRecords } from "../own/own_records.ts";
-import { keyUseRecords, type StoredUser, userRecords } from "./account_records.ts";
+import { keyUseRecords, type StoredUser, userRecords, withKeysRevoked } from "./account_records.ts";
 import type { Accounts } from "./accounts.ts";
 import type { Buckets } from "../buckets/bucket_rules.ts";
 
@@ -102,7 +102,7 @@ export async function editUserAndKeys(
 ): Promise<StoredUser> {
   if (!revokeKeys) return await editUser(own, { name, edit });
   const { keys } = await requireUser(own, name);
-  const stored = await editUser(own, { name, edit: (user) => ({ ...edit(user), keys: [] }) });
+  const stored = await editUser(own, { name, edit: (user) => withKeysRevoked(edit(user)) });
   await Promise.allSettled(keys.map(({ id }) => own.remove(keyUseRecords, id)));
   return stored;
 }

@@ -13,7 +13,13 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { folderOfRight } from "../../../shared/people/account_forms.ts";
 import { expiryWithin, type Grant, makerOf, may, sees } from "../../../shared/people/rights.ts";
 import { resealed, sealSecret } from "../auth/stored_keys.ts";
-import { keyUseRecords, type StoredKey, type StoredUser, userRecords } from "./account_records.ts";
+import {
+  keyUseRecords,
+  type StoredKey,
+  type StoredUser,
+  userRecords,
+  withKeysRevoked,
+} from "./account_records.ts";
 import { Accounts } from "./accounts.ts";
 import { beginCommand, findCommand, finishCommand, withAudit } from "./pending_commands.ts";
 import { checkedLabel, hashOf, randomKey } from "../auth/credentials.ts";
@@ -136,7 +142,7 @@ export async function revokeUserKey(
   if (!pending) throw new SkyringError("not_found", `Cannot find key ${id} of ${name}`);
   await editUser(ports.own, {
     name,
-    edit: (user) => ({ ...user, keys: user.keys.filter((one) => one.id !== id) }),
+    edit: (user) => withKeysRevoked(user, id),
   });
   await ports.own.remove(keyUseRecords, id);
   await finishCommand(ports, pending);

@@ -211,7 +211,7 @@ const recover: Step = {
 export const revertSteps = [undoDeletion, undoRemoval, recover, undoFileMove, undoFolderMove];
 
 /** A login that may change all of `names`, if no quota or expiry interferes with them. */
-function pickLogin(
+export function pickLogin(
   model: Model,
   { dice, names, way = "dashboard" }: { dice: Dice; way?: Actor["way"]; names: readonly string[] },
 ): Actor | undefined {
@@ -225,12 +225,12 @@ async function moveAndUndo(visitor: Visitor, { from, to }: Pair): Promise<Answer
   const [folder, into] = [parentOf(from), parentOf(to)];
   const fields = { pick: from, folder, into, as: to.slice(into.length).replace(/\/$/, "") };
   const page = await visitor.form("/ui/files/move", fields, /[1-9]\d* files? w\w+ moved\./);
-  const done = /files? w\w+ moved back\.( \d+ files? \w+ still in the trash of [^<]*)?</;
+  const done = /files? w\w+ moved back\.( The undo is incomplete: [^<]*)?</;
   return page.ok ? await pressUndo(visitor, { page, done }) : page;
 }
 
 /** @throws {Violation} if the page has no such button, or if the result does not match `done` */
-async function pressUndo(
+export async function pressUndo(
   visitor: Visitor,
   { page, done }: { readonly page: Answer; readonly done: RegExp },
 ): Promise<Answer> {

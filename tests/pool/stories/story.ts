@@ -80,10 +80,14 @@ export class Storyteller {
    */
   async tell(
     seed: number,
-    { shrinkMs, delayMs = 0 }: { shrinkMs: number; delayMs?: number },
+    { shrinkMs, delayMs = 0, plot = commandsOf }: {
+      shrinkMs: number;
+      delayMs?: number;
+      plot?: typeof commandsOf;
+    },
   ): Promise<string | undefined> {
     this.#stage.delayMs = delayMs;
-    let failure = await this.#run(seed, (model) => commandsOf(model, seed));
+    let failure = await this.#run(seed, (model) => plot(model, seed));
     if (failure === undefined) return undefined;
     const endsAt = performance.now() + shrinkMs;
     // Source: delta debugging; Zeller and Hildebrandt, IEEE TSE 2002

@@ -215,7 +215,7 @@ const deleteVersion: Step = {
       outcome: allOf(
         isAllowed(actor.who),
         lockedUntil <= model.now,
-        // Others may delete only a version that they stored or deleted, which the model omits.
+        // Others may delete only a version that they uploaded, which the model omits.
         isAdmin(model, actor.who) || owns(model, actor.who.user, name) ||
           actor.who.user === undefined || "either",
       ),

@@ -34,6 +34,8 @@ import { type AttachedView, type FilesView, pageRows } from "./files_view.ts";
 /** The result of the action that led to the list. */
 export interface ActionResult {
   readonly told?: string;
+  /** True if it did less than was asked. The result is then shown as a warning. */
+  readonly isIncomplete?: boolean;
   /** The form that reverses it. */
   readonly undo?: string | undefined;
   /** The file or folder that it has changed. */
@@ -88,7 +90,7 @@ export function FilesPage({ view, frame, ...result }: PageProps<FilesView> & Act
 }
 
 function Result(
-  { told, undo, row, rename, left, links, share, folder }: ActionResult & {
+  { told, isIncomplete, undo, row, rename, left, links, share, folder }: ActionResult & {
     readonly folder: string;
   },
 ) {
@@ -105,7 +107,7 @@ function Result(
   return (
     <FormResult address={address} row={row}>
       {told !== undefined && (
-        <Notice sign="seeding">
+        <Notice {...isIncomplete ? { sign: "looking", tone: "wanted" } : { sign: "seeding" }}>
           <p role="status">{told}</p>
           {undo !== undefined && <UndoButton undo={undo} />}
         </Notice>

@@ -31,6 +31,8 @@ export interface Cause {
    * the visitor may revoke.
    */
   readonly keys: readonly { readonly id: string; readonly label?: string | undefined }[];
+  /** The label of the main key or session. A user's key keeps it after it is revoked. */
+  readonly label?: string | undefined;
   /** True if keys made it, and none of them works any more. */
   readonly isRevoked: boolean;
   /** A page on which the visitor can stop that author in other ways. */
@@ -64,8 +66,8 @@ const [periodsShownMax, namesShownMax] = [12, 1_000];
 
 /** The whole page. */
 export function RecoveryPage({ view, frame }: PageProps<RecoveryView>) {
-  const { plan, holds, others, job, cause: { keys: [key] } } = view;
-  const who = (plan.by ?? plan.author) + (key?.label ? ` (${key.label})` : "");
+  const { plan, holds, others, job, cause: { label } } = view;
+  const who = (plan.by ?? plan.author) + (label ? ` (${label})` : "");
   const title = holds.some(isAlarm) ? `Recover from the changes by ${who}.` : `Changes by ${who}.`;
   const steps = job !== undefined
     ? [Result, Release, StopCause, Start, Restore]

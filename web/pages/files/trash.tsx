@@ -110,27 +110,32 @@ interface Confirmation {
   readonly fields: readonly (readonly [name: string, value: string])[];
   readonly back: string;
   readonly obstacles: readonly string[];
+  /** True if the form undoes a move. */
+  readonly isMove?: boolean;
 }
 
-/** Asks before a restore shows files to more people. */
+/** Asks before a restore or an undo changes who can read files. */
 export function ConfirmRestorePage({ view, frame }: PageProps<Confirmation>) {
+  const [verb, done, question] = view.isMove
+    ? ["Undo", "moved back", "Move other people's work too?"]
+    : ["Restore", "restored", "Restore and give more people access?"];
   return (
-    <Page view={frame} title="Restore" page="files">
+    <Page view={frame} title={verb} page="files">
       <form method="post" action={view.action} class="order stack">
-        <h1>Restore and give more people access?</h1>
+        <h1>{question}</h1>
         {view.fields.map(([name, value]) => <input type="hidden" name={name} value={value} />)}
         <input type="hidden" name="confirm" value="1" />
         <Notice sign="leaving" tone="wanted">
           <div role="alert">
             <p>
-              <b>Nothing has been restored yet.</b>
+              <b>Nothing has been {done} yet.</b>
             </p>
             <Lines lines={view.obstacles} />
           </div>
         </Notice>
         <div class="acts">
           <a class="btn" href={view.back}>Cancel</a>
-          <button type="submit" class="btn btn-risk">Restore anyway</button>
+          <button type="submit" class="btn btn-risk">{verb} anyway</button>
         </div>
       </form>
     </Page>

@@ -1,6 +1,8 @@
 // The list of a folder, and the page of one file.
 
 import { undefinedIf } from "../../../../shared/base/errors.ts";
+import { listed } from "../../../../shared/base/words.ts";
+import { whyNotAccept } from "../../../../shared/undo/hold.ts";
 import { FileGone, FilePage, FilePart } from "../../../../web/pages/files/file.tsx";
 import { type ActionResult, FilesPage, FilesPart } from "../../../../web/pages/files/files.tsx";
 import { RowMenuPage } from "../../../../web/pages/files/row_menu.tsx";
@@ -14,7 +16,7 @@ import { linksToDeleted } from "../access/links.ts";
 import { page, part, type Ui } from "../base/page_routes.ts";
 import { undoForm } from "./undo_offers.ts";
 
-/** A list that is reloaded later, or opened from a bookmark, no longer reports the deletion. */
+/** A list that is reloaded later, or opened from a bookmark, no longer reports the action. */
 const reportMsMax = 120_000;
 
 /** Adds both pages, and their live parts. */
@@ -26,6 +28,7 @@ export function routeFilePages(app: App, ui: Ui): void {
     const view = await files.list(req.raw);
     const said = {
       ...await afterRename(ui, req.raw),
+      ...afterRelease(ui, Number(req.query("released"))),
       ...await afterDeletion(ui, new URL(req.url).searchParams),
     };
     return await page(
@@ -125,6 +128,17 @@ async function afterDeletion(ui: Ui, query: URLSearchParams): Promise<ActionResu
     files: 1,
   });
   return { told: `${baseOf(name)} was deleted.`, undo, links: await linksToDeleted(ui, [name]) };
+}
+
+/** Confirms the release of a hold, and names the visitor's folders that are still held. */
+function afterRelease({ services }: Ui, releasedAt: number): ActionResult {
+  if (!(services.now() - releasedAt < reportMsMax)) return {};
+  const holds = services.undoFor(services.caller).holds();
+  if (holds.length === 0) return { told: "The hold was released." };
+  const folders = listed([...new Set(holds.map(({ folder }) => folder))]);
+  const needsAdmin = holds.every((hold) => whyNotAccept(services.caller, hold) !== undefined);
+  const advice = needsAdmin ? " Only an admin can release the rest early." : "";
+  return { told: `The hold was released. Still on hold: ${folders}.${advice}` };
 }
 
 function nameOf(request: Request): string {

@@ -76,10 +76,11 @@ export async function runOrShowJob(
   return seeOther(fileJobHref(folder, id));
 }
 
-/** The page that repeats a restore with `confirm`. @throws the error unless it has obstacles */
+/** Offers to repeat a restore or undo with `confirm`. @throws the error unless it has obstacles */
 export function askToConfirm(
   ui: Ui,
-  { error, request, fields, back }: {
+  { error, request, fields, back, isMove = false }: {
+    readonly isMove?: boolean;
     readonly error: unknown;
     readonly request: Request;
     readonly fields: URLSearchParams;
@@ -88,7 +89,13 @@ export function askToConfirm(
 ): Response {
   const obstacles = hasCode(error, "conflict") ? error.data["obstacles"] : undefined;
   if (!Array.isArray(obstacles)) throw error;
-  const view = { action: new URL(request.url).pathname, fields: [...fields], obstacles, back };
+  const view = {
+    action: new URL(request.url).pathname,
+    fields: [...fields],
+    obstacles,
+    back,
+    isMove,
+  };
   const frame = { ...ui.views.frame(request), here: back };
   return uiResponse(String(ConfirmRestorePage({ view, frame })), { request, status: 409 });
 }

@@ -238,21 +238,15 @@ async function revert(ui: Ui, order: Order): Promise<Response> {
     return await listAfter(ui, order, {
       folder,
       row: fields.get("to") ?? picks[0],
-      told: done + missingWords(missing, { isMove }) + leftoverWords(change, picks),
+      told: done + missingWords(missing, { isMove }) +
+        (change.shortfall ? ` ${change.shortfall}.` : ""),
+      isIncomplete: change.shortfall !== undefined || change.failed > 0 || missing > 0,
     });
   };
   return await runOrShowJob(ui, operation, { folder, answer }).catch((error) => {
-    if (isMove) throw error;
-    return askToConfirm(ui, { ...order, error, back: filesHref({ prefix: folder }) });
+    if (isMove && !(hasCode(error, "conflict") && error.data["hasLaterWork"])) throw error;
+    return askToConfirm(ui, { ...order, error, isMove, back: filesHref({ prefix: folder }) });
   });
-}
-
-function leftoverWords({ inTrash = 0 }: Outcome, [first = ""]: readonly string[]): string {
-  if (inTrash === 0) return "";
-  const folder = folderOf(first.slice(0, -1)).slice(0, -1);
-  const place = folder || "the pool";
-  return ` ${counted(inTrash, "file", "is")} still in the trash of ${place}, which everyone ` +
-    `with access to ${place} can read.`;
 }
 
 function missingWords(files: number, { isMove }: { readonly isMove: boolean }): string {

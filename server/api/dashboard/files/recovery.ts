@@ -44,7 +44,8 @@ export function routeRecoveryForms(app: App, { services }: Ui): void {
     for (const [index, folder] of [first, ...others].entries()) {
       await undo.accept(folder, { id: ids[index], always: fields.has("always") });
     }
-    return seeOther(filesHref({ prefix: others.length === 0 ? first : "" }));
+    const query = { prefix: others.length === 0 ? first : "", released: String(services.now()) };
+    return seeOther(`/ui/files?${new URLSearchParams(query)}`);
   });
   members.post("/ui/undo/dismiss", async ({ req }) => {
     const fields = await readForm(req.raw);
@@ -170,5 +171,7 @@ async function causeOf(
     : isAdmin
     ? { href: `/ui/person?name=${by}`, text: `All keys and logins of ${by}…` }
     : owned && { href: `${sharingHref(owned.folder)}#reach`, text: `Revoke access for ${by}…` };
-  return { keys: isAdmin || isOwn ? keys : [], isRevoked, more };
+  if (!isAdmin && !isOwn) return { keys: [], isRevoked, more };
+  const known = [...keys, ...user?.stored.revokedKeys ?? []];
+  return { keys, isRevoked, more, label: known.find(({ id }) => id === credentials[0])?.label };
 }

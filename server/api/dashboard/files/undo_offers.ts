@@ -37,11 +37,11 @@ export function revertingOperation(fields: URLSearchParams, caller: Caller): Ope
   const operation = fields.get("operation") || undefined;
   const time = fields.get("since") ?? fields.get("begun") ?? "0";
   const since = queryInteger(time, { name: "since", min: 0, max: Number.MAX_SAFE_INTEGER });
+  const isConfirmed = fields.has("confirm");
   if (fields.has("since")) {
     const [folder, [first = ""]] = [fields.get("folder") ?? "", picks];
     const common = picks.every((pick) => pick.startsWith(folder)) ? folder : "";
     const prefix = picks.length === 1 ? first : common;
-    const isConfirmed = fields.has("confirm");
     // Include `since` and `by`, which limit the restore if a 0.6.0 node takes over the job.
     const by = authorOf(caller) ?? "";
     return { kind: "restore", prefix, picks, operation, since, by, isConfirmed };
@@ -51,7 +51,14 @@ export function revertingOperation(fields: URLSearchParams, caller: Caller): Ope
   }
   const moved = picks.map((to, index) => ({ from: targets[index] ?? "", to }));
   if (operation !== undefined) {
-    return { kind: "revert", moved, merged: fields.getAll("merged"), operation, since };
+    return {
+      kind: "revert",
+      moved,
+      merged: fields.getAll("merged"),
+      operation,
+      since,
+      isConfirmed,
+    };
   }
   // A form rendered by a 0.6.0 node has no operation ID, so just move the files back.
   return {

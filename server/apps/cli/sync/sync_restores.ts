@@ -6,6 +6,7 @@ import { dirname, join } from "node:path";
 import { formatCount } from "../../../../shared/base/units.ts";
 import { foldersOf } from "../../../../shared/sync/folder_renames.ts";
 import { bare, foldersAbove, isFolder, type Step } from "../../../../shared/sync/sides.ts";
+import { utcText } from "../../../../shared/undo/hold.ts";
 import type { RestoreList } from "../../../../web/client/undo.ts";
 import { CliFailure, exitCodes, misuse } from "../base/cli_failure.ts";
 import type { Command } from "../base/command.ts";
@@ -100,7 +101,7 @@ export class RestoreGuard {
       return this.#settle();
     }
     const count = formatCount(changes.length, "local change");
-    const what = `A restore of ${restore.folder} on ${timeText(restore.startedAt)} reverted your ` +
+    const what = `A restore of ${restore.folder} on ${utcText(restore.startedAt)} reverted your ` +
       `changes. As a precaution, sync is holding back ${count}: ` +
       someOf(changes.map(({ name }) => name));
     const choice = await this.#choose(what, [restore.id, ...changes.map(({ name }) => name)]);

@@ -63,7 +63,10 @@ async function holds(
     await client.files.undo.accept(folder, { always, change });
     const what = change === undefined ? "all changes" : `change ${change}`;
     const said = `accepted ${what} in ${folder}${always ? ", and all future changes" : ""}`;
-    return terminal.report(said, { accepted: folder, always, change });
+    terminal.report(said, { accepted: folder, always, change });
+    const held = (await client.files.undo.holds()).map(({ folder }) => folder);
+    if (held.length > 0) terminal.remark(`still on hold: ${held.join(", ")}`);
+    return;
   }
   if (always || change !== undefined) {
     throw misuse(`Cannot use ${always ? "--always" : "--change"} without --accept FOLDER`);

@@ -93,5 +93,6 @@ Deno.test("each mass change is posted, and harmless ones never keep an alarm wai
   assert.deepEqual(pass(20, calm.slice(0, 1)), ["a problem mass_change"]);
   assert.ok(pass(20, calm).length > 0);
   assert.deepEqual(pass(20, [...calm, change(99, "warning")]), ["a problem mass_change"]);
+  assert.deepEqual(pass(20, [change(99, "info")]), [], "the alarm was undone");
   assert.deepEqual(pass(20, []), ["a resolved mass_change"]);
 });
