@@ -30,8 +30,9 @@ export function newNameIn(fields: URLSearchParams, field: string): string {
 }
 
 /**
- * The text of a PasteOrUpload field. An uploaded file replaces the pasted text in `fields`, so a
- * refused form shows what was read. @throws {SkyringError} bad_setting
+ * Returns the text of a form field that accepts pasted text or an uploaded file. It also copies an
+ * uploaded file's text into `fields`, so the user sees that text if the form is rejected.
+ * @throws {SkyringError} bad_setting
  */
 export function pastedOrUploaded(fields: URLSearchParams, name: string): string {
   const file = fields.get(`${name}File`);

@@ -33,7 +33,7 @@ export interface FrontOptions {
   readonly answer: (who: Authentication) => Response | Promise<Response>;
 }
 
-/** The paths that open pages poll automatically. Such requests do not count as user activity. */
+/** Matches the URL paths that the dashboard polls. Polling does not count as user activity. */
 const pollingPath = /^\/(ui\/part\/|(ui|api)\/events$)/;
 
 type Fields = readonly (readonly [name: string, value: string])[];
@@ -89,7 +89,8 @@ export async function answerAtFront(
       : await answer(who);
   } catch (error) {
     if (hasCode(error, "unauthorized") && request.headers.has("authorization")) {
-      // Do not log a failed login here: a device with a revoked key retries automatically.
+      // Log a refused credential separately from failed logins, which fail2ban counts. A device
+      // with a revoked key retries automatically, and would get its IP address banned.
       desk.log.info("credential_refused", { address: addressOf(request, { config, connection }) });
     }
     response = wantsLogin(error, request)

@@ -297,7 +297,8 @@ function logInWithToken(
   }
   // The user opened a used address again, and is logged in already.
   if (tokenSessionsIn(headers, { tokens, now }).length > 0) return goTo(next, []);
-  // fail2ban must not match a wrong login URL: another site could embed one to get visitors banned.
+  // Do not log a GET with a wrong token as a failed login. Another site could embed such a URL, and
+  // fail2ban would then ban that site's visitors.
   if (method === "GET") log.info("credential_refused", { address });
   else logLogin(log, { address, method: "token", reason: "wrong_token" });
   throw loginRefused("wrong_token");

@@ -198,7 +198,9 @@ export interface Services {
   readonly hasSecret: boolean;
   /** What operators do to nodes; and jobs. */
   readonly nodeActions: NodeActions;
-  /** Reaches the log, settings and backups of any node. */
+  /**
+   * Sends a request to any node of the pool, to read its log or manage its settings and backups.
+   */
   readonly callNode: CallNode;
   readonly policies: Policies;
   readonly voters: Voters;

@@ -8,10 +8,10 @@ import { lockRecordsOf } from "./locks.ts";
 import { folderQuery } from "./resources.ts";
 
 /**
- * Returns ports that read each record and listing at most once. Use them only for the checks before
- * a request's first write, since they do not see later changes.
+ * Starts the reads that a WebDAV request needs, and returns a copy of `ports` that caches their
+ * results. Use the copy only before the request's first write, since the cache is never updated.
  * @param names the files or folders whose records and locks will be checked
- * @param newName a name that the request creates, so it must also rule out a folder there
+ * @param newName the name to be created, for checking that no folder has that name
  */
 export function prefetch(
   ports: DavPorts,

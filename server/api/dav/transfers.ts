@@ -55,7 +55,7 @@ async function transfer(
     : { from: source.name, to: name };
   const hasBegun = kind === "move" && isFolder && before !== undefined &&
     await isMoveUnfinished(ports.pool, pair);
-  // MOVE deletes its destination, so allow moving onto an ancestor only if it has nothing else.
+  // Allow moving `a/b/` onto `a/` only if `a/` has no other content, which MOVE would delete.
   const isUpward = kind === "move" && isFolder && source.name.startsWith(`${name}/`) &&
     (hasBegun || !await hasOtherNames(ports.pool, pair));
   if (!isUpward && (isWithin(source.name, name) || isWithin(name, source.name))) {

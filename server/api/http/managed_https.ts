@@ -16,7 +16,7 @@ export const poolCaPath = "/skyring-ca.crt";
 /** The HTTPS setup of a server whose certificate comes from the pool. */
 export interface ManagedHttps {
   readonly certificate: ManagedCertificate;
-  /** The origin of the first public name; undefined with the pool CA. */
+  /** The HTTPS origin of the server's first public domain; undefined with --https-lan. */
   readonly publicUrl: string | undefined;
   /** Additional ports, on which nothing is served without TLS. */
   readonly publicPorts: readonly number[];
@@ -34,16 +34,20 @@ const challengePath = /^\/\.well-known\/acme-challenge\/([\w-]{1,256})$/;
 const trustCookie = "skyring-https=1";
 
 /**
- * Keeps a request on a public port from getting the trust of a local one. A TCP tunnel, such as
- * `ssh -R`, connects from loopback, but all headers are still those of the remote client.
+ * Marks a request on a public port as remote, even if it comes from a loopback address. A TCP
+ * tunnel such as `ssh -R` delivers remote requests from loopback, and those must not be trusted.
  */
 export function markAsRemote({ headers, socket }: IncomingMessage): void {
-  // Add a forwarding header, since a pool without a secret trusts loopback clients that have none.
+  // Mark the request as proxied. A pool without a secret trusts loopback requests unless they have
+  // a proxy header.
   headers["x-forwarded-proto"] = "https";
   if (isLoopback(socket.remoteAddress ?? "")) delete headers["x-forwarded-for"];
 }
 
-/** Returns a response if the request must not reach the routes. Adds headers to any response. */
+/**
+ * Answers a request with an HTTPS redirect, an ACME challenge response or the pool CA, or returns
+ * undefined to let it be routed. It also sets HTTPS headers, such as HSTS, on `outgoing`.
+ */
 export async function interceptForHttps(
   { incoming, outgoing }: { readonly incoming: IncomingMessage; readonly outgoing: ServerResponse },
   { https, encrypted }: { readonly https: ManagedHttps; readonly encrypted: boolean },

@@ -131,7 +131,8 @@ export function createHttpServer(handler: FetchHandler, options: HttpServerOptio
     const connection = connectionOf(socket);
     const code = String(Reflect.get(error, "code"));
     log.debug("http_client_error", { error });
-    // Close an unused connection silently: the client would take a 408 for its next response.
+    // If the client has sent nothing yet, close the connection without a 408 response. The client
+    // would mistake that response for the answer to its first request.
     if (socket.bytesRead === 0) socket.destroy();
     else rejectRequest(socket, { code, connection, version });
   });
@@ -153,9 +154,9 @@ function closeIfIdle(
 }
 
 /**
- * Disables the header timeout for any check that runs late: the process was paused or overloaded,
- * so the headers may be waiting in the socket. node:http reads the property once per check, and
- * offers no way to undo an expiry.
+ * Keeps requests from timing out because this process was paused or overloaded while their headers
+ * waited in the socket. node:http reads `headersTimeout` once in each periodic timeout check. This
+ * function makes the property return 0 (no timeout) whenever a check runs late.
  */
 function skipLateHeaderChecks(node: Server): void {
   const { headersTimeout } = node;

@@ -17,7 +17,10 @@ interface PortOptions {
   readonly https?: ManagedHttps | undefined;
 }
 
-/** Returns start() and stop() for `node`. Call it before adding any `connection` listener. */
+/**
+ * Returns functions that open and close all ports of an HTTP server. Call managePorts() before
+ * adding any `connection` listener to the server.
+ */
 export function managePorts(
   node: HttpServer,
   options: PortOptions,

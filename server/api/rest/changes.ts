@@ -9,7 +9,8 @@ import { jsonResponse } from "../http/responses.ts";
 import { staleHeader } from "./file_pull.ts";
 
 /**
- * Marks the response to a long poll, whose caller must be authenticated again before it is sent.
+ * The header that marks a long poll's response. The server authenticates the caller again before
+ * sending such a response, since their key may have been revoked during the wait.
  */
 export const waitedHeader = "skyring-waited";
 

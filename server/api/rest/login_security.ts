@@ -52,7 +52,8 @@ export function routeLoginSecurity(app: App, services: Services): void {
       return new Response(null, { status: 204 });
     },
   });
-  // A separate route, because older nodes would ignore revocation options on the invitation route.
+  // A password reset has its own route instead of being an option of the invitation route. Older
+  // nodes would silently ignore such an option, and leave the user's sessions and keys valid.
   route(app, "POST /api/users/:name/password-reset", {
     summary: "Creates an invitation link, and optionally revokes the user's sessions and keys",
     body: passwordResetShape,

@@ -42,7 +42,8 @@ export function routeMoves(app: App, services: Services): void {
     handle: async ({ req: { raw } }) => {
       const { from, to, replace, confirm } = await readJson(raw, moveBody);
       const pair = { from: allowed(checkOldName(from)), to };
-      // Skip the no-rename precondition when polling a job, whose own rename would violate it.
+      // Check the client's precondition that no folder was renamed, unless the request only polls a
+      // running move. That move is itself a rename, so the check would fail.
       if (!new URL(raw.url).searchParams.has("job")) {
         for (const name of [pair.from, to]) await renameCondition(raw, services)?.(name);
       }

@@ -1,5 +1,6 @@
-// The precondition that a name still belongs to the folder that a client last saw in the change
-// feed. Without it, an upload that runs while two folders swap names would reach the other folder.
+// A precondition for writes: the target's folder must not have been renamed since the client last
+// read the change feed. Without this check, if `a/` and `b/` swap names during an upload to `a/x`,
+// the file ends up in the wrong folder.
 
 import { unlessRenamedHeader } from "../../../shared/api/change_answers.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";

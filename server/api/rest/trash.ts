@@ -79,7 +79,10 @@ export async function versionsResponse(
   return jsonResponse({ ...versions, next: null }, { headers: staleHeader({ stale }) });
 }
 
-/** The ID with which a client labels deletions to undo them. @throws {SkyringError} bad_setting */
+/**
+ * Reads the `operation` query parameter: an ID that a client attaches to its deletions, so that it
+ * can undo them together later. @throws {SkyringError} bad_setting
+ */
 export function operationIn(request: Request): string | undefined {
   const id = urlOf(request).searchParams.get("operation") ?? undefined;
   if (id === undefined || /^\w{1,32}$/.test(id)) return id;

@@ -130,7 +130,7 @@ async function openOwnUpload(request: S3Request, ports: S3Ports): Promise<Upload
   );
 }
 
-/** A multipart upload, and a running check that rejects if the upload is no longer open. */
+/** A multipart upload, with a promise that rejects if it turns out to be completed or aborted. */
 interface OpenedUpload {
   readonly upload: Upload;
   readonly pendingCheck: Promise<unknown>;

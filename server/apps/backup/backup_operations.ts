@@ -58,7 +58,10 @@ export class BackupOperations {
     this.#onProgress = onProgress;
   }
 
-  /** Tests a target, and creates its folder or bucket. An empty `key` generates a new one. */
+  /**
+   * Tests access to a backup destination, and creates its folder or bucket. If `form.key` is empty,
+   * it generates a new encryption key.
+   */
   async test(form: BackupFolders & CallInput<"backup.test">): Promise<TestedTarget> {
     if (!form.isDisk && !isStoreUrl(form.target)) {
       throw misuse("Cannot use this address: write https://HOST/BUCKET/PREFIX");
@@ -90,7 +93,11 @@ export class BackupOperations {
     }
   }
 
-  /** Runs a task. @returns its messages @throws if a backup wrote no run */
+  /**
+   * Runs a backup, verification or restore.
+   * @returns whether the task succeeded, and its output lines
+   * @throws if a backup could not be saved
+   */
   async perform(
     { task, ...on }: OnPlan & { readonly task: BackupTask },
   ): Promise<{ isOk: boolean; lines: string[] }> {
@@ -124,7 +131,7 @@ export class BackupOperations {
     return { isOk: code === 0, lines };
   }
 
-  /** Lists a folder of a run, by default of the newest one. */
+  /** Lists a folder as it was saved by one backup run, by default the newest run. */
   async browse(place: OnPlan & CallInput<"backup.browse">): Promise<CallOutput<"backup.browse">> {
     const release = await this.#turn.take();
     try {

@@ -1,8 +1,8 @@
-// Sets up and edits the backups of this node. A tested target is first a draft, kept in memory. It
-// becomes a plan once the admin has sent its recovery key back.
+// Sets up and edits the backups of this node. Once a destination passes its access test, the backup
+// is kept in memory as a draft. It is saved only when the admin enters its recovery key.
 //
-// Invariants: only a draft reveals a key. A plan's target never changes, so its credentials cannot
-// be redirected to another host.
+// Invariants: the recovery key is shown only for a draft. A saved backup's destination never
+// changes, so nobody can have its credentials sent to another host.
 
 import type { CallInput, CallOutput } from "../../../shared/admin/node_calls.ts";
 import {
@@ -120,7 +120,10 @@ export class BackupSetup {
     return await thread.run("test", { ...form, ...this.#backups.folders }).finally(release);
   }
 
-  /** Refuses a target that overlaps a plan of this node, or that another member backs up to. */
+  /**
+   * Throws if a backup destination is in use: either another node backs up to it, or it is at or
+   * inside one of this node's destinations.
+   */
   async #requireUnused({ name, target }: Pick<Plan, "name" | "target">): Promise<void> {
     const { plans, ports: { own, self, nodes } } = this.#backups;
     const owner = (await own.get(backupRecords, backupIdOf(name)))?.value.node;

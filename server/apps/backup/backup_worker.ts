@@ -1,7 +1,7 @@
 /// <reference lib="webworker" />
-// The thread in which a node runs the backup code. Its fetch() is relayed to the node's HTTP app,
-// so a backup depends on neither the node's listener, nor its certificate, nor a saved token.
-// Requests to the store use node:http, and are not affected.
+// The worker thread in which a node runs backups. Calls to fetch() in this thread go directly to
+// the node's HTTP handler, so a backup needs no open port, certificate or saved token. Requests to
+// the destination bucket use node:http instead, and go over the network.
 
 import { orAborted } from "../../platform/work/until_aborted.ts";
 import { failureOf } from "../cli/base/cli_failure.ts";

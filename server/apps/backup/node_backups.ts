@@ -1,6 +1,6 @@
-// Schedules and runs the backups that were set up on this node, one task per backup at a time.
-// A task is saved before it starts, so a run that a restart interrupts resumes afterwards.
-// The scheduler is not in the table of workers, because the admin token can pause those.
+// Schedules and runs the backups that were set up on this node, one task per backup at a time. Each
+// task is saved before it starts, so a backup resumes after a restart. The scheduler is separate
+// from the node's other background workers, which anyone with the admin token can pause.
 
 import type { CallInput, CallOutput } from "../../../shared/admin/node_calls.ts";
 import { type BackupTask, retentionAt } from "../../../shared/backup/backup_plan.ts";
@@ -220,8 +220,8 @@ export class NodeBackups {
     }
     const fields = { target: plan.name, result: outcome.lines.join("; ") };
     this.ports.log[outcome.isOk ? "info" : "warn"](`backup_${task.kind}`, fields);
-    // A cancelled run counts as the last run only if it was due, so that cancelling a manual run
-    // does not postpone the schedule.
+    // If the admin cancels a backup that was due, count it as the last run, so it does not restart
+    // at once. Cancelling an extra, manual backup leaves the schedule unchanged.
     const isSkipped = running.isCancelled && startedAt >= dueTimeOf(plan);
     const lastRunAt = isRun && (error === undefined || isSkipped) ? startedAt : plan.lastRunAt;
     await this.#amend(id, { task: undefined, lastRunAt, result: { ...outcome, task, at: now } });

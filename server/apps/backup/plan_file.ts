@@ -129,8 +129,9 @@ export class PlanFile {
   }
 
   /**
-   * An attacker would replace the notification address first. The previous address is therefore
-   * told of its replacement, and receives backup changes for another week.
+   * Updates the URLs that are notified of changes to backups. An attacker could replace the
+   * notification URL to hide such changes. A replaced URL is therefore told of its replacement, and
+   * keeps receiving notifications for a week.
    */
   async #trackReceivers(): Promise<void> {
     const [url, now] = [await this.#ports.notifyUrl(), Date.now()];

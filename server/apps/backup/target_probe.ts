@@ -69,7 +69,8 @@ export async function probeBucket(
   { store, name }: PackBackup,
   { mustDelete }: { readonly mustDelete: boolean },
 ): Promise<string[]> {
-  // Name the test object like a released lock, so backups ignore it if it cannot be deleted.
+  // Give the test object the name of a released backup lock. Backups ignore such objects, so it
+  // does no harm if the access key cannot delete it.
   const object = await store.write(`locks/${randomBytes(16).toString("hex")}-end`, randomBytes(16));
   await store.read(object);
   const { versions, objectLock } = await store.blindSpots();

@@ -59,7 +59,8 @@ export function routeAccountPage(app: App, ui: Ui): void {
     },
     async render({ frame, outcome, request, secret: made }) {
       const name = ownName();
-      // Reads of one record are serialized, so listLogins(), which needs two reads, starts first.
+      // Start listLogins() first, because it needs two consecutive reads. Reads of the same record
+      // run one at a time, so it would otherwise wait behind the other lookups.
       const [logins, user, keys] = await allInOrder([
         listLogins(services, name),
         findUser(services, name),

@@ -17,7 +17,7 @@ import type { Services } from "../../app/services.ts";
 import { type Asked, fieldOf, formPage } from "../base/form_page.ts";
 import { failure, part, routeLive, type Ui } from "../base/page_routes.ts";
 
-/** Adds the pages and their forms. */
+/** Adds the routes that show and control the computers that run `sync`. */
 export function routeComputerPages(app: App, ui: Ui): void {
   const { services } = ui;
   const { caller, now } = services;
@@ -59,7 +59,8 @@ export function routeComputerPages(app: App, ui: Ui): void {
   });
   browserForm("/ui/computer/folders", async (asked) => {
     const id = fieldOf(asked, "name");
-    // Apply only the checkboxes that the user changed, since the page may predate a new share.
+    // Apply only the checkboxes that the user changed. A folder that was shared after the page
+    // loaded has no checkbox, and must not be deselected for that reason.
     const [before, after] = [asked.fields.getAll("was"), asked.fields.getAll("sync")];
     const keys = sharesOf(caller).map(shareKey);
     await selectFolders(services, {

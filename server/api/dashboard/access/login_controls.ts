@@ -13,7 +13,7 @@ import { fieldOf, type FormPage } from "../base/form_page.ts";
 
 type AddForm = FormPage<never>["form"];
 
-/** Adds the forms that affect all users. */
+/** Adds the admin forms that change the login policy and log out all users. */
 export function addPolicyForms(form: AddForm, services: Services): void {
   form("/ui/people/login-policy", async (asked) => {
     const idle = fieldOf(asked, "idleMinutes");
@@ -32,7 +32,7 @@ export function addPolicyForms(form: AddForm, services: Services): void {
   });
 }
 
-/** Adds the forms that affect one user. */
+/** Adds the admin forms that suspend a user, manage their second factor, or log them out. */
 export function addUserLoginForms(form: AddForm, services: Services): void {
   for (const action of ["suspend", "reinstate"]) {
     form(`/ui/person/${action}`, async (asked) => {

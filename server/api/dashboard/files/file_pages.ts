@@ -85,7 +85,10 @@ export async function currentFolder({ services }: Ui, folder: string | null): Pr
     (folder ?? "");
 }
 
-/** Sends a bookmark, or the poll of an open page, to the new name of its file or folder. */
+/**
+ * Redirects a request for a renamed file or folder to its new name, so that bookmarks and open
+ * pages keep working. Returns undefined if no new name is found.
+ */
 async function redirectIfRenamed(
   { services }: Ui,
   request: Request,

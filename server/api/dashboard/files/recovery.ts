@@ -29,7 +29,7 @@ import { readAt } from "../../rest/undo.ts";
 import { shownHold } from "../views/file_views.ts";
 import { page, type Ui } from "../base/page_routes.ts";
 
-/** What to undo: a key or session, its mass changes, and optionally the time when they began. */
+/** What to undo: the mass changes made by one key or session, with an optional start time. */
 type Incident = Omit<RecoveryQuery, "signal">;
 
 const refreshSeconds = 2;

@@ -159,7 +159,8 @@ async function sharedView(services: Services): Promise<Omit<SharedView, "told" |
   const folders: SharedView["folders"][number][] = [];
   for (const totals of await Promise.all(sharedFolders(caller).map((one) => pool.totals(one)))) {
     const { prefix, changedAt, isPartial } = totals;
-    // Hide shares of purged folders. An admin's grant stays, as its folder may not exist yet.
+    // Hide a shared folder that no longer exists, even in the trash. Keep a folder that an admin
+    // granted access to, since admins can grant access before the folder is created.
     const isShare = grants.every(({ folder, isShared }) => folder !== prefix || isShared);
     const isMissing = isShare && changedAt === 0 && totals.files === 0 && !isPartial;
     if (isMissing && (await pool.trashSize(prefix)).files === 0) continue;

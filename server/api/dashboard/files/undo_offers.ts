@@ -13,7 +13,8 @@ export function undoForm(
   { operation, since, deleted = [], moved, merged = [] }: UndoOffer,
   { folder, files = 0 }: { readonly folder: string; readonly files?: number },
 ): string {
-  // For a move, name the time field `begun`: 0.6.0 nodes read `since` as the undo of a deletion.
+  // Send the start time as `since` for a deletion, but as `begun` for a move. A 0.6.0 node treats
+  // any form with a `since` field as the undo of a deletion.
   const time = { [moved === undefined ? "since" : "begun"]: String(since) };
   return String(
     new URLSearchParams([

@@ -16,7 +16,7 @@ import { part, type Ui } from "../base/page_routes.ts";
 
 const fieldNames = ["system", "name", "data", "capacity"];
 
-/** Adds the page, its form, and the part that shows new nodes. */
+/** Adds the routes of the "Add a machine" page, including its live list of newly joined nodes. */
 export function routeAddMachine(app: App, ui: Ui): void {
   const { services, views } = ui;
   const { form, show } = formPage<Invitation>(app, {

@@ -1,5 +1,5 @@
-// The Backup page and its forms. A backup's report names the node that runs it, and every action
-// is a call to that node.
+// The Backup page and its forms. Each backup runs on one node, which is recorded in the backup's
+// status report. The forms forward their requests to that node.
 
 import type { CallInput, CallName, CallOutput } from "../../../../shared/admin/node_calls.ts";
 import type { Schedule } from "../../../../shared/backup/backup_plan.ts";

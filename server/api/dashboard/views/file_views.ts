@@ -44,7 +44,8 @@ const pageBlocks = 1_000;
 const wholeKeptMs = 30_000;
 const keptMax = 16;
 /**
- * Album detection samples the middle of a folder, but skips at most this many rows to get there.
+ * The maximum offset of the files that are sampled to decide whether a folder is a photo album.
+ * Below this limit, the sample comes from the middle of the folder's listing.
  */
 const sampleOffsetMax = 1_000;
 
@@ -295,7 +296,11 @@ async function readWindow(pool: Pool, name: string, from: number): Promise<Piece
 
 const calmHoldsMax = 2;
 
-/** All readers see alarms. Only the author and the owner (or admins) see other mass changes. */
+/**
+ * Returns the mass changes to show on a folder's page. Ransomware alarms appear for every reader.
+ * Other mass changes appear only for their author and the folder's owner, or for admins if the
+ * folder is not a home folder.
+ */
 async function holdsAt(
   { undoFor, caller, accounts }: Services,
   prefix: string,

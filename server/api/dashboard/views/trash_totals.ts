@@ -48,7 +48,10 @@ export async function trashTotals(
   };
 }
 
-/** Clamps at zero: totals are read separately, so a part can exceed the whole during deletions. */
+/**
+ * Subtracts file and byte counts, stopping at zero. The two totals are read at different times, so
+ * `part` can exceed `whole` while files are being deleted.
+ */
 function subtract(whole: Total, part: Total): Total {
   const rest = (of: keyof Total) => Math.max(0, whole[of] - part[of]);
   return { files: rest("files"), bytes: rest("bytes") };

@@ -100,7 +100,8 @@ export async function writePlainBackup(
   const lock = await lockFolder(folder);
   try {
     if (isEmpty) await writeDurably(join(folder, markFile), Buffer.from(markText), { mode: 0o644 });
-    // Flush a killed run's segments before reusing their blocks, which may not be on disk yet.
+    // Flush the segment files that a killed backup left open. This backup reuses the blocks in
+    // those files, which may so far be only in the page cache.
     const { segments } = createBlockPaths(blocksFolder(folder));
     const unclosed = namesIn(segments).flatMap((name) => /^(\d+)\.open$/.exec(name)?.[1] ?? []);
     await flushFiles(unclosed.map((name) => join(segments, name)));

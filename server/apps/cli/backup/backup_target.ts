@@ -23,7 +23,10 @@ import type { S3Login } from "../s3/signed_headers.ts";
 export interface Place {
   /** Its absolute path, or its URL. */
   readonly name: string;
-  /** A fixed name for the pool's reports, since a container's host name can change. */
+  /**
+   * The backup's name in status reports. It overrides the default name, which can include a host
+   * name and so may change when a container is recreated.
+   */
   readonly reportedAs?: string;
   readonly inBucket?: { readonly url: URL; readonly bucket: string; readonly prefix: string };
 }
@@ -150,7 +153,8 @@ export async function lockBackup(
   const keyPath = typeof source === "string" ? source : undefined;
   const isNewKey = keyPath !== undefined && flags.has("new-key") &&
     await statIfThere(keyPath) === undefined;
-  // KEY_FILE.unused exists until a new key has a backup, so a failed --new-key can be repeated.
+  // The file KEY_FILE.unused marks a generated key that no backup uses yet. It lets the user repeat
+  // a failed --new-key command even though the key file now exists.
   const unusedMarker = `${keyPath}.unused`;
   const isUnusedKey = isNewKey ||
     keyPath !== undefined && await statIfThere(unusedMarker) !== undefined;

@@ -24,7 +24,7 @@ const fatTickMs = 2_000;
 /** The temporary name of the item that is being written. */
 export const partFileName = ".skyring-part";
 
-/** An item and its verified bytes. */
+/** A rescued file, link or folder, with a stream of its verified content. */
 export interface ItemContent {
   readonly item: RescuedItem;
   readonly pieces: AsyncIterable<Uint8Array>;

@@ -1,6 +1,6 @@
-// The output folder of `rescue`. A marker file stays in it until every rescued file is durable, so
-// the same command can be repeated after an interruption. The repeat replaces a file only when it
-// has read that file again, because the source disk may have deteriorated in the meantime.
+// The output folder of `rescue`. It contains a marker file until every rescued file is durable, so
+// an interrupted command can be run again. The second run keeps each file from the first until it
+// has read a replacement, because the failing source disk may no longer have that file.
 
 import { join, resolve } from "node:path";
 import { sha256Text, toHex } from "../../../../shared/base/hash.ts";
@@ -13,11 +13,14 @@ import { someOf } from "../base/question.ts";
 /** How many files are flushed together, so that they share one file system journal commit. */
 const unflushedMax = 4_096;
 
-/** A folder that is being filled. Its methods throw system errors, and `disk_failed`. */
+/** The folder that receives rescued files. Its methods throw system errors and `disk_failed`. */
 export interface RescueOutput {
   /** Writes one rescued file, link or folder. @returns its path within the output folder */
   write(content: ItemContent): Promise<string>;
-  /** Makes all files durable and ends the rescue. @returns the number of unverified files */
+  /**
+   * Flushes all files and marks the rescue as complete.
+   * @returns how many files remain from an interrupted run without having been rewritten
+   */
   finish(): Promise<number>;
 }
 

@@ -33,7 +33,10 @@ export class CurrentLogin implements AsyncDisposable {
     this.#following = this.#follow(AbortSignal.any([command.signal, this.#stop.signal]));
   }
 
-  /** A copy of the command whose `client` uses the current login, and obeys a new `signal`. */
+  /**
+   * Copies the command context and applies `changes`. The copy's `client` always uses the latest
+   * login, and aborts its requests when `changes.signal` aborts.
+   */
   commandWith(changes: Partial<Command>): Command {
     const command = { ...this.#command, ...changes };
     let bound: { readonly source: SkyringClient; readonly client: SkyringClient } | undefined;
@@ -46,7 +49,9 @@ export class CurrentLogin implements AsyncDisposable {
     return Object.defineProperty(command, "client", { get });
   }
 
-  /** Marks the connection for a recheck, since a local node may have a new port or token. */
+  /**
+   * Requests a new check of the login, since a node on this machine may have a new port or token.
+   */
   recheck(): void {
     this.#isSuspect = true;
   }

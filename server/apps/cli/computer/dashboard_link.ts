@@ -11,7 +11,7 @@ import { type Overview, questionIdOf, reportOf } from "./status_report.ts";
 import { SyncReporter } from "./sync_reporter.ts";
 import { Wakeup } from "./wakeup.ts";
 
-/** The callbacks and latest status of one folder's sync engine. */
+/** A synced folder that is shown in the dashboard, with its callbacks and latest status. */
 export interface LinkedFolder {
   readonly host: SyncHost;
   readonly wakeup: Wakeup;
@@ -98,7 +98,10 @@ export class DashboardLink implements AsyncDisposable {
     return this.#updates.fetchSelection(signal);
   }
 
-  /** Adds a folder to the reports. Pass the result's `host` to its engine. */
+  /**
+   * Includes a folder in the status reports sent to the dashboard. Pass the returned `host`
+   * callbacks to syncFolder().
+   */
   attach(folder: string): LinkedFolder {
     const isWholeView = this.#command.args.flags.has("all");
     const wakeup = new Wakeup();
@@ -113,7 +116,8 @@ export class DashboardLink implements AsyncDisposable {
     };
     const onStatus = (status: SyncStatus): void => {
       const previous = linked.status;
-      // Keep reporting an error while retrying. Otherwise, each retry would write to the pool.
+      // Keep the "error" status while a failed pass is retried. Switching to "scanning" and back
+      // would store new status reports in the pool on every retry.
       const isRetry = previous.phase === "error" && status.phase === "scanning";
       if (!isRetry) linked.status = status;
       if (status.phase === "idle") {
@@ -151,11 +155,15 @@ export class DashboardLink implements AsyncDisposable {
   describe(change: Partial<Overview>): void {
     const before = JSON.stringify(this.#overview.shares);
     this.#overview = { ...this.#overview, ...change };
-    // Report a changed folder selection at once, since the node watches only reported folders.
+    // If the selection of synced folders changed, report it without delay. The node notifies this
+    // computer of changes only in the folders that its report lists.
     this.#reporter.schedule(before === JSON.stringify(this.#overview.shares) ? undefined : 0);
   }
 
-  /** Wakes the engines with problems that a new answer, key or permission may resolve. */
+  /**
+   * Retries the sync of each folder that has an error or an open question. A new answer from the
+   * user, a new key or a new permission may have resolved the problem.
+   */
   retryStuck(): void {
     for (const { status, wakeup } of this.#folders) {
       const isStuck = status.error || status.failed.length + status.questions.length > 0;

@@ -56,7 +56,7 @@ export class FolderEngines implements AsyncDisposable {
     this.#turns = new Semaphore(() => command.args.flags.has("once") ? 1 : scansAtOnce);
   }
 
-  /** Makes the running engines match these plans. @throws {ReaderGone} */
+  /** Starts syncing each folder in `plans`, and stops syncing all others. @throws {ReaderGone} */
   async run(plans: readonly FolderPlan[]): Promise<void> {
     this.#failures();
     const wanted = new Map(plans.map((plan) => [keyOf(plan), plan]));
@@ -123,7 +123,8 @@ export class FolderEngines implements AsyncDisposable {
       engine.failure = { error, at: command.now() };
       if (error instanceof ReaderGone) return;
       command.terminal.warn(plan.label + failureOf(error).message);
-      // With --once, keep the status of a finished pass, which already lists its failures.
+      // With --once, do not replace a finished pass's status with a general error, since that
+      // status lists the files that failed.
       if (isOnce && linked.hasFinishedPass) return;
       await linked.host.onStatus?.({ ...linked.status, phase: "error", error });
     } finally {

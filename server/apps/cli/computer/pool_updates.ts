@@ -1,6 +1,6 @@
-// The one request that an idle `sync --all` keeps open. It delivers the user's instructions and
-// says which folders have changed. Nodes of 0.6.0 lack that route, so with them this file uses the
-// event stream and checks the user's permissions once a minute.
+// The long poll that an idle `sync --all` keeps open. It delivers the user's instructions from the
+// dashboard, and reports which pool folders have changed. A 0.6.0 node has no such route, so the
+// fallback is to read its event stream and check the user's permissions once a minute.
 
 import { changeWaitSecondsMax } from "../../../../shared/api/change_answers.ts";
 import { allFieldsOf, type Shaped } from "../../../../shared/api/fields.ts";
@@ -23,12 +23,15 @@ interface UpdatePorts {
   readonly id: string;
   readonly watchesFolders: boolean;
   readonly client: () => SkyringClient;
-  /** Receives changed files or folders; null if anything may have changed. */
+  /** Called with the paths that changed in the pool, or with null if any path may have changed. */
   readonly onChange: (names: readonly string[] | null) => void;
 }
 
 const responseMs = 30_000;
-/** The minimum duration of an empty poll. It prevents a busy loop while a node shuts down. */
+/**
+ * The minimum time between long polls that return no changes. It prevents a busy loop while a node
+ * is shutting down.
+ */
 const emptyPollMsMin = 1_000;
 const legacyCheckMs = 60_000;
 const streamRetryMs = 10_000;
@@ -40,7 +43,7 @@ export async function fetchCaller(client: SkyringClient, signal: AbortSignal): P
   return { ...caller, kind };
 }
 
-/** A sequence of long polls. */
+/** Long-polls a node for changed folders and for the user's instructions from the dashboard. */
 export class PoolUpdates {
   /** Whether the node that last responded is too old to support the sync long poll. */
   isLegacy = false;
@@ -55,8 +58,9 @@ export class PoolUpdates {
   }
 
   /**
-   * Waits for the next update, except on the first call and after a failure.
-   * @returns the instructions, if they or the user's permissions have changed
+   * Polls the node once. The request waits for a change, unless it is the first or follows a
+   * failure.
+   * @returns the dashboard's instructions, if they or the user's permissions have changed
    */
   async next(signal: AbortSignal): Promise<Instructions | undefined> {
     const { id, watchesFolders, client, onChange } = this.#ports;

@@ -31,20 +31,22 @@ const metadataNames = [".DS_Store", "desktop.ini", "Thumbs.db"];
 const shareShape = v.object({
   id: v.string(),
   folder: v.string(),
-  /** A time at which the share was named `folder`. Renames are looked up from this time on. */
+  /**
+   * A time when `folder` was the share's path in the pool. Sync looks for renames after this time.
+   */
   namedAt: v.number(),
   isSelected: v.boolean(),
   /** The name of the share's local folder, if it has one. */
   name: v.optional(v.string()),
   /** The local folder's inode and creation time, which distinguish a rename from a copy. */
   identity: v.optional(v.string()),
-  /** The share is unselected only because an enclosing share already included its files. */
+  /** Whether this share was left unselected because it is inside another synced share. */
   isCovered: v.optional(v.boolean()),
   /** The folders that the user can change, relative to the share; "" for the share itself. */
   writable: v.optional(v.array(v.string())),
   /**
-   * Whether the share was unsynced or read-only. If so, missing local files are downloaded again
-   * instead of being deleted in the pool.
+   * Whether the share has not fully synced since it was deselected or read-only. If so, missing
+   * local files are downloaded again instead of being deleted in the pool.
    */
   wasSuspended: v.optional(v.boolean()),
 });
@@ -68,11 +70,17 @@ export interface Offer {
   readonly writable: readonly string[];
   readonly selection?: Selection | undefined;
   readonly now: number;
-  /** New pool names by share id; null if the local folder no longer corresponds to any share. */
+  /**
+   * The new pool path of each renamed share, by share ID. The value is null if the share's local
+   * folder must stop syncing.
+   */
   readonly moves: ReadonlyMap<string, string | null>;
 }
 
-/** Reads or creates the state. @throws {CliFailure} if the folder belongs to another user */
+/**
+ * Reads or creates the state file of `sync --all` in the local folder `root`.
+ * @throws {CliFailure} if the folder is synced with another user's account
+ */
 export function openView(root: string, user: ViewState["user"]): ViewState {
   const { ino, birthtime } = Deno.statSync(root);
   const identity: ViewState["root"] = [ino ?? 0, birthtime?.getTime() ?? 0];
@@ -87,7 +95,7 @@ export function openView(root: string, user: ViewState["user"]): ViewState {
   return saveView(root, state);
 }
 
-/** Reads the state, which another process may have changed. @throws {CliFailure} */
+/** Reads the state file of `sync --all` from disk. @throws {CliFailure} if missing or damaged */
 export function readView(root: string): ViewState {
   const text = readIfThere(join(root, stateName));
   const read = v.safeParse(v.pipe(v.string(), v.parseJson(), stateShape), text);
@@ -103,7 +111,10 @@ export function isShareFolder(path: string, id: string): boolean {
   return readIfThere(join(path, shareMarker)) === id;
 }
 
-/** Records that a formerly unsynced or read-only share is in sync, so its deletions sync again. */
+/**
+ * Records that a share has caught up after being deselected or read-only. From then on, files that
+ * are deleted locally are deleted in the pool too.
+ */
 export function markResumed(root: string, id: string): void {
   const state = readView(root);
   for (const share of state.shares) if (share.id === id) share.wasSuspended = false;
@@ -124,13 +135,14 @@ export function arrangeShares(root: string, offer: Offer): ViewState {
   );
   const isEnclosed = ({ folder }: LocalShare) =>
     offer.shares.some((outer) => outer !== folder && folder.startsWith(outer));
-  // A nested share counts as new, and is therefore selected, once its enclosing share is revoked.
+  // If `a/b/` was left unselected because the share `a/` contained it, forget `a/b/` once `a/` is
+  // revoked. It then counts as a new share, and is selected automatically.
   const known = state.shares.flatMap((share) => {
     const name = findLocalName(share, { container, marked: marked.get(share.id) ?? [] });
     return updateShare(share, { container, name, offer }) ?? [];
   }).filter((share) => !share.isCovered || isEnclosed(share));
   const change = offer.selection?.id === state.selectionId ? undefined : offer.selection;
-  // Creating an empty folder selects a share again, which also works without the dashboard.
+  // The user can reselect a share without the dashboard, by creating an empty folder with its name.
   const recreated = known.filter(({ name, folder }) =>
     name === undefined && isEmpty(join(container, localShareName(folder)))
   ).map(({ folder }) => shareKey(folder));
@@ -174,8 +186,9 @@ export function strayNames(root: string, { container, shares }: ViewState): stri
 }
 
 /**
- * Picks a share's local folder among those whose .skyring-share file has its ID. A folder with an
- * unexpected name is accepted only if it is the original, since a copy may contain private edits.
+ * Finds a share's local folder among `marked`, the folders whose .skyring-share file has the
+ * share's ID. It prefers the folder with the expected name, and then the renamed original. It
+ * ignores copies under other names, which may contain edits that the user wants to keep private.
  */
 function findLocalName(
   { name, folder, identity }: LocalShare,
@@ -241,9 +254,9 @@ function findContainer(root: string, { container, shares }: ViewState): string {
   if (isMarked(container)) return container;
   const renamed = namesIn(root)?.find(isMarked);
   if (renamed !== undefined) return renamed;
-  // Reuse "Shared with me" even without its marker file, so other people's files are not uploaded
-  // to the home folder. On the first run, an existing folder is the user's own, so pick a free
-  // name.
+  // No folder is marked as "Shared with me". If shares are already known, mark the previous folder
+  // again, or its files would be uploaded to the home folder. On the first run, choose an unused
+  // name, since an existing folder with that name contains the user's own files.
   const name = shares.length > 0 ? container : freeName(root, containerName);
   Deno.mkdirSync(join(root, name), { recursive: true });
   replaceText(join(root, name, containerMarker), "");

@@ -32,7 +32,9 @@ export class SyncReporter {
     this.#ports = ports;
   }
 
-  /** Schedules a report, which is skipped if the state turns out to be unchanged. */
+  /**
+   * Schedules a status report to the pool. The report is skipped if the sync status is unchanged.
+   */
   schedule(delayMs: number = gatherMs): void {
     const dueAt = Math.max(this.#ports.now() + delayMs, this.#retryAt);
     if (this.#isClosed || dueAt >= this.#dueAt) return;
@@ -41,7 +43,9 @@ export class SyncReporter {
     this.#timer = setTimeout(() => void this.flush(), Math.max(0, dueAt - this.#ports.now()));
   }
 
-  /** Repeats the report, for a node that may have restarted or a key that has changed. */
+  /**
+   * Sends the sync status again even if it is unchanged, as after a node restart or a new login.
+   */
   resend(): void {
     [this.#sent.at, this.#retryAt] = [-Infinity, -Infinity];
     this.schedule();

@@ -47,7 +47,10 @@ interface View {
   warned: ReadonlySet<string>;
 }
 
-/** How often to look for local changes to the shares' top folders, and to retry after a failure. */
+/**
+ * How often to check whether the user has created, renamed or removed a share's local folder. It is
+ * also the retry delay after a failure.
+ */
 const checkMs = 10_000;
 
 /** Runs until the signal aborts, or for one pass with --once. @throws {CliFailure} */
@@ -127,7 +130,10 @@ function openRoot(root: string, caller: Caller): ViewState {
   }
 }
 
-/** Adjusts the local folders and the engines. @returns the number of errors that it found */
+/**
+ * Applies the latest list of shares: it updates their local folders, and starts or stops syncing
+ * each one. @returns the number of errors found
+ */
 async function update(view: View): Promise<number> {
   const { command, root, engines, link, latest } = view;
   if (latest === undefined) return 0;
@@ -149,8 +155,8 @@ async function update(view: View): Promise<number> {
     { root, folder: user.name, skipped: [container], label: "", host },
     ...active.map((share) => planOf(view, { share, active, container })),
   ]);
-  // Apply new permissions only after updating the engines, so that an engine that started read-only
-  // never sends its pending deletions.
+  // Apply the user's new permissions only now, after restarting the sync of any share that became
+  // writable. Otherwise, files deleted locally while it was read-only would be deleted in the pool.
   view.caller = caller;
   link.describe({ shares: selectionOf(root, state) });
   if (isNew) link.retryStuck();
@@ -204,8 +210,8 @@ function planOf(view: View, { share, active, container }: {
         return isPresent;
       },
       beforeDeleting: async (signal) => {
-        // Check that the share is still selected: after an outage, the known selection may be
-        // stale.
+        // Before deleting files in the pool, check that the user has not deselected this share in
+        // the dashboard. This computer may have missed that change while it was offline.
         const selection = await view.link.fetchSelection(signal);
         if (!selection?.deselect.includes(shareKey(folder))) return;
         if (selection.id === readView(view.root).selectionId) return;
@@ -232,18 +238,20 @@ async function findMoves(
     if (!move?.isMoved) return;
     if (move.to === null) moves.set(id, null);
     else if (shares.includes(move.to)) {
-      // Accept the new name only if it has not been renamed since `now`, the time saved with it.
-      // Otherwise the next check would follow that name's previous folder, and merge two shares.
+      // The share moved to, say, `b/`. Ignore that for now if a folder was renamed away from `b/`
+      // after `now`. The next check looks for renames of `b/` since `now`, so it could follow that
+      // other folder and mix two shares.
       const later = await ifKnown(client.folders.movedSince(move.to, now));
       if (!later?.isMoved) moves.set(id, move.to);
     } else if (shares.includes(folder)) {
-      // Detach the local folder if another share has taken its old name. If both names are shared,
-      // the rename is still running.
+      // The share was renamed, but its old path is still shared. If its new path is shared too, the
+      // rename is still running. If not, the old path is now another share, so stop syncing it
+      // here.
       const current = sharesOf(await fetchCaller(client, signal));
       if (current.includes(folder) && !current.includes(move.to)) moves.set(id, null);
     }
   });
-  // After a merge, two shares lead to the same pool folder, and only one can keep syncing it.
+  // If two shared folders were merged in the pool, sync the result with only one local folder.
   const taken = new Set(
     known.filter(({ id, name }) => !moves.has(id) && name).map((one) => one.folder),
   );
@@ -294,7 +302,7 @@ function notesOn(
   });
 }
 
-/** Prints the lines that are new, and shows all of them in the dashboard. */
+/** Sends the current errors and notes to the dashboard, and prints those not yet printed. */
 function publish(view: View, lines: Readonly<Record<"errors" | "notes", string[]>>): void {
   const { terminal } = view.command;
   for (const line of lines.errors) if (!view.warned.has(line)) terminal.warn(line);

@@ -98,7 +98,7 @@ function matcherOf(
   return {
     add: (more) => void matcher.add(more),
     ignores: (name) => {
-      // The library caches every result, and only a new instance frees that memory.
+      // Replace the matcher periodically to free memory: the `ignore` library caches every result.
       if (++uses % cachedResultsMax === 0) matcher = create().add(matcher);
       return matcher.ignores(name);
     },

@@ -77,7 +77,9 @@ export function readTree(root: string, rules: IgnoreRules): LocalTree {
   };
 }
 
-/** Describes the listed children of one folder, sorted by name, except those that have vanished. */
+/**
+ * Reads the metadata of a folder's entries, sorted by name. It omits entries that no longer exist.
+ */
 export function readChildren(
   children: readonly Pick<Deno.DirEntry, "name" | "isDirectory">[],
   { folder, above, rules }: { folder: string; above: string; rules: IgnoreRules },

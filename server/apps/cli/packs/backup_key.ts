@@ -53,8 +53,9 @@ export class BackupKey {
   }
 
   /**
-   * Writes the key to a new file that only its owner can read. `marker` names an empty file to
-   * create first. @throws {SkyringError} bad_setting
+   * Writes the backup key to a new file that only its owner can read. If `marker` is given, it
+   * first creates an empty file at that path, to record that no backup uses the key yet.
+   * @throws {SkyringError} bad_setting
    */
   async save(path: string, { marker }: { readonly marker?: string } = {}): Promise<void> {
     const text = `${fileHead}${this.hex}\n`;

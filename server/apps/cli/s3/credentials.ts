@@ -74,8 +74,8 @@ export function credentialsIn(
 }
 
 /**
- * Finds a key anywhere in other text, such as source code or an env file with unrelated secrets.
- * Release 0.6.0 accepted such files. Returns undefined if a comment would change the result.
+ * Finds an S3 access key in arbitrary text, such as source code or an env file, as 0.6.0 did. It
+ * scans the text with and without its comments, and returns undefined if the results differ.
  */
 function embeddedKey(text: string, activeLines: readonly string[]): Credentials | undefined {
   const scan = (part: string): Credentials | undefined => {
@@ -122,7 +122,10 @@ function jsonFields(text: string): Field[] | undefined {
   }
 }
 
-/** The cells below a header row that has a column for the secret. */
+/**
+ * Parses credentials in table form, such as CSV, into [column name, value] pairs. Returns undefined
+ * if no header row has a column for the secret key.
+ */
 function tableFields(lines: readonly string[]): Field[] | undefined {
   for (const [at, line] of lines.entries()) {
     for (const separator of [",", ";", "\t", "|", " {2,}"]) {

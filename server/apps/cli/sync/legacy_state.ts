@@ -26,7 +26,10 @@ const stateShape = v.object({
   files: v.custom<object>((files) => typeof files === "object" && files !== null),
 });
 
-/** Fills an empty database. @throws {SyntaxError}, {v.ValiError} if the text is damaged */
+/**
+ * Imports the JSON sync state of an earlier release into an empty database.
+ * @throws {SyntaxError}, {v.ValiError} if the text is damaged
+ */
 export function importLegacyState(database: StateDatabase, text: string): void {
   const { files, folders, ...settings } = v.parse(stateShape, JSON.parse(text));
   for (const [name, file] of Object.entries(files)) {

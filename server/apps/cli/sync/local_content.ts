@@ -40,7 +40,7 @@ export class DownloadSources implements Disposable {
     }
   }
 
-  /** The path of a file that probably has all or most of the content for a name. */
+  /** Returns the path of a local file whose blocks can probably be reused to download `name`. */
   pathFor(name: string): string | undefined {
     return this.#paths.get(name);
   }
@@ -75,7 +75,7 @@ export async function syncedCidOf(
 ): Promise<string | undefined> {
   const [[, sample] = []] = synced.where("size = ? LIMIT 1", local.size);
   if (sample === undefined || local.size === 0 || kindOf(local) !== "file") return undefined;
-  // If the file is unreadable, its upload reports that.
+  // Ignore a read error here, since the attempt to upload the file will report it.
   const cid = await hashOf(local, { chunkBytes: sample.chunkBytes, hashes }).catch(() => "");
   return synced.names("size = ? AND cid = ? LIMIT 1", local.size, cid).length > 0 ? cid : undefined;
 }

@@ -41,7 +41,8 @@ export function isTakenByOther(
 export function isReplaced({ path, device, inode, born }: LocalEntry): boolean {
   const info = infoAt(path);
   if (info?.isDirectory !== true || info.dev !== device) return true;
-  // File systems without creation times often have no stable inode numbers either.
+  // Compare inode numbers only if the file system records creation times. Other file systems often
+  // have unstable inode numbers.
   return Boolean(born) && ((info.ino ?? 0) !== inode || info.birthtime?.getTime() !== born);
 }
 
@@ -59,7 +60,7 @@ export function removeEmptyFolders({ root, scanner, state }: Pass, names: readon
   }
 }
 
-/** A name for a conflict copy that is unused on both sides, without a trailing slash. */
+/** Picks a name for a conflict copy, unused both locally and in the pool. It has no final slash. */
 export function freeConflictName(
   name: string,
   { database: { remote, synced }, pathOf }: {

@@ -1,9 +1,10 @@
-// Keeps the local tree up to date. It reads only the names that the watcher or a step has reported,
-// and the folders above them. It reads everything at the start, and when ignore patterns change.
+// Keeps the sync database's list of local files up to date. A scan normally reads only the paths
+// reported as changed, and their parent folders. It reads the whole synced folder at startup, and
+// when ignore patterns change.
 //
 // A scan is not atomic, and watchers lose events, so a moved folder can seem deleted or duplicated.
-// Whenever a known name vanishes or reappears elsewhere, the scanner therefore looks again: it
-// rereads each folder whose timestamps have changed, until that finds no further move.
+// Whenever a known entry vanishes or appears elsewhere, the scanner therefore rereads each folder
+// whose timestamps have changed. It repeats this until it finds no further move.
 
 import { join, relative } from "node:path";
 import { kindOf } from "../../../../shared/files/file_attributes.ts";
@@ -37,7 +38,10 @@ interface Scan {
   readonly database: SyncState["database"];
   readonly isFull: boolean;
   readonly mountPoints: ReadonlySet<string>;
-  /** The names reported as changed. `children` maps each folder to the entries on their paths. */
+  /**
+   * The paths reported as changed. `children` indexes them by folder: for the path `a/b`, it maps
+   * the root to `a`, and `a/` to `b`.
+   */
   readonly targets: ReadonlySet<string>;
   readonly children: ReadonlyMap<string, ReadonlySet<string>>;
   /** Whether a known file or folder has vanished, or has appeared under another name. */
@@ -53,7 +57,7 @@ interface Folder {
   readonly reach: Reach;
 }
 
-/** The files with which `sync --all` marks a shared folder, and the folder that contains those. */
+/** The marker files that `sync --all` puts in each share's folder and in "Shared with me". */
 const shareMarkers = [`${stateName}-share`, `${stateName}-shares`];
 /** The files that control whether a folder's contents are uploaded. Every scan checks for them. */
 const controlNames = [ignoreFileName, unsentListName, stateName, ...shareMarkers];
@@ -78,7 +82,7 @@ export class LocalScanner {
   /** The hashes of the files that exclude names from upload, by path, for detecting edits. */
   readonly #controls = new Map<string, { readonly name: string; readonly hash: string }>();
   #reported = new Set<string>();
-  /** The names that may have been moved, which the next scan reads recursively. */
+  /** The paths of files and folders that may have moved. The next scan reads them recursively. */
   readonly #moved = new Set<string>();
   /** The root folder's identity at the last full scan; undefined if a full scan is needed. */
   #scanned: string | undefined;
@@ -94,19 +98,19 @@ export class LocalScanner {
     return [...this.#controls.values()].map(({ name }) => name);
   }
 
-  /** Makes the next update read these names. */
+  /** Marks local paths as changed, so that the next scan reads them. */
   report(names: Iterable<string>): void {
     for (const name of names) this.#reported.add(bare(name));
     if (this.#reported.size > reportedMax) this.invalidate();
   }
 
-  /** Schedules a recursive scan of a moved name, whose contents may have changed unobserved. */
+  /** Schedules a recursive scan of a moved path, since changes inside it may have been missed. */
   reportMoved(name: string): void {
     this.#moved.add(name);
     this.report([name]);
   }
 
-  /** Makes the next update read everything. */
+  /** Makes the next scan read the whole synced folder. */
   invalidate(): void {
     this.#scanned = undefined;
     this.#reported.clear();
@@ -151,7 +155,8 @@ export class LocalScanner {
     this.unsent = [];
     this.#controls.clear();
     this.#scan(state, undefined);
-    // Mark previously ignored names for planning, since the ignore patterns may have changed.
+    // Queue previously ignored files for syncing, since the ignore patterns may no longer match
+    // them.
     database.run(`INSERT OR IGNORE INTO dirty
       SELECT name FROM remote WHERE name NOT IN (SELECT name FROM synced)
       UNION ALL SELECT name FROM synced WHERE wasIgnored`);
@@ -295,8 +300,8 @@ export class LocalScanner {
 
   #forget(scan: Scan, name: string): void {
     const { local, synced } = scan.database;
-    // A vanished folder or synced file may have moved. Look for the file under other names too,
-    // since its folder may have just been renamed.
+    // Note a possible move if the vanished entry is a folder, a synced file, or a file known under
+    // another path. The last case occurs when the file's folder has just been renamed.
     scan.sawMove ||= isFolder(name) || synced.has(name) ||
       isKnownElsewhere(scan, { ...noStamp, ...local.get(name), inner: name });
     if (isFolder(name)) local.deleteWhere(...within(name));
@@ -305,12 +310,15 @@ export class LocalScanner {
   }
 }
 
-/** The path on disk of a row of the local tree. */
+/** Returns the disk path of the file or folder that a row of the `local` table describes. */
 export function pathOfRow(root: string, [name, row]: readonly [string, LocalRow]): string {
   return join(root, row.spelling ?? bare(name));
 }
 
-/** Lists a folder, or `only` some children in every spelling that the disk may use for them. */
+/**
+ * Lists a local folder. If `only` is given, it returns just the entries with those names, ignoring
+ * differences in Unicode normalization and, on a case-insensitive disk, in case.
+ */
 function listFolder(
   path: string,
   { only, habits }: { readonly only: readonly string[] | undefined; readonly habits: DiskHabits },

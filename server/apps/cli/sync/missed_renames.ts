@@ -14,14 +14,14 @@ const askedAtOnce = 8;
 const lookupsMax = 5;
 
 /**
- * Queues the renames that give each synced folder its current name in the pool.
- * @returns false if a rename is still running in the pool, which defers all to a later pass
+ * Asks the pool which synced folders were renamed, and queues the same renames for the local disk.
+ * @returns false if the pool is still renaming a folder; all renames then wait for a later pass
  */
 export async function queueMissedRenames(pass: Pass): Promise<boolean> {
   const { state } = pass;
   let moves = await lookUpMoves(pass);
-  // The rename lookups are not atomic, so repeat them until the results are the same before and
-  // after an update of the pool's file list.
+  // Folders are looked up separately, so a concurrent rename can make the results inconsistent.
+  // Refresh the pool's file list and look them up again, until two results in a row agree.
   for (
     let count = 1, previous = "[]";
     JSON.stringify(moves) !== previous && count < lookupsMax;
@@ -44,7 +44,10 @@ export async function queueMissedRenames(pass: Pass): Promise<boolean> {
   return !state.hasFeedGap;
 }
 
-/** Whether the pool still has a synced file under both names. This check needs no file IDs. */
+/**
+ * Whether the pool's rename of folder `from` to `to` looks unfinished, because a synced file exists
+ * in both folders. It compares paths and content, so it also works without file IDs.
+ */
 function hasOldNames(database: StateDatabase, { from, to }: FolderRename): boolean {
   return database.synced.names(
     `name >= ?1 AND name < ?2 AND ${conditions.isUntouched} AND ${conditions.hasNewName} LIMIT 1`,
@@ -53,7 +56,10 @@ function hasOldNames(database: StateDatabase, { from, to }: FolderRename): boole
   ).length > 0;
 }
 
-/** Returns the folders that have moved other than with their parent, sorted by old name. */
+/**
+ * Asks the pool which synced folders were renamed, and returns the renames sorted by old name. It
+ * omits subfolders that only moved along with their parent.
+ */
 async function lookUpMoves(pass: Pass): Promise<FolderRename[]> {
   const { command, folder, state: { database, hidesNames } } = pass;
   // An encrypted name depends on its folder, so the pool cannot rename such folders.

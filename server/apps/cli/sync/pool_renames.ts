@@ -1,8 +1,9 @@
-// Repeats the pool's folder renames on this computer, in their order, before any file is compared.
-// Unsent changes thereby stay with their folder, and never reach a later folder of the same name.
+// Applies the pool's folder renames to the local disk, in order, before any file is compared. Local
+// edits that are not yet uploaded thus move with their folder, instead of being uploaded to a new
+// folder that has taken the old name.
 //
-// The disk is changed and flushed first, and the state second. Folders are located by their inode,
-// so repeating a rename after a crash between the two changes only the state.
+// Each rename is flushed to disk before the sync state is updated. After a crash between these
+// steps, sync finds the renamed folder by its inode, and only updates the state.
 
 import { dirname, join } from "node:path";
 import { renamed } from "../../../../shared/folders/attachment.ts";
@@ -30,7 +31,7 @@ import { loadSides } from "./sync_survey.ts";
 const racesMax = 8;
 const { isUntouched } = conditions;
 
-/** Applies the renames that are complete. @returns whether there were any */
+/** Applies the pool's finished folder renames locally. @returns whether it applied any */
 export async function followPoolRenames(pass: Pass): Promise<boolean> {
   const { state, scanner } = pass;
   for (let races = 0, hasApplied = false;;) {
@@ -80,8 +81,8 @@ async function applyRename(
 ): Promise<"blocked" | void> {
   const { state, state: { database: { local } } } = pass;
   const { from, to, isOwn } = rename;
-  // Resolve names through their parent's local location, since the user may have renamed the
-  // parent.
+  // Map a pool path to a local path, allowing for a parent folder that the user has renamed
+  // locally. For example, `a/x/` maps to `b/x/` after a local rename of `a/` to `b/`.
   const placeOf = (name: string) =>
     locateFolder(state, parentFolder(name)) + name.slice(parentFolder(name).length);
   const source = from === null ? "" : locateFolder(state, from);
@@ -126,7 +127,10 @@ function hasSameFiles(database: StateDatabase, { from, to }: FolderRename): bool
       ) > 0;
 }
 
-/** Whether the renamed folder is the synced one, and not another that had the same name. */
+/**
+ * Whether the folder that the pool renamed away from the path `folder` is the one that this
+ * computer synced. A different folder may have had that path at the time of the rename.
+ */
 function isSamePoolFolder(database: StateDatabase, folder: string): boolean {
   if (!database.synced.hasWithin(folder)) return database.folders.get(folder)?.isInPool === true;
   return database.synced.names(
@@ -164,7 +168,8 @@ async function makeWay(
     place = aside;
   }
   renameInState(pass, { from: to, to: place });
-  // Disable rename lookups for these folders, since the pool does not know of this local rename.
+  // The folder was moved aside only on this computer. Clear `formerAt` for it and its subfolders,
+  // so that sync does not ask the pool where their former names went.
   database.run(
     "UPDATE folders SET formerAt = NULL WHERE name >= ? AND name < ?",
     ...rangeOf(place),
@@ -203,7 +208,9 @@ function renameOnDisk(pass: Pass, rename: FolderRename): boolean {
     Deno.mkdirSync(dirname(path), { recursive: true });
     Deno.renameSync(source.path, path);
   } catch {
-    // If the user has just taken the new name, moving the files one by one would merge two folders.
+    // The folder rename failed, so its files must be moved one by one. Retry instead if the user
+    // has just created a folder at the destination, since moving the files would merge the two
+    // folders.
     scanner.update(pass.state);
     const isTaken = !here.has(to) && database.local.has(to);
     if (isTaken) throw changedMeanwhile(source.path);
@@ -215,8 +222,9 @@ function renameOnDisk(pass: Pass, rename: FolderRename): boolean {
 }
 
 /**
- * Applies a folder rename to the sync state. A file that was uploaded to the old folder after the
- * rename keeps its old entry. It then looks locally moved, so the planner moves it in the pool too.
+ * Applies a folder rename, say `a/` to `b/`, to the sync state. If `a/x` was uploaded after the
+ * pool's rename, its entry stays `a/x` although the local file is now `b/x`. Sync then sees a local
+ * move, and moves the file in the pool too.
  */
 function renameInState({ state }: Pass, rename: FolderRename): void {
   const { database } = state;

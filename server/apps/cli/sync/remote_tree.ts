@@ -13,7 +13,10 @@ import type { SyncState } from "./sync_state.ts";
 
 /** One busy node is enough for an incomplete list, and `--once` has no later pass. */
 const retryPausesMs = [250, 1_000];
-/** How often transfers check the feed, so that few are wasted on a folder that was renamed. */
+/**
+ * How often to check the change feed for folder renames while files are being transferred, so that
+ * transfers to a renamed folder stop early.
+ */
 const renameCheckMs = 1_000;
 
 /** Maintains the local copy of the pool's file list during a pass. Methods throw SkyringError. */
@@ -21,7 +24,10 @@ export class RemoteTree {
   readonly #command: Command;
   readonly #prefix: string;
   readonly #state: SyncState;
-  /** Change feed pages fetched during transfers, to apply once those transfers are recorded. */
+  /**
+   * Change feed pages that were read during file transfers. They are applied only after the results
+   * of the transfers are in the sync state.
+   */
   readonly #pages: ChangePage[] = [];
   #isDistrusted = false;
   #checkedAt = -Infinity;
@@ -66,18 +72,21 @@ export class RemoteTree {
     return this.#check;
   }
 
-  /** Makes the pool refuse a write whose folder has been renamed since the current plan. */
+  /**
+   * A precondition for writes to the pool. It makes a write fail if the file's folder has been
+   * renamed since sync planned the write.
+   */
   get condition(): RenameCondition {
     const { cursor } = this.#pages.findLast(({ renames }) => renames.length === 0) ?? this.#state;
     return { unlessRenamed: cursor };
   }
 
-  /** Makes the next update list the pool. */
+  /** Makes the next update() list the whole pool folder instead of relying on the change feed. */
   distrust(): void {
     this.#isDistrusted = true;
   }
 
-  /** Stores the current state of a pool name. `file` is null if the name has none. */
+  /** Updates one path in the local copy of the pool's file list. A null `file` means deleted. */
   record({ name, file }: ChangePage["items"][number]): void {
     const { remote } = this.#state.database;
     if (!name.startsWith(this.#prefix) || name === this.#prefix) return;
@@ -94,7 +103,8 @@ export class RemoteTree {
     }
     for (const rename of hasChanged ? this.#state.renames : []) {
       const isInside = [rename.from, rename.to].some((one) => one && inner.startsWith(one));
-      // Count only moves as progress, so ordinary edits cannot make a cancelled rename look active.
+      // Treat a pending folder rename as active only when a file disappears or is duplicated, as in
+      // a move. If ordinary edits counted, sync could wait forever for a cancelled rename.
       const isMove = file === null || remote.names("cid = ? LIMIT 2", file.cid).length > 1;
       if (isInside && isMove) rename.activeAt = Date.now();
     }
@@ -130,7 +140,8 @@ export class RemoteTree {
     try {
       return await ifKnown(this.#command.client.files.changes(this.#prefix, { cursor }));
     } catch (error) {
-      // "Not ready" means that the cursor's node is down. Listing avoids minutes of waiting for it.
+      // `not_ready` means that the node that issued the change feed cursor is down. Drop the cursor
+      // and list the folder through another node, instead of waiting minutes for that node.
       const isUnusable = hasCode(error, "cursor_expired") ||
         hasCode(error, "not_ready") && await this.#canList(cursor);
       if (!isUnusable) throw error;
@@ -138,7 +149,9 @@ export class RemoteTree {
     }
   }
 
-  /** Whether a full listing could replace the cursor. During a pool outage, the cursor is kept. */
+  /**
+   * Whether the pool can give an up-to-date listing now, so the change feed cursor can be dropped.
+   */
   async #canList(cursor: string | undefined): Promise<boolean> {
     return cursor !== undefined && (await this.#fetch(undefined))?.stale === false;
   }
@@ -157,7 +170,8 @@ export class RemoteTree {
       const isSame = (other: Pick<typeof rename, "from" | "to">) =>
         other.from === from && other.to === to;
       state.renames = state.renames.filter((other) => other.isCommitted || !isSame(other));
-      // Skip committed renames after a gap in the feed: a separate lookup finds and applies them.
+      // If part of the change feed was missed, skip finished renames: queueMissedRenames() finds
+      // them.
       if ((from ?? to) === null || isCommitted && state.hasFeedGap) continue;
       const isOwn = state.requested.some(isSame);
       if (isCommitted) state.requested = state.requested.filter((other) => !isSame(other));

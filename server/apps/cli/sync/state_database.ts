@@ -1,10 +1,10 @@
-// The SQLite database of one synced folder. Its tables are keyed by names as in sides.ts:
+// The SQLite database of one synced folder. Its tables are keyed by relative path (see sides.ts):
 //
 //   local     what the last scan found on disk
-//   remote    what the pool has, as of the saved cursor
+//   remote    what the pool has, as of the saved change feed cursor
 //   synced    the last version that both sides had
 //   folders   which local folder corresponds to each pool folder
-//   dirty     the names on which the three trees may disagree; only these are planned
+//   dirty     the paths on which `local`, `remote` and `synced` may differ; sync checks only these
 //
 // A transaction is always open, so a crash returns all tables to the same checkpoint. The database
 // uses a rollback journal, because write-ahead logging does not work on network file systems.
@@ -39,7 +39,7 @@ export interface LocalRow extends DiskFile {
 
 /** A file in the pool. Pool names that differ only in Unicode form share one key. */
 export interface RemoteRow extends Content {
-  /** The relative name in the pool if it differs from the key, and otherwise "". */
+  /** The file's relative path as the pool spells it, or "" if that equals the normalized path. */
   readonly spelling: string;
   readonly modifiedAt: number;
 }
@@ -47,7 +47,10 @@ export interface RemoteRow extends Content {
 /** The identity of a local folder, and whether the pool had that folder when it was recorded. */
 export interface FolderRow extends FileIdentity {
   readonly isInPool?: boolean | undefined;
-  /** The folder's earlier name, at the pool time `formerAt`, for looking up later renames. */
+  /**
+   * The path that the folder had in the pool at time `formerAt`. Sync uses this path and time to
+   * ask the pool where the folder is now.
+   */
   readonly formerName?: string | undefined;
   readonly formerAt?: number | undefined;
 }
@@ -103,7 +106,7 @@ const indexes = [
   "folders (inode)",
 ];
 
-/** One connection. All methods throw StateFailure. */
+/** A connection to a synced folder's SQLite database. All methods throw StateFailure. */
 export class StateDatabase implements Disposable {
   readonly local: Tree<LocalRow> = new Tree(this, "local");
   readonly remote: Tree<RemoteRow> = new Tree(this, "remote");
@@ -272,7 +275,7 @@ export class Tree<Row extends object> {
   }
 }
 
-/** The bounds of a folder's own name and all names in it. The upper one is exclusive. */
+/** Returns the key range [start, end) that covers a folder and every path inside it. */
 export function rangeOf(folder: string): [string, string | Uint8Array] {
   // The upper bound replaces "/" with the next character, "0". For the root it is a blob, which
   // SQLite sorts after all text.

@@ -14,9 +14,9 @@ import { StateDatabase, StateFailure } from "./state_database.ts";
 import { commitState, identityOf, loadState, stateName } from "./sync_state.ts";
 
 /**
- * The metadata of a sync state that is stored outside the synced folder. That state is valid only
- * while the state file inside the folder has the fingerprint `inner`. Releases up to 0.6.0 stored
- * the whole state in `text`.
+ * Describes a sync state that is stored outside its synced folder, as for a read-only disk. `inner`
+ * is a fingerprint of the state file inside the folder: if that file changes, the outside state is
+ * obsolete. `text` is the whole state, as releases up to 0.6.0 stored it.
  */
 const outerShape = v.object({
   inner: v.string(),
@@ -113,8 +113,8 @@ export class StateStore {
     this.#isVerified = true;
     const state = loadState(database);
     if (path === outer && (source.path !== outer || source.isUnproven)) {
-      // Save the flag that the disk may be a different one before overwriting the old disk's
-      // identity.
+      // The state may belong to another disk that was mounted at this path. Save that doubt before
+      // recording the current disk's identity, or a crash would make the state look trustworthy.
       if (source.isUnproven) commitState({ ...state, isUnproven: true });
       replaceText(note, JSON.stringify({ root, ...identityOf(root), inner: fingerprintOf(root) }));
     }
@@ -186,7 +186,8 @@ function findSource(root: string): Source {
 function innerSource(root: string): Source {
   const path = join(root, stateName);
   if (!infoAt(path)?.size) return {};
-  // Anything but JSON goes to SQLite, whose journal can repair a header that a crash has torn.
+  // Treat any state file that is not legacy JSON as a database, even if its header is invalid.
+  // SQLite can repair a header that a crash damaged, using its journal.
   return hasLegacyState(root) ? { text: Deno.readTextFileSync(path) } : { path };
 }
 

@@ -1,4 +1,5 @@
-// Runs the steps of one round in a safe order, several at a time, and records their failures.
+// Runs planned sync steps, such as uploads, downloads and deletions, in a safe order and several at
+// a time. It records the steps that fail.
 
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { formatCount } from "../../../../shared/base/units.ts";
@@ -38,7 +39,10 @@ const [retryMsMin, retryMsMax] = [60_000, 16 * 60_000];
  */
 const attemptsBeforeListing = 3;
 
-/** A text that changes whenever a failed step is worth retrying at once. */
+/**
+ * Returns a fingerprint of a sync step and of its file's local and remote state. If the fingerprint
+ * of a failed step changes, the step is retried without delay.
+ */
 export function factsOf({ deed, name }: Step, { here, there }: Survey): string {
   const local = isFolder(name) ? undefined : here.get(name);
   return JSON.stringify([deed, there.get(name)?.cid, local?.mode, local?.size, local?.mtime]);
@@ -97,8 +101,9 @@ export async function runSteps(
     }
   };
   try {
-    // Commit now, so that folder identities and the user's answers survive a crash. A first sync
-    // skips the commit, so that its uploads begin even on a disk that is about to fail.
+    // Save the sync state before changing files, so folder inodes and the user's answers survive a
+    // crash. A first sync skips this write, so that it can start uploading even from a failing
+    // disk.
     if (database.synced.hasWithin("")) pass.commit();
     for (const [, some] of [...Map.groupBy(sized, ({ turn }) => turn)].sort(([a], [b]) => a - b)) {
       const { size } = round.created;
@@ -138,7 +143,7 @@ function createFolders(round: Round, steps: readonly Step[]): void {
       created.set(name, entry);
       database.folders.set(name, { ...entry, isInPool: true });
     } catch {
-      // The steps for the files in this folder report what is wrong.
+      // Ignore the failure to create the folder: downloading its files will report the error.
     }
   }
 }
@@ -153,7 +158,7 @@ function recordFailure(round: Round, { step, cause }: { step: Step; cause: unkno
   return error;
 }
 
-/** Reports progress to both the terminal and the host. */
+/** Reports transfer progress in a terminal progress bar and through `host.onStatus`. */
 function trackProgress(
   { command: { terminal, now }, host, status }: Pass,
   steps: readonly { readonly size: number }[],

@@ -98,8 +98,8 @@ export async function withConsent(
 }
 
 /**
- * Withholds the upload of files that ransomware may have written, until the user confirms it. This
- * still applies after a reset, or after the deleted originals are restored.
+ * Withholds the upload of files that ransomware may have written, until the user confirms it. The
+ * files stay withheld even after --reset, or after the files that they replaced are restored.
  */
 async function withoutSuspects(
   { command, questions, state }: Pass,

@@ -46,7 +46,8 @@ export async function storeSyncedVersions(
   );
   await flushNames(pathsOf([...changed, ...removed], pathOf)).catch((error) => {
     markUnflushed(changed)(error);
-    // Keep the entries of deleted files, so they do not look new if a power failure restores them.
+    // The local deletions could not be flushed, so keep those files in the sync state. Otherwise, a
+    // file that reappears after a power failure would be uploaded as new.
     for (const [name, file] of removed) common.set(name, file);
   });
   for (const [name] of removed) {
@@ -74,8 +75,8 @@ export function recoverLostWrites(
     const damage = remote && lostWriteOf({ local, remote, base: common.get(name) });
     if (damage === undefined || topOf(name, held) !== undefined) continue;
     damaged.push(name);
-    // Without its state entry, a truncated file is kept as a conflict copy. An emptied file is
-    // recorded as unchanged, so the pool's version replaces it.
+    // Forget that a truncated file was synced, so sync keeps it as a conflict copy. Record an
+    // emptied file as having no local edit, so sync overwrites it with the pool's version.
     if (damage === "truncated") common.delete(name);
     else {
       const cid = cidOfDigest(sha256(new Uint8Array(0)), "raw");

@@ -21,7 +21,7 @@ import { readOnlyReason } from "./sync_host.ts";
 import type { Pass } from "./sync_pass.ts";
 import { loadSides, type Survey } from "./sync_survey.ts";
 
-/** A round asks the pool about the shares of at most this many deleted folders. */
+/** The maximum number of locally deleted folders to check at a time for shares left in the pool. */
 const askedMax = 64;
 
 /**
@@ -64,7 +64,10 @@ export async function sendLocalRenames(
   return open.length > 0 ? undefined : held;
 }
 
-/** Records the identity of each local folder, except those skipped, as during a pending rename. */
+/**
+ * Saves each local folder's inode and creation time, so that a later rename can be recognized. It
+ * omits folders that sync is currently skipping, such as those with a pending rename.
+ */
 export async function recordFolders(pass: Pass, survey: Survey): Promise<void> {
   const { folders, remote } = pass.state.database;
   const isFree = (name: string) => topOf(name, survey.held) === undefined;
@@ -77,7 +80,10 @@ export async function recordFolders(pass: Pass, survey: Survey): Promise<void> {
   }
 }
 
-/** Finds the folders that the pool still has under an old name, outermost target first. */
+/**
+ * Finds folders that were renamed locally but not yet in the pool. The result is sorted by the
+ * depth of the new path, so parents come first.
+ */
 function findLocalRenames(database: StateDatabase): FolderRename[] {
   const { local, remote, synced, folders } = database;
   const candidates = foldersOf(database.names(

@@ -29,14 +29,17 @@ export interface SyncProgress {
   readonly bytesTotal: number;
 }
 
-/** The state of one synced folder. During a pass, the lists are those of the previous pass. */
+/**
+ * The status of one synced folder. While a pass runs, the failures, conflicts, questions and
+ * remarks are still those of the previous pass.
+ */
 export interface SyncStatus {
   readonly phase: "scanning" | "transferring" | "idle" | "error";
   /** The pool folder's current name. */
   readonly folder: string;
   readonly progress?: SyncProgress | undefined;
   readonly failed: readonly FailedFile[];
-  /** The first conflict copies that still exist, relative to the synced folder. */
+  /** The paths of the first few existing conflict copies, relative to the synced folder. */
   readonly conflicts: readonly string[];
   readonly questions: readonly SyncQuestion[];
   /** Messages about files that were skipped on purpose. */
@@ -56,7 +59,7 @@ export interface SyncHost {
   ask?(question: SyncQuestion): string | undefined;
   /** Receives frequent status updates. The engine awaits only the last call of a pass. */
   onStatus?(status: SyncStatus): Promise<void> | void;
-  /** Resolves when a pass is needed for another reason, such as an answer or a new login. */
+  /** Resolves to request a sync pass without a file change, as after a user's answer or a login. */
   nudged?(signal: AbortSignal): Promise<void>;
   /** Whether a pool path is read-only. Local changes to it are kept and reported, not uploaded. */
   isReadOnly?(name: string): boolean;
@@ -70,8 +73,8 @@ export interface SyncHost {
   /** Makes the first pass download missing files instead of deleting them in the pool. */
   readonly restoresMissing?: boolean;
   /**
-   * A time at which the pool folder had its configured name, used to detect a later rename even if
-   * the folder is empty.
+   * A time when the pool folder was known to have the path given to sync. Sync asks the pool for
+   * renames since this time, which works even if the folder has no files.
    */
   readonly namedAt?: number;
 }

@@ -25,7 +25,7 @@ const retryMs = 5_000;
 /** The fraction of time spent on full scans, which find changes that the file watcher missed. */
 const scanShare = 1 / 1_000;
 const [scanEveryMsMin, scanEveryMsMax] = [60_000, 3_600_000];
-/** An idle folder still has a pass this often, so that its saved cursor does not expire. */
+/** The longest time between sync passes, so an idle folder's change feed cursor does not expire. */
 const passEveryMsMax = 6 * 3_600_000;
 
 /**

@@ -38,7 +38,7 @@ export interface SyncSession extends SyncedFolder {
   readonly scanner: LocalScanner;
   /** How many changed names are planned at a time. */
   readonly batchSize: number;
-  /** Whether a file is left for a later pass, because it may still be written. */
+  /** Whether to postpone syncing a local file, because a program may still be writing to it. */
   readonly isRestless: (entry: LocalEntry) => boolean;
   /** Waits while the user is deleting files. @returns whether it had to wait */
   readonly awaitRemovals: () => Promise<boolean>;
@@ -46,11 +46,11 @@ export interface SyncSession extends SyncedFolder {
   /** What was done since the last summary. */
   readonly tally: SyncTally;
   status: SyncStatus;
-  /** Whether the next pass discards the state. */
+  /** Whether the next pass discards the saved sync state, as --reset requests. */
   resets: boolean;
   /** Whether the next pass downloads missing files instead of deleting them in the pool. */
   restoresMissing: boolean;
-  /** The local folder of the last pass. */
+  /** The identity of the local root folder in the last pass, used to detect its replacement. */
   seen?: SeenRoot;
 }
 
@@ -69,7 +69,7 @@ export interface Pass extends Readonly<SyncSession> {
   readonly commit: () => void;
 }
 
-/** Creates the session of a folder that nothing watches. */
+/** Creates the context that all sync passes of a folder share. It starts no file watcher. */
 export function createSession(
   command: Command,
   { root, folder, host = {} }: SyncedFolder & { readonly host?: SyncHost },

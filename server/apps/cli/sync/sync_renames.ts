@@ -47,7 +47,7 @@ export async function requireNotRenamed(
   throw new RootRenamed(message, next?.slice(0, -1));
 }
 
-/** Whether a state is for the same folder as `binding`, under a name that it had earlier. */
+/** Whether the pool folder recorded in the sync state has been renamed to `binding.folder`. */
 export async function wasRenamedTo(
   command: Command,
   { state, binding }: { readonly state: SyncState; readonly binding: Binding },

@@ -1,6 +1,7 @@
-// The work of one sync pass. Each round updates the local and remote trees, repeats folder renames,
-// plans one batch of dirty names and runs its steps. A batch is done when a round finds no step.
-// A pass always ends: a failed step is not retried, and a name that keeps changing is skipped.
+// The work of one sync pass. A pass handles changed paths in batches, and each batch in rounds. A
+// round refreshes the local and remote file lists, applies folder renames, and then plans and runs
+// steps such as uploads. A batch is done when a round has nothing to do. A pass always ends,
+// because it does not retry failed steps and skips files that keep changing.
 
 import { basename } from "node:path";
 import { hasCode } from "../../../../shared/base/errors.ts";
@@ -45,7 +46,10 @@ export interface RunResult {
   readonly remarks: readonly string[];
   /** Changes that wait for a confirmation: a mass deletion, or local changes after a restore. */
   readonly refusal: CliFailure | undefined;
-  /** How many files both sides have together. Counted only if `--once` has failures to report. */
+  /**
+   * The number of distinct file paths on disk and in the pool. It is counted only when `--once` has
+   * failures to report.
+   */
   readonly count: number;
   readonly conflicts: readonly string[];
   /** A fingerprint that changes when the folder is replaced, or a disk inside it changes. */
@@ -64,15 +68,24 @@ interface Rounds extends Pass {
   readonly failed: Map<string, unknown>;
   flushError?: unknown;
   refusal?: CliFailure | undefined;
-  /** The number of rounds that have changed something. */
+  /** How many plan-and-run rounds of this sync pass have changed a file or folder. */
   busyRounds: number;
 }
 
-/** The limit on sync steps per name in a batch. A conflict or a concurrent change takes two. */
+/**
+ * The maximum number of sync steps, such as uploads, for one file in a batch. A file needs two
+ * steps if it has a conflict or changes while it is synced.
+ */
 const attemptsMax = 4;
-/** Limits the rounds of one batch, so that a pass ends even if new files keep appearing. */
+/**
+ * How many times one batch of files may be planned and synced. The limit lets a pass end even if
+ * new files keep appearing.
+ */
 const roundsMax = 12;
-/** How many times a pass may go through all batches, as a later one can affect earlier names. */
+/**
+ * How many times a sync pass may go through the whole list of changed files. Once is not always
+ * enough, since syncing one file can create work for a file earlier in the list.
+ */
 const sweepsMax = 4;
 /** Each folder in a chain of renames, such as of rotated logs, takes a round of its own. */
 const renameRoundsMax = 1_000;
@@ -91,7 +104,8 @@ export async function runRounds(pass: Pass): Promise<RunResult> {
     failed: new Map(),
     busyRounds: 0,
   };
-  // Recheck files that were synced just after a write: a second write may have the same timestamp.
+  // Recheck files that were synced right after being modified. They may have been modified again
+  // within the same clock tick, which leaves their timestamps unchanged.
   database.run("INSERT OR IGNORE INTO dirty SELECT name FROM synced WHERE isRecent = 1");
   database.run("UPDATE synced SET ctime = NULL, isRecent = NULL WHERE isRecent = 1");
   if (database.number("SELECT count(*) FROM dirty") > reportedMax) scanner.invalidate();
@@ -120,7 +134,8 @@ async function runBatch(rounds: Rounds, after: string): Promise<string | undefin
   const { state, restores, root } = rounds;
   rounds.attempts.clear();
   for (let round = 1, renameRounds = 0, batch: Batch = { after };; rounds.busyRounds++) {
-    // Without a change feed, reuse the pool listing: one per batch would take quadratic time.
+    // If the node has no change feed, reuse the previous listing of the pool folder. Listing it
+    // again for every batch of files would take quadratic time.
     const skipsPool = state.cursor === undefined && after !== "" && round <= 2 && !renameRounds;
     const hasFollowed = await updateTrees(rounds, { skipsPool });
     if (hasFollowed) rounds.busyRounds++;
@@ -256,7 +271,10 @@ async function runPlan(
   return true;
 }
 
-/** Marks or drops the state entries of ignored files, so their absence never counts as deletion. */
+/**
+ * Removes newly ignored files from the sync state, or flags them as ignored. Scans omit these
+ * files, so sync would otherwise conclude that they were deleted.
+ */
 function markIgnored({ common, held, rules, left }: Listing): void {
   const nested = new Set(left.flatMap(({ inner, kind }) => kind === "nested" ? [inner] : []));
   for (const [name, base] of common) {

@@ -31,7 +31,7 @@ import {
   type SyncState,
 } from "./sync_state.ts";
 
-/** What earlier attempts at a pass have found out. */
+/** The context for retrying a sync pass after a pool folder rename or a state database failure. */
 interface Attempt {
   readonly session: SyncSession;
   renamedTo?: string;
@@ -148,7 +148,8 @@ async function bindState(
   }
   const mismatch = opened.damage ?? mismatchOf(state, binding);
   const { restores, suspects, mounts } = state;
-  // Remember restores and suspected ransomware across --reset, so damaged files are not uploaded.
+  // Even with --reset, keep the record of folder restores and the list of suspected ransomware
+  // files. Both prevent sync from uploading damaged files.
   if (session.resets) state = resetState(state, mismatch ? {} : { restores, suspects });
   else if (mismatch !== undefined) {
     command.terminal.warn(

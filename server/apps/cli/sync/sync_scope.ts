@@ -1,10 +1,10 @@
-// Chooses the names that one round plans. The planner sees nothing else, so a scope has:
+// Chooses the paths that the sync planner sees at one time. It sees no others, so they include:
 //
-//   - a batch of dirty names, which bounds the memory of a first sync
+//   - a batch of changed paths, which bounds the memory of a first sync
 //   - every pending deletion, so that a mass deletion is judged as a whole
-//   - the possible other ends of those deletions, so that moves are recognized
-//   - the folders above all these, and the names that could clash with them
-//   - for each folder, one other name in it, so that it does not look empty
+//   - the paths to which those deleted files may have moved, so that moves are recognized
+//   - the parent folders of all these paths, and other paths that could collide with them
+//   - for each folder, one more entry, so that the folder does not look empty
 
 import { foldCase } from "../../../../shared/sync/name_clashes.ts";
 import { bare, isFolder, parentFolder } from "../../../../shared/sync/sides.ts";
@@ -23,7 +23,10 @@ const departures = `SELECT synced.* FROM dirty CROSS JOIN synced USING (name)
     name NOT IN (SELECT name FROM local) OR
     NOT EXISTS (SELECT 1 FROM remote WHERE remote.name = dirty.name))`;
 
-/** Limits a batch to `size` names, plus two for each pending deletion. */
+/**
+ * Limits a batch of changed paths to `size`, plus two for each pending deletion, which may turn out
+ * to be a move with an old and a new path.
+ */
 export function limitBatch(database: StateDatabase, batch: Batch, size: number): Batch {
   const pending = database.number(`SELECT count(*) FROM (${departures})`);
   const [through, next] = database.names(
@@ -45,7 +48,8 @@ export function namesOfBatch(database: StateDatabase, { after, through }: Batch)
     ignoreFileName,
   );
   const gone = database.names(`SELECT name FROM (${departures})`);
-  // The plus sign stops SQLite from probing the index with every ID for every dirty name.
+  // Find files that may be moved versions of the missing ones. `+id` disables the index on `id`,
+  // which SQLite would otherwise search once for every pair of missing file and changed path.
   const partners = gone.length === 0 ? [] : database.names(
     `WITH gone AS MATERIALIZED (${departures})
     SELECT name FROM dirty CROSS JOIN local USING (name)
@@ -56,7 +60,8 @@ export function namesOfBatch(database: StateDatabase, { after, through }: Batch)
   );
   const mayOverwrite = (after !== "" || through !== undefined) &&
     (gone.length > 0 || dirty.some((name) => database.synced.has(name)));
-  // Include moved files, so that each move is handled before the old name is overwritten.
+  // Include moved files from other batches. If `a` was moved to `b` and a new `a` was created, the
+  // move must be synced before `a` is overwritten.
   const moved = !mayOverwrite ? [] : database.names(
     `SELECT new.name FROM dirty CROSS JOIN local AS new USING (name)
       CROSS JOIN synced AS old ON old.inode = new.inode AND old.born = new.born
@@ -66,7 +71,8 @@ export function namesOfBatch(database: StateDatabase, { after, through }: Batch)
       SELECT synced.cid FROM dirty CROSS JOIN synced USING (name) CROSS JOIN remote USING (name)
       WHERE remote.cid != synced.cid AND synced.size > 0)`,
   );
-  // The newest unchanged file shows how far back the pool can have been rolled (lost_versions.ts).
+  // Include the newest synced file that is unchanged in the pool. If the pool was restored from a
+  // snapshot, it can have lost only writes from about that file's time on (lost_versions.ts).
   const newest = database.names(
     `SELECT name FROM synced CROSS JOIN remote USING (name, cid, modifiedAt)
     ORDER BY synced.modifiedAt DESC LIMIT 1`,
@@ -74,7 +80,7 @@ export function namesOfBatch(database: StateDatabase, { after, through }: Batch)
   return [...dirty, ...gone, ...partners, ...moved, ...newest];
 }
 
-/** The synced files that seem deleted, but have been moved into one of these folders. */
+/** Returns the old paths of synced files that look deleted but were moved into one of `folders`. */
 export function namesMovedInto(database: StateDatabase, folders: Iterable<string>): string[] {
   return [...folders].flatMap((folder) =>
     database.names(
@@ -95,7 +101,10 @@ export function namesWithin({ local, remote, synced }: StateDatabase, name: stri
   ];
 }
 
-/** Adds the folders, possible clashes and sample contents needed to plan these names. */
+/**
+ * Returns `names` plus the paths that the sync planner needs with them: parent folders, paths that
+ * could collide with them, and one more entry per folder to show that the folder is not empty.
+ */
 export function withContext(database: StateDatabase, names: Iterable<string>): Set<string> {
   const planned = new Set(names);
   const scope = new Set(planned);
@@ -120,8 +129,8 @@ export function withContext(database: StateDatabase, names: Iterable<string>): S
 }
 
 /**
- * Finds an entry in a folder that is not in `planned`, to show that the folder is not empty. It
- * prefers a file, because only a file guarantees that the folder will remain.
+ * Finds an entry that is inside `folder` but not in `planned`, to show the sync planner that the
+ * folder is not empty. It prefers a file to a subfolder, since an empty subfolder may be removed.
  */
 function firstUnplanned(
   tree: Pick<StateDatabase["local"], "names">,

@@ -85,7 +85,10 @@ export const settingsShape = v.object({
    * This can happen only if the state is stored outside the folder.
    */
   isUnproven: flag,
-  /** The boot ID of the node in the last pass. A new one means that a rollback is possible. */
+  /**
+   * The node's boot ID during the last sync pass. If the ID changes, the node has restarted, and
+   * may have been restored to older data.
+   */
   bootId: text,
   /**
    * Identifies the process that last scanned everything. A new process must scan again, since its
@@ -94,7 +97,9 @@ export const settingsShape = v.object({
   scanId: text,
   /** The position in the change feed. If it is missing, the next pass lists the pool folder. */
   cursor: text,
-  /** Whether the pool was listed, so that `renames` may be incomplete. */
+  /**
+   * Whether sync missed part of the change feed, so that `renames` may lack some folder renames.
+   */
   hasFeedGap: flag,
   /** The folder renames in the pool that this computer has yet to repeat, oldest first. */
   renames: list(renameShape),
@@ -105,10 +110,13 @@ export const settingsShape = v.object({
 /** A folder rename in the pool. */
 export type PoolRename = v.InferOutput<typeof renameShape>;
 
-/** The state of an open folder. */
+/** A folder's sync state during a pass: its stored settings and its open database. */
 export interface SyncState extends v.InferOutput<typeof settingsShape> {
   readonly database: StateDatabase;
-  /** The synced versions of the current batch. Changes are written back when its round ends. */
+  /**
+   * The last synced version of each file in the current batch, by path. Changes to this map are
+   * written to the database after the planned steps have run.
+   */
   common: Map<string, CommonFile>;
 }
 
@@ -123,7 +131,7 @@ export function loadState(database: StateDatabase): SyncState {
   return { ...v.parse(settingsShape, JSON.parse(json)), database, common: new Map() };
 }
 
-/** Commits the state. Every local file in its synced tree must have been flushed. */
+/** Commits the sync state. The caller must first flush every local file recorded as synced. */
 export function commitState(state: SyncState): void {
   state.database.settings.set(settingsKey, { json: JSON.stringify(v.parse(settingsShape, state)) });
   state.database.commit();
