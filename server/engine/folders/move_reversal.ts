@@ -61,7 +61,7 @@ interface ReversalPlan extends Plan, Pick<UndoOffer, "operation" | "since"> {
   readonly finish: MovePlan;
 }
 
-/** The checks and passes that undo a move. */
+/** The job that undoes a move. It checks permissions and old names before it moves any file. */
 export const reversalKind: OperationKind<MoveReversal, ReversalPlan> = {
   verb: "moved back",
 

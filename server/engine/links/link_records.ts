@@ -154,7 +154,10 @@ export interface LinkedFiles {
   namesOf(fileId: string, likelyName?: string): Promise<string[]>;
   /** The ID of the file at this path or, if there is none, of the file last deleted there. */
   idOf(name: string): string | undefined;
-  /** Runs best-effort work now, or in the background after the file index has finished building. */
+  /**
+   * Runs an update that needs the file index. If the index is still being built, it returns at
+   * once, runs the update when the build ends, and ignores its errors.
+   */
   whenIndexed(work: () => Promise<void>): Promise<void>;
   /**
    * Updates the retention of a link's file versions when the link's expiry changes. Omit

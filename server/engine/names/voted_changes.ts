@@ -41,8 +41,9 @@ export class VotedChanges {
    */
   readonly #distant = new Map<string, Vote>();
   /**
-   * For each distant proposer, when this node last evicted a vote for a change that was not in the
-   * catalog yet. Listings cannot rely on the remaining votes for a while after that.
+   * When this node last had to forget a vote for a high-latency peer's change, by peer. Listings
+   * use these votes to find that peer's newest changes without asking it, so they cannot do so for
+   * `votedChangesMs` afterwards.
    */
   readonly #evictedAt = new Map<NodeId, number>();
   #catalog: Pick<Catalog, "versionOf"> | undefined;

@@ -197,7 +197,10 @@ function periodsOf({ changed, added }: ReturnType<typeof newTallies>): Period[] 
   );
 }
 
-/** Trims an oversized list in place, keeping the changes nearest `at`. Returns the removed ones. */
+/**
+ * Bounds memory: once a list has more than twice `changesKeptMax` changes, it keeps those made
+ * closest to the time `at`, and returns the ones it removed.
+ */
 function keepNearest<Change extends Addition>(changes: Change[], at: number): Change[] {
   if (changes.length <= 2 * changesKeptMax) return [];
   return changes.sort((one, other) => Math.abs(one.at - at) - Math.abs(other.at - at)).splice(
@@ -213,8 +216,8 @@ function placeOf(caller: Caller, name: string): string {
 }
 
 /**
- * Checks changed files for encryption, batch by batch. It stops when both a batch and a sample of
- * the remaining files look clean, or after `examinedMax` files.
+ * Looks for ransomware damage in changed files, batch by batch. It stops when neither a batch nor a
+ * sample of the remaining files shows damage, or after `examinedMax` files.
  */
 async function examine(
   { holds: { grader } }: UndoPorts,
