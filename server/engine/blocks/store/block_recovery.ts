@@ -71,7 +71,9 @@ export async function recoverBlocks(recovery: Recovery): Promise<SegmentEnd> {
     if (isBack) await enterAgain(recovery, segment);
     if (segment >= segmentOf(indexed)) {
       const from = segment === segmentOf(indexed) ? offsetOf(indexed) : 0;
-      const trustsCache = segment !== segments.at(-1) ||
+      // An earlier recovery may have skipped an unwritten tail and started another segment, so
+      // every tail is rewritten. A rebuild of the whole index does that only for the newest two.
+      const trustsCache = isLost && !segments.slice(-2).includes(segment) ||
         await rewriteLastGroup(paths.segment(segment), from);
       last = await enterRecords(recovery, { segment, end: from, trustsCache });
     } else if (isBack && usedOf(database, segment) === 0) {

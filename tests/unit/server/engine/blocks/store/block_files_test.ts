@@ -408,10 +408,19 @@ Deno.test({
     const { write } = Deno.FsFile.prototype;
     const full = Object.assign(new Error("No space left on device"), { code: "ENOSPC" });
     Deno.FsFile.prototype.write = () => Promise.reject(full);
-    await during(drive.path, async ({ store }) => {
-      assert.deepEqual([1, 2, 3].filter((seed) => store.has(large(seed).cid)), [1, 2]);
-      assert.deepEqual(await store.get(large(2).cid), large(2).bytes);
-    }).finally(() => Deno.FsFile.prototype.write = write);
+    const restart = () =>
+      during(drive.path, async ({ store }) => {
+        assert.deepEqual([1, 2, 3].filter((seed) => store.has(large(seed).cid)), [1, 2]);
+        assert.deepEqual(await store.get(large(2).cid), large(2).bytes);
+      });
+    try {
+      await restart();
+      // A write that fails on the full disk leaves an empty segment after the damaged one.
+      (await Deno.create(`${drive.path}/blocks/segments/2`)).close();
+      await restart();
+    } finally {
+      Deno.FsFile.prototype.write = write;
+    }
   },
 });
 
