@@ -26,6 +26,8 @@ export interface SidesWithFolders extends Pick<Sides, "here" | "common"> {
   readonly folders: ReadonlyMap<string, FileIdentity>;
 }
 
+type IsTaken = (folder: string) => boolean;
+
 /** A tree may have thousands of files with the same name, size and date. */
 const twinsMax = 16;
 
@@ -36,15 +38,17 @@ export function foldersOf(names: Iterable<string>): Set<string> {
 }
 
 /** The temporary name of a folder that is moved aside so that another folder can take its name. */
-export function temporaryName(folder: string): string {
-  return `${bare(folder)} (renaming)/`;
+export function temporaryName(folder: string, isTaken: IsTaken): string {
+  let name = `${bare(folder)} (renaming)/`;
+  for (let number = 2; isTaken(name); number++) name = `${bare(folder)} (renaming ${number})/`;
+  return name;
 }
 
 /**
  * Turns simultaneous renames, such as a swap, into a sequence that can be applied one by one.
  * Renames whose paths overlap go through a temporary name.
  */
-export function inSequence(renames: readonly FolderRename[]): FolderRename[] {
+export function inSequence(renames: readonly FolderRename[], isTaken: IsTaken): FolderRename[] {
   const names = renames.flatMap(({ from, to }) => [from, to]);
   const [uses, parents] = [Map.groupBy(names, (name) => name), foldersAround(names)];
   const overlaps = (name: string) =>
@@ -54,8 +58,9 @@ export function inSequence(renames: readonly FolderRename[]): FolderRename[] {
     renames.toSorted((one, other) => other.from.length - one.from.length),
     ({ from, to }) => overlaps(from) || overlaps(to) ? "staged" : "direct",
   );
-  const leaving = staged.map(({ from }, at) => ({ from, to: temporaryName(`folder ${at + 1}`) }));
-  const arriving = staged.map(({ to }, at) => ({ from: temporaryName(`folder ${at + 1}`), to }));
+  const between = (at: number) => temporaryName(`folder ${at + 1}`, isTaken);
+  const leaving = staged.map(({ from }, at) => ({ from, to: between(at) }));
+  const arriving = staged.map(({ to }, at) => ({ from: between(at), to }));
   return [...direct, ...leaving, ...arriving.sort((one, other) => one.to.length - other.to.length)];
 }
 
@@ -63,7 +68,7 @@ export function inSequence(renames: readonly FolderRename[]): FolderRename[] {
  * The renames that can run now and at the same time. The others may look different afterwards, or
  * be done already. If all wait for each other, as in a swap, one gets a temporary name.
  */
-export function nextRenames(renames: readonly FolderRename[]): FolderRename[] {
+export function nextRenames(renames: readonly FolderRename[], isTaken: IsTaken): FolderRename[] {
   const sources = new Set(renames.map(({ from }) => bare(from)));
   const next: FolderRename[] = [];
   const [used, aboveUsed] = [new Set<string>(), new Set<string>()];
@@ -77,7 +82,7 @@ export function nextRenames(renames: readonly FolderRename[]): FolderRename[] {
     }
   }
   const blocker = next.length === 0 && renames[0] && topOf(renames[0].to, sources);
-  return blocker ? [{ from: `${blocker}/`, to: temporaryName(blocker) }] : next;
+  return blocker ? [{ from: `${blocker}/`, to: temporaryName(blocker, isTaken) }] : next;
 }
 
 /** Moves the entries below a folder to its new name. */

@@ -310,3 +310,24 @@ for (const [what, sizes] of Object.entries(uploads)) {
       }
     }));
 }
+
+Deno.test("a local move does not return a folder to the share that it has left in the pool", () =>
+  withSyncedTeam(async (scene) => {
+    await scene.order("POST /api/moves", { from: "team/offers/sub/", to: "team/private/sub/" });
+    await scene.order("PUT /api/files/team/private/sub/new", "secret");
+    scene.mv(["offers/sub", "offers/mine"]);
+    assert.match((await scene.sync()).complaints, /keeping offers\/mine\/ as a separate copy/);
+    const names = Object.keys(textsOf(scene.here)).filter((name) => /sub|mine/.test(name));
+    assert.deepEqual(names, ["offers/mine/b.txt", "private/sub/b.txt", "private/sub/new"]);
+    await assertInSync(scene);
+  }));
+
+Deno.test("two folders swap names even if the temporary name is taken", () =>
+  withSyncedTeam(async ({ order, mv, sync, attached }) => {
+    for (const name of ["offers", "private"]) {
+      await order(`PUT /api/files/team/${name}%20(renaming)/x`, name);
+    }
+    mv(["offers", "x"], ["private", "offers"], ["x", "private"]);
+    await sync();
+    assert.deepEqual(await attached("team/private/"), [`team/private/ ${share}`]);
+  }));

@@ -120,7 +120,7 @@ export function act(world: World, given: Place, acts: readonly typeof allActs[nu
     from !== "" && !contents.has(to) && !to.startsWith(from) && (isPrivate(to) || !isPrivate(from));
   const inside = names.filter((name) => name.startsWith(folder));
   const newText = (name: string) => world.newText(isPrivate(name));
-  const spare = `t${world.clock.now % 1_000_000}`;
+  const spare = `t${world.clock.now % 1_000_000}-${world.counts["user operation"] ?? 0}`;
   const [top, otherTop, newTop] = [
     pick(tops),
     world.prng.pick(tops) ?? "",

@@ -60,6 +60,11 @@ export function removeEmptyFolders({ root, scanner, state }: Pass, names: readon
   }
 }
 
+/** Returns a test of whether the pool has a folder name, or had it at the last sync. */
+export function takenInPool({ remote, synced }: StateDatabase): (folder: string) => boolean {
+  return (folder) => remote.hasWithin(folder) || synced.hasWithin(folder);
+}
+
 /** Picks a name for a conflict copy, unused both locally and in the pool. It has no final slash. */
 export function freeConflictName(
   name: string,

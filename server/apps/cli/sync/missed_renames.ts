@@ -6,6 +6,7 @@ import { type FolderRename, inSequence } from "../../../../shared/sync/folder_re
 import { bare, foldersAbove, parentFolder } from "../../../../shared/sync/sides.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import { ifKnown } from "../verbs/folder_reports.ts";
+import { takenInPool } from "./local_folders.ts";
 import { conditions, rangeOf, type StateDatabase } from "./state_database.ts";
 import type { Pass } from "./sync_pass.ts";
 import { isStalled } from "./sync_state.ts";
@@ -37,9 +38,11 @@ export async function queueMissedRenames(pass: Pass): Promise<boolean> {
   state.hasFeedGap = waiting.some((one) => !isStalled(one) && hasOldNames(state.database, one));
   state.renames = [
     ...state.renames.filter(({ isInferred }) => !isInferred),
-    ...state.hasFeedGap
-      ? waiting
-      : inSequence(moves).map((one) => ({ ...one, isCommitted: true, activeAt: 0 })),
+    ...state.hasFeedGap ? waiting : inSequence(moves, takenInPool(state.database)).map((one) => ({
+      ...one,
+      isCommitted: true,
+      activeAt: 0,
+    })),
   ];
   return !state.hasFeedGap;
 }

@@ -20,6 +20,7 @@ import {
   isTakenByOther,
   locateFolder,
   removeEmptyFolders,
+  takenInPool,
 } from "./local_folders.ts";
 import { queueMissedRenames } from "./missed_renames.ts";
 import { conditions, rangeOf, type StateDatabase, within } from "./state_database.ts";
@@ -45,7 +46,7 @@ export async function followPoolRenames(pass: Pass): Promise<boolean> {
     if (!isStalled(next) && hasBothNames(state.database, next)) return hasApplied;
     const at = state.renames.indexOf(next);
     if (from !== null && to !== null && from.startsWith(to)) {
-      const between = temporaryName(to);
+      const between = temporaryName(to, takenInPool(state.database));
       state.renames.splice(at, 1, { ...next, to: between }, { ...next, from: between });
       continue;
     }
@@ -85,6 +86,9 @@ async function applyRename(
   // locally. For example, `a/x/` maps to `b/x/` after a local rename of `a/` to `b/`.
   const placeOf = (name: string) =>
     locateFolder(state, parentFolder(name)) + name.slice(parentFolder(name).length);
+  if (from !== null && !isOwn && parentFolder(from) !== parentFolder(to)) {
+    detachMovedFolders(pass, { from, places: [placeOf(from), placeOf(to)] });
+  }
   const source = from === null ? "" : locateFolder(state, from);
   const target = placeOf(to);
   const isDone = from !== null && (isOwn || source !== placeOf(from) || source === target ||
@@ -101,6 +105,26 @@ async function applyRename(
   await flushNames([source, target].map((name) => join(pass.root, name)));
   renameInState(pass, { from, to });
   if (!isOwn) pass.tally.addChange();
+}
+
+/**
+ * If the user and the pool have moved the same folder to different places, the local one becomes a
+ * separate copy. Letting either move win could show one side's new files to the other's readers.
+ * `places` are the local names of `from` before and after the pool's move.
+ */
+function detachMovedFolders(
+  { command, state, state: { database } }: Pass,
+  { from, places }: { readonly from: string; readonly places: readonly string[] },
+): void {
+  for (const name of database.folders.names(...within(from)).sort()) {
+    if (!database.folders.has(name)) continue;
+    const place = locateFolder(state, name);
+    if (places.some((one) => name === from ? place === one : place.startsWith(one))) continue;
+    for (const tree of [database.folders, database.synced]) tree.deleteWhere(...within(name));
+    command.terminal.warn(
+      `${name} was moved both here and in the pool; keeping ${place} as a separate copy`,
+    );
+  }
 }
 
 /**

@@ -15,7 +15,7 @@ import { bare, foldersAbove, type Hold, isFolder, topOf } from "../../../../shar
 import { type Command, isFailureOfPool } from "../base/command.ts";
 import { confirms, someOf } from "../base/question.ts";
 import { ifKnown } from "../verbs/folder_reports.ts";
-import { namesOfFolder } from "./local_folders.ts";
+import { namesOfFolder, takenInPool } from "./local_folders.ts";
 import { conditions, type StateDatabase, within } from "./state_database.ts";
 import { readOnlyReason } from "./sync_host.ts";
 import type { Pass } from "./sync_pass.ts";
@@ -58,7 +58,7 @@ export async function sendLocalRenames(
       return false;
     });
   }
-  for (const rename of nextRenames(open)) {
+  for (const rename of nextRenames(open, takenInPool(state.database))) {
     if (!await pass.remote.hasNewRenames()) await renameInPool(pass, rename);
   }
   return open.length > 0 ? undefined : held;
@@ -159,7 +159,8 @@ async function renameInPool(pass: Pass, rename: FolderRename): Promise<void> {
     state.requested.pop();
     // Use a temporary name, since nodes up to 0.6.0 cannot move a folder onto its own ancestor.
     if (hasCode(error, "bad_request") && from.startsWith(to)) {
-      return await renameInPool(pass, { ...rename, to: temporaryName(rename.to) });
+      const between = temporaryName(rename.to, takenInPool(database));
+      return await renameInPool(pass, { ...rename, to: between });
     }
     const isReplaced = database.synced.hasWithin(rename.to);
     refused.set(rename.from, await reasonToWait(command, { from, to, error, isReplaced }));
