@@ -20,11 +20,17 @@ const lookupsMax = 5;
  */
 export async function queueMissedRenames(pass: Pass): Promise<boolean> {
   const { state } = pass;
+  // A folder that was listed under another name may since have been renamed back.
+  const hasMovedFiles = !state.hidesNames && state.database.number(
+        `SELECT 1 FROM dirty CROSS JOIN synced USING (name) WHERE size > 0 AND wasIgnored IS NULL
+    AND NOT EXISTS (SELECT 1 FROM remote WHERE name = synced.name AND cid = synced.cid)
+    AND EXISTS (SELECT 1 FROM remote WHERE cid = synced.cid) LIMIT 1`,
+      ) > 0;
   let moves = await lookUpMoves(pass);
   // Folders are looked up separately, so a concurrent rename can make the results inconsistent.
   // Refresh the pool's file list and look them up again, until two results in a row agree.
   for (
-    let count = 1, previous = "[]";
+    let count = 1, previous = hasMovedFiles ? "" : "[]";
     JSON.stringify(moves) !== previous && count < lookupsMax;
     count++
   ) {
