@@ -23,6 +23,8 @@ export interface MovedFile extends MoveTimes {
   readonly name: string;
   readonly cid: Cid;
   readonly modifiedAt: number;
+  /** The logical timestamp at which the old name got this file. */
+  readonly namedAt: number;
 }
 
 /** When a name got its present state. A time far in the future is from a wrong clock: 0. */
@@ -54,12 +56,24 @@ export function hasArrived(target: FileEntry, from: string, { startedAt }: MoveT
     state.from >= startedAt;
 }
 
+/** Whether the file at `target` had already lost its old name, `source`, when the move began. */
+export function wasMovedEarlier(
+  source: FileEntry,
+  target: FileEntry,
+  { to, begunAt }: Pick<MoveTimes, "begunAt"> & { readonly to: string },
+): boolean {
+  const arrivedAt = lastStateTime(target);
+  return timelineOf(source).some(({ content, other, from }) =>
+    content === noFile && other === to && from >= arrivedAt && from <= begunAt
+  );
+}
+
 /** Whether the move has already brought `file` to `target`, and somebody has removed it there. */
 export function wasRemovedAfterMove(target: FileEntry, file: MovedFile): boolean {
   if (target.current !== undefined || target.changedAt < file.markedAt) return false;
   const [removal, ...earlier] = timelineOf(target);
   // A file that was moved back has no other name than the old one, so it must not be deleted there.
-  if (removal === undefined || removal.from < file.begunAt || removal.other === file.name) {
+  if (removal === undefined || removal.from <= file.begunAt || removal.other === file.name) {
     return false;
   }
   // An arrival before an earlier removal belongs to an earlier move.
@@ -69,7 +83,9 @@ export function wasRemovedAfterMove(target: FileEntry, file: MovedFile): boolean
       ? state.from >= file.begunAt // It was purged from the trash, with its origin.
       : state.other === file.name && !state.isCopy && state.content === shortCid(file.cid)
   );
-  return arrival !== undefined && file.modifiedAt <= Math.max(arrival.from, file.markedAt);
+  // If the file returned to its old name after that arrival, the arrival is from an earlier move.
+  return arrival !== undefined && arrival.from >= file.namedAt &&
+    file.modifiedAt <= Math.max(arrival.from, file.markedAt);
 }
 
 /** Whether somebody has deleted an old name during the move, or has renamed it to another place. */
@@ -80,5 +96,5 @@ export function wasRemovedByOthers(
   const since = timelineOf(source).filter(({ from }) => from >= begunAt);
   // Whatever took the name after the move had freed it is another file.
   const wasMoved = since.some(({ content, other }) => content === noFile && other === to);
-  return source.current === undefined && since.length > 0 && !wasMoved;
+  return source.current === undefined && since.some(({ from }) => from > begunAt) && !wasMoved;
 }

@@ -8,9 +8,11 @@ import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts
 import { isImplied } from "../../../shared/files/file_labels.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
 import {
+  changedAtOf,
   hasArrived,
   isChangedAfter,
   type MoveTimes,
+  wasMovedEarlier,
   wasRemovedAfterMove,
   wasRemovedByOthers,
 } from "../../../shared/files/later_changes.ts";
@@ -148,9 +150,10 @@ async function linkFile(
   const { pool, signal, unlocks } = work;
   if (isImplied(file) || there !== undefined && isFolder(to) && !isImplied(there)) return;
   if (there !== undefined && !isFolder(to) && await isLinked(work, { file, there, move })) return;
+  const namedAt = changedAtOf(entryOf(work.names, file.name), work.names.now());
   let wasRemoved = false;
   const allows = (current: KnownFile | undefined, entry?: FileEntry): boolean => {
-    wasRemoved = entry !== undefined && wasRemovedAfterMove(entry, { ...file, ...move });
+    wasRemoved = entry !== undefined && wasRemovedAfterMove(entry, { ...file, ...move, namedAt });
     return !wasRemoved && (current?.cid === there?.cid || isImplied(current));
   };
   const condition = { kind: "judged", allows } as const;
@@ -184,7 +187,9 @@ async function isLinked(
 ): Promise<boolean> {
   const target = entryOf(names, there.name);
   const isLater = isChangedAfter(target, { at: move.begunAt, now: names.now() });
-  const mayBeLinked = isLater || hasArrived(target, file.name, move);
+  const mayBeLinked = isLater ||
+    hasArrived(target, file.name, move) &&
+      !wasMovedEarlier(entryOf(names, file.name), target, { ...move, to: there.name });
   if (mayBeLinked && there.cid === file.cid) return true;
   // An earlier pass may have linked this file, and one of its two names has changed since.
   const hasOldChanged = mayBeLinked && await hasHeld(pool, file.name, there);
