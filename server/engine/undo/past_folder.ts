@@ -89,8 +89,14 @@ export class PastFolder {
     const recordOf = (name: string) => decodeEntry(ports.catalog.getAny(fileKey(name))?.value);
     this.#following = { ...renames, at, mayRead, recordOf };
     const entryOf = (name: string) => mayRead(name) ? this.named(name).entry : undefined;
+    const { lineage, followed } = renames;
+    // A view joins the histories of a file's former names, so a deletion may be from any of them.
     const laterNames = (name: string, since: number) =>
-      renames.lineage.pathOf(name, since).map((move) => name = movedName(name, move));
+      followed.formerNames(name)
+        .filter((former) => former === name || followed.currentName(former, since) === name)
+        .flatMap((former) =>
+          lineage.pathOf(former, since).map((move) => former = movedName(former, move))
+        );
     const now = ports.now();
     const [expiredUntil, forgottenUntil] = [now - ports.keepVersionsMs, now - tombstoneAgeMs];
     this.#look = { at, author, expiredUntil, forgottenUntil, entryOf, laterNames };

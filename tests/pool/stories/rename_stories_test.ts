@@ -18,6 +18,9 @@ for (const seed of [1, 10, 17]) {
     withFixtureVenue((venue) => tellRenameStory(venue, { seed })));
 }
 
+Deno.test("a past view finds a deleted file whose trash has moved through reused names", () =>
+  withFixtureVenue((venue) => tellRenameStory(venue, { seed: 397296144, renames: 10 })));
+
 Deno.test("the rename stories fail if access to an old name reveals its past", async () => {
   const { reveals } = Lineage.prototype;
   Lineage.prototype.reveals = function (mayRead, name, at) {
