@@ -6,13 +6,21 @@
 import { sha256 } from "../../../../shared/base/hash.ts";
 import { cidOfDigest } from "../../../../shared/blocks/cid.ts";
 import { lostWriteOf } from "../../../../shared/sync/lost_writes.ts";
-import { bare, type CommonFile, type Sides, topOf } from "../../../../shared/sync/sides.ts";
+import {
+  bare,
+  type CommonFile,
+  isSameIdentity,
+  type Sides,
+  topOf,
+} from "../../../../shared/sync/sides.ts";
 import { commonOf } from "../../../../shared/sync/sync_plan.ts";
 import { flushContents, flushesAtOnce, flushNames } from "../../../platform/disk/flush.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import type { Command } from "../base/command.ts";
 import { someOf } from "../base/question.ts";
 import { pathFinder } from "../local/local_disk.ts";
+import { entryAt } from "../local/local_entry.ts";
+import { pathOfRow } from "./local_scanner.ts";
 import type { Pass } from "./sync_pass.ts";
 import type { SyncState } from "./sync_state.ts";
 
@@ -21,11 +29,12 @@ type Entry = readonly [name: string, file: CommonFile];
 /**
  * Flushes newly synced local files, and then records them in the database and in `durable`. If a
  * flush fails, it records the affected files as unflushed and throws `disk_failed`.
+ * @returns the files that had left their paths, and so need flushMovedFiles()
  */
 export async function storeSyncedVersions(
   { root, state: { common, database } }: Pass,
   durable: Map<string, CommonFile>,
-): Promise<void> {
+): Promise<Entry[]> {
   const changed = [...common].filter(([name, file]) => !isSameOnDisk(file, durable.get(name)));
   const removed = [...durable].filter(([name]) => !common.has(name));
   // Do not flush the content of files that were only moved, since it is already durable.
@@ -44,6 +53,7 @@ export async function storeSyncedVersions(
     flushesAtOnce,
     (entry) => flushContents(pathsOf([entry], pathOf)).catch(markUnflushed([entry])),
   );
+  const moved = written.filter((entry) => hasLeftPath(entry, pathOf));
   await flushNames(pathsOf([...changed, ...removed], pathOf)).catch((error) => {
     markUnflushed(changed)(error);
     // The local deletions could not be flushed, so keep those files in the sync state. Otherwise, a
@@ -59,6 +69,23 @@ export async function storeSyncedVersions(
     durable.set(name, file);
   }
   if (errors.length > 0) throw errors[0];
+  return moved;
+}
+
+/** Finds synced files that the user moved before they were flushed, and flushes them. */
+export async function flushMovedFiles(
+  { root, scanner, state }: Pass,
+  moved: readonly Entry[],
+): Promise<void> {
+  if (moved.length === 0) return;
+  scanner.report(moved.map(([name]) => name));
+  scanner.update(state);
+  const inodes = JSON.stringify(moved.map(([, { inode }]) => inode));
+  const rows = state.database.local
+    .where("name IN dirty AND inode IN (SELECT value FROM json_each(?))", inodes);
+  const paths = rows.map((row) => pathOfRow(root, row));
+  await flushContents(paths);
+  await flushNames(paths);
 }
 
 /**
@@ -88,6 +115,14 @@ export function recoverLostWrites(
     `${someOf(damaged.sort())} lost content without being edited, probably in a power failure; ` +
       "downloading again from the pool",
   );
+}
+
+function hasLeftPath([name, file]: Entry, pathOf: (name: string) => string): boolean {
+  try {
+    return Boolean(file.inode && file.born) && !isSameIdentity(file, entryAt(pathOf(name)));
+  } catch {
+    return false; // The next scan reports why the path is unreadable.
+  }
 }
 
 function isSameOnDisk(file: CommonFile, other: CommonFile | undefined): boolean {

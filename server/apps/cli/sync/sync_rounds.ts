@@ -19,7 +19,7 @@ import { followPoolRenames } from "./pool_renames.ts";
 import { conditions } from "./state_database.ts";
 import { factsOf, runSteps } from "./step_runner.ts";
 import { countingLosses, withConsent } from "./sync_deletions.ts";
-import { recoverLostWrites, storeSyncedVersions } from "./sync_durability.ts";
+import { flushMovedFiles, recoverLostWrites, storeSyncedVersions } from "./sync_durability.ts";
 import { recordFolders, sendLocalRenames } from "./sync_folders.ts";
 import { readOnlyReason } from "./sync_host.ts";
 import type { Pass } from "./sync_pass.ts";
@@ -211,19 +211,19 @@ async function runRound(
   const survey = { ...checked, ...holdUnsent(checked) };
   const plan = withoutForbidden(rounds, planRound(survey));
   for (const name of plan.settled) noteSettled(name, { survey, common: state.common });
-  const save = async () => {
-    await storeSyncedVersions(rounds, stored).catch((error) => {
-      if (!hasCode(error, "disk_failed")) throw error;
-      rounds.flushError = error;
-    });
+  const noteFlushError = (error: unknown) => {
+    if (!hasCode(error, "disk_failed")) throw error;
+    rounds.flushError = error;
+    return [];
   };
-  await save();
+  const save = () => storeSyncedVersions(rounds, stored).catch(noteFlushError);
+  const moved = await save();
   if (!rounds.restores.isHolding) await recordFolders(rounds, survey);
   markClean(rounds, { survey, plan });
   try {
     return !isOutdated && await runPlan(rounds, { plan, survey, isLast });
   } finally {
-    await save();
+    await flushMovedFiles(rounds, [...moved, ...await save()]).catch(noteFlushError);
     rounds.commit();
   }
 }

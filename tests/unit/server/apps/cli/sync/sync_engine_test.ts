@@ -189,3 +189,20 @@ Deno.test("in a chain of renames, each file gets its new name before it loses th
     const { said } = await run(...syncOne);
     assert.equal(said, "uploaded 4\nuploaded 3\nuploaded 2\nmoved 1 to the pool's trash");
   }));
+
+Deno.test("a file is flushed even if its folder is renamed during the upload", async () => {
+  let onUpload = () => {};
+  await withVerbs(async ({ folder, run }) => {
+    const [one, { openSync }, flushed] = [join(folder, "one"), Deno, new Set<string>()];
+    change(one, "a/file", "text");
+    onUpload = () => Deno.renameSync(join(one, "a"), join(one, "b"));
+    await withDeno({
+      openSync(path, options) {
+        const file = openSync(path, options);
+        const sync = file.sync.bind(file);
+        return Object.assign(file, { sync: () => (flushed.add(String(path)), sync()) });
+      },
+    }, () => run(...syncOne));
+    assert.ok(flushed.has(join(one, "b/file")));
+  }, ({ method, url }) => void (method === "PUT" && url.includes("/a/file?") && onUpload()));
+});
