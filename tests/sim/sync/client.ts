@@ -59,8 +59,17 @@ export function createClient(world: World, owner: string): SkyringClient {
       world.hotName = name.slice(poolFolder.length);
       const { cid, size, text } = await open(name);
       const local = await old?.slice(0, size).arrayBuffer().catch(() => undefined);
-      if (decoder.decode(local) !== text) world.noteTransfer(owner, { name, bytes: size });
-      const body = Object.assign([new TextEncoder().encode(text)], { cancel: () => {} });
+      // With a local source, the real client sends HEAD, and fetches blocks as the body is read.
+      if (old === undefined) world.noteTransfer(owner, { name, bytes: size });
+      const body = {
+        cancel: () => {},
+        *[Symbol.iterator]() {
+          if (old && decoder.decode(local) !== text) {
+            world.noteTransfer(owner, { name, bytes: size });
+          }
+          yield new TextEncoder().encode(text);
+        },
+      };
       return { cid, size, start: 0, body };
     },
     undo: { restores: request(() => ({ items: [], next: 0 })) },
