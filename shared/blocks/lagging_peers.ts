@@ -6,6 +6,8 @@ import type { NodeId } from "../base/ids.ts";
 
 const graceMsMin = 1_500;
 const graceMsMax = 10_000;
+/** The time that a whole upload window can take to reach one peer over a fast home connection. */
+const distantQueueMsMax = 5_000;
 /** Latency differences between peers below this are ignored as scheduling noise. */
 const noiseMs = 15;
 /**
@@ -26,6 +28,8 @@ export interface CopyTiming {
   /** When the block had enough copies to be acknowledged. */
   readonly quorumAt: number;
   readonly confirmedAt: number;
+  /** The longest round trip to a member of the quorum. */
+  readonly quorumRoundTripMs: number;
 }
 
 /** A response that is still pending after a quorum has responded. */
@@ -36,6 +40,8 @@ export interface PendingResponse {
    * remaining peer can need about as long again.
    */
   readonly quorumMs: number;
+  /** How long the whole upload has been running. */
+  readonly uploadMs: number;
   readonly roundTripMs: number;
   /** The longest round trip to a member of the quorum. */
   readonly quorumRoundTripMs: number;
@@ -61,7 +67,8 @@ export class LaggingPeers {
     const isLagging = (this.#scores.get(peer)?.value ?? 0) >= score.lagging;
     const hasMissed = Math.abs(now - (this.#missedAt.get(peer) ?? -Infinity)) < missedMs;
     if (isLagging && (hasMissed || !addsZone)) return 0;
-    return Math.min(graceMsMax, Math.max(graceMsMin, quorumMs));
+    const queuedMs = toleratedQueueMs(pending.uploadMs, quorumRoundTripMs);
+    return Math.min(graceMsMax, Math.max(graceMsMin, quorumMs, queuedMs));
   }
 
   /**
@@ -73,8 +80,7 @@ export class LaggingPeers {
     const known = this.#scores.get(peer);
     // Count overlapping transfers as one sample, since a single stall of the peer delays them all.
     if (known !== undefined && startedAt < known.at && known.at <= confirmedAt) return;
-    // Tolerate more delay in a long upload, where blocks queue up at even a slightly slower peer.
-    const queuedMs = Math.min(graceMsMin, (quorumAt - uploadStartedAt) / 2);
+    const queuedMs = toleratedQueueMs(quorumAt - uploadStartedAt, copy.quorumRoundTripMs);
     const isLate = confirmedAt - quorumAt > Math.max(noiseMs, 2 * (quorumAt - startedAt), queuedMs);
     const value = Math.min(score.max, (known?.value ?? 0) + (isLate ? 1 : -score.recovery));
     if (value > 0) this.#scores.set(peer, { value, at: confirmedAt });
@@ -86,4 +92,13 @@ export class LaggingPeers {
     this.#scores.set(peer, { value: score.lagging, at: now });
     this.#missedAt.set(peer, now);
   }
+}
+
+/**
+ * How far a peer may fall behind in a long upload, where blocks queue up at even a slightly slower
+ * peer. Distant peers get longer: their connections share one uplink unevenly, and waiting for the
+ * slower one gives it the whole uplink.
+ */
+function toleratedQueueMs(uploadMs: number, quorumRoundTripMs: number): number {
+  return Math.min(quorumRoundTripMs > noiseMs ? distantQueueMsMax : graceMsMin, uploadMs / 2);
 }

@@ -32,10 +32,11 @@ interface UploadCase {
   readonly loss?: number;
 }
 
+// The fastest rate comes first, because a TCP connection that was throttled speeds up only slowly.
 const usualCases: readonly UploadCase[] = [
+  { count: 1, bytes: 96 * MiB, upMbit: 100 },
   { count: 12, bytes: 2 * MiB, upMbit: 10 },
   { count: 1, bytes: 2 * MiB, upMbit: 1.5 },
-  { count: 1, bytes: 96 * MiB, upMbit: 100 },
   { count: 1, bytes: 2 * MiB, upMbit: 10, loss: 0.02 },
 ];
 const extremeCases: readonly UploadCase[] = [

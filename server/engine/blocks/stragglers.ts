@@ -120,7 +120,9 @@ export class Stragglers {
   noteCopy({ peer, round }: RoundRequest, startedAt: number): void {
     const confirmedAt = this.#ports.clock.now();
     const [uploadStartedAt, quorumAt] = [this.#startedAt, round.quorum?.at ?? confirmedAt];
-    this.#lagging.confirmed(peer, { uploadStartedAt, startedAt, quorumAt, confirmedAt });
+    const quorumRoundTripMs = round.quorum?.roundTripMs ?? 0;
+    const timing = { uploadStartedAt, startedAt, quorumAt, confirmedAt, quorumRoundTripMs };
+    this.#lagging.confirmed(peer, timing);
     this.#stallMs = Math.min(pushStallMs, Math.max(pushBehindMs, 2 * (quorumAt - startedAt)));
   }
 
@@ -139,6 +141,7 @@ export class Stragglers {
       addsZone: wait.request.addsZone?.() ?? false,
       isStandIn: wait.request.isStandIn ?? false,
       quorumMs: quorum.at - startedAt,
+      uploadMs: now - this.#startedAt,
       roundTripMs: this.#roundTripMs(peer),
       quorumRoundTripMs: quorum.roundTripMs,
     });
