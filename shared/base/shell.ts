@@ -38,6 +38,7 @@ export function shellCommand(
   const words = operands.some((operand) => operand.startsWith("-"))
     ? [...flags, "--", ...operands]
     : [...operands, ...flags];
-  const quote = globalThis.navigator?.platform === "Win32" ? windowsWord : shellWord;
+  const { navigator } = globalThis as { navigator?: { platform?: string } };
+  const quote = navigator?.platform === "Win32" ? windowsWord : shellWord;
   return [command, ...words.map(quote)].join(" ");
 }
