@@ -77,7 +77,7 @@ export async function describeLeftovers(
     for await (const { origin, entry, arrival, later } of affectedFiles(names, destination)) {
       const moved = new Set([arrival?.content, ...contentsOf(entryOf(names, origin))]);
       for (const state of timelineOf(entry)) {
-        // What someone else uploaded here was meant for this folder's readers.
+        // Content that another user uploaded was meant for this folder's readers.
         if (state.other === undefined && state.by !== authorOf(caller)) moved.delete(state.content);
       }
       const { other = origin } = arrival && later.findLast((state) => !hasFile(state)) || {};
