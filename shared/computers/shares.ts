@@ -32,7 +32,7 @@ export function sharesOf(caller: Caller): string[] {
   ).sort();
 }
 
-/** A short, fixed-length stand-in for a folder's name. */
+/** Returns a short hash of a shared folder's path, which serves as the folder's ID. */
 export function shareKey(folder: string): string {
   return toHex(sha256Text(folder)).slice(0, 12);
 }

@@ -39,7 +39,7 @@ export function conflictName(name: string, { machine, day, number }: ConflictPla
   return segments.with(-1, whole()).join("/");
 }
 
-/** Whether the last segment of a name is that of a conflict copy. */
+/** Whether a path names a conflict copy, such as `a/report (conflict 2026-01-31).txt`. */
 export function isConflictName(name: string): boolean {
   return / \(conflict (on \S+ )?\d{4}-\d\d-\d\d( \d+)?\)[^/]*\/?$/.test(name);
 }

@@ -54,7 +54,10 @@ export interface CommonFile extends Content, FileIdentity {
   readonly wasIgnored?: boolean | undefined;
   /** True if fsync failed for the local file, so its content may exist only in the page cache. */
   readonly isUnflushed?: boolean | undefined;
-  /** True if the file's folder was renamed, so `modifiedAt` refers to the file's old path. */
+  /**
+   * True if the file's folder was renamed after the file was synced. The recorded `modifiedAt` then
+   * belongs to the old path, and cannot be compared with the pool's time for the new path.
+   */
   readonly wasMoved?: boolean | undefined;
 }
 

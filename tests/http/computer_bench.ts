@@ -68,7 +68,7 @@ export async function computersOf(ask: Ask): Promise<string[]> {
   return (await ask("GET /ui/part/computers")).text.match(/(?<=computer\?name=)[^"]+/g) ?? [];
 }
 
-/** Submits a form of a computer's page. @returns the status */
+/** Posts a form on the dashboard page of a syncing computer. @returns the HTTP status code */
 export async function submit(
   ask: Ask,
   form: string,
@@ -77,12 +77,12 @@ export async function submit(
   return (await ask(`POST /ui/${form}`, { body: new URLSearchParams(fields) })).status;
 }
 
-/** The user's files below a local folder. */
+/** Returns the content of each file under `root` by name, excluding Skyring's internal files. */
 export function filesIn(root: string): Record<string, string> {
   return Object.fromEntries([...contentsOf(root)].filter(([name]) => !name.includes(".skyring-")));
 }
 
-/** Runs a test with Dora's computer. */
+/** Creates the test user Dora, with a browser session and a computer to sync, and runs `use`. */
 export function withComputer(use: (bench: ComputerBench) => Promise<void>): Promise<void> {
   return withOffice(async (office) => {
     const dora = await office.add("dora", { password });

@@ -42,8 +42,8 @@ Deno.test("only the owner's browser answers a question, and the answer counts on
 
     await dora("POST /api/syncs", reportWith({ questions: [], isStarting: true }));
     assert.equal((await poll()).instructions.answers.length, 1, "it survives a restart of sync");
-    // Once a computer stops reporting a sync question, the pool must drop the user's stored answer.
-    // This applies even while another folder on that computer is in its first sync pass.
+    // Sync can ask the user a question, and the pool stores the answer. Check that the answer is
+    // deleted once the computer stops asking, even if another folder is still in its first sync.
     for (const progress of [{}, { isStarting: true, finished: [shareKey("dora")] }]) {
       assert.equal(await submit(browser, "computer/answer", answer), 303);
       await dora("POST /api/syncs", reportWith({ questions: [], ...progress }));

@@ -95,6 +95,113 @@ Deno.test("deselecting or deleting a share deletes nothing in the pool", () =>
     assert.deepEqual(await poolFiles(bench), offersInPool.slice(1), "deletions count again");
   }));
 
+/** Runs `sync --all` until `work` is done. */
+async function whileSyncing(bench: ComputerBench, work: () => Promise<unknown>): Promise<void> {
+  const running = bench.run("sync", "--all", bench.root);
+  try {
+    await work();
+  } finally {
+    bench.interrupt();
+    await running;
+  }
+}
+
+/** Deletes a file or subfolder of the share, and waits until it is gone from the pool. */
+async function deleteFromShare(bench: ComputerBench, name: string): Promise<void> {
+  Deno.removeSync(join(bench.shared, "offers (team)", name), { recursive: true });
+  const isThere = (file: string) => file.startsWith(`team/offers/${name}`);
+  await until(`the deletion of ${name}`, async () => !(await poolFiles(bench)).some(isThere));
+}
+
+/** Runs a pass as a new command, after the bench's own commands were interrupted. */
+function syncAgain({ office, dora, root }: ComputerBench): Promise<void> {
+  return withCommandLine({ ...office, person: dora }, async ({ run }) => {
+    await run("sync", "--all", "--once", root);
+  });
+}
+
+Deno.test("a share's removal that pauses restores its own deletions, and no others", () =>
+  withComputer(async (bench) => {
+    const { once, shared, warnings, office: { order } } = bench;
+    const local = join(shared, "offers (team)");
+    for (const name of ["earlier", "theirs", "rewritten"]) {
+      await order(`PUT /api/files/team/offers/${name}`, name);
+    }
+    await once();
+    change(local, "earlier", undefined);
+    await once();
+    await whileSyncing(bench, async () => {
+      for (const name of ["sub", "rewritten"]) await deleteFromShare(bench, name);
+      await order("DELETE /api/files/team/offers/theirs");
+      await order("PUT /api/files/team/offers/rewritten", "new");
+      await until("the new version", () => existsSync(join(local, "rewritten")));
+      Deno.removeSync(local, { recursive: true });
+      await until("the deselection", () => /remains in the pool/.test(warnings.join()));
+    });
+    assert.deepEqual(await poolFiles(bench), [...offersInPool, "team/offers/rewritten"].sort());
+    assert.equal((await bench.office.admin("GET /api/files/team/offers/rewritten")).text, "new");
+    assert.match(warnings.join(), /restored 1 file/);
+  }));
+
+Deno.test("a share's removal is undone even if sync stops halfway and the restore fails once", () =>
+  withComputer(async (bench) => {
+    const { once, shared, office: { app } } = bench;
+    await once();
+    await whileSyncing(bench, () => deleteFromShare(bench, "sub"));
+    Deno.removeSync(shared, { recursive: true });
+    const fetch = app.fetch.bind(app);
+    const hook = mock.method(
+      app,
+      "fetch",
+      (...args: Parameters<typeof fetch>) =>
+        args[0].url.includes("/api/trash") ? new Response("", { status: 500 }) : fetch(...args),
+    );
+    await assert.rejects(syncAgain(bench), /Cannot sync everything/);
+    hook.mock.restore();
+    await syncAgain(bench);
+    assert.deepEqual(await poolFiles(bench), offersInPool);
+  }));
+
+Deno.test("a share's removal does not undo a deletion that the folder has outlasted", () =>
+  withComputer(async (bench) => {
+    await bench.once();
+    await whileSyncing(bench, () => deleteFromShare(bench, "sub"));
+    const { now } = Date;
+    const clock = mock.method(Date, "now", () => now() + 3 * 60_000);
+    using _ = { [Symbol.dispose]: () => clock.mock.restore() };
+    await syncAgain(bench);
+    Deno.removeSync(bench.shared, { recursive: true });
+    await syncAgain(bench);
+    assert.deepEqual(await poolFiles(bench), ["team/offers/a.txt"]);
+  }));
+
+Deno.test("a share's removal does not undo a deletion after which the user saved a file", () =>
+  withComputer(async (bench) => {
+    await bench.once();
+    await whileSyncing(bench, () => deleteFromShare(bench, "sub"));
+    await syncAgain(bench);
+    change(bench.shared, "offers (team)/a.txt", "edited");
+    await syncAgain(bench);
+    Deno.removeSync(bench.shared, { recursive: true });
+    await syncAgain(bench);
+    assert.deepEqual(await poolFiles(bench), ["team/offers/a.txt"]);
+  }));
+
+Deno.test("a share's removal does not undo a confirmed deletion", () =>
+  withComputer(async (bench) => {
+    const { once, shared } = bench;
+    await once();
+    for (let at = 0; at < 21; at++) change(shared, `offers (team)/old/${at}`, `${at}`);
+    await once();
+    await whileSyncing(
+      bench,
+      () => Promise.all([deleteFromShare(bench, "old"), answer(bench, "delete")]),
+    );
+    Deno.removeSync(shared, { recursive: true });
+    await syncAgain(bench);
+    assert.deepEqual(await poolFiles(bench), offersInPool);
+  }));
+
 Deno.test("a deselection that the long poll has missed still prevents deletions", () =>
   withComputer(async (bench) => {
     const { once, run, choose, root, shared, warnings, office: { app } } = bench;

@@ -2,6 +2,8 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import { Histories } from "../../server/engine/files/history_changes.ts";
+import { unlessRenamedHeader } from "../../shared/api/change_answers.ts";
 import {
   change,
   failureOf,
@@ -283,22 +285,23 @@ Deno.test("a folder that is moved during a scan keeps its share", () =>
     assert.deepEqual(await attached("team/archive/"), [`team/archive/offers/ ${share}`]);
   }));
 
+async function swapInPool(order: Office["order"]): Promise<void> {
+  for (const [from, to] of [["offers", "x"], ["private", "offers"], ["x", "private"]]) {
+    await order("POST /api/moves", { from: `team/${from}/`, to: `team/${to}/` });
+  }
+}
+
 const uploads = { "a file": [9], "a batch": [9, 10, 11], "a file in parts": [17 * 2 ** 20] };
 for (const [what, sizes] of Object.entries(uploads)) {
   Deno.test(`${what} stays private if its folder swaps names with a share during the upload`, () =>
     withSyncedTeam(async ({ here, sync, app, order, anna }) => {
       for (const size of sizes) change(here, `private/new-${size}`, "x".repeat(size));
-      const swap = async () => {
-        for (const [from, to] of [["offers", "x"], ["private", "offers"], ["x", "private"]]) {
-          await order("POST /api/moves", { from: `team/${from}/`, to: `team/${to}/` });
-        }
-      };
       const { cursor } = await order("GET /api/changes?prefix=team/private/");
       const respond = app.fetch.bind(app);
       let swapped: Promise<void> | undefined;
       app.fetch = async (request, ...rest) => {
         const isContent = request.method === "PUT" || request.url.endsWith("/api/uploads");
-        if (isContent) await (swapped ??= swap());
+        if (isContent) await (swapped ??= swapInPool(order));
         return await respond(request, ...rest);
       };
       await sync();
@@ -310,6 +313,44 @@ for (const [what, sizes] of Object.entries(uploads)) {
       }
     }));
 }
+
+Deno.test("a file stays private if the folders swap names while the node delays its commit", () =>
+  withSyncedTeam(async ({ here, sync, order, admin }) => {
+    change(here, "private/salary", "salary");
+    const { cursor } = await order("GET /api/changes?prefix=team/private/");
+    const commit = Histories.prototype.change;
+    Histories.prototype.change = async function (name, options) {
+      if (name === "team/private/salary") {
+        Histories.prototype.change = commit;
+        await swapInPool(order);
+      }
+      return await commit.call(this, name, options);
+    };
+    await sync().finally(() => Histories.prototype.change = commit);
+    const shared = await order(`GET /api/changes?prefix=team/private/&cursor=${cursor}`);
+    assert.doesNotMatch(JSON.stringify(shared.items), /salary/);
+    assert.equal((await admin("GET /api/files/team/offers/salary")).text, "salary");
+  }));
+
+Deno.test("sync moves a file out of the share if the node did not notice the swap", () =>
+  withSyncedTeam(async (scene) => {
+    const { here, sync, app, order, admin, anna } = scene;
+    change(here, "private/salary", "salary");
+    const respond = app.fetch.bind(app);
+    app.fetch = async (request, ...rest) => {
+      if (request.method !== "PUT") return await respond(request, ...rest);
+      app.fetch = respond;
+      await swapInPool(order);
+      request.headers.delete(unlessRenamedHeader);
+      return await respond(request, ...rest);
+    };
+    assert.match((await sync()).said, /renamed private\/salary to offers\/salary in the pool/);
+    assert.equal((await admin("GET /api/files/team/offers/salary")).text, "salary");
+    assert.equal(await statusFor(anna, "team/private/salary"), 404);
+    // The manual warns of this copy: a file that leaves a share stays in the share's trash.
+    assert.match((await anna("GET /api/trash?prefix=team/private/")).text, /salary/);
+    await assertInSync(scene);
+  }));
 
 Deno.test("a local move does not return a folder to the share that it has left in the pool", () =>
   withSyncedTeam(async (scene) => {

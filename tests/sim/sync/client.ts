@@ -59,7 +59,8 @@ export function createClient(world: World, owner: string): SkyringClient {
       world.hotName = name.slice(poolFolder.length);
       const { cid, size, text } = await open(name);
       const local = await old?.slice(0, size).arrayBuffer().catch(() => undefined);
-      // With a local source, the real client sends HEAD, and fetches blocks as the body is read.
+      // Count the transfer now only if there is no local file to reuse blocks from. With such a
+      // file, the real client downloads nothing until the caller reads the response body.
       if (old === undefined) world.noteTransfer(owner, { name, bytes: size });
       const body = {
         cancel: () => {},

@@ -232,7 +232,7 @@ function infoOf({ ino, born, children, mode, text, mtime, ctime }: Inode): objec
     size: text.length,
     birthtime: new Date(born),
     mtime: new Date(mtime),
-    // Deno reports ctime in whole seconds.
+    // Round ctime down to whole seconds, as the real Deno.stat() does.
     ctime: new Date(ctime - ctime % 1_000),
   };
 }

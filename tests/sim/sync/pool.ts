@@ -89,7 +89,10 @@ export class ModelPool {
     this.log.push(name);
   }
 
-  /** Models server/api/rest/rename_condition.ts. */
+  /**
+   * Rejects a request if a parent folder of `name` was renamed after the given change feed cursor.
+   * The real check is in server/api/rest/rename_condition.ts.
+   */
   requireNotRenamed(name: string, { unlessRenamed: cursor }: LinkOptions): void {
     if (cursor === undefined) return;
     const [epoch, position] = cursor.split(".").map(Number);

@@ -112,7 +112,7 @@ async function settle(world: World, computers: readonly Computer[]): Promise<voi
     while (await clock.step());
     const { failed = [], awaitsRename = true } = computer.result ?? {};
     quiet = counts["step"] === steps && failed.length === 0 && !awaitsRename ? quiet + 1 : 0;
-    // If two folders were given the same name, sync asks the user to choose another.
+    // If sync reports that a folder's name is taken, rename the local folder as a user would.
     const taken = failed.find(({ error }) => /name is taken/.test(String(error)));
     const name = taken?.name.slice(poolFolder.length);
     if (!name || !computer.disk.contents().has(`${name}/`)) continue;

@@ -19,7 +19,7 @@ export class World {
   readonly counts: Record<string, number> = {};
   /** The file contents that no user has overwritten or deleted, which sync must not lose. */
   readonly wanted = new Set<string>();
-  /** How often each computer has started `sync`. */
+  /** The number of times that each computer has started `sync`. */
   readonly starts = new Map<string, number>();
   /** The kinds of faults that can happen now. */
   faults: readonly string[] = [];
@@ -27,8 +27,9 @@ export class World {
   /** The path last touched by a user or a download. Simulated users favor it, to provoke races. */
   hotName = "";
   /**
-   * For each computer, the position in the pool's change log at its last listing, or at the start
-   * of a folder rename that was still running then. The computer may be unaware of later renames.
+   * For each computer, the index in the pool's change log from which it may have missed renames.
+   * This is the log's length when the computer last listed the pool. If a folder rename was running
+   * during that listing, it is the index at which that rename began.
    */
   readonly #reads = new Map<string, number>();
   readonly #raced = new Set<string>();

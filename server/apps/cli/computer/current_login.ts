@@ -1,36 +1,86 @@
 // Lets a running `sync` switch to a new key or address after `skyring login`. It refuses a login to
 // another pool or as another user, which would upload the folder to people who should not have it.
 
-import * as v from "valibot";
-import { lineageBeginning } from "../../../../shared/base/ids.ts";
 import { waitFor, workIsOver } from "../../../../shared/peer/wait.ts";
-import { readShape } from "../../../../web/client/answer_shape.ts";
 import type { SkyringClient } from "../../../../web/client/skyring_client.ts";
 import { homeFolder } from "../../launch/program.ts";
+import { failureOf } from "../base/cli_failure.ts";
 import type { Command } from "../base/command.ts";
 import { loginPath } from "../base/login_file.ts";
-import { ifKnown } from "../verbs/folder_reports.ts";
+import type { SyncedAccount } from "../sync/sync_state.ts";
+import {
+  fetchAccount,
+  fetchUserId,
+  type LoginSource,
+  matchesAccount,
+  requireFolderAccount,
+} from "./folder_account.ts";
 
 const checkMs = 2_000;
+const startRetryMs = 5_000;
 const retryMs = 30_000;
-const statusShape = v.object({ roster: v.object({ lineage: v.string() }) });
 
 /** The client for the most recent login that works. */
 export class CurrentLogin implements AsyncDisposable {
   client: SkyringClient;
   onSwitch?: () => void;
   readonly #stop = new AbortController();
-  readonly #following: Promise<void>;
   readonly #command: Command;
-  /** Identifies the pool and user of this login; undefined until a node accepts a request. */
-  #identity: string | undefined;
+  #following: Promise<void> | undefined;
+  #userId: string | undefined;
   #isSuspect = false;
-  #refused: string | undefined;
 
   constructor(command: Command) {
     this.#command = command;
     this.client = command.client;
-    this.#following = this.#follow(AbortSignal.any([command.signal, this.#stop.signal]));
+  }
+
+  /**
+   * Waits for a working login that may sync the local folder `root`, and then starts following new
+   * logins. With --once, it does neither. @throws the signal's reason
+   */
+  async start(root: string): Promise<void> {
+    const { reconnect, now, args: { flags } } = this.#command;
+    if (reconnect === undefined || flags.has("once")) return;
+    let [saved, triedAt] = [savedLogin(), now()];
+    let first = saved;
+    await this.retry(async () => {
+      const latest = savedLogin();
+      if (latest !== saved || now() - triedAt >= retryMs) {
+        [this.client, saved, triedAt] = [await reconnect(), latest, now()];
+      }
+      // A service may start before the user's first login, which then replaces nothing.
+      first ??= saved;
+      const source = sourceOf(flags, { saved, first });
+      const account = await requireFolderAccount(this.commandWith({}), { root, source });
+      [this.#userId, this.#isSuspect] = [account.user, false];
+      this.#following = this.#follow(account, { reconnect, saved });
+    });
+  }
+
+  /**
+   * Retries a startup step until it succeeds, since a background service may start before its disk
+   * or network is ready. @throws the signal's reason; with --once, the step's first error
+   */
+  async retry<Result>(step: () => Promise<Result>): Promise<Result> {
+    const { signal, terminal, args: { flags } } = this.#command;
+    for (let warned = "";; await waitFor(startRetryMs, signal)) {
+      signal.throwIfAborted();
+      try {
+        return await step();
+      } catch (error) {
+        if (flags.has("once") || signal.aborted) throw error;
+        const { message } = failureOf(error);
+        if (message !== warned) terminal.warn(`${message}; trying again`);
+        warned = message;
+        this.recheck();
+      }
+    }
+  }
+
+  /** Returns the ID of the logged-in user, or "" for the admin token. */
+  async userId(): Promise<string> {
+    return this.#userId ??= await fetchUserId(this.commandWith({}));
   }
 
   /**
@@ -61,38 +111,32 @@ export class CurrentLogin implements AsyncDisposable {
     await this.#following;
   }
 
-  async #follow(signal: AbortSignal): Promise<void> {
-    const { reconnect, now, args } = this.#command;
-    if (reconnect === undefined || args.flags.has("once")) return;
-    let [saved, triedAt] = [savedLogin(), now()];
-    this.#identity = await identityOf(this.client, signal).catch(() => undefined);
-    this.#isSuspect ||= this.#identity === undefined;
-    for (; !signal.aborted; await waitFor(checkMs, signal)) {
+  async #follow(
+    account: SyncedAccount,
+    { reconnect, saved }: { reconnect: () => Promise<SkyringClient>; saved: string | undefined },
+  ): Promise<void> {
+    const { now, terminal } = this.#command;
+    const signal = AbortSignal.any([this.#command.signal, this.#stop.signal]);
+    for (let triedAt = now(), refused = ""; !signal.aborted; await waitFor(checkMs, signal)) {
       const latest = savedLogin();
       if (latest === saved && !(this.#isSuspect && now() - triedAt >= retryMs)) continue;
       [saved, triedAt, this.#isSuspect] = [latest, now(), false];
       try {
-        if (await this.#adopt(await reconnect(), signal)) this.onSwitch?.();
+        const client = await reconnect();
+        const offered = await fetchAccount({ ...this.#command, client: client.withSignal(signal) });
+        if (matchesAccount(offered, account)) {
+          this.client = client;
+          this.onSwitch?.();
+        } else if (JSON.stringify(offered) !== refused) {
+          refused = JSON.stringify(offered);
+          terminal.warn(
+            "the new login is for another pool or user, so this sync keeps the previous one",
+          );
+        }
       } catch {
         this.#isSuspect = true;
       }
     }
-  }
-
-  async #adopt(client: SkyringClient, signal: AbortSignal): Promise<boolean> {
-    const identity = await identityOf(client, signal);
-    this.#identity ??= await identityOf(this.client, signal).catch(() => undefined);
-    if (identity === (this.#identity ??= identity)) {
-      this.client = client;
-      return true;
-    }
-    if (identity !== this.#refused) {
-      this.#command.terminal.warn(
-        "the new login is for another pool or user, so this sync keeps the previous one",
-      );
-    }
-    this.#refused = identity;
-    return false;
   }
 }
 
@@ -104,8 +148,12 @@ function savedLogin(): string | undefined {
   }
 }
 
-async function identityOf(client: SkyringClient, signal: AbortSignal): Promise<string> {
-  const { roster } = readShape(statusShape, await client.json("GET", "/api/status", { signal }));
-  const caller = await ifKnown(client.json("GET", "/api/me", { signal }));
-  return JSON.stringify([lineageBeginning(roster.lineage), caller?.["id"]]);
+function sourceOf(
+  flags: Command["args"]["flags"],
+  { saved, first }: Record<"saved" | "first", string | undefined>,
+): LoginSource {
+  if (flags.get("token") || Deno.env.get("SKYRING_TOKEN")) return "explicit";
+  if (saved !== first) return "replaced";
+  const hasNode = flags.get("node") || Deno.env.get("SKYRING_NODE");
+  return hasNode && saved === undefined ? "explicit" : "saved";
 }

@@ -1,5 +1,5 @@
-// Connects the sync engines of one command to the dashboard: it reports their state, passes the
-// user's answers to them, and wakes them when there is something to do.
+// Connects a running `sync` to the dashboard. It reports each synced folder's status, delivers the
+// user's answers to confirmation prompts, and triggers a sync pass when a folder has work to do.
 
 import { waitFor, workIsOver } from "../../../../shared/peer/wait.ts";
 import { failureOf } from "../base/cli_failure.ts";
@@ -84,8 +84,10 @@ export class DashboardLink implements AsyncDisposable {
   /** Starts polling for the dashboard's instructions. With --once, it fetches them only once. */
   async start(): Promise<void> {
     const signal = AbortSignal.any([this.#command.signal, this.#stop.signal]);
-    if (this.#command.args.flags.has("once")) await this.#receive(signal);
-    else this.#polling = this.#keepPolling(signal);
+    if (this.#command.args.flags.has("once")) {
+      // Prefetch the user's ID to save a round trip. If that fails, the sync pass retries.
+      await Promise.all([this.#receive(signal), this.#options.login.userId().catch(() => "")]);
+    } else this.#polling = this.#keepPolling(signal);
   }
 
   /** Replaces the current long poll, whose connection or key may no longer work. */
@@ -93,7 +95,7 @@ export class DashboardLink implements AsyncDisposable {
     this.#poll.abort(workIsOver);
   }
 
-  /** Fetches the dashboard's pending choice of folders without waiting for the long poll. */
+  /** Fetches the user's latest dashboard request to start or stop syncing shared folders. */
   fetchSelection(signal: AbortSignal): Promise<Instructions["selection"]> {
     return this.#updates.fetchSelection(signal);
   }
@@ -139,7 +141,7 @@ export class DashboardLink implements AsyncDisposable {
     const waits = isWholeView ? { poolChanged: wait } : { nudged: wait };
     const linked: LinkedFolder = {
       wakeup,
-      host: { ask, onStatus, ...waits },
+      host: { ask, onStatus, userId: () => this.#options.login.userId(), ...waits },
       status: { phase: "scanning", folder, failed: [], conflicts: [], questions: [], remarks: [] },
       hasFinishedPass: false,
     };
@@ -151,7 +153,7 @@ export class DashboardLink implements AsyncDisposable {
     this.#folders.delete(folder);
   }
 
-  /** Changes the part of the report that is about the whole computer. */
+  /** Updates the fields of the sync status report that describe the computer, not one folder. */
   describe(change: Partial<Overview>): void {
     const before = JSON.stringify(this.#overview.shares);
     this.#overview = { ...this.#overview, ...change };
@@ -161,8 +163,8 @@ export class DashboardLink implements AsyncDisposable {
   }
 
   /**
-   * Retries the sync of each folder that has an error or an open question. A new answer from the
-   * user, a new key or a new permission may have resolved the problem.
+   * Retries the sync of each folder that has an error or is waiting for the user's confirmation. An
+   * answer from the dashboard, a new key or a new permission may have unblocked the folder.
    */
   retryStuck(): void {
     for (const { status, wakeup } of this.#folders) {

@@ -14,15 +14,17 @@ import type { DashboardLink, LinkedFolder } from "./dashboard_link.ts";
 /** One folder to sync. */
 export interface FolderPlan {
   readonly root: string;
-  /** A value whose change restarts the sync engine, as when the local folder is replaced. */
+  /** Identifies this folder's setup. When the value changes, the folder's sync is restarted. */
   readonly generation?: string;
   /** The pool folder, without a trailing slash. */
   readonly folder: string;
-  /** Subfolders to skip, relative to the root, because other engines sync them. */
+  /** Subfolders to exclude because they are synced separately, as paths relative to `root`. */
   readonly skipped: readonly string[];
   /** The prefix for this folder's lines of terminal output. */
   readonly label: string;
   readonly host: SyncHost;
+  /** Called when the user has confirmed a mass deletion in the dashboard. */
+  readonly onDeletionConfirmed?: () => void;
 }
 
 interface Engine {
@@ -114,17 +116,23 @@ export class FolderEngines implements AsyncDisposable {
       if (!isOnce && status.phase !== "scanning") endTurn = void endTurn?.();
       await Promise.all([linked.host.onStatus?.(status), plan.host.onStatus?.(status)]);
     };
+    const ask: SyncHost["ask"] = (question) => {
+      const answer = linked.host.ask?.(question);
+      if (answer === "delete") plan.onDeletionConfirmed?.();
+      return answer;
+    };
+    const host = { ...linked.host, ...plan.host, onStatus, ask };
     try {
       endTurn = await this.#turns.take();
       command.signal.throwIfAborted();
-      await syncFolder(command, { ...plan, host: { ...linked.host, ...plan.host, onStatus } });
+      await syncFolder(command, { ...plan, host });
     } catch (error) {
       if (command.signal.aborted) return;
       engine.failure = { error, at: command.now() };
       if (error instanceof ReaderGone) return;
       command.terminal.warn(plan.label + failureOf(error).message);
-      // With --once, do not replace a finished pass's status with a general error, since that
-      // status lists the files that failed.
+      // With --once, a finished sync pass has already reported which files failed. Keep that status
+      // instead of overwriting it with this less specific error.
       if (isOnce && linked.hasFinishedPass) return;
       await linked.host.onStatus?.({ ...linked.status, phase: "error", error });
     } finally {
@@ -140,7 +148,7 @@ export class FolderEngines implements AsyncDisposable {
       flags.set("exclude", [flags.get("exclude") ?? [], patterns].flat().join("\n"));
     }
     if (this.#hasStarted) flags.delete("reset");
-    // Disable prompts and progress bars for concurrent engines, which share one terminal.
+    // Disable prompts and progress bars when several folders sync at once in the same terminal.
     const unattended = { errorIsTerminal: false, ask: () => Promise.resolve(undefined) };
     return this.#ports.login.commandWith({
       args: { ...args, flags },

@@ -88,7 +88,7 @@ export class PoolUpdates {
     }
   }
 
-  /** Fetches the dashboard's pending choice of folders, independently of the long poll. */
+  /** Fetches the user's latest dashboard request to start or stop syncing shared folders. */
   async fetchSelection(signal: AbortSignal): Promise<Instructions["selection"]> {
     const { id, client } = this.#ports;
     const answer = await ifKnown(client().json("GET", `/api/syncs/${id}`, { signal }));

@@ -28,6 +28,7 @@ const [stateName, containerName] = [".skyring-view", "Shared with me"];
 const [containerMarker, shareMarker] = [".skyring-sync-shares", ".skyring-share"];
 const metadataNames = [".DS_Store", "desktop.ini", "Thumbs.db"];
 
+const deletionsShape = v.object({ operation: v.string(), firstAt: v.number(), at: v.number() });
 const shareShape = v.object({
   id: v.string(),
   folder: v.string(),
@@ -45,10 +46,14 @@ const shareShape = v.object({
   /** The folders that the user can change, relative to the share; "" for the share itself. */
   writable: v.optional(v.array(v.string())),
   /**
-   * Whether the share has not fully synced since it was deselected or read-only. If so, missing
-   * local files are downloaded again instead of being deleted in the pool.
+   * Whether this shared folder was deselected or read-only, and has not completed a sync since.
+   * While true, files that are missing locally are downloaded, not deleted from the pool.
    */
   wasSuspended: v.optional(v.boolean()),
+  /** Deletions in the pool that may turn out to be part of removing the whole local folder. */
+  recentDeletions: v.optional(deletionsShape),
+  /** Deletions that must be undone, because the whole local folder was removed after them. */
+  removals: v.optional(v.array(deletionsShape)),
 });
 const stateShape = v.object({
   id: hexId,
@@ -60,10 +65,15 @@ const stateShape = v.object({
   shares: v.array(shareShape),
 });
 
+/** The operation ID of a series of deletions, and the local times of its first and latest. */
+export type ShareDeletions = v.InferOutput<typeof deletionsShape>;
 export type LocalShare = v.InferOutput<typeof shareShape>;
 export type ViewState = v.InferOutput<typeof stateShape>;
 
-/** The user's shares and pending dashboard selection, as of the pool time `now`. */
+/**
+ * The folders shared with the user at time `now` (by the pool's clock), and any request from the
+ * dashboard to change which of them this computer syncs.
+ */
 export interface Offer {
   readonly shares: readonly string[];
   /** The shares in which the user may delete files. */
@@ -111,14 +121,17 @@ export function isShareFolder(path: string, id: string): boolean {
   return readIfThere(join(path, shareMarker)) === id;
 }
 
-/**
- * Records that a share has caught up after being deselected or read-only. From then on, files that
- * are deleted locally are deleted in the pool too.
- */
-export function markResumed(root: string, id: string): void {
+/** Saves the fields that `edit` returns for a share. @returns the share, if it still exists */
+export function editShare(
+  root: string,
+  id: string,
+  edit: (share: LocalShare) => Partial<LocalShare>,
+): LocalShare | undefined {
   const state = readView(root);
-  for (const share of state.shares) if (share.id === id) share.wasSuspended = false;
+  const share = state.shares.find((one) => one.id === id);
+  if (share !== undefined) Object.assign(share, edit(share));
   saveView(root, state);
+  return share;
 }
 
 /**
@@ -142,7 +155,7 @@ export function arrangeShares(root: string, offer: Offer): ViewState {
     return updateShare(share, { container, name, offer }) ?? [];
   }).filter((share) => !share.isCovered || isEnclosed(share));
   const change = offer.selection?.id === state.selectionId ? undefined : offer.selection;
-  // The user can reselect a share without the dashboard, by creating an empty folder with its name.
+  // Resume syncing a deselected share if the user creates an empty local folder with its name.
   const recreated = known.filter(({ name, folder }) =>
     name === undefined && isEmpty(join(container, localShareName(folder)))
   ).map(({ folder }) => shareKey(folder));
@@ -221,6 +234,10 @@ function updateShare(
     if (name === undefined || removeIfUnused(join(container, name))) return undefined;
   }
   const wasDeleted = share.name !== undefined && name === undefined;
+  if (name === undefined && share.recentDeletions !== undefined) {
+    const removals = [...share.removals ?? [], share.recentDeletions];
+    share = { ...share, removals, recentDeletions: undefined };
+  }
   const wasPutBack = share.name === undefined && name !== undefined;
   const isSelected = wasPutBack || (share.isSelected && !wasDeleted);
   const identity = name === undefined ? share.identity : identityAt(join(container, name));
@@ -254,9 +271,9 @@ function findContainer(root: string, { container, shares }: ViewState): string {
   if (isMarked(container)) return container;
   const renamed = namesIn(root)?.find(isMarked);
   if (renamed !== undefined) return renamed;
-  // No folder is marked as "Shared with me". If shares are already known, mark the previous folder
-  // again, or its files would be uploaded to the home folder. On the first run, choose an unused
-  // name, since an existing folder with that name contains the user's own files.
+  // No folder has the marker file that identifies "Shared with me", so create that file. If there
+  // are known shares, put it in the folder used before, or the shared files would be uploaded to
+  // the user's home folder. Otherwise pick an unused name, to leave the user's own folders alone.
   const name = shares.length > 0 ? container : freeName(root, containerName);
   Deno.mkdirSync(join(root, name), { recursive: true });
   replaceText(join(root, name, containerMarker), "");

@@ -26,14 +26,17 @@ export interface Overview {
   readonly notes?: readonly string[];
 }
 
-/** Replaces the text of a question if file names must not leave the computer. */
+/** Generic texts for sync's confirmation prompts, sent to the dashboard with --hide-names. */
 const namelessQuestions: Readonly<Record<SyncQuestion["kind"], string>> = {
   deletion: "Many files were deleted on one side.",
   restore: "A restore reverted your changes, and this computer has further changes.",
   rename: "A folder rename needs confirmation.",
 };
 
-/** The id of a single-folder sync. It matches 0.6.0's, so an upgrade adds no second computer. */
+/**
+ * Returns the ID under which a single-folder sync appears in the dashboard's list of computers. It
+ * is computed as in 0.6.0, so that the computer is not listed twice after an upgrade.
+ */
 export function syncIdOf(root: string): string {
   return toHex(sha256Text(`${hostname()}:${root}`)).slice(0, 16);
 }

@@ -7,7 +7,7 @@ import { type SyncReport, syncReportEveryMs } from "../../../../shared/computers
 interface ReporterPorts {
   readonly read: () => SyncReport;
   readonly post: (report: SyncReport) => Promise<unknown>;
-  /** Whether the node runs 0.6.0, which stores every report and shows it as a finished pass. */
+  /** Whether the node runs 0.6.0, which takes every status report to mean that a sync finished. */
   readonly isLegacy: () => boolean;
   readonly now: () => number;
 }

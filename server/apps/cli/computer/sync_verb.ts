@@ -70,6 +70,7 @@ async function sync(command: Command): Promise<ExitCode | void> {
     throw misuse(`Cannot sync ${root}: it has no name; specify a folder in the pool`);
   }
   const folder = checkedNewName((name ?? basename(root)).replace(/\/+$/, ""));
+  await login.start(root);
   await using link = new DashboardLink(command, { login, overview: { id: syncIdOf(root), root } });
   const { host } = link.attach(folder);
   await link.start().catch((error) => {

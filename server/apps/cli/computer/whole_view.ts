@@ -4,7 +4,6 @@
 import { join } from "node:path";
 import { localShareName, shareKey, sharesOf } from "../../../../shared/computers/shares.ts";
 import { reportLimits } from "../../../../shared/computers/sync_report.ts";
-import { waitFor } from "../../../../shared/peer/wait.ts";
 import { type Caller, may } from "../../../../shared/people/rights.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import { CliFailure, type ExitCode, exitCodes, failureOf, misuse } from "../base/cli_failure.ts";
@@ -19,15 +18,16 @@ import { FolderEngines, type FolderPlan } from "./folder_engines.ts";
 import { fetchCaller, type Instructions } from "./pool_updates.ts";
 import {
   arrangeShares,
+  editShare,
   isShareFolder,
   type LocalShare,
-  markResumed,
   type Offer,
   openView,
   readView,
   strayNames,
   type ViewState,
 } from "./share_folders.ts";
+import { ShareRemovals } from "./share_removals.ts";
 import { type Overview, syncIdOf } from "./status_report.ts";
 import { Wakeup } from "./wakeup.ts";
 
@@ -36,6 +36,7 @@ interface View {
   readonly root: string;
   readonly link: DashboardLink;
   readonly engines: FolderEngines;
+  readonly removals: ShareRemovals;
   readonly wakeup: Wakeup;
   caller: Caller;
   latest?: Instructions;
@@ -57,8 +58,11 @@ const checkMs = 10_000;
 export async function syncWholeView(login: CurrentLogin, root: string): Promise<ExitCode | void> {
   const command = login.commandWith({});
   const { signal, args: { flags } } = command;
-  const caller = await waitUntilReady(command, { root, login });
-  if (caller === undefined) return exitCodes.interrupted;
+  await login.start(root);
+  const caller = await login.retry(() => {
+    if (!flags.has("reset")) requireItsDisk(root);
+    return fetchCaller(command.client, signal);
+  });
   const state = openRoot(root, caller);
   const wakeup = new Wakeup();
   await using link = new DashboardLink(command, {
@@ -70,12 +74,14 @@ export async function syncWholeView(login: CurrentLogin, root: string): Promise<
     },
   });
   await using engines = new FolderEngines(command, { login, link });
-  const view: View = { command, root, link, engines, wakeup, caller, warned: new Set() };
+  const removals = new ShareRemovals(command, root);
+  const view: View = { command, root, link, engines, removals, wakeup, caller, warned: new Set() };
   await link.start();
   if (flags.has("once")) {
     const problems = await update(view);
     const [failure] = await engines.finish();
     signal.throwIfAborted();
+    if (failure === undefined) removals.expire(readView(root).shares);
     if (failure === undefined && problems === 0) return;
     const code = failure === undefined ? exitCodes.failed : failureOf(failure).exitCode;
     throw new CliFailure(code, `Cannot sync everything in ${root}: see above`);
@@ -87,29 +93,6 @@ export async function syncWholeView(login: CurrentLogin, root: string): Promise<
     });
   }
   return exitCodes.interrupted;
-}
-
-/**
- * Retries until the folder's disk is mounted and the pool accepts the login, since a background
- * service may start before either is true.
- */
-async function waitUntilReady(
-  command: Command,
-  { root, login }: { readonly root: string; readonly login: CurrentLogin },
-): Promise<Caller | undefined> {
-  const { signal, terminal, args: { flags } } = command;
-  for (let warned = ""; !signal.aborted; await waitFor(checkMs, signal)) {
-    try {
-      if (!flags.has("reset")) requireItsDisk(root);
-      return await fetchCaller(command.client, signal);
-    } catch (error) {
-      if (flags.has("once") || signal.aborted) throw error;
-      const { message } = failureOf(error);
-      if (message !== warned) terminal.warn(`${message}; trying again`);
-      warned = message;
-      login.recheck();
-    }
-  }
 }
 
 function openRoot(root: string, caller: Caller): ViewState {
@@ -149,32 +132,37 @@ async function update(view: View): Promise<number> {
   const writable = latest.shares.filter((folder) => may(caller, "delete", folder));
   const state = arrangeShares(root, { ...latest, moves, writable });
   const { container, user, shares } = state;
+  view.removals.expire(shares);
   const active = shares.filter((one) => one.isSelected && latest.shares.includes(one.folder));
   const host = { isReadOnly: () => !view.caller.mayWrite };
   await engines.run([
     { root, folder: user.name, skipped: [container], label: "", host },
     ...active.map((share) => planOf(view, { share, active, container })),
   ]);
-  // Apply the user's new permissions only now, after restarting the sync of any share that became
-  // writable. Otherwise, files deleted locally while it was read-only would be deleted in the pool.
+  // Apply the user's new permissions only after the restarts above. A share that was read-only may
+  // have locally deleted files. If its old sync gained write access, it would delete them from the
+  // pool. The restarted sync downloads them again instead.
   view.caller = caller;
   link.describe({ shares: selectionOf(root, state) });
   if (isNew) link.retryStuck();
   if (isNew || container !== before.container) view.clash = await findClash(command, state);
   view.applied = latest;
+  const undone = await view.removals.undo(shares);
   const errors = [
+    ...undone.errors,
     ...view.clash === undefined ? [] : [view.clash],
     ...strayNames(root, state).map((name) =>
       `${container}/${name} is not synced, because it is not in a shared folder; move it elsewhere`
     ),
   ];
-  publish(view, { errors, notes: notesOn(state, { before, offered: latest.shares }) });
+  const notes = [...notesOn(state, { before, offered: latest.shares }), ...undone.notes];
+  publish(view, { errors, notes });
   return errors.length;
 }
 
 /**
- * Whether the new instructions differ only in the user's answers to questions. If so, the check for
- * renamed shares, which costs one request per share, is skipped.
+ * Whether an update from the dashboard changes nothing but the user's answers to sync prompts. If
+ * so, the caller skips its check for renamed shared folders, which costs one request each.
  */
 function differsOnlyInAnswers(
   { applied, caller: previous }: View,
@@ -200,6 +188,7 @@ function planOf(view: View, { share, active, container }: {
     label: `${name}: `,
     skipped: active.filter((other) => other !== share && other.folder.startsWith(folder))
       .map((inner) => inner.folder.slice(folder.length, -1)),
+    onDeletionConfirmed: () => view.removals.confirmDeletions(id),
     host: {
       restoresMissing,
       namedAt,
@@ -218,9 +207,12 @@ function planOf(view: View, { share, active, container }: {
         view.link.restartPoll();
         throw new CliFailure(exitCodes.failed, `Cannot sync ${root}: it was deselected`);
       },
-      onStatus: ({ phase }) => {
-        if (phase !== "idle" || !restoresMissing) return;
-        markResumed(view.root, id);
+      onUploaded: (mtime) => view.removals.recordEdit(id, mtime),
+      tagDeletion: () => view.removals.recordDeletion(id),
+      onStatus: (status) => {
+        view.removals.recordStatus(id, status);
+        if (status.phase !== "idle" || !restoresMissing) return;
+        editShare(view.root, id, () => ({ wasSuspended: false }));
         restoresMissing = false;
       },
     },
@@ -238,15 +230,15 @@ async function findMoves(
     if (!move?.isMoved) return;
     if (move.to === null) moves.set(id, null);
     else if (shares.includes(move.to)) {
-      // The share moved to, say, `b/`. Ignore that for now if a folder was renamed away from `b/`
-      // after `now`. The next check looks for renames of `b/` since `now`, so it could follow that
-      // other folder and mix two shares.
+      // Say the share was renamed from `a/` to `b/`. Sync will record that its path was `b/` at
+      // time `now`, and follow later renames of `b/`. If `b/` was already renamed after `now`, that
+      // may have been a different folder. Postpone the update then, so two shares are not mixed up.
       const later = await ifKnown(client.folders.movedSince(move.to, now));
       if (!later?.isMoved) moves.set(id, move.to);
     } else if (shares.includes(folder)) {
-      // The share was renamed, but its old path is still shared. If its new path is shared too, the
-      // rename is still running. If not, the old path is now another share, so stop syncing it
-      // here.
+      // The folder was renamed from `a/` to `b/`, but the user's shares still list only `a/`. Fetch
+      // that list again, since the rename may have been in progress. If it still has only `a/`,
+      // then `a/` is now a different folder, and must not be synced with the existing local copy.
       const current = sharesOf(await fetchCaller(client, signal));
       if (current.includes(folder) && !current.includes(move.to)) moves.set(id, null);
     }

@@ -30,7 +30,7 @@ export class DownloadSources implements Disposable {
       const exists = "name != ? AND EXISTS (SELECT 1 FROM local WHERE name = synced.name) LIMIT 1";
       const [source] = [
         ...database.synced.names(`size = ? AND cid = ? AND ${exists}`, file.size, file.cid, name),
-        // An earlier version of the same file usually shares most of its blocks.
+        // Fall back to an earlier version of the same file, which usually shares most blocks.
         ...database.synced.names(`id = ? AND ${exists}`, file.id ?? null, name),
       ];
       const row = source === undefined ? undefined : database.local.get(source);

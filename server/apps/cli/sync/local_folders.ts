@@ -18,7 +18,10 @@ export function namesOfFolder(
   return local.names(`${conditions.isFolder} AND inode = ? AND born = ?`, inode, born);
 }
 
-/** The local name of a pool folder, allowing for local renames that the pool does not know yet. */
+/**
+ * Returns the local path of the pool folder `name`. The two differ if the user has renamed the
+ * folder locally and that rename is not synced yet.
+ */
 export function locateFolder(state: SyncState, name: string): string {
   if (name === "") return "";
   const names = namesOfFolder(state.database, state.database.folders.get(name));
@@ -60,7 +63,7 @@ export function removeEmptyFolders({ root, scanner, state }: Pass, names: readon
   }
 }
 
-/** Returns a test of whether the pool has a folder name, or had it at the last sync. */
+/** Returns a function that checks whether a folder is in the pool, or was at the last sync. */
 export function takenInPool({ remote, synced }: StateDatabase): (folder: string) => boolean {
   return (folder) => remote.hasWithin(folder) || synced.hasWithin(folder);
 }

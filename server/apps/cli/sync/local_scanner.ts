@@ -59,7 +59,7 @@ interface Folder {
 
 /** The marker files that `sync --all` puts in each share's folder and in "Shared with me". */
 const shareMarkers = [`${stateName}-share`, `${stateName}-shares`];
-/** The files that control whether a folder's contents are uploaded. Every scan checks for them. */
+/** Names of files that can exclude a folder's contents from sync. Every scan looks for them. */
 const controlNames = [ignoreFileName, unsentListName, stateName, ...shareMarkers];
 /** The limit on rescans after a detected move, so that a scan ends even if files keep moving. */
 const secondLooksMax = 8;
@@ -79,7 +79,7 @@ export class LocalScanner {
   readonly #root: string;
   readonly #id = crypto.randomUUID();
   readonly #habits = new Map<string, DiskHabits>();
-  /** The hashes of the files that exclude names from upload, by path, for detecting edits. */
+  /** Content hashes of ignore files and other exclusion lists, by path, for detecting edits. */
   readonly #controls = new Map<string, { readonly name: string; readonly hash: string }>();
   #reported = new Set<string>();
   /** The paths of files and folders that may have moved. The next scan reads them recursively. */
@@ -176,7 +176,10 @@ export class LocalScanner {
     return ["", ...changed.map(([name]) => bare(name))];
   }
 
-  /** Reads the given names, or everything. @returns whether something may have been moved */
+  /**
+   * Scans the given local paths, or the whole synced folder if `names` is undefined.
+   * @returns whether a file or folder may have been moved
+   */
   #scan({ database }: SyncState, names: readonly string[] | undefined): boolean {
     if (names?.length === 0) return false;
     const [targets, children] = [new Set(names), new Map<string, Set<string>>()];
@@ -277,7 +280,8 @@ export class LocalScanner {
       if (!isAbsence(error)) return this.#storeSkipped(scan, { ...place, kind: "unread", error });
       return void this.#forget(scan, name);
     }
-    // A folder's stored timestamps are those of its last complete listing.
+    // If only some of the folder's entries were read, keep its old timestamps. A later scan
+    // compares them with the disk to decide whether to list the whole folder again.
     const { mtime, ctime, isRecent } = reach === "reported" && old ? old : entry;
     return this.#store(scan, { ...entry, mtime, ctime, isRecent, folded, disk });
   }
@@ -300,8 +304,8 @@ export class LocalScanner {
 
   #forget(scan: Scan, name: string): void {
     const { local, synced } = scan.database;
-    // Note a possible move if the vanished entry is a folder, a synced file, or a file known under
-    // another path. The last case occurs when the file's folder has just been renamed.
+    // The vanished entry may have been moved. Flag that for a folder, a synced file, or a file that
+    // was also scanned at another path, as happens when its parent folder was just renamed.
     scan.sawMove ||= isFolder(name) || synced.has(name) ||
       isKnownElsewhere(scan, { ...noStamp, ...local.get(name), inner: name });
     if (isFolder(name)) local.deleteWhere(...within(name));
@@ -341,9 +345,11 @@ function listFolder(
 }
 
 /**
- * Whether another `sync` handles a subfolder. Releases up to 0.6.0 synced subfolders even if they
- * had their own state file, so an old-format state file does not exclude an already synced
- * subfolder.
+ * Whether a subfolder is synced on its own, so that this sync must skip it. That is the case if it
+ * has its own sync state file, or is managed by `sync --all`.
+ *
+ * Exception: releases up to 0.6.0 did not skip such subfolders. One that has a state file from
+ * those releases, and is already part of this sync, therefore stays included.
  */
 function isSyncedSeparately(
   { database: { remote, synced, folders } }: Scan,

@@ -20,7 +20,8 @@ const lookupsMax = 5;
  */
 export async function queueMissedRenames(pass: Pass): Promise<boolean> {
   const { state } = pass;
-  // A folder that was listed under another name may since have been renamed back.
+  // Check whether the cached pool listing shows synced files at new paths. If so, refresh it below
+  // even if no rename is found: the folder may have been renamed back since it was listed.
   const hasMovedFiles = !state.hidesNames && state.database.number(
         `SELECT 1 FROM dirty CROSS JOIN synced USING (name) WHERE size > 0 AND wasIgnored IS NULL
     AND NOT EXISTS (SELECT 1 FROM remote WHERE name = synced.name AND cid = synced.cid)
@@ -71,7 +72,7 @@ function hasOldNames(database: StateDatabase, { from, to }: FolderRename): boole
  */
 async function lookUpMoves(pass: Pass): Promise<FolderRename[]> {
   const { command, folder, state: { database, hidesNames } } = pass;
-  // An encrypted name depends on its folder, so the pool cannot rename such folders.
+  // With --hide-names, the pool cannot rename folders: a file's encrypted name depends on its path.
   if (hidesNames) return [];
   const changed = database.rows(
     `SELECT name, modifiedAt FROM dirty CROSS JOIN synced USING (name)

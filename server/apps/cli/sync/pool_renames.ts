@@ -65,7 +65,10 @@ export async function followPoolRenames(pass: Pass): Promise<boolean> {
   }
 }
 
-/** Whether a file still has both its old and its new name, so the pool's rename is unfinished. */
+/**
+ * Whether the pool has the same file in both folder `from` and folder `to`, which means that the
+ * rename of the folder is still in progress.
+ */
 function hasBothNames(database: StateDatabase, { from, to }: PoolRename): boolean {
   return from !== null && to !== null && database.number(
         `SELECT 1 FROM remote AS old CROSS JOIN remote AS new
@@ -108,9 +111,10 @@ async function applyRename(
 }
 
 /**
- * If the user and the pool have moved the same folder to different places, the local one becomes a
- * separate copy. Letting either move win could show one side's new files to the other's readers.
- * `places` are the local names of `from` before and after the pool's move.
+ * Handles a folder that was moved to one path locally and to another in the pool. It removes the
+ * folder from the sync state, so the local folder is uploaded as a separate copy. Merging the two
+ * could expose new files, since different people may have access to the two destinations.
+ * @param places the expected local paths of `from`, before and after the pool's move
  */
 function detachMovedFolders(
   { command, state, state: { database } }: Pass,
@@ -152,8 +156,8 @@ function hasSameFiles(database: StateDatabase, { from, to }: FolderRename): bool
 }
 
 /**
- * Whether the folder that the pool renamed away from the path `folder` is the one that this
- * computer synced. A different folder may have had that path at the time of the rename.
+ * Whether a rename of the pool path `folder` concerns the folder that this computer has synced. It
+ * may instead concern an unrelated folder that had the same path at another time.
  */
 function isSamePoolFolder(database: StateDatabase, folder: string): boolean {
   if (!database.synced.hasWithin(folder)) return database.folders.get(folder)?.isInPool === true;
@@ -192,8 +196,8 @@ async function makeWay(
     place = aside;
   }
   renameInState(pass, { from: to, to: place });
-  // The folder was moved aside only on this computer. Clear `formerAt` for it and its subfolders,
-  // so that sync does not ask the pool where their former names went.
+  // The folder got its conflict name only on this computer. Clear `formerAt` for it and its
+  // subfolders, which stops sync from looking up renames of their old paths in the pool.
   database.run(
     "UPDATE folders SET formerAt = NULL WHERE name >= ? AND name < ?",
     ...rangeOf(place),

@@ -31,7 +31,8 @@ export class RemoteTree {
   readonly #pages: ChangePage[] = [];
   #isDistrusted = false;
   #checkedAt = -Infinity;
-  #check: Promise<boolean> = Promise.resolve(false);
+  #check: Promise<void> | undefined;
+  #hasRenames = false;
 
   constructor(command: Command, { folder, state }: { folder: string; state: SyncState }) {
     this.#command = command;
@@ -42,6 +43,8 @@ export class RemoteTree {
   /** Reads all changes. @throws {SkyringError} no_quorum if some may be missing */
   async update(): Promise<void> {
     const { signal, now } = this.#command;
+    // Let a background read of the feed finish, so that its pages are applied in order.
+    await this.#check;
     for (const pauseMs of [...retryPausesMs, undefined]) {
       try {
         if (!await this.#readFeed() || this.#isDistrusted) await this.#list();
@@ -56,20 +59,24 @@ export class RemoteTree {
     state.requested = state.requested.filter(({ from, to }) =>
       state.renames.some((one) => !one.isCommitted && one.from === from && one.to === to)
     );
-    [this.#checkedAt, this.#check] = [now(), Promise.resolve(false)];
+    [this.#checkedAt, this.#hasRenames] = [now(), false];
   }
 
-  /** Whether a folder may have been renamed since update(), which invalidates the current plan. */
-  hasNewRenames(): Promise<boolean> {
+  /**
+   * Whether a folder may have been renamed since update(), which invalidates the current plan. If
+   * `waits` is false, it returns the last known result and reads the feed in the background.
+   */
+  async hasNewRenames({ waits = true } = {}): Promise<boolean> {
     const { now } = this.#command;
     if (this.#state.cursor !== undefined && now() - this.#checkedAt > renameCheckMs) {
       this.#checkedAt = Infinity;
       this.#check = this.#readAhead().catch(() => true).then((hasRenames) => {
         if (!hasRenames) this.#checkedAt = now();
-        return hasRenames;
+        this.#hasRenames = hasRenames;
       });
     }
-    return this.#check;
+    if (waits) await this.#check;
+    return this.#hasRenames;
   }
 
   /**
@@ -103,8 +110,9 @@ export class RemoteTree {
     }
     for (const rename of hasChanged ? this.#state.renames : []) {
       const isInside = [rename.from, rename.to].some((one) => one && inner.startsWith(one));
-      // Treat a pending folder rename as active only when a file disappears or is duplicated, as in
-      // a move. If ordinary edits counted, sync could wait forever for a cancelled rename.
+      // Record progress of the pool's folder rename only if a file was deleted or copied, as a move
+      // does. Sync stops waiting for a rename that makes no progress. If ordinary edits counted as
+      // progress, sync could wait forever for a cancelled rename.
       const isMove = file === null || remote.names("cid = ? LIMIT 2", file.cid).length > 1;
       if (isInside && isMove) rename.activeAt = Date.now();
     }
@@ -149,9 +157,7 @@ export class RemoteTree {
     }
   }
 
-  /**
-   * Whether the pool can give an up-to-date listing now, so the change feed cursor can be dropped.
-   */
+  /** Whether a full, up-to-date listing is available to replace an unusable change feed cursor. */
   async #canList(cursor: string | undefined): Promise<boolean> {
     return cursor !== undefined && (await this.#fetch(undefined))?.stale === false;
   }

@@ -23,7 +23,7 @@ import type { LeftOut } from "../local/local_tree.ts";
  */
 export interface LocalRow extends DiskFile {
   readonly isRecent?: boolean | undefined;
-  /** The relative path on disk, if it is not in NFC. */
+  /** The relative path as spelled on disk. Set only if it differs from its Unicode NFC form. */
   readonly spelling?: string | undefined;
   /** The case-folded name, on a case-insensitive disk. */
   readonly folded?: string | undefined;
@@ -37,7 +37,7 @@ export interface LocalRow extends DiskFile {
   readonly isDirectory?: boolean | undefined;
 }
 
-/** A file in the pool. Pool names that differ only in Unicode form share one key. */
+/** A file in the pool, as cached in the `remote` table under its Unicode-normalized path. */
 export interface RemoteRow extends Content {
   /** The file's relative path as the pool spells it, or "" if that equals the normalized path. */
   readonly spelling: string;
@@ -55,7 +55,7 @@ export interface FolderRow extends FileIdentity {
   readonly formerAt?: number | undefined;
 }
 
-/** A statement failed. The open transaction is lost, and the connection accepts no more work. */
+/** An error from the sync database. After it, uncommitted changes are lost and all calls fail. */
 export class StateFailure extends Error {
   get isCorruption(): boolean {
     return failureOf(this.cause).kind === "corrupt";
@@ -85,7 +85,10 @@ export const conditions = {
   isUntouched: `EXISTS (SELECT 1 FROM remote WHERE remote.name = synced.name
     AND remote.cid = synced.cid AND remote.modifiedAt = synced.modifiedAt
     AND coalesce(remote.id = synced.id, 1))`,
-  /** Matches a synced row in folder ?1 whose content the pool has at the same path in folder ?3. */
+  /**
+   * Matches a synced file that appears to have moved from the folder in SQL parameter ?1 to the
+   * folder in ?3: the pool has the same content at the same relative path inside ?3.
+   */
   hasNewName: `EXISTS (SELECT 1 FROM remote WHERE remote.cid = synced.cid
     AND remote.name = ?3 || substr(synced.name, length(?1) + 1))`,
 } as const;
@@ -287,7 +290,10 @@ export function within(folder: string): [string, ...SQLInputValue[]] {
   return ["name >= ? AND name < ?", ...rangeOf(folder)];
 }
 
-/** Columns have no type, since INTEGER would turn large inode numbers into unreadable values. */
+/**
+ * Returns the SQL that creates the tables and indexes. Columns are untyped, because an INTEGER
+ * column would store large inode numbers as 64-bit values that cannot be read back as numbers.
+ */
 function schema(): string {
   const tables = Object.entries({ ...columns, dirty: [] }).map(([table, fields]) => {
     const key = table === "remote" ? "name, spelling" : "name";

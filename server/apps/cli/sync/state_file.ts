@@ -11,12 +11,19 @@ import { infoAt, reasonOf } from "../local/local_entry.ts";
 import { replaceText } from "../local/local_files.ts";
 import { importLegacyState } from "./legacy_state.ts";
 import { StateDatabase, StateFailure } from "./state_database.ts";
-import { commitState, identityOf, loadState, stateName } from "./sync_state.ts";
+import {
+  commitState,
+  identityOf,
+  loadState,
+  settingsShape,
+  stateName,
+  type SyncedAccount,
+} from "./sync_state.ts";
 
 /**
- * Describes a sync state that is stored outside its synced folder, as for a read-only disk. `inner`
- * is a fingerprint of the state file inside the folder: if that file changes, the outside state is
- * obsolete. `text` is the whole state, as releases up to 0.6.0 stored it.
+ * The metadata of a sync state that is stored outside the synced folder, as for a read-only disk.
+ * - `inner`: a hash of the folder's own state file. If it changes, the outside state is outdated.
+ * - `text`: the whole state as JSON, written only by releases up to 0.6.0.
  */
 const outerShape = v.object({
   inner: v.string(),
@@ -25,7 +32,7 @@ const outerShape = v.object({
   text: v.optional(v.string()),
 });
 
-/** SQLite's header, which has a counter that every commit increments. */
+/** The size of SQLite's file header. Every commit changes the header, so it reveals any write. */
 const headerBytes = 100;
 
 /** A state database that is open for one pass. */
@@ -57,7 +64,10 @@ export class StateStore {
     this.#root = root;
   }
 
-  /** Opens the sync state. The folder must be locked. `failure` is the last attempt's error. */
+  /**
+   * Opens the sync state database. The caller must hold the synced folder's lock.
+   * @param failure the database error that ended the previous attempt at this sync pass, if any
+   */
   open(failure?: StateFailure): OpenState {
     // Discard the in-memory state if another process has saved a newer one.
     if (this.#unsaved && this.#unsaved.fingerprint !== fingerprintOf(this.#root)) this.close();
@@ -71,7 +81,7 @@ export class StateStore {
     }
   }
 
-  /** Discards a state that could not be saved. */
+  /** Discards the in-memory sync state that is kept while the database cannot be written. */
   close(): void {
     this.#unsaved?.database[Symbol.dispose]();
     this.#unsaved = undefined;
@@ -113,8 +123,9 @@ export class StateStore {
     this.#isVerified = true;
     const state = loadState(database);
     if (path === outer && (source.path !== outer || source.isUnproven)) {
-      // The state may belong to another disk that was mounted at this path. Save that doubt before
-      // recording the current disk's identity, or a crash would make the state look trustworthy.
+      // The state may describe another disk that was once mounted at this path. Commit the flag
+      // that says so (`isUnproven`) before recording the current disk's identity. In the opposite
+      // order, a crash in between would make the state look valid for this disk.
       if (source.isUnproven) commitState({ ...state, isUnproven: true });
       replaceText(note, JSON.stringify({ root, ...identityOf(root), inner: fingerprintOf(root) }));
     }
@@ -122,7 +133,10 @@ export class StateStore {
     return { database, [Symbol.dispose]: () => opened.dispose() };
   }
 
-  /** Replaces the file at `path` atomically, so that an interrupted migration can be repeated. */
+  /**
+   * Builds the sync database from `source`, and moves it to `path` atomically. An interruption
+   * leaves the old state intact.
+   */
   #install(path: string, source: Source): void {
     const [draft, journal] = [`${path}.new`, `${path}-journal`];
     if (!this.#unsaved && !source.path && !source.text) return removeFiles(path, journal);
@@ -152,6 +166,24 @@ export class StateStore {
   }
 }
 
+/**
+ * Reads which pool and user a folder was last synced with. The folder must be locked.
+ * @returns undefined if it was never synced, or its state is damaged
+ */
+export function readSyncedAccount(root: string): SyncedAccount | undefined {
+  try {
+    const { path, text } = findSource(root);
+    if (text) return v.parse(v.pick(settingsShape, ["pool"]), JSON.parse(text));
+    if (path === undefined) return undefined;
+    using database = new StateDatabase(path);
+    const { pool, user } = loadState(database);
+    return pool === "" ? undefined : { pool, user };
+  } catch (error) {
+    if (isDamage(error)) return undefined;
+    throw error;
+  }
+}
+
 /** Whether a folder has a state in it. */
 export function hasState(root: string): boolean {
   return infoAt(join(root, stateName)) !== undefined;
@@ -178,7 +210,8 @@ function findSource(root: string): Source {
   const outer = readOuter(root);
   if (outer === undefined || outer.inner !== fingerprintOf(root)) return innerSource(root);
   const { inode, born } = identityOf(root);
-  // Without a creation time, the disk cannot be identified: all FAT roots share one inode number.
+  // The saved state may be for another disk, unless the root folder's inode and creation time both
+  // match. The inode alone is not enough, since it is the same for the root of every FAT disk.
   const isUnproven = born === 0 || born !== outer.born || inode !== outer.inode;
   return { isUnproven, ...outer.text ? { text: outer.text } : { path: outerPath(root, "db") } };
 }

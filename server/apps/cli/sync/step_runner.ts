@@ -72,7 +72,9 @@ export async function runSteps(
   const round: Round = { ...pass, ...tools, survey, common, created: new Map() };
   const changes = patternChanges(steps, survey);
   const work = async (step: Step) => {
-    if (await pass.remote.hasNewRenames()) return;
+    // Downloads do not wait for the check for folder renames, which would stall them for a round
+    // trip every second. A download fails by itself if its name no longer has the planned content.
+    if (await pass.remote.hasNewRenames({ waits: step.deed !== "pull" })) return;
     if (postponed.has(chained.get(step.name)?.after)) return void postponed.add(step.name);
     const attempt = (attempts.get(step.name) ?? 0) + 1;
     attempts.set(step.name, attempt);

@@ -40,8 +40,8 @@ const choices = [
 ];
 
 /**
- * Withholds the steps of a mass deletion, which may be a mistake, until the user confirms it.
- * @returns undefined if the answer has changed the sync state, which requires a new plan
+ * Removes a mass deletion, which may be a mistake, from the sync plan until the user confirms it.
+ * @returns undefined if the user's answer changed the sync state, so the caller must plan again
  */
 export async function withConsent(
   pass: Guarded,

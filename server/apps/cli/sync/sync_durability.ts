@@ -27,9 +27,9 @@ import type { SyncState } from "./sync_state.ts";
 type Entry = readonly [name: string, file: CommonFile];
 
 /**
- * Flushes newly synced local files, and then records them in the database and in `durable`. If a
- * flush fails, it records the affected files as unflushed and throws `disk_failed`.
- * @returns the files that had left their paths, and so need flushMovedFiles()
+ * Flushes newly synced local files to disk, and then records them in the database and in the map
+ * `durable`. If a flush fails, it marks the affected files as unflushed and throws `disk_failed`.
+ * @returns the files that were moved before they could be flushed; pass them to flushMovedFiles()
  */
 export async function storeSyncedVersions(
   { root, state: { common, database } }: Pass,
@@ -89,8 +89,9 @@ export async function flushMovedFiles(
 }
 
 /**
- * Adjusts the state so that files damaged by a power failure are downloaded again instead of being
- * uploaded. This covers states that earlier releases saved, and drives that ignore flushes.
+ * Finds local files that a power failure emptied or truncated, and makes sync download them again
+ * instead of uploading the damage. Such files can exist if the drive ignores flushes, or if an
+ * earlier release recorded them as synced without flushing them.
  */
 export function recoverLostWrites(
   { terminal }: Command,

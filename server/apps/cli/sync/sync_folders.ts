@@ -1,6 +1,6 @@
-// Applies local folder renames to the pool, so that shares, links and settings move with them. The
-// sync state is updated later, when the pool reports the rename (pool_renames.ts). An interrupted
-// `sync` therefore completes the rename in the same way.
+// Repeats local folder renames in the pool, so that each folder keeps its shares, links and
+// settings. The sync state is updated only when the pool reports the rename back (pool_renames.ts),
+// so a `sync` that is interrupted in between needs no special recovery.
 
 import { hasCode, isRefusal, messageOf, SkyringError } from "../../../../shared/base/errors.ts";
 import { shellCommand } from "../../../../shared/base/shell.ts";
@@ -21,7 +21,10 @@ import { readOnlyReason } from "./sync_host.ts";
 import type { Pass } from "./sync_pass.ts";
 import { loadSides, type Survey } from "./sync_survey.ts";
 
-/** The maximum number of locally deleted folders to check at a time for shares left in the pool. */
+/**
+ * The maximum number of locally deleted folders to look up in the pool at a time. Sync looks them
+ * up to warn the user about permissions and settings that outlive the deletion.
+ */
 const askedMax = 64;
 
 /**
@@ -151,7 +154,7 @@ async function renameInPool(pass: Pass, rename: FolderRename): Promise<void> {
       await move(true);
     });
   } catch (error) {
-    // A concurrent rename came first, so drop this request and plan again.
+    // Another client renamed a folder on this path first. Abandon this rename, so sync plans again.
     if (hasCode(error, "precondition_failed") && error.data["renamed"]) {
       return void state.requested.pop();
     }

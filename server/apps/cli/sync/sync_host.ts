@@ -8,10 +8,10 @@ import type { FailedFile } from "../base/command.ts";
 export const readOnlyReason =
   "this folder is read-only for you, so your change stays on this computer";
 
-/** A decision that blocks some changes until the user makes it. */
+/** A confirmation that sync needs from the user. The affected changes wait for the answer. */
 export interface SyncQuestion {
   readonly kind: "deletion" | "restore" | "rename";
-  /** A hash of the affected names, so that an answer never applies to other files. */
+  /** The question's ID: a hash of the affected paths, so an answer never applies to other files. */
   readonly id: string;
   readonly text: string;
   readonly choices: readonly { readonly value: string; readonly label: string }[];
@@ -55,11 +55,11 @@ export interface SyncHost {
    * aborts. If the host provides this method, the engine does not poll the pool itself.
    */
   poolChanged?(signal: AbortSignal): Promise<void>;
-  /** Returns the value of the chosen answer, if there is one yet. Each pass asks again. */
+  /** Returns the user's answer to a question, or undefined, in which case the next pass re-asks. */
   ask?(question: SyncQuestion): string | undefined;
   /** Receives frequent status updates. The engine awaits only the last call of a pass. */
   onStatus?(status: SyncStatus): Promise<void> | void;
-  /** Resolves to request a sync pass without a file change, as after a user's answer or a login. */
+  /** Resolves when sync should run even though no file changed, for example after a new login. */
   nudged?(signal: AbortSignal): Promise<void>;
   /** Whether a pool path is read-only. Local changes to it are kept and reported, not uploaded. */
   isReadOnly?(name: string): boolean;
@@ -70,6 +70,12 @@ export interface SyncHost {
   isPresent?(): boolean;
   /** Awaited before each batch of deletions in the pool. A rejection fails the pass. */
   beforeDeleting?(signal: AbortSignal): Promise<void>;
+  /** Called before each deletion in the pool. Returns an operation ID by which it can be undone. */
+  tagDeletion?(): string | undefined;
+  /** Called after each upload of a file, with its local modification time. */
+  onUploaded?(mtime: number): void;
+  /** Returns the ID of the logged-in user, which is saved with the folder's state. */
+  userId?(): Promise<string>;
   /** Makes the first pass download missing files instead of deleting them in the pool. */
   readonly restoresMissing?: boolean;
   /**
@@ -106,7 +112,7 @@ export class Questions {
     return answer;
   }
 
-  /** Discards the open questions of these kinds, before they are evaluated again. */
+  /** Discards unanswered questions of these kinds. Sync asks again if they still apply. */
   clear(...kinds: readonly SyncQuestion["kind"][]): void {
     for (const [id, { kind }] of this.#open) if (kinds.includes(kind)) this.#open.delete(id);
   }

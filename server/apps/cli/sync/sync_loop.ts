@@ -132,7 +132,7 @@ async function keepInStep(command: Command, given: SyncSession): Promise<ExitCod
   return exitCodes.interrupted;
 }
 
-/** How long a folder can stay idle after a pass, if nothing changes. */
+/** Returns how long to wait before the next sync pass if no change is detected. */
 function pauseAfter(
   { failed, awaitsRename, cursor }: RunResult,
   { session, now }: { readonly session: SyncSession; readonly now: number },

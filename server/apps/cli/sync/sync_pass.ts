@@ -36,7 +36,7 @@ export interface SyncSession extends SyncedFolder {
   readonly questions: Questions;
   readonly store: Pick<StateStore, "open" | "close">;
   readonly scanner: LocalScanner;
-  /** How many changed names are planned at a time. */
+  /** The number of changed paths that sync processes in one batch. */
   readonly batchSize: number;
   /** Whether to postpone syncing a local file, because a program may still be writing to it. */
   readonly isRestless: (entry: LocalEntry) => boolean;

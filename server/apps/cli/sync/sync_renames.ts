@@ -59,8 +59,8 @@ export async function wasRenamedTo(
 }
 
 /**
- * Asks the pool whether `folder` was renamed after the newest of `files` was stored. `files` is an
- * SQL table or query.
+ * Asks the pool whether `folder` has been renamed since its newest known file was uploaded.
+ * @param files the SQL table or query that lists the folder's known files
  */
 async function moveSince(
   { client }: Command,

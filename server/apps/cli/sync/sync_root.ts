@@ -74,7 +74,7 @@ export function isSwapped(root: string, seen: SeenRoot): boolean {
   return isOther || (seen.hasState && [...Deno.readDirSync(root)].length === 0);
 }
 
-/** Requires that the folder with which a pass began is still there. @throws {CliFailure} */
+/** Fails if the synced folder was replaced or unmounted during the pass. @throws {CliFailure} */
 export function requireSameRoot(root: string, seen: SeenRoot): void {
   const now = seeRoot(root);
   const isSame = now.device === seen.device && isSameFolder(now, seen);

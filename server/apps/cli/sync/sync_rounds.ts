@@ -52,7 +52,7 @@ export interface RunResult {
    */
   readonly count: number;
   readonly conflicts: readonly string[];
-  /** A fingerprint that changes when the folder is replaced, or a disk inside it changes. */
+  /** A fingerprint of the synced folder's identity and of the disks mounted inside the folder. */
   readonly disks: string;
   /** The position in the change feed, if the node has one. */
   readonly cursor: string | undefined;
@@ -64,7 +64,7 @@ interface Rounds extends Pass {
   readonly restores: RestoreGuard;
   /** The number of sync steps attempted for each name in the current batch. */
   readonly attempts: Map<string, number>;
-  /** The errors of the finished batches, by pool name. */
+  /** The error of each file that has failed to sync so far, keyed by its full path in the pool. */
   readonly failed: Map<string, unknown>;
   flushError?: unknown;
   refusal?: CliFailure | undefined;
@@ -89,7 +89,7 @@ const roundsMax = 12;
 const sweepsMax = 4;
 /** Each folder in a chain of renames, such as of rotated logs, takes a round of its own. */
 const renameRoundsMax = 1_000;
-/** An unfinished download is kept this long for the next try. */
+/** How long a partially downloaded file is kept, so that its download can resume. */
 const partMsMax = 7 * 86_400_000;
 const conflictsMax = 100;
 
@@ -228,7 +228,10 @@ async function runRound(
   }
 }
 
-/** Runs the planned steps that are allowed and due. @returns true if there were none */
+/**
+ * Runs a sync plan, except for steps that are blocked or waiting for a retry delay.
+ * @returns true if there was no step to run
+ */
 async function runPlan(
   rounds: Rounds,
   { plan, survey, isLast }: { plan: SyncPlan; survey: Survey; isLast: boolean },
@@ -311,7 +314,7 @@ function markClean(
   }
 }
 
-/** In a read-only folder, local changes stay on this computer and are reported as faults. */
+/** Removes the steps that would change a read-only pool folder, and reports them as errors. */
 function withoutForbidden({ host, folder }: Pass, plan: SyncPlan): SyncPlan {
   const isForbidden = ({ deed, name, from = name }: Step) =>
     sendingDeeds.has(deed) && deed !== "keep both" && deed !== "set aside" &&

@@ -157,8 +157,9 @@ async function bindState(
     );
     state = resetState(state, { mounts });
   }
+  const user = session.host.userId ? await session.host.userId() : state.user;
   const identity = identityOf(root);
   state.isCopy ||= session.restoresMissing || !isSameFolder(state.root ?? identity, identity);
   state.isUnproven ||= opened.isUnproven === true;
-  return Object.assign(state, binding, { root: identity });
+  return Object.assign(state, binding, { root: identity, user });
 }

@@ -1,4 +1,5 @@
-// Chooses the paths that the sync planner sees at one time. It sees no others, so they include:
+// Chooses the paths to load for one run of the sync planner. The planner knows only these paths, so
+// the selection must include:
 //
 //   - a batch of changed paths, which bounds the memory of a first sync
 //   - every pending deletion, so that a mass deletion is judged as a whole
@@ -24,8 +25,8 @@ const departures = `SELECT synced.* FROM dirty CROSS JOIN synced USING (name)
     NOT EXISTS (SELECT 1 FROM remote WHERE remote.name = dirty.name))`;
 
 /**
- * Limits a batch of changed paths to `size`, plus two for each pending deletion, which may turn out
- * to be a move with an old and a new path.
+ * Shortens a batch of changed paths to `size`. Each pending deletion raises that limit by two
+ * paths, because the deletion may really be a move, which has a source and a destination.
  */
 export function limitBatch(database: StateDatabase, batch: Batch, size: number): Batch {
   const pending = database.number(`SELECT count(*) FROM (${departures})`);
@@ -38,7 +39,7 @@ export function limitBatch(database: StateDatabase, batch: Batch, size: number):
   return next === undefined ? batch : { after: batch.after, through };
 }
 
-/** The names of a batch, and those from other batches on which its plan depends. */
+/** Lists the changed paths in a batch, plus other paths needed to plan it, such as move targets. */
 export function namesOfBatch(database: StateDatabase, { after, through }: Batch): string[] {
   const dirty = database.names(
     // Include changed ignore files in every batch, so that their patterns apply before any upload.
@@ -71,8 +72,9 @@ export function namesOfBatch(database: StateDatabase, { after, through }: Batch)
       SELECT synced.cid FROM dirty CROSS JOIN synced USING (name) CROSS JOIN remote USING (name)
       WHERE remote.cid != synced.cid AND synced.size > 0)`,
   );
-  // Include the newest synced file that is unchanged in the pool. If the pool was restored from a
-  // snapshot, it can have lost only writes from about that file's time on (lost_versions.ts).
+  // Include the newest synced file that the pool still has unchanged. lost_versions.ts uses its
+  // time to detect a pool that was rolled back to a snapshot: a rollback loses the newest writes,
+  // so a missing file that is much older than this one was really deleted.
   const newest = database.names(
     `SELECT name FROM synced CROSS JOIN remote USING (name, cid, modifiedAt)
     ORDER BY synced.modifiedAt DESC LIMIT 1`,

@@ -16,7 +16,13 @@ export interface Binding {
   readonly formerName?: string | undefined;
 }
 
-/** Distinguishes a folder from a copy of it. A value is 0 if the file system lacks it. */
+/** The pool and user that a folder is synced with. */
+export type SyncedAccount = Pick<SyncState, "pool" | "user">;
+
+/**
+ * A local folder's inode number and creation time, which survive a rename but not a copy. Each is 0
+ * if the file system does not provide it.
+ */
 export interface FolderIdentity {
   readonly inode: number;
   readonly born: number;
@@ -49,9 +55,11 @@ const renameShape = v.object({
   activeAt: v.number(),
 });
 
-/** The stored settings. The JSON states of earlier releases have a subset of these fields. */
+/** The schema of the sync state, without its file lists. It also accepts older releases' JSON. */
 export const settingsShape = v.object({
   pool: v.string(),
+  /** The ID of the user who last synced, or "" for the admin token. 0.6.0 did not record it. */
+  user: text,
   folder: text,
   hidesNames: v.optional(v.boolean()),
   formerName: text,
@@ -59,8 +67,9 @@ export const settingsShape = v.object({
   /** The folders at which a disk is expected, each with the ID of that disk. */
   mounts: list(v.tuple([v.string(), v.string()])),
   /**
-   * Tracks folder restores in the pool: where the next query for restores starts, the author ID of
-   * this sync, and the restores that were already handled.
+   * Tracks the restores of pool folders to an earlier time. `next` is the time from
+   * which to ask for new restores. `author` is the ID under which the pool records this computer's
+   * changes. `settled` lists the IDs of the restores that were already handled.
    */
   restores: v.optional(v.object({ next: number, author: text, settled: v.array(v.string()) })),
   /** Whether a mass deletion is waiting for confirmation. */
@@ -76,7 +85,10 @@ export const settingsShape = v.object({
   ),
   /** New files that are not uploaded because ransomware may have written them. */
   suspects: list(v.string()),
-  /** Whether the state may be for another pool folder. If so, deletions are verified first. */
+  /**
+   * Whether this state may have been saved for a different pool folder than the one now synced. If
+   * so, a file's absence from the pool is not enough reason to delete the local copy.
+   */
   isUnbound: flag,
   /** Whether the folder and its state are a copy, so missing files may never have been copied. */
   isCopy: flag,
@@ -91,8 +103,8 @@ export const settingsShape = v.object({
    */
   bootId: text,
   /**
-   * Identifies the process that last scanned everything. A new process must scan again, since its
-   * exclusions may differ.
+   * The ID of the `sync` process that last scanned the whole local folder. Any other process must
+   * do its own full scan, since it may have different exclude patterns.
    */
   scanId: text,
   /** The position in the change feed. If it is missing, the next pass lists the pool folder. */
@@ -120,7 +132,10 @@ export interface SyncState extends v.InferOutput<typeof settingsShape> {
   common: Map<string, CommonFile>;
 }
 
-/** Whether a rename has been idle too long to wait for. The pool does not report cancellations. */
+/**
+ * Whether a folder rename in the pool has made no progress for so long that sync should stop
+ * waiting for it. A timeout is needed because the pool does not report cancelled renames.
+ */
 export function isStalled({ activeAt }: PoolRename): boolean {
   return Math.abs(Date.now() - activeAt) > stalledMs;
 }

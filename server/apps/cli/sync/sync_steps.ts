@@ -188,10 +188,12 @@ function stored({ remote }: Round, file: KnownFile): KnownFile {
 }
 
 async function deleteInPool(
-  { command, remote }: Round,
+  { command, remote, host }: Round,
   { name, cid, moved = false }: Pick<KnownFile, "name" | "cid"> & { moved?: boolean | string },
 ): Promise<void> {
-  await command.client.files.delete(name, { cid, moved, ...remote.condition });
+  const operation = moved ? undefined : host.tagDeletion?.();
+  const options = { cid, moved, ...operation && { operation }, ...remote.condition };
+  await command.client.files.delete(name, options);
   remote.record({ name, file: null });
 }
 
@@ -248,6 +250,7 @@ async function push(round: Round, name: string): Promise<string> {
     },
   );
   note(round, { name, local: found, file: stored(round, file), hash: file.cid });
+  if (!isFolder(name)) round.host.onUploaded?.(found.mtime);
   return `uploaded ${name}${round.tally.addTransfer("uploaded", { bytes: file.size, keptBytes })}`;
 }
 

@@ -55,7 +55,7 @@ export interface Survey extends CheckedSides {
   /** The device of the folder itself, and the disks inside it that are mounted now. */
   readonly device: number;
   readonly mounts: Mounts;
-  /** The mounts that sync expects at its next check. `away` lists folders whose disk is missing. */
+  /** The mount points inside the synced folder, saved so that a later unmount can be detected. */
   readonly expectedMounts: Mounts;
   readonly away: readonly string[];
   /** All names that were looked up in the sync database, including those that were not found. */

@@ -15,14 +15,14 @@ import type { SyncedFolder, SyncSession } from "./sync_pass.ts";
 /** The polling interval for the local folder or the pool when change events are unavailable. */
 export const pollMs = 10_000;
 /**
- * How long local deletions must pause before sync sends them, and the longest wait for that pause.
- * Waiting lets the check for mass deletions see a whole `rm -r` at once.
+ * Sync waits until no local file has been deleted for `removalPauseMs`, but at most `removalsMsMax`
+ * in total. The check for mass deletions then sees a whole `rm -r` at once.
  */
 const [removalPauseMs, removalsMsMax] = [1_500, 30_000];
 /**
- * The longest wait for deletions to finish in the local copy of a shared folder. Removing the whole
- * copy can take minutes. If sync ran halfway through, it would delete the missing files in the
- * pool.
+ * How long sync waits at most while files are being deleted from a shared folder's local copy. The
+ * user may be removing the whole copy to stop syncing it, which can take minutes. A sync pass
+ * during that time would delete the already removed files from the pool.
  */
 const shareRemovalsMsMax = 30 * 60_000;
 
@@ -196,7 +196,7 @@ export class SyncWatch {
     }
   }
 
-  /** Nodes up to 0.6.0 have no change feed, only a stream of events. */
+  /** Watches the pool's event stream for changes, since nodes up to 0.6.0 have no change feed. */
   async #watchEvents(signal: AbortSignal): Promise<void> {
     const [command, synced] = [this.#command, this.#synced];
     while (!signal.aborted) {

@@ -127,7 +127,7 @@ Deno.test("openPart() resumes only after the bytes that were flushed", () =>
     await first.begin(0, "one");
     await first.write(bytesOf("abcdef"));
     first.close();
-    // A power failure can keep a file's new length without the data.
+    // Pad the file with zeros, to simulate a power failure that saved its length but not its data.
     await Deno.truncate(first.path, 4_096);
     const again = await open(path, "one");
     again.close();

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import {
   StateDatabase,
   StateFailure,
@@ -48,6 +49,24 @@ Deno.test("sync lists the pool once, and then reads only the files that have cha
     });
     assert.deepEqual([listings, [...read].filter((path) => path.includes("old-"))], [1, []]);
   }, ({ method, url }) => void (method === "GET" && url.includes("/api/files?") && listings++));
+});
+
+Deno.test("downloads do not wait for the periodic check for folder renames", async () => {
+  let [isCheckDue, isDownloading, hasStalled] = [false, false, false];
+  await withVerbs(async ({ folder, run, store }) => {
+    await store("shared/a", "a");
+    await run(...syncOne);
+    assert.deepEqual(textsOf(join(folder, "one")), { a: "a" });
+    assert.deepEqual({ isCheckDue, hasStalled }, { isCheckDue: true, hasStalled: false });
+  }, async ({ url }) => {
+    isDownloading ||= url.includes("/api/files/shared/a");
+    // Delay the last request before the transfers for longer than the interval between checks.
+    if (url.includes("/api/restores")) isCheckDue ||= await delay(1_100, true);
+    if (url.includes("/api/changes") && isCheckDue && !hasStalled) {
+      await until("the download", () => isDownloading).catch(() => hasStalled = true);
+    }
+    return undefined;
+  });
 });
 
 Deno.test("sync transfers no content for copied or swapped files", () =>
