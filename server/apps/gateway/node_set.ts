@@ -2,13 +2,13 @@
 // each node, and reads the netmap of one. It stores nothing.
 //
 // Any member can put any address into a netmap. So the gateway uses an address only after it has
-// proved, with each poll, that it has the nodes' token (token_proof.ts). An address from the user
+// proved in a recent poll that it has the nodes' token (token_proof.ts). An address from the user
 // may work without, until its first proof, because the node may not know that name.
 //
 // After the pool's token has changed, the earlier one must not lead to the new one: it may be
 // stolen. So the new one comes from the operator, and counts once a node has proved that it has it.
 //
-// Invariants: a node is chosen only while it answers and no netmap calls it dead, ready ones first.
+// Invariants: ready, live nodes are chosen first, and one that has just missed a poll last.
 // `quiet` aborts at the first poll that only this node misses, so that reads move on; `gone` aborts
 // after several, so that nothing waits longer. Neither ends an answer whose bytes still come. A
 // loopback address counts only if a node on loopback tells it, because on another machine it means
@@ -36,7 +36,7 @@ import { nodeAnswer } from "../../../shared/api/node_answers.ts";
 import { fieldsOf, listOf } from "../../../shared/api/fields.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import type { Log } from "../../platform/work/log.ts";
-import { within } from "../../platform/work/until_aborted.ts";
+import { orAborted, within } from "../../platform/work/until_aborted.ts";
 import { NodeConnections } from "./node_connections.ts";
 import { PollDeadline } from "./poll_deadline.ts";
 
@@ -79,8 +79,8 @@ interface Entry {
   failures: number;
   readonly deadline: PollDeadline;
   /**
-   * Whether this is a distant node whose polls time out, but not yet often enough to consider it
-   * offline. Such a node gets requests only as a last resort.
+   * Whether the node's polls time out, but not yet often enough to consider it offline.
+   * Such a node gets requests only as a last resort.
    */
   isLate: boolean;
   /** The poll in progress. For a distant node, it can outlast several polling intervals. */
@@ -312,7 +312,10 @@ export class NodeSet {
     if (await this.#followToken(entries)) await Promise.all(entries.map((one) => this.#ask(one)));
     // If no other node answers, a slow answer is better than none.
     if (entries.some(({ answers }) => answers)) {
-      for (const entry of entries) if (!entry.answers) entry.silence.abort();
+      for (const entry of entries.filter(({ answers }) => !answers)) {
+        entry.silence.abort();
+        entry.isLate &&= entry.deadline.isDistant;
+      }
     }
     const teller = this.choose(choice);
     if (teller === undefined) return;
@@ -343,9 +346,9 @@ export class NodeSet {
     return false;
   }
 
-  async #challenge(base: string) {
+  async #challenge(base: string, extraMs = 0) {
     const challenge = { text: newChallenge(), host: new URL(base).host };
-    const allowanceMs = this.#entries.get(base)?.deadline.allowanceMs;
+    const allowanceMs = (this.#entries.get(base)?.deadline.allowanceMs ?? 0) + extraMs;
     const headers = { [challengeHeader]: challenge.text };
     const response = await this.#fetch(`${base}/ready`, headers, allowanceMs);
     await response.body?.cancel();
@@ -365,8 +368,16 @@ export class NodeSet {
 
   async #pollNode(entry: Entry): Promise<void> {
     const sentAt = performance.now();
+    const overdue = AbortSignal.timeout(this.#lanTimeoutMs + entry.deadline.allowanceMs);
+    const response = this.#challenge(entry.base, gatewayGonePolls * this.#lanTimeoutMs);
+    // A response that misses the poll's deadline still shows that the node is overloaded rather
+    // than frozen, so requests that are waiting for the node must not be aborted.
+    const acceptLateResponse = async () => {
+      if (await this.#believes(entry, await response)) entry.failures = 0;
+      else entry.isLate = false;
+    };
     try {
-      const answer = await this.#challenge(entry.base);
+      const answer = await orAborted(response, overdue);
       entry.deadline.noteResponse({ sentAt, now: performance.now() });
       entry.answers = await this.#believes(entry, answer);
       entry.isLate = false;
@@ -381,12 +392,16 @@ export class NodeSet {
       const isNews = entry.answers || (entry.failures === 0 && failure.data["refused"] === false);
       if (isNews) this.#log("gateway_node_silent", entry, failure);
       const isTimeout = error instanceof DOMException && error.name === "TimeoutError";
-      if (isTimeout) entry.deadline.noteTimeout();
+      if (isTimeout) {
+        entry.deadline.noteTimeout();
+        // A poll that never gets a response needs no further handling: its timeout counts below.
+        acceptLateResponse().catch(() => undefined);
+      }
       const mayBeQueued = isTimeout && entry.deadline.isDistant;
       // File transfers can fill the connection to a distant node and make its polls time out. Do
       // not count such a timeout as a failure if data has moved since the poll was sent.
       if (!mayBeQueued || entry.connections.progressAt < sentAt) entry.failures += 1;
-      entry.isLate = mayBeQueued && (entry.answers || entry.isLate) &&
+      entry.isLate = isTimeout && (entry.answers || entry.isLate) &&
         entry.failures < gatewayGonePolls;
       entry.answers = false;
       if (entry.failures >= gatewayGonePolls) this.#giveUp(entry);
@@ -424,6 +439,8 @@ export class NodeSet {
    * and a later call returns its result.
    */
   async #netmapOf(node: KnownNode): Promise<Map<string, string> | undefined> {
+    // The request carries the admin token, so the node must have proved itself in its last poll.
+    if (!node.answers) return undefined;
     this.#netmap ??= this.#fetchNetmap(node).then((learned) => ({ learned }));
     const result = await within(this.#netmap, this.#lanTimeoutMs);
     if (result !== undefined) this.#netmap = undefined;

@@ -1,8 +1,9 @@
 // How long a gateway waits for one node to respond to a poll.
 //
-// A node on the LAN gets a fixed time, so a frozen one is noticed quickly. A distant node's polls
-// share a router queue with the transfers. Its deadline follows the measured round trip and doubles
-// after each timeout, as TCP's does, because a queue can fill faster than it can be measured.
+// A node on the LAN has a fixed timeout, so that a frozen node is noticed quickly. For a distant
+// node, file transfers can congest the network and delay polls, so the timeout is based on the
+// measured round-trip time. As in TCP, the timeout also doubles whenever it expires, because
+// congestion can grow faster than the measurements show.
 
 import { RoundTripEstimator } from "../../../shared/base/round_trip.ts";
 
@@ -17,7 +18,10 @@ export class PollDeadline {
   readonly #roundTrip = new RoundTripEstimator();
   #timeouts = 0;
 
-  /** `isLocal` means that the node is on this machine, where slow responses indicate load. */
+  /**
+   * @param lanMs the poll timeout for a node on the LAN
+   * @param isLocal whether the node is on this machine; if so, its timeout is never extended
+   */
   constructor(lanMs: number, { isLocal = false }: { readonly isLocal?: boolean } = {}) {
     this.#isLocal = isLocal;
     this.#lanMs = lanMs;

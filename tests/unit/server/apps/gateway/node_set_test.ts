@@ -1,6 +1,11 @@
 import assert from "node:assert/strict";
 import { createServer, request as ask } from "node:http";
-import { type KnownNode, NodeSet } from "../../../../../server/apps/gateway/node_set.ts";
+import {
+  type KnownNode,
+  NodeSet,
+  type NodeSetOptions,
+} from "../../../../../server/apps/gateway/node_set.ts";
+import { gatewayGonePolls } from "../../../../../shared/base/limits.ts";
 import { waitFor } from "../../../../../shared/peer/wait.ts";
 import { until } from "../../../../e2e/until.ts";
 import { createProver, newChallenge } from "../../../../../server/api/http/token_proof.ts";
@@ -9,22 +14,25 @@ import { testToken } from "../../../../http/token_fetch.ts";
 import { unreadLog } from "../../../../http/test_logs.ts";
 import { type FakeNode, type FakeOptions, startFake } from "./fake_node.ts";
 
+const noTimeouts = { waits: { pollMs: 20, timeoutMs: 60_000 } };
+const alienProve = createProver(() => ["another one"]);
+
 async function withNodes(
   fakes: readonly FakeOptions[],
   use: (set: NodeSet, nodes: readonly FakeNode[]) => Promise<void>,
-  more: { readonly trustGiven?: boolean; readonly mayLoopbackBeDistant?: boolean } = {},
+  more: Partial<NodeSetOptions> = {},
 ): Promise<void> {
   // The first proof takes longer than the short timeouts here.
-  await fixtureProve({ text: newChallenge(), host: "" });
+  for (const prove of [fixtureProve, alienProve]) await prove({ text: newChallenge(), host: "" });
   const nodes = await Promise.all(fakes.map(startFake));
   const set = new NodeSet({
     self: "127.0.0.1:8000",
     given: nodes.map(({ base }) => base),
     token: testToken,
     trustGiven: false,
-    ...more,
     log: unreadLog,
     waits: { pollMs: 20, timeoutMs: 1_000 },
+    ...more,
   });
   try {
     await set.start();
@@ -108,7 +116,6 @@ Deno.test("NodeSet chooses the least busy node, or always the same", async () =>
     leave();
     assert.equal(first.active, 0);
     assert.equal(chosen(set, set.all()), undefined);
-    await Promise.resolve();
   });
 });
 
@@ -130,7 +137,7 @@ Deno.test("NodeSet passes over nodes that are dead, left or not ready while othe
     await nodes[1]?.stop();
     await until("the third chosen", () => chosen(set)?.base === third);
     assert.equal(set.ready, false);
-  });
+  }, noTimeouts);
 });
 
 /** A hostile member in the netmap, which passes every question on to a real node. */
@@ -179,15 +186,16 @@ Deno.test("NodeSet shows the token to no address that a member made up", async (
       assert.ok(!set.hasOrigin(base), "nor are its pages taken for the pool's");
       for (const headers of seen) assert.equal(headers.get("authorization"), null);
     });
-  });
+  }, noTimeouts);
 });
 
 Deno.test("NodeSet uses no node with another token, and trusts names that the user gave", async () => {
-  const alien: FakeOptions = { services: { prove: createProver(() => ["another one"]) } };
+  const patient = { trustGiven: true, ...noTimeouts };
+  const alien: FakeOptions = { services: { prove: alienProve } };
   await withNodes(
     [alien],
     (set) => Promise.resolve(assert.equal(chosen(set), undefined)),
-    { trustGiven: true },
+    patient,
   );
   let isKnown = false;
   const named: FakeOptions = { services: { isOwnHost: () => isKnown } };
@@ -200,7 +208,7 @@ Deno.test("NodeSet uses no node with another token, and trusts names that the us
     isKnown = false;
     await set.poll();
     assert.equal(chosen(set), undefined, "what has proved the token once must go on doing so");
-  }, { trustGiven: true });
+  }, patient);
 });
 
 Deno.test("NodeSet keeps using its only distant node when a queue delays the polls", async () => {
@@ -216,4 +224,54 @@ Deno.test("NodeSet keeps using its only distant node when a queue delays the pol
     await until("a response that takes longer than a LAN allows", () => node.answers);
     assert.ok(!gone.aborted);
   }, { mayLoopbackBeDistant: true });
+});
+
+/** Holds back a fake node's responses until the gateway's poll has timed out. */
+function latePolls() {
+  let held = Promise.resolve();
+  return {
+    before: () => held,
+    /** @returns a function that releases the response */
+    async miss(set: NodeSet): Promise<() => void> {
+      const { promise, resolve } = Promise.withResolvers<void>();
+      held = promise;
+      await set.poll();
+      return resolve;
+    },
+  };
+}
+
+const pollUntilChosen = (set: NodeSet) => until("a node", () => set.poll().then(() => chosen(set)));
+const onlyManualPolls = { waits: { pollMs: 3_600_000, timeoutMs: 2_000 } };
+
+Deno.test("NodeSet keeps waiting for an overloaded LAN node whose responses arrive late", async () => {
+  const { before, miss } = latePolls();
+  await withNodes([{ before }], async (set) => {
+    const node = await pollUntilChosen(set);
+    const { gone } = node;
+    for (let poll = 0; poll <= gatewayGonePolls; poll++) {
+      const release = await miss(set);
+      release();
+      assert.deepEqual([node.answers, chosen(set), gone.aborted], [false, node, false]);
+    }
+    const releases = [];
+    while (!gone.aborted && releases.length <= gatewayGonePolls) releases.push(await miss(set));
+    for (const release of releases) release();
+    assert.ok(gone.aborted, "a node that never responds is given up");
+    assert.equal(chosen(set), undefined);
+  }, onlyManualPolls);
+});
+
+Deno.test("NodeSet stops using a node whose late response has a wrong proof", async () => {
+  const { before, miss } = latePolls();
+  let prove = fixtureProve;
+  await withNodes([{ before, services: { prove: (asked) => prove(asked) } }], async (set) => {
+    const node = await pollUntilChosen(set);
+    const release = await miss(set);
+    prove = alienProve;
+    release();
+    assert.deepEqual([node.answers, chosen(set)], [false, node]);
+    await until("a node no longer chosen", () => chosen(set) === undefined);
+    assert.ok(!node.gone.aborted, "one timeout does not abort the node's requests");
+  }, onlyManualPolls);
 });
