@@ -86,6 +86,22 @@ export function maySkipAccept(
   return idle && agreed([...seen.values()], shownAt) !== undefined;
 }
 
+/**
+ * Ensures that an edit last ran on the value that it really replaced, because callers read their
+ * results from that run. An earlier attempt can still win after a later one has edited a different
+ * value; the edit then runs once more, and its return value is ignored (CONSENSUS.md P3).
+ */
+export function replayWinningEdit({ change, outcome, bases }: Operation): void {
+  if (change.kind !== "edit" || outcome?.kind !== "ok" || bases.length < 2) return;
+  const winner = bases.find(({ ballot }) => ballot === outcome.version);
+  if (winner === undefined || winner === bases.at(-1)) return;
+  try {
+    change.edit(winner.value ?? undefined);
+  } catch {
+    // The change is already decided, so an error here must not report it as failed.
+  }
+}
+
 /** P5: one boot never uses a ballot twice, or a late promise to the earlier one would count. */
 export function nextBallot(core: Core, operation: Operation): Ballot {
   core.rounds = Math.max(core.rounds, operation.round) + 1;

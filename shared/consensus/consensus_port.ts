@@ -205,7 +205,11 @@ export type Condition =
   /** Absent, or with an older stamp. Offers from an ended chain use it. */
   | { readonly kind: "older"; readonly stamp: Stamp };
 
-/** Makes the new value from the present one. undefined refuses the change (outcome `failed`). */
+/**
+ * Computes the new value from the current one; undefined rejects the change (outcome `failed`). It
+ * may run several times. If it takes effect, its last run was on the value that it replaced. That
+ * run's result may be discarded, so generate random IDs outside it if the caller needs them.
+ */
 export type Edit = (current: Value | undefined) => Written | undefined;
 
 export type Change =

@@ -55,8 +55,8 @@ const recentHellos = 10;
 /** A node that lost its pool, or is not taken into one, waits this many times longer. */
 const lostPatience = 15;
 /**
- * In a stable pool, only one in this many periodic hello messages to distant members is sent. That
- * suffices, because votes also reveal missed roster changes.
+ * Nodes send periodic hello messages to compare rosters. In a stable pool, only one in this many is
+ * sent to members outside the LAN, since consensus votes also reveal an outdated roster.
  */
 const distantPicksPerHello = 12;
 

@@ -31,6 +31,7 @@ import {
   nextBallot,
   noteKept,
   outbid,
+  replayWinningEdit,
   shownAt,
 } from "./attempt.ts";
 import {
@@ -91,6 +92,7 @@ export function createProposer(
     assert(outcome !== undefined, "an accept carries its outcome");
     if (next !== null) core.emit({ kind: "decided", key, value: next });
     kept.note(operation);
+    replayWinningEdit(operation);
     const isSole = outcome.kind === "ok" && sole !== undefined && others.length === 0;
     finish(operation, isSole ? { ...outcome, sole } : outcome);
   }
@@ -165,6 +167,7 @@ export function createProposer(
     operation.next = verdict.next;
     operation.outcome = verdict.outcome;
     operation.least = 0;
+    operation.bases.push({ ballot, value: null });
     operation.mine.push(ballot);
     noteKept(core, ballot);
     enter(operation, "create", core.settings.createMs);
@@ -265,6 +268,8 @@ export function createProposer(
     if (verdict.kind === "unknown") return finish(operation, { kind: "unknown" });
     operation.next = verdict.next;
     operation.outcome = verdict.outcome;
+    const wasApplied = verdict.made || verdict.outcome.kind === "failed";
+    if (wasApplied) operation.bases.push({ ballot, value: found });
     if (!verdict.made && !lacks && maySkipAccept(operation, shownAt(core, operation))) {
       return succeed(operation);
     }

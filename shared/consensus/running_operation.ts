@@ -42,6 +42,11 @@ export interface Operation {
   waitedBehind: number;
   mine: Ballot[];
   least: number | undefined;
+  /**
+   * The record's value as each attempt at this write found it. Any attempt may turn out to be the
+   * one that took effect, and the caller must then learn which value it replaced.
+   */
+  readonly bases: { readonly ballot: Ballot; readonly value: Value | null }[];
   /** How many times the operation has backed off before a retry. */
   failures: number;
   timeouts: number;
@@ -107,6 +112,7 @@ export function createOperation(
     slot,
     waitedBehind: 0,
     mine: [],
+    bases: [],
     least: undefined,
     failures: 0,
     timeouts: 0,

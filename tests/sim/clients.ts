@@ -55,12 +55,14 @@ export function ask(
     final: request.final ?? false,
   };
   historyOf(world.history, request.key).operations.push(operation);
+  let edited: Value | undefined;
   world.results.set(`${node.id}/${id}`, ({ outcome }) => {
     settleOperation(world, operation, outcome);
+    if (request.asEdit === true) checkLastEdit(world, { id, outcome, edited });
     world.trace?.(`${Math.round(world.queue.now)} told ${JSON.stringify(operation)}`);
     then(operation, outcome);
   });
-  const change = changeOf(operation, { request, now });
+  const change = changeOf(operation, { request, now, onEdit: (value) => edited = value });
   world.trace?.(`${Math.round(now)} ask ${node.id} ${JSON.stringify(operation)}`);
   const known = world.catalogs?.known(node, request.key);
   feed(world, node, {
@@ -75,9 +77,21 @@ export function ask(
   return operation;
 }
 
+/** A successful edit must last have run on the value that it replaced (P3). */
+function checkLastEdit(
+  world: World,
+  { id, outcome, edited }: { id: number; outcome: Outcome; edited: Value | undefined },
+): void {
+  if (outcome.kind !== "ok" || outcome.version === undefined) return;
+  const versions = outcome.value?.recent.map(versionText) ?? [];
+  const replaced = versions[versions.indexOf(versionText(outcome.version)) - 1];
+  if (replaced === undefined || replaced === (edited && versionText(edited.version))) return;
+  complain(world, `edit ${id} last ran on a value that it did not replace`);
+}
+
 function changeOf(
   operation: Operation,
-  { request, now }: { request: Request; now: number },
+  { request, now, onEdit }: { request: Request; now: number; onEdit?: (value?: Value) => void },
 ): Change {
   const stamp = [Math.round(now), operation.id] as const;
   if (request.kind === "get") return { kind: "get", settle: request.settle === true };
@@ -87,8 +101,10 @@ function changeOf(
     return {
       kind: "edit",
       request: operation.body,
-      edit: (current) =>
-        holds(request.condition, current) ? { stamp, deleted, body, content: body } : undefined,
+      edit(current) {
+        onEdit?.(current);
+        if (holds(request.condition, current)) return { stamp, deleted, body, content: body };
+      },
     };
   }
   const condition = portCondition(request);

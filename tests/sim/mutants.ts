@@ -309,6 +309,8 @@ const patches = {
     from: "judge(change, found",
     to: 'judge(change.kind === "edit" ? { ...change, request: undefined } : change, found',
   }],
+  // P3: the caller of an edit gets the result of an attempt that lost.
+  "edit-not-replayed": [{ file: proposer, from: "replayWinningEdit(operation);", to: "" }],
   // A node with a new disk keeps its old identity.
   "wiped-keeps-identity": [{
     file: "../../tests/sim/nemesis.ts",

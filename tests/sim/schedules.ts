@@ -285,9 +285,32 @@ function bringsOldRows(stage: Stage): void {
   stage.answered(asked, { kind: "get" });
 }
 
+/** An edit's retry builds on a rival's value, but a third node then completes its first attempt. */
+function firstAttemptWins(stage: Stage): void {
+  const [a, b, c, editor, rival, third] = [1, 2, 3, 4, 5, 6];
+  stage.pass(3_000);
+  stage.answered(a);
+  const deliverFirst = stage.hold(letters(stage, ["accept"], { from: [editor], to: [b, c] }));
+  const edit = stage.ask(editor, { asEdit: true });
+  stage.pass(100);
+  stage.drop(letters(stage, ["prepare", "accept"], { from: [editor, rival], to: [a] }));
+  stage.drop(letters(stage, ["accept"], { from: [rival], to: [c] }));
+  stage.ask(rival);
+  stage.pass(100);
+  crash(stage.world, stage.node(rival));
+  deliverFirst();
+  const deliverRetry = stage.hold(letters(stage, ["accept"], { from: [editor] }));
+  stage.pass(100);
+  stage.drop(letters(stage, ["prepare"], { from: [third], to: [b] }));
+  stage.answered(third);
+  deliverRetry();
+  stage.until(() => edit.outcome !== "pending", "result of the edit");
+}
+
 /** One schedule for each of these mutants. */
 export const schedules: readonly Schedule[] = [
   { mutant: "read-shares-earlier-answer", nodes: 4, play: readsBehindLateAnswers },
+  { mutant: "edit-not-replayed", nodes: 6, play: firstAttemptWins },
   { mutant: "serve-older-epoch", nodes: 5, play: servesOlderEpoch },
   { mutant: "handover-before-roster", nodes: 7, play: handoverBeforeRoster },
   { mutant: "ballot-reused", nodes: 5, play: reusesBallot },
