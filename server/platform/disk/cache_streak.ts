@@ -18,6 +18,7 @@ const seekMs = 3;
  * A read slower than this always counts as a miss, since some file systems report no disk reads.
  */
 const stallMs = 100;
+const holdOffMsMax = 10_000;
 
 export interface StreakOptions {
   /**
@@ -25,6 +26,11 @@ export interface StreakOptions {
    * file system's journal.
    */
   readonly isStalled: () => boolean;
+  /**
+   * Each miss keeps reads off the main thread for this multiple of its duration, and these times
+   * add up. Otherwise a series of hits would make a partly cached file look fully cached.
+   */
+  readonly holdOffFactor?: number;
   readonly now?: () => number;
   /** A counter that grows when this process reads from a disk; NaN if it is unavailable. */
   readonly diskReads?: () => number;
@@ -37,17 +43,20 @@ export class CacheStreak {
   #hits = 0;
   #lastAt = -Infinity;
   #diskReads = NaN;
+  #heldOffUntil = -Infinity;
 
   constructor(options: StreakOptions) {
-    this.#options = { now: () => performance.now(), diskReads, ...options };
+    this.#options = { now: () => performance.now(), diskReads, holdOffFactor: 0, ...options };
   }
 
   /** Whether the next read may run on the main thread. */
   get isActive(): boolean {
     const isWarm = this.#hits >= streakLimits.warmUpHits ||
       this.#lastAt - this.#startedAt >= streakLimits.warmUpMs;
-    return isWarm &&
-      this.#options.now() - this.#lastAt <= streakLimits.pauseMs && !this.#options.isStalled();
+    if (!isWarm) return false;
+    const now = this.#options.now();
+    return now - this.#lastAt <= streakLimits.pauseMs && now >= this.#heldOffUntil &&
+      !this.#options.isStalled();
   }
 
   /** Records a finished read on any thread. @returns whether it probably waited for the disk */
@@ -60,6 +69,10 @@ export class CacheStreak {
     if (isMiss || now - tookMs - this.#lastAt > streakLimits.pauseMs) {
       [this.#startedAt, this.#hits] = [now, 0];
     } else this.#hits++;
+    if (isMiss) {
+      const until = Math.max(now, this.#heldOffUntil) + this.#options.holdOffFactor * tookMs;
+      this.#heldOffUntil = Math.min(until, now + holdOffMsMax);
+    }
     this.#lastAt = now;
     return isMiss;
   }

@@ -93,7 +93,7 @@ export interface Database {
    * first read after a commit finds no page in memory. @throws as the reads
    */
   together<Result>(reads: () => Result): Result;
-  /** Pages of rows. Each page is a separate readAsync(). */
+  /** Yields a query's rows in batches. Each batch is read by a separate readAsync() call. */
   scan<Row>(sql: string, options: ScanOptions<Row>): AsyncGenerator<readonly Row[]>;
   /** Size on disk after the last commit, or after one shortly before. */
   sizeBytes(): DatabaseSizes;

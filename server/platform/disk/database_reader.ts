@@ -38,8 +38,14 @@ export interface ReaderOptions {
 
 /** The state of one whenCached() call. */
 interface Attempt {
+  /** The queries already sent to a reader thread, so that none is preloaded twice. */
   loaded?: Set<string>;
-  missing?: { readonly key: string; readonly query: Statement };
+  /** The query that must be preloaded before the read can be retried. */
+  missing?: Statement | undefined;
+}
+
+interface Preload extends Attempt {
+  readonly reads: () => unknown;
 }
 
 /** Implements the reads of `Database`, which documents them. */
@@ -61,7 +67,7 @@ export class DatabaseReader {
     this.#prepare = cacheStatements(this.#connection);
     this.#threads = new ReaderThreads(options.path, options.isDerived ? 0 : 1);
     this.#recent = new RecentQueries(options.writes);
-    this.#streak = new CacheStreak({ isStalled: options.isStalled });
+    this.#streak = new CacheStreak({ isStalled: options.isStalled, holdOffFactor: 30 });
   }
 
   read<Row>(sql: string, params: readonly SqlValue[], method: "all" | "get" = "all"): Row[] {
@@ -91,31 +97,17 @@ export class DatabaseReader {
   }
 
   async readAsync<Row>(sql: string, params: readonly SqlValue[]): Promise<Row[]> {
-    const result = await this.#threads.run({ sql, params, returnsRows: true });
+    const result = await this.#threads.run({ sql, paramLists: [params], returnsRows: true });
     // Retry on the main thread, since the failure may be the worker's own, such as no file handles.
     if (result === undefined || "kind" in result) return this.read(sql, params);
-    this.#record(result.tookMs);
+    for (const tookMs of result.tookMs) this.#record(tookMs);
     return result.rows as Row[];
   }
 
   whenCached<Result>(reads: () => Result, attempt: Attempt = {}): Result | Promise<Result> {
-    const outer = this.#attempt;
-    this.#attempt = (attempt.loaded?.size ?? 0) < interruptionsMax ? attempt : undefined;
-    try {
-      const result = reads();
-      // Discard the result if a query was aborted: the callback may have caught `readInterruption`
-      // and returned incomplete data.
-      if (attempt.missing === undefined) return result;
-    } catch (thrown) {
-      if (attempt.missing === undefined) throw thrown;
-    } finally {
-      this.#attempt = outer;
-    }
-    const loaded = (attempt.loaded ?? new Set()).add(attempt.missing.key);
-    return this.#threads.run({ ...attempt.missing.query, returnsRows: false }).then((result) => {
-      if (result !== undefined && "tookMs" in result) this.#record(result.tookMs);
-      return this.whenCached(reads, { loaded });
-    });
+    const result = this.#try(reads, attempt);
+    if (attempt.missing === undefined) return result as Result;
+    return this.#load([attempt.missing]).then(() => this.whenCached(reads, attempt));
   }
 
   preload<Item>(
@@ -123,16 +115,9 @@ export class DatabaseReader {
     read: (item: Item) => unknown,
   ): Promise<unknown> | undefined {
     if (this.#streak.isActive) return undefined;
-    const loads: Promise<unknown>[] = [];
-    for (const item of items) {
-      try {
-        const result = this.whenCached(() => void read(item));
-        if (result !== undefined) loads.push(result);
-      } catch {
-        break; // the caller's own read reports the error
-      }
-    }
-    return loads.length === 0 ? undefined : Promise.allSettled(loads);
+    const preloads: Preload[] = [];
+    for (const item of items) preloads.push({ reads: () => read(item) });
+    return this.#preloadNextQueries(preloads);
   }
 
   together<Result>(reads: () => Result): Result {
@@ -149,14 +134,79 @@ export class DatabaseReader {
     this.#connection.close();
   }
 
+  /**
+   * Calls a function that reads the database, and aborts it at the first query that might wait for
+   * the disk. That query is stored in `attempt.missing`, and the result must then be discarded.
+   */
+  #try<Result>(reads: () => Result, attempt: Attempt): Result | undefined {
+    const outer = this.#attempt;
+    attempt.missing = undefined;
+    this.#attempt = (attempt.loaded?.size ?? 0) < interruptionsMax ? attempt : undefined;
+    try {
+      return reads();
+    } catch (thrown) {
+      if (attempt.missing === undefined) throw thrown;
+      return undefined;
+    } finally {
+      this.#attempt = outer;
+    }
+  }
+
+  /**
+   * Warms the page cache for functions that read the database. It works in rounds of one query per
+   * function, because a function's next query can depend on the result of its previous one.
+   */
+  #preloadNextQueries(preloads: readonly Preload[]): Promise<unknown> | undefined {
+    const queries: Statement[] = [];
+    const interrupted: Preload[] = [];
+    for (const preload of preloads) {
+      try {
+        this.#try(preload.reads, preload);
+      } catch {
+        break; // the caller's own read reports the error
+      }
+      if (preload.missing === undefined) continue;
+      queries.push(preload.missing);
+      interrupted.push(preload);
+    }
+    if (queries.length === 0) return undefined;
+    return this.#load(queries).then((wereCached) => {
+      // Many queries without one disk read show that the database is in the page cache.
+      if (wereCached && this.#streak.isActive) return undefined;
+      return this.#preloadNextQueries(interrupted);
+    });
+  }
+
+  /** Runs queries on a thread. @returns whether all their pages were already in the page cache */
+  async #load(queries: readonly Statement[]): Promise<boolean> {
+    const results = await Promise.all(
+      Map.groupBy(queries, ({ sql }) => sql).entries().map(([sql, group]) => {
+        const paramLists = group.map(({ params }) => params);
+        return this.#threads.run({ sql, paramLists, returnsRows: false });
+      }),
+    );
+    let wereCached = true;
+    for (const result of results) {
+      if (result === undefined || "kind" in result) wereCached = false;
+      else for (const tookMs of result.tookMs) if (this.#record(tookMs)) wereCached = false;
+    }
+    return wereCached;
+  }
+
   #requireCached(attempt: Attempt, key: string, query: Statement): void {
+    // The caller may catch `readInterruption` and query again, which must not block either.
+    if (attempt.missing !== undefined) throw readInterruption;
     if (attempt.loaded?.has(key)) return this.#recent.noteLoaded(key);
     if (this.#recent.wasJustLoaded(key)) return;
-    attempt.missing ??= { key, query };
+    attempt.missing = query;
+    (attempt.loaded ??= new Set()).add(key);
     throw readInterruption;
   }
 
-  #record(tookMs: number): void {
-    if (this.#streak.record(tookMs)) this.#options.onMiss(tookMs);
+  /** Records a query's duration. @returns whether it waited for the disk */
+  #record(tookMs: number): boolean {
+    const isMiss = this.#streak.record(tookMs);
+    if (isMiss) this.#options.onMiss(tookMs);
+    return isMiss;
   }
 }

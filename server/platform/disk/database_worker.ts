@@ -24,6 +24,7 @@ import { type SqlValue, ThreadMemory } from "./thread_memory.ts";
 const walPagesCheckpoint = 3_000;
 /** At this many pages (64 MiB), the checkpoint waits for readers, so that the log can restart. */
 const walPagesMax = 16_384;
+const frozenAccessTimeMs = 5 * 365 * 86_400_000;
 
 /** Room may come between a refused write and the probe, but hardly so many times in a row. */
 const unexplainedMax = 3;
@@ -99,8 +100,23 @@ function open(message: Opening): Opened {
   checking = new Int32Array(message.checking);
   migrate(opened, message);
   checkpoint(opened);
+  freezeAccessTime(`${path}-wal`);
   known = sizes();
   return { kind: "opened", sizes: known, wasUnclean, wasChecked };
+}
+
+/**
+ * Stops Linux from updating a file's access time on the first read after each write (`relatime`).
+ * That update waits for the file system's journal, so a stalled disk would block even a read of
+ * cached pages. Linux leaves an access time alone while it is in the future.
+ */
+function freezeAccessTime(file: string): void {
+  if (Deno.build.os !== "linux") return;
+  try {
+    Deno.utimeSync(file, new Date(Date.now() + frozenAccessTimeMs), new Date());
+  } catch {
+    // The database also works on file systems that do not allow setting times.
+  }
 }
 
 function migrate(opened: DatabaseSync, { migrations, features }: Opening): void {

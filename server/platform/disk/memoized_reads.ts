@@ -16,7 +16,7 @@ interface Memo {
 export class MemoizedReads {
   readonly #read: (sql: string) => unknown[];
   readonly #memos = new Map<string, Memo>();
-  /** The table that each SQL text writes. */
+  /** Maps each SQL write statement to the name of the table that it modifies. */
   readonly #targets = new Map<string, string>();
   readonly #writesInProgress = new Map<string, number>();
 

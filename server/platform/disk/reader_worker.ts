@@ -7,7 +7,10 @@ import { failureOf } from "./sqlite_failure.ts";
 import { bindable, cacheStatements } from "./sqlite_statement.ts";
 
 /** A query for a reader thread. If `returnsRows` is false, it only warms the page cache. */
-export interface ThreadQuery extends Statement {
+export interface ThreadQuery {
+  readonly sql: string;
+  /** The query runs once for each list of parameters. */
+  readonly paramLists: readonly Statement["params"][];
   readonly returnsRows: boolean;
 }
 
@@ -17,8 +20,8 @@ export interface ReaderRequest {
   readonly queries: readonly ThreadQuery[];
 }
 
-/** The reply has one result for each query. */
-export type QueryResult = { readonly rows: unknown[]; readonly tookMs: number } | Failure;
+/** A reader thread's result for one query: the rows and each run's duration, or the error. */
+export type QueryResult = { readonly rows: unknown[]; readonly tookMs: number[] } | Failure;
 
 /**
  * How long the connection stays open. Closing it drops SQLite's cache, so that preloads read the
@@ -26,6 +29,8 @@ export type QueryResult = { readonly rows: unknown[]; readonly tookMs: number } 
  * of all connections, because Deno builds SQLite with one page pool per process.
  */
 const connectionMs = 100;
+/** A query slower than this ends its transaction, since long transactions delay checkpoints. */
+const slowQueryMs = 1;
 
 let closeTimer: ReturnType<typeof setTimeout> | undefined;
 let database: DatabaseSync | undefined;
@@ -47,8 +52,8 @@ function close(): void {
   database = prepare = closeTimer = undefined;
 }
 
-function run(path: string, { sql, params, returnsRows }: ThreadQuery): QueryResult {
-  const startedAt = performance.now();
+function run(path: string, { sql, paramLists, returnsRows }: ThreadQuery): QueryResult {
+  let startedAt = performance.now();
   try {
     if (prepare === undefined) {
       database = new DatabaseSync(path, { readOnly: true });
@@ -56,11 +61,32 @@ function run(path: string, { sql, params, returnsRows }: ThreadQuery): QueryResu
       prepare = cacheStatements(database);
     }
     // If the query only warms the page cache, count its rows instead of building JavaScript
-    // objects. MATERIALIZED makes SQLite still read every selected column.
-    const text = returnsRows ? sql : `WITH q AS MATERIALIZED (${sql}) SELECT count(*) FROM q`;
-    const rows = prepare(text).all(...params.map(bindable));
-    return { rows, tookMs: performance.now() - startedAt };
+    // objects. MATERIALIZED makes SQLite still read every selected column. Its temporary table
+    // costs more than it saves in a batch, whose queries return only a few rows each.
+    const isBatch = paramLists.length > 1;
+    const text = returnsRows || isBatch
+      ? sql
+      : `WITH q AS MATERIALIZED (${sql}) SELECT count(*) FROM q`;
+    const statement = prepare(text);
+    const tookMs: number[] = [];
+    const rows = paramLists.flatMap((params) => {
+      // Short queries are much cheaper in one transaction than in one each.
+      if (isBatch && !database?.isTransaction) database?.exec("BEGIN");
+      const found = statement.all(...params.map(bindable));
+      const ms = performance.now() - startedAt;
+      tookMs.push(ms);
+      startedAt += ms;
+      if (ms > slowQueryMs) endTransaction();
+      return returnsRows ? found : [];
+    });
+    endTransaction();
+    return { rows, tookMs };
   } catch (thrown) {
+    close();
     return failureOf(thrown);
   }
+}
+
+function endTransaction(): void {
+  if (database?.isTransaction) database.exec("COMMIT");
 }

@@ -57,7 +57,7 @@ export class RecentQueries {
     return this.#state.isSettled ? this.#queries.get(key)?.rows?.map(copyOf) : undefined;
   }
 
-  /** Keeps a small result of a query that was passed to noteLoaded(). */
+  /** Caches a query's rows if they are small. Call noteLoaded() for the query first. */
   keep(key: string, result: readonly unknown[]): void {
     const [query, rows] = [this.#queries.get(key), result as readonly Row[]];
     if (query === undefined || !this.#state.isSettled) return;

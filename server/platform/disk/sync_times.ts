@@ -6,6 +6,8 @@ const slowMs = 500;
 /** The fsync duration that separates hard disks, which are always slower, from SSDs. */
 const costlyMs = 6;
 const costlySamples = 4;
+/** One fast fsync marks a disk as an SSD for this long, since a busy SSD has many slow ones too. */
+const fastSyncMemoryMs = 2_000;
 /** The median of so many syncs counts, so that a few slow ones mean nothing. */
 const samplesMax = 9;
 const samplesMin = 5;
@@ -23,6 +25,7 @@ export class SyncTimes {
   readonly #samples: { readonly endedAt: number; readonly ms: number }[] = [];
   /** When the syncs began that are under way. There is one for each writer at most. */
   readonly #running: number[] = [];
+  #lastFastAt = -Infinity;
 
   /** The arguments are those of an AwakeClock. */
   constructor(now: () => number, lateMs: () => number = () => 0) {
@@ -38,6 +41,7 @@ export class SyncTimes {
       const endedAt = this.#now();
       this.#running.splice(this.#running.indexOf(began), 1);
       const ms = endedAt - began;
+      if (ms < costlyMs) this.#lastFastAt = endedAt;
       if (ms >= slowMs && this.#lateMs() - lateBefore > lateShareMax * ms) return;
       if (this.#samples.push({ endedAt, ms }) > samplesMax) this.#samples.shift();
     };
@@ -45,6 +49,7 @@ export class SyncTimes {
 
   /** Whether fsync is so slow that large uploads should buffer more data per fsync. */
   get areCostly(): boolean {
+    if (this.#now() - this.#lastFastAt < fastSyncMemoryMs) return false;
     const latest = this.#samples.slice(-costlySamples);
     return latest.length > 0 && latest.every(({ ms }) => ms >= costlyMs);
   }

@@ -70,6 +70,8 @@ export interface AdmissionOptions {
   readonly speech?: () => Speaks;
   /** Signs and checks starts, and knows those of members. */
   readonly proofs: StartProofs;
+  /** The round trip to a connected peer that is distant or congested; zero on a LAN. */
+  readonly distanceMs: (peer: NodeId) => number;
   /** The last known starts of members. */
   readonly marks?: StartMarks | undefined;
   /** Whether the ticket of a tab has ended before its time. */
@@ -307,7 +309,8 @@ export class Admission {
       const standing = this.#entries.get(older)?.standing;
       if (standing?.kind !== "admitted" || standing.bootId === boot) continue;
       const boots = { boot: standing.bootId, beside: boot };
-      const proof = role === "member" ? await proofs.twinOf(older, boots) : undefined;
+      const distanceMs = this.#options.distanceMs(peer);
+      const proof = role === "member" ? await proofs.twinOf(older, boots, distanceMs) : undefined;
       if (proof !== undefined) return { reason: "copied_identity", proof };
       older.abort(new Error("Closing connection: the peer has restarted"));
     }

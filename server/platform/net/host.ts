@@ -127,6 +127,7 @@ export class Host implements Network {
       isBarred: (tab) => this.#isBarred(tab),
       keys,
       proofs,
+      distanceMs: (peer) => this.timing.distanceMs(peer),
       isLoopback,
       now: this.#now,
       deadlineMs: options.admissionDeadlineMs ?? admissionDeadlineMs,

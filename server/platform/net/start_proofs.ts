@@ -18,7 +18,13 @@ import { channelProtocol } from "../../../shared/peer/protocol.ts";
 
 /** Messages are a boot or a signature, so nothing is longer. */
 const messageBytesMax = 64;
-const answerTimeoutMs = 2_000;
+const lanTimeoutMs = 2_000;
+/**
+ * When a second process connects with the same peer ID, the first is asked whether it still runs.
+ * This is the longest wait for its reply. A node that restarts after a power failure must wait this
+ * long to connect, so the value must be below the timeout for admitting a connection.
+ */
+const distantTimeoutMsMax = 8_000;
 
 /** The last known start of each member. */
 export interface StartMarks {
@@ -41,7 +47,7 @@ export interface StartProofs {
   /** Answers members that ask whether this process still runs. */
   attach(node: Libp2p, mayAsk: (connection: Connection) => boolean): Promise<void>;
   /** A proof that the process behind a connection runs beside another start. Never rejects. */
-  twinOf(connection: Connection, boots: Boots): Promise<StartProof | undefined>;
+  twinOf(connection: Connection, boots: Boots, distanceMs: number): Promise<StartProof | undefined>;
   /** Whether a proof shows a twin of this process, or a later start. */
   believes(proof: StartProof): Promise<"twin" | "later_start" | undefined>;
 }
@@ -69,7 +75,7 @@ export async function createStartProofs(options: StartProofOptions): Promise<Sta
     : { ...mark, signature: await privateKey.sign(startStatement(mark)) };
 
   async function answer(stream: Stream): Promise<void> {
-    const mail = createMailbox(stream, conversation());
+    const mail = createMailbox(stream, conversation(distantTimeoutMsMax));
     const asked = await mail.next();
     if (asked !== undefined) {
       const beside = toString(asked, "hex");
@@ -86,9 +92,11 @@ export async function createStartProofs(options: StartProofOptions): Promise<Sta
         stream.abort(new Error("Cannot sign the request: the peer is not authenticated"));
       }, { maxInboundStreams: 2, maxOutboundStreams: 2 });
     },
-    async twinOf(connection, boots) {
+    async twinOf(connection, boots, distanceMs) {
       try {
-        const options = conversation();
+        // Requesting the peer's signature takes up to three round trips. Allow six, for packet
+        // loss.
+        const options = conversation(Math.min(distantTimeoutMsMax, lanTimeoutMs + 6 * distanceMs));
         const mail = createMailbox(await connection.newStream(protocol, options), options);
         mail.send(fromString(boots.beside, "hex"));
         const signature = await mail.next();
@@ -115,6 +123,6 @@ export async function createStartProofs(options: StartProofOptions): Promise<Sta
   };
 }
 
-function conversation() {
-  return { messageBytesMax, signal: AbortSignal.timeout(answerTimeoutMs) };
+function conversation(timeoutMs: number) {
+  return { messageBytesMax, signal: AbortSignal.timeout(Math.ceil(timeoutMs)) };
 }

@@ -21,7 +21,7 @@ const secretPatterns = [
   /((?:token|secret|password)\w*\\":\\")[^"]+/gi,
 ];
 
-/** A log that also passes every line to the process's own log. */
+/** A logger that keeps recent lines in memory, and forwards each line to the regular logger. */
 export class RecentLog implements Log {
   /** Returns the node's current secrets, which are hidden wherever they appear. */
   secrets: () => readonly (string | undefined)[] = () => [];

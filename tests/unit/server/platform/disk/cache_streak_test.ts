@@ -27,3 +27,16 @@ Deno.test("CacheStreak lasts only while reads are frequent and none waits for th
   isStalled = true;
   assert.equal(streak.isActive, false);
 });
+
+Deno.test("hits between misses do not move reads to the main thread", () => {
+  let [now, diskReads] = [0, 0];
+  const clocks = { now: () => now, diskReads: () => diskReads++ };
+  const streak = new CacheStreak({ ...clocks, isStalled: () => false, holdOffFactor: 30 });
+  const msUntilActiveAfter = (seeks: number) => {
+    for (let seek = 0; seek < seeks; seek++) streak.record(10);
+    const startedAt = now;
+    for (; !streak.isActive; now++) streak.record(0);
+    return now - startedAt;
+  };
+  assert.deepEqual([1, 10, 1_000].map(msUntilActiveAfter), [300, 3_000, 10_000]);
+});

@@ -29,6 +29,8 @@ Deno.test({
       assert.ok(database.wasChecked);
       assert.ok(drive.counts(before).seeks < 50, `${drive.counts(before).seeks} seeks`);
 
+      const accessTime = () => Deno.statSync(`${drive.path}/test.db-wal`).atime;
+      const accessedAt = accessTime();
       const flags = () => database.readMemoized("SELECT value FROM flag").length;
       assert.equal(flags(), 0);
       await database.write([{ sql: "INSERT INTO flag VALUES (1)", params: [] }]);
@@ -51,6 +53,7 @@ Deno.test({
       drive.stall(0);
       assert.deepEqual(await sizes, [500, 500, undefined]);
       assert.equal((await rows).length, 3);
+      assert.deepEqual(accessTime(), accessedAt, "a read of the WAL needed the journal");
 
       await drive.evict();
       await database.preload([11, 15_000], sizeOf);
@@ -104,6 +107,28 @@ Deno.test("a repeated query returns exactly what the database holds", async () =
     assert.deepEqual(bodies(), [2]);
     await written;
     assert.deepEqual(await database.whenCached(bodies), [2]);
+  } finally {
+    await database.stop();
+    await Deno.remove(folder, { recursive: true });
+  }
+});
+
+Deno.test("preload() follows dependent queries, and leaves errors to the caller's own read", async () => {
+  const folder = await Deno.makeTempDir();
+  const steps = ["CREATE TABLE item (next); INSERT INTO item VALUES (3), (4), (30), (40)"];
+  const path = `${folder}/test.db`;
+  const database = await openDatabase({ path, migrations: [{ name: "test", steps }] });
+  try {
+    const next = (id) => database.readOne("SELECT next FROM item WHERE rowid = ?", id).next;
+    const overflow = (id) => database.read("SELECT abs(-9223372036854775807 - ?)", id);
+    await database.preload([0, 1], overflow);
+    assert.throws(() => overflow(1));
+    await waitFor(200); // ends any series of cache hits
+    const reached = [];
+    const loading = database.preload([1, 2], (id) => reached.push(next(next(id))));
+    assert.deepEqual(reached, [], "the queries ran on this thread first");
+    await loading;
+    assert.deepEqual(reached, [30, 40]);
   } finally {
     await database.stop();
     await Deno.remove(folder, { recursive: true });

@@ -39,3 +39,18 @@ Deno.test("SyncTimes takes no sync as evidence during which the process was held
   for (let count = 0; count < 9; count++) sync(10);
   assert.deepEqual(times.slowness(), { syncMs: 600 });
 });
+
+Deno.test("a busy SSD does not count as a hard disk, but a disk without fast fsyncs does", () => {
+  let now = 0;
+  const times = new SyncTimes(() => now);
+  const isCostlyAfter = (ms: number) => {
+    const end = times.begin();
+    now += ms;
+    end();
+    return times.areCostly;
+  };
+  const busySsd = [1, 16, 7, 9, 57, 108, 21, 88, 4, 20, 46, 11, 23, 20];
+  assert.ok(!busySsd.some(isCostlyAfter));
+  now += 2_000;
+  assert.ok([15, 30, 15, 200].every(isCostlyAfter));
+});

@@ -44,6 +44,7 @@ Deno.test("settled() keeps nothing of a connection that has closed before", asyn
     bootId: "b",
     public: true,
     deadlineMs: 5,
+    distanceMs: () => 0,
     keys: await deriveGroupKeys("g", []),
     isLoopback: () => true,
     now: () => 0,

@@ -6,6 +6,7 @@ import { generateKeyPair } from "@libp2p/crypto/keys";
 import type { PrivateKey } from "@libp2p/interface";
 import type { SignedStart } from "../../../../../shared/peer/start_proof.ts";
 import { createStartProofs } from "../../../../../server/platform/net/start_proofs.ts";
+import { delaySockets } from "../../../../pool/socket_delay.ts";
 import { converse, hello, outcomeOf } from "./admission_talk.ts";
 import { addressOf, listenHttp, until, withHosts } from "./test_hosts.ts";
 
@@ -95,6 +96,26 @@ Deno.test("a copied identity is refused while the first is alive, and both learn
     await until(() => [first, copy].every(isTold), { what: "both know" });
     await first.host.stop();
     assert.equal(await outcomeOf(copy.host, member.host), "admitted");
+  }));
+
+Deno.test("a copied identity is refused although the first node is behind a long queue", () =>
+  withHosts(async (make) => {
+    const privateKey = await generateKeyPair("Ed25519");
+    const [member, first, copy] = [
+      await make({ secrets: ["s"] }),
+      await make({ secrets: ["s"], privateKey, bootId: "1".repeat(16) }),
+      await make({ secrets: ["s"], privateKey, bootId: "2".repeat(16) }),
+    ];
+    for (const { host } of [member, first, copy]) await host.start();
+    assert.equal(await outcomeOf(member.host, first.host), "admitted");
+    const port = Number(addressOf(first.host).split("/")[4]);
+    using _queue = delaySockets(1_200, (socket) => socket.localPort === port);
+    const { timing } = member.host;
+    await until(() => {
+      timing.refresh(first.host.self);
+      return timing.distanceMs(first.host.self) > 1_000;
+    }, { what: "the queue is measured" });
+    assert.equal(await outcomeOf(copy.host, member.host), "copied_identity");
   }));
 
 Deno.test("a node that dials itself is no copy", () =>

@@ -28,7 +28,7 @@ Deno.test("logUncaught() logs an error that nobody caught, then the process ends
 
 Deno.test("logUncaught() logs a rejection that nobody awaited, and the process goes on", async () => {
   const { code, lines } = await run(`Promise.reject(new Error("lost"));
-    setTimeout(() => Deno.exit(7), 10);`);
+    addEventListener("unhandledrejection", () => setTimeout(() => Deno.exit(7), 10));`);
   assert.equal(code, 7);
   assert.deepEqual(lines.map(({ event, error }) => [event, error]), [
     ["unhandled_rejection", "lost"],
