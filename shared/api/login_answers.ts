@@ -11,7 +11,7 @@ export const loginPolicyAnswer = answer("LoginPolicy", loginPolicyShape);
 export const loginPolicyChangeShape = v.partial(v.strictObject(loginPolicyShape.entries));
 export type LoginPolicyChange = Shaped<typeof loginPolicyChangeShape>;
 
-/** A code of the caller's second factor. */
+/** The request field for the caller's authenticator code or recovery code. */
 export const codeField = v.pipe(
   v.optional(text),
   v.description("A code from the app, or a recovery code; required with a second factor"),
@@ -35,7 +35,7 @@ export const factorProofShape = v.strictObject({ challenge: text, code: text });
 /** New recovery codes. The pool stores only their hashes. */
 export const recoveryCodesAnswer = answer("RecoveryCodes", v.object({ recoveryCodes: texts }));
 
-/** What a password reset revokes immediately. */
+/** The options of a password reset: whether to revoke the user's sessions and keys at once. */
 export const passwordResetShape = v.strictObject({
   revokeSessions: v.pipe(
     v.optional(v.boolean()),

@@ -34,14 +34,17 @@ const keep = v.pipe(
   ),
 );
 
-/** What an admin can change after set-up. `rate` is a bandwidth limit as typed, or empty. */
+/**
+ * The editable settings of a backup: its interval, retention rule and bandwidth limit. `rate` is
+ * the limit as the admin entered it, or empty for no limit.
+ */
 export const scheduleShape = v.object({
   everyMs: v.picklist([...intervals.keys()]),
   keep,
   rate: v.pipe(v.string(), v.maxLength(32)),
 });
 
-/** The current retention rule, and any shorter rule that takes effect at time `pending.from`. */
+/** How long backups are kept, and any reduction of that period that has not yet taken effect. */
 export const retentionShape = v.object({
   keep,
   pending: v.optional(v.object({ keep, from: v.number() })),
@@ -91,7 +94,7 @@ export function changeRetention(
   return { keep, pending: isShorter ? { keep: wanted, from: now + retentionDelayMs } : undefined };
 }
 
-/** For example, "7 daily and 4 weekly runs". */
+/** Formats a retention rule for display: `7d,4w` becomes "7 daily and 4 weekly runs". */
 export function describeKeep(text: string): string {
   const counts = Object.entries(parseKeepRule(text) ?? {})
     .map(([unit, count]) => `${count} ${units[unit as keyof typeof units]}`);

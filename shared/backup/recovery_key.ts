@@ -2,7 +2,7 @@
 
 import { shellCommand } from "../base/shell.ts";
 
-/** The name under which the dashboard saves a key. */
+/** The file name of a recovery key that is downloaded from the dashboard. */
 export const recoveryFileName = "skyring-recovery-key.txt";
 
 /**

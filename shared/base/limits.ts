@@ -82,8 +82,8 @@ export const recordMessageBytesMax = valueBytesMax + 256 * KiB;
 /** How long a change in a pool of two waits until the other member has it in its catalog. */
 export const secondCatalogMs = 1_000;
 /**
- * The inactivity timeout for fetching a record from a node that joined this pool with records from
- * its previous pool.
+ * A node that joins this pool can bring records from its previous pool. A request for one of those
+ * records fails if that node sends nothing for this long.
  */
 export const offerAskMs = 1_000;
 /** Votes on names kept for lists, and for how long: then the record sweep has found the names. */

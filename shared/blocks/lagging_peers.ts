@@ -6,7 +6,10 @@ import type { NodeId } from "../base/ids.ts";
 
 const graceMsMin = 1_500;
 const graceMsMax = 10_000;
-/** The time that a whole upload window can take to reach one peer over a fast home connection. */
+/**
+ * The longest time that a distant peer may lag behind the other peers during an upload. It is about
+ * the time needed to send all of an upload's in-flight blocks over a fast home connection.
+ */
 const distantQueueMsMax = 5_000;
 /** Latency differences between peers below this are ignored as scheduling noise. */
 const noiseMs = 15;
@@ -28,7 +31,7 @@ export interface CopyTiming {
   /** When the block had enough copies to be acknowledged. */
   readonly quorumAt: number;
   readonly confirmedAt: number;
-  /** The longest round trip to a member of the quorum. */
+  /** The longest round-trip time among the peers that stored the block's required copies. */
   readonly quorumRoundTripMs: number;
 }
 
@@ -43,7 +46,7 @@ export interface PendingResponse {
   /** How long the whole upload has been running. */
   readonly uploadMs: number;
   readonly roundTripMs: number;
-  /** The longest round trip to a member of the quorum. */
+  /** The longest round-trip time among the peers that stored the block's required copies. */
   readonly quorumRoundTripMs: number;
   /** Whether this is the block's first copy in a second zone, which justifies a longer wait. */
   readonly addsZone: boolean;
@@ -95,9 +98,10 @@ export class LaggingPeers {
 }
 
 /**
- * How far a peer may fall behind in a long upload, where blocks queue up at even a slightly slower
- * peer. Distant peers get longer: their connections share one uplink unevenly, and waiting for the
- * slower one gives it the whole uplink.
+ * Returns how long a peer may lag behind the others during an upload. The limit grows with the
+ * upload's duration, because blocks queue up at even a slightly slower peer. The limit is higher
+ * for distant peers, which get uneven shares of this node's uplink. Waiting for a lagging peer
+ * frees the whole uplink for it to catch up.
  */
 function toleratedQueueMs(uploadMs: number, quorumRoundTripMs: number): number {
   return Math.min(quorumRoundTripMs > noiseMs ? distantQueueMsMax : graceMsMin, uploadMs / 2);

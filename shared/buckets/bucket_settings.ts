@@ -26,7 +26,7 @@ const shape = v.object({
   website: v.optional(v.object({ index: v.string(), error: v.optional(v.string()) })),
   /** In ms since the epoch. */
   createdAt: v.optional(v.number()),
-  /** When `policy`, `acl` or `blocked` last changed. Release 0.5.0 does not set it. */
+  /** The logical time at which public access was last extended. Release 0.5.0 does not set it. */
   accessChangedAt: v.optional(v.number()),
   ...versioningFields,
 });

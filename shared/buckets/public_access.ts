@@ -21,6 +21,15 @@ export function grantsOf(settings: BucketSettings, bucket: string): readonly Gra
   return last[1];
 }
 
+/** Whether the `next` settings have a public grant that the current `settings` lack. */
+export function addsGrant(
+  next: BucketSettings,
+  { bucket, settings }: { readonly bucket: string; readonly settings: BucketSettings },
+): boolean {
+  const existing = new Set(grantsOf(settings, bucket).map((grant) => JSON.stringify(grant)));
+  return grantsOf(next, bucket).some((grant) => !existing.has(JSON.stringify(grant)));
+}
+
 function readGrants({ policy, acl, blocked }: BucketSettings, bucket: string): Grant[] {
   const grants: Grant[] = [];
   if (acl !== undefined && blocked?.IgnorePublicAcls !== true) {

@@ -51,8 +51,9 @@ export interface Renamed {
   /** True if the file and its earlier versions do not go to the trash. */
   readonly skipsTrash: boolean;
   /**
-   * The versions that stay under the file's old name after the rename. They belong to an earlier
-   * folder that had the same name as the file's folder.
+   * The earlier versions that the rename leaves at the old path because they belong to another
+   * file. For example, `a/` was renamed and a new `a/` was created. Renaming the new `a/x` must not
+   * move the versions that the first `a/x` left behind.
    */
   readonly remaining?: readonly ExpiringVersion[];
   /** The headers of such a tombstone. */

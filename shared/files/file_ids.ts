@@ -40,8 +40,8 @@ export const fileIdBytes = 12;
 const backupName = /(~|\.(tmp|bak)|___jb_old___|^[0-9A-F]{8})$|^\.?~|\.sb-\w+-\w+(\/|$)/i;
 
 /**
- * Returns the ID of a name's current file. Releases before 0.7.0 store no ID, so their files get
- * one derived from the CID, date and name. The next write stores that derived ID.
+ * Returns the ID of the file at the path `name`. Releases before 0.7.0 store no ID, so their files
+ * get one derived from the CID, date and path. The next write stores that derived ID.
  */
 export function fileIdOf(name: string, file: FileRecord, changedAt: number): string {
   if (file.fileId !== undefined) return file.fileId;

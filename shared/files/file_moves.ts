@@ -6,7 +6,10 @@ import type { FileEntry } from "./file_entry.ts";
 import { staysInFolder } from "./renames.ts";
 import { isDeletion, noFile } from "./timeline.ts";
 
-/** Whether the current file was renamed or moved to `name`; undefined if saved or copied. */
+/**
+ * Returns how the file got the path `name`: "renamed" within its folder, or "moved" from another
+ * folder. Returns undefined if the file was saved or copied to that path.
+ */
 export function arrivalOf(
   name: string,
   { current, timeline = [] }: FileEntry,
@@ -14,8 +17,8 @@ export function arrivalOf(
   const [state, ...earlier] = timeline;
   if (current === undefined || state?.other === undefined || state.isCopy) return undefined;
   if (!staysInFolder(name, state.other)) return "moved";
-  // Report no rename if the same file already had this name with other content: an editor has saved
-  // it by renaming a temporary file.
+  // Editors save a document by renaming a temporary file over it. So treat the rename as a save if
+  // this path previously had the same file ID with different content.
   const previous = earlier.find(({ fileId }) => fileId !== undefined && fileId === current.fileId);
   if (previous !== undefined && previous.content !== state.content) return undefined;
   return staysInFolder(state.other, name) ? "renamed" : "moved";

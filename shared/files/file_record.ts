@@ -34,7 +34,7 @@ export interface FileLabels {
   readonly headers?: Readonly<Record<string, string>> | undefined;
 }
 
-/** What became of a version's file: it has newer content, was deleted, or has another name. */
+/** What can happen to a file to leave an earlier version: an overwrite, a deletion or a move. */
 export const fates = ["replaced", "deleted", "moved"] as const;
 
 /** Whether an earlier version's file was overwritten, deleted or moved. */

@@ -63,8 +63,8 @@ export function deletedVersionOf(
   versions: readonly ExpiringVersion[],
 ): { readonly file: ExpiringVersion; readonly deletedAt: number } | undefined {
   const [first] = versions;
-  // Find the content that the file had when it was deleted by its CID. It is not always first in
-  // `versions`: the first may be an older version that was deleted separately, by version ID.
+  // Prefer the version that was current when the file was deleted (`gone.cid`). It is not always
+  // first in `versions`: an older version may have been deleted later, by its version ID.
   return first &&
     { file: versions.find(({ cid }) => cid === gone?.cid) ?? first, deletedAt: first.replacedAt };
 }

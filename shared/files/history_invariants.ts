@@ -6,7 +6,7 @@ import type { FileEntry } from "./file_entry.ts";
 import type { Provenance } from "./file_ids.ts";
 import { isImplied } from "./file_labels.ts";
 
-/** Asserts that a change has kept the history of a name consistent. */
+/** Asserts that a file's ID and earlier versions are still consistent after a change. */
 export function assertHistory(before: FileEntry, after: FileEntry, provenance: Provenance): void {
   const { current, expiring, timeline: [state] = [] } = after;
   assert(!current || current.fileId !== undefined, "every file has an ID");

@@ -23,7 +23,7 @@ export interface MovedFile extends MoveTimes {
   readonly name: string;
   readonly cid: Cid;
   readonly modifiedAt: number;
-  /** The logical timestamp at which the old name got this file. */
+  /** The logical timestamp at which the file was written or moved to its source path, `name`. */
   readonly namedAt: number;
 }
 
@@ -56,7 +56,10 @@ export function hasArrived(target: FileEntry, from: string, { startedAt }: MoveT
     state.from >= startedAt;
 }
 
-/** Whether the file at `target` had already lost its old name, `source`, when the move began. */
+/**
+ * Whether the file was already moved from `source` to `target` before the current folder move
+ * began, at `begunAt`. `to` is the path of `target`.
+ */
 export function wasMovedEarlier(
   source: FileEntry,
   target: FileEntry,
@@ -83,7 +86,8 @@ export function wasRemovedAfterMove(target: FileEntry, file: MovedFile): boolean
       ? state.from >= file.begunAt // It was purged from the trash, with its origin.
       : state.other === file.name && !state.isCopy && state.content === shortCid(file.cid)
   );
-  // If the file returned to its old name after that arrival, the arrival is from an earlier move.
+  // `arrival` is the history entry for the file's move to `target`. Ignore that entry if the file
+  // later returned to its source path (at `namedAt`), since it then describes an earlier move.
   return arrival !== undefined && arrival.from >= file.namedAt &&
     file.modifiedAt <= Math.max(arrival.from, file.markedAt);
 }

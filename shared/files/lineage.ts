@@ -35,8 +35,11 @@ export interface MoveIndex {
   from(folder: string): readonly FolderMove[];
   /** The renames with this new name, the oldest first. */
   to(folder: string): readonly FolderMove[];
-  /** The renames whose old or new name starts with a prefix, in any order. */
-  below(prefix: string): readonly FolderMove[];
+  /**
+   * The renames whose old or new name starts with a prefix, in any order. Renames before `since`
+   * may be omitted.
+   */
+  below(prefix: string, since?: number): readonly FolderMove[];
 }
 
 /** A set of renames. Times in ms since the epoch. */
@@ -90,7 +93,7 @@ export class Lineage {
     )?.movedAt;
   }
 
-  /** When the folders that contain a name were renamed, the newest first. */
+  /** The times at which any ancestor folder of `name` was renamed away, newest first. */
   departureTimes(name: string): number[] {
     return inTimeOrder(foldersOf(name).flatMap(this.#index.from)).map(({ movedAt }) => movedAt)
       .reverse();
@@ -127,8 +130,9 @@ export class Lineage {
   }
 
   /** The renames whose source or destination is `prefix`, or a folder above or below `prefix`. */
-  touching(prefix: string): readonly FolderMove[] {
-    return [...new Set([...this.#above(prefix), ...this.#index.below(prefix)])];
+  touching(prefix: string, since = -Infinity): readonly FolderMove[] {
+    return [...new Set([...this.#above(prefix), ...this.#index.below(prefix, since)])]
+      .filter(({ movedAt }) => movedAt >= since);
   }
 
   /**
@@ -137,7 +141,7 @@ export class Lineage {
   concerning(prefix: string, since: number): Lineage {
     const found = new Set<FolderMove>();
     this.#walkBack(prefix, (former) => {
-      const moves = this.touching(former).filter(({ movedAt }) => movedAt >= since);
+      const moves = this.touching(former, since);
       for (const move of moves) found.add(move);
       return moves;
     });
@@ -145,9 +149,9 @@ export class Lineage {
   }
 
   /**
-   * Finds the former names of a prefix by following renames backwards. It chains A -> B to a later
-   * B -> C only if B was not renamed in between. Otherwise, each reuse of a folder name would
-   * double the number of results.
+   * Finds the former names of a prefix by following renames backwards. Given A -> B and a later B
+   * -> C, A is a former name of C only if B was not renamed in between. Without that condition,
+   * each reuse of a folder name would double the number of results.
    */
   #walkBack(prefix: string, candidates: (former: string) => readonly FolderMove[]): FormerPrefix[] {
     const found = [{ former: prefix, current: prefix, until: Infinity }];

@@ -10,7 +10,10 @@ export type LinkedUntil = (
   version: { readonly name: string; readonly fileId: string; readonly cid: Cid },
 ) => number;
 
-/** When a version's retention starts: when it was replaced, or when its last link expires. */
+/**
+ * The start of a version's retention period: the time when the version was replaced, or the expiry
+ * of its last share link, whichever is later.
+ */
 export function retainedFrom(
   { replacedAt, linkedUntil = 0 }: Pick<ExpiringVersion, "replacedAt" | "linkedUntil">,
 ): number {
@@ -18,11 +21,10 @@ export function retainedFrom(
 }
 
 /**
- * Stores on each earlier version the expiry of its share links, which delays its deletion. This
- * applies only to `own`, the versions that belong to the folder that now has this path.
- *
- * Copies that a rename left under the old name get no extension. They are hidden only while the
- * pool remembers the rename, so they would become visible if they were kept longer.
+ * Stores on each earlier version the expiry of its share links, so that the version is kept while a
+ * link works. Only the versions in `own` qualify: those of the folder that now has this path.
+ * Copies that a rename left at the old path are not kept longer. The record of the rename is what
+ * hides those copies from readers of that path, so they must expire before that record does.
  */
 export function withLinkedVersions(
   entry: FileEntry,
@@ -41,4 +43,9 @@ export function withLinkedVersions(
     return linkedUntil > retainedFrom(version) ? { ...version, linkedUntil } : version;
   });
   return { ...entry, expiring };
+}
+
+/** Builds a file version's index key. Without `cid`, returns the prefix common to all versions. */
+export function versionKey(fileId: string, cid = ""): string {
+  return fileId.slice(0, 12) + cid.slice(-6);
 }

@@ -51,9 +51,9 @@ export function leftoversOf(
 }
 
 /**
- * Whether `user` earlier moved a file to `target` from a path other than `from`, and could purge
- * the trash of `target` by undoing that move. If so, moving `from` onto `target` must leave a copy
- * in the trash of `from`, so that such a purge cannot destroy the only copy.
+ * Whether `user` could purge the trash of `target` by undoing an earlier move. For example, the
+ * user moved `a` to `target`, and now moves `from` onto `target`. Undoing the first move could
+ * purge the content of `from` too, so the second move must leave a copy in the trash of `from`.
  */
 export function isPurgeableByUndo(
   target: FileEntry,
@@ -63,7 +63,7 @@ export function isPurgeableByUndo(
   return arrivals.length > 0 && arrivals.every(({ other, by }) => other !== from && by === user);
 }
 
-/** Whether a rename gave the name this state. */
+/** Whether this history entry records that a file was renamed or moved to the path. */
 export function isArrival(state: NameState): boolean {
   return hasFile(state) && state.other !== undefined && !state.isCopy;
 }

@@ -15,7 +15,7 @@ import { noFile } from "./timeline.ts";
 import { timelineOf } from "./timeline_changes.ts";
 import { arrivingVersions, endTimeOf, withEnd } from "./version_fates.ts";
 
-/** Returns the earlier versions that are visible to a reader of the name. */
+/** Returns the earlier versions at the path `name` that the caller is allowed to see. */
 export function visibleVersions(
   entry: FileEntry,
   { name, lineage, mayRead }: Place & { readonly mayRead: MayRead },
@@ -59,9 +59,10 @@ export function moveAfter(
 }
 
 /**
- * Returns the trashed versions that a folder rename must move. It also returns copies left by
- * earlier moves if a wrong clock dated them in the future. Those copies stay in place but must be
- * backdated, or they would be visible in a later folder of the same name.
+ * Returns the trashed versions that a folder rename must process. Most are moved to the new path.
+ * The result also includes copies that earlier moves left behind, if a wrong clock dated them in
+ * the future. The rename only corrects their dates. With a future date, they would appear to belong
+ * to the next folder that is created at the old path.
  */
 export function versionsToMove(
   entry: FileEntry,

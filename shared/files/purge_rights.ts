@@ -31,8 +31,9 @@ export function mayPurge(caller: Caller, name: string): boolean {
 }
 
 /**
- * Whether a limited user may move a kept version to the trash, where it expires. They must have
- * uploaded it, and nobody else may have deleted the file since. Removing a marker loses nothing.
+ * Whether a user who is neither an admin nor the folder's owner may delete the S3 object version
+ * `history[at]`. The user must have uploaded that version, and nobody else may have deleted the
+ * file since. Removing an S3 delete marker is always allowed, because no content is lost.
  */
 export function mayRemoveVersion(
   user: string,

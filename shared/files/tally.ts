@@ -35,7 +35,7 @@ export interface Tally {
   held: number;
   /** The number of files skipped because the caller does not own their folder. */
   foreign?: number;
-  /** Why the result is incomplete, apart from files that failed. It makes the job fail. */
+  /** An error message for a problem other than individual failed files. If set, the job fails. */
   shortfall?: string | undefined;
 }
 

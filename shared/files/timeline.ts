@@ -31,7 +31,7 @@ export interface NameState extends Cause {
   readonly from: number;
   /** The end of the file's CID; `noFile`, or `unknownFile` for a hole in the history. */
   readonly content: string;
-  /** The ID of the file. Absent in states that a release before 0.7.0 has written. */
+  /** The ID of the file. Absent in history entries written by releases before 0.7.0. */
   readonly fileId?: string | undefined;
   readonly mtime?: number | undefined;
   readonly mode?: number | undefined;

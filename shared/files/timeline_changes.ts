@@ -27,7 +27,7 @@ export interface TimedChange {
   readonly now: number;
   /** Timestamps from other files' histories that this change must be dated after. */
   readonly follows: readonly number[];
-  /** When the folders that contain the name were last renamed. */
+  /** When each ancestor folder of the file was last the source or the target of a rename. */
   readonly moveTimes: readonly number[];
   /**
    * The commit time of the folder rename that is moving this file, if any. Versions that stay under
@@ -58,7 +58,7 @@ export function timelineOf(entry: FileEntry): readonly NameState[] {
   return timelineOfVersions(entry, present);
 }
 
-/** The timestamp of a name's current state; 0 if the name was never used. */
+/** The timestamp of the newest entry in a path's history; 0 if the path was never used. */
 export function lastStateTime(entry: FileEntry): number {
   return timelineOf(entry)[0]?.from ?? 0;
 }
@@ -92,8 +92,9 @@ export function withTimeline(before: FileEntry, after: FileEntry, change: TimedC
     first?.from === writtenAt && from === wallTime;
   if (first === undefined || isPlain) return { ...after, timeline: undefined };
   const timeline = [{ ...first, mtime: undefined, mode: undefined, fileId: undefined }, ...earlier];
-  // Make the overwritten version's `replacedAt` no earlier than this change's timestamp. A hold
-  // protects versions replaced since its start, and may start at exactly this change.
+  // A hold protects from purging all versions that were replaced at or after its start time, which
+  // may be this change's timestamp. Raise the overwritten version's `replacedAt` to that timestamp,
+  // so that such a hold protects the version.
   const versions = after.expiring.map((one) =>
     one === replaced && one.replacedAt < from ? { ...one, replacedAt: from } : one
   );
@@ -192,8 +193,9 @@ function shortened(states: NameState[], change: TimedChange): readonly NameState
 }
 
 /**
- * Returns how many entries a path's history may keep. The limit grows with each file that was
- * recently moved from this path to another folder, because that file's versions still exist.
+ * Returns how many entries a path's history may keep. A file that was recently moved from this path
+ * to another folder still has earlier versions, which the entries here describe. So the limit is
+ * raised for each such file.
  */
 function stateLimit(states: readonly NameState[], { name, now }: TimedChange): number {
   const movedFiles =

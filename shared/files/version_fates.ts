@@ -32,9 +32,9 @@ export function withEnd(version: ExpiringVersion, end: FileEnd | undefined): Exp
 }
 
 /**
- * Marks versions as overwritten, deleted or moved after a change. This affects newly added
- * versions, and all versions of a file that the change removes. `end` describes the deletion or
- * move, and is undefined if the name has a file afterwards.
+ * Records on earlier versions whether their file was overwritten, deleted or moved. It marks the
+ * versions that a change has just added. If the change deleted or moved the file, as described by
+ * `end`, it also marks that file's older versions. `end` is undefined if the path still has a file.
  */
 export function recordFates(
   versions: readonly ExpiringVersion[],

@@ -13,8 +13,8 @@ import { type Attachment, renamed, topOf } from "./attachment.ts";
 type Field = keyof BucketSettings;
 
 /**
- * Maps each folder setting to the ID under which a folder rename lists it and moves it to the new
- * name. Settings that map to null are not moved. The type forces an entry for every new setting.
+ * Lists the settings that move with a renamed folder. Each maps to the ID that the rename uses for
+ * it; null means that the setting does not move. The type requires an entry for every setting.
  */
 const idsByField = {
   policy: "public",

@@ -1,4 +1,5 @@
-// The problems of mass changes: a warning until an alarm is undone, and otherwise a notice.
+// Reports mass changes of files as health problems. Suspected ransomware is a warning until its
+// changes are undone. Every other mass change is only informational.
 
 import {
   acceptCommand,

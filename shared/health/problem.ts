@@ -141,7 +141,7 @@ export function problem(
   return { code, severity, nodes: named(nodes), files, message, action, forget: named(forget) };
 }
 
-/** Whether it reports a mass change that shows no sign of an attack, or was undone. */
+/** Whether a health problem is a mass change that shows no sign of ransomware, or was undone. */
 export function isCalmChange({ code, severity }: Pick<Problem, "code" | "severity">): boolean {
   return code === "mass_change" && severity === "info";
 }

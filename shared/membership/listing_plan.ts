@@ -13,8 +13,8 @@ export interface ListingPeer {
   /** Whether the peer missed the deadline of an earlier listing, and has not responded since. */
   readonly isSilent: boolean;
   /**
-   * Whether a listing may skip this peer: the peer is distant, and any of its changes that this
-   * node has not seen can be found in the other members' votes.
+   * Whether a listing may skip querying this peer. True if the peer is outside the LAN, and other
+   * members can report every change that this node has not yet received from the peer.
    */
   readonly isSkippable: boolean;
 }

@@ -29,7 +29,7 @@ export type Incident =
     /** The name of the last one. */
     readonly name: string;
     readonly deleted: boolean;
-    /** Whether the files were renamed or moved; absent for other changes. */
+    /** Whether this change renamed or moved its files. Absent for any other kind of change. */
     readonly arrival?: Arrival;
     /** The user who did it. */
     readonly by?: string;

@@ -94,14 +94,18 @@ export class FingerprintTree {
   }
 }
 
-/** The fingerprint of these entries. */
-export function fingerprintOf(marks: readonly { readonly id: Uint8Array }[]): Fingerprint {
+/** Computes the fingerprint of some entries from their concatenated IDs. */
+export function fingerprintOf(ids: Uint8Array): Fingerprint {
   const sum = new Uint8Array(entryIdBytes);
   const view = new DataView(sum.buffer);
   for (let at = 0; at < entryIdBytes; at += 4) {
-    view.setUint32(at, marks.reduce((all, { id }) => all + wordOf(id, at) | 0, 0), true);
+    let total = 0;
+    for (let word = at; word < ids.length; word += entryIdBytes) {
+      total = total + wordOf(ids, word) | 0;
+    }
+    view.setUint32(at, total, true);
   }
-  return { count: marks.length, sum };
+  return { count: ids.length / entryIdBytes, sum };
 }
 
 /** Four bytes as a number, the lowest first. A DataView would give each id a buffer of its own. */

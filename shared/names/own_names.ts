@@ -35,7 +35,7 @@ export const notifyFolder = `${ownFolders.secret}notify/` as const;
 /** The folder of the pool CA, the ACME account and its certificates. */
 export const httpsFolder = `${ownFolders.secret}https/` as const;
 
-/** The folder of the pool's limit on repair bandwidth. */
+/** The internal folder that stores the pool's repair bandwidth limit. */
 export const repairFolder = `${ownFolders.records}repair/` as const;
 
 /** The folder of the records of links. */

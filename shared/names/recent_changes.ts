@@ -15,7 +15,7 @@ export interface FileChange {
 export interface RecentChange {
   readonly folder: string;
   readonly by: string | undefined;
-  /** Whether the files were renamed or moved; absent for other changes. */
+  /** Whether this change renamed or moved its files. Absent for any other kind of change. */
   readonly arrival?: Arrival;
   readonly files: number;
   /** The last few of them, the newest first. */

@@ -106,7 +106,7 @@ export class BlockAsker {
   #reportsProgress = false;
   readonly #deadline: BlockDeadline;
   #timer: ReturnType<typeof setTimeout> | undefined;
-  /** When block data was last sent or received. The next field counts completed transfers. */
+  /** When block data was last sent or received on this stream. */
   #progressAt = 0;
   #transfers = 0;
   /** When the stream last went from no pending requests to one. */

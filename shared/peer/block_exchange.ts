@@ -57,8 +57,8 @@ export interface BlockExchange {
   /** The current round trip to a distant or congested peer. Zero on a LAN. */
   roundTripMs?(peer: NodeId): number | undefined;
   /**
-   * How long requests to the peer have made no progress, beyond what its round trip explains.
-   * Undefined while no stream is open.
+   * How long block requests to the peer have made no progress, minus an allowance for network
+   * latency. Undefined while no stream to the peer is open.
    */
   stalledMs?(peer: NodeId): number | undefined;
   /** Smoothed bytes per second and waiting time, to choose among several peers. */

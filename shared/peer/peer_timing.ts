@@ -25,8 +25,8 @@ const probeAfterBytes = 8 * KiB;
 /** The number of initial probes on a connection. Handshakes inflate the first few samples. */
 const firstProbes = 8;
 /**
- * The tolerance for a stale estimate: a peer is probed again while its estimated timeout exceeds
- * twice the latest round trip plus this margin.
+ * The margin for detecting an outdated latency estimate. If the timeout computed from the estimate
+ * exceeds twice the latest measured round trip by more than this, the peer is probed again.
  */
 const outdatedMs = 100;
 /**
@@ -66,7 +66,7 @@ export interface PeerTiming {
   roundTrip(peer: NodeId): RoundTrip | undefined;
   /** The round trip to a distant or congested peer, used to prefer closer peers. Zero on a LAN. */
   distanceMs(peer: NodeId): number;
-  /** Requests one probe, so that the estimate and isStalled() become current. */
+  /** Probes the peer once, to update its round-trip estimate and the result of isStalled(). */
   refresh(peer: NodeId): void;
   /** The time to add to a LAN deadline for one exchange with the peer. Zero on a LAN. */
   allowanceMs(peer: NodeId): number;

@@ -120,7 +120,8 @@ export function limitedBy(caller: Caller, { access, folder, grants: given }: Key
     mayWrite,
     isLimited: true,
   };
-  // Keep only the inherited home folders that this key may see, since `/api/me` reveals the list.
+  // `inherited` lists the home folders that the user took over from removed users. `/api/me`
+  // returns this list, so remove the folders that this restricted key may not see.
   const inherited = caller.inherited?.filter((folder) => sees(limited, folder));
   return { ...limited, ...inherited && { inherited } };
 }

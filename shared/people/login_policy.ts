@@ -12,7 +12,7 @@ export const loginRulesFeature = "login-rules";
 /** The policy's choices for which users need a second factor when they log in with a password. */
 export const secondFactorRules = ["optional", "admins", "all"] as const;
 
-/** The limits of the inactivity timeout. The upper one is the lifetime of a session. */
+/** The allowed range of the session inactivity timeout. The maximum is a session's lifetime. */
 export const idleMinutesRange = { min: 5, max: 7 * 24 * 60 } as const;
 
 /** The policy as the API returns it. */

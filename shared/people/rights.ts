@@ -141,8 +141,15 @@ export function allowedBelow(
 
 /** Whether a caller may do anything in a folder. The way to their own folders is no secret. */
 export function sees(caller: Caller, folder: string): boolean {
-  return folder === "" ||
-    actions.some((action) => allowedBelow(caller, { action, prefix: folder }).length > 0);
+  // The top folder's page calls this for every share in the pool, so it avoids building the sorted
+  // lists of allowedBelow().
+  const isInside = (grant: Grant): boolean => {
+    const prefix = prefixAt(grant, folder.includes("/") ? folder : "");
+    return prefix?.startsWith(folder) === true && !isOwnName(prefix) &&
+      actions.some((action) => actionsOf(grant).includes(action));
+  };
+  return folder === "" || caller.grants.some(isInside) ||
+    actions.some((action) => may(caller, action, folder));
 }
 
 /** The prefix of a grant in the top folder of a name; undefined if its pattern does not fit. */

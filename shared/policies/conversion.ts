@@ -136,8 +136,9 @@ function withoutForms(body: Uint8Array): Uint8Array {
   const { current, expiring, objectVersions: [newest] } = decodeEntry({ body });
   return encodeEntry({
     ...noEntry,
-    // Leave out the file ID and each version's `fate` when comparing records. Any write adds these
-    // fields to a record from an earlier release, so they do not show that the file has changed.
+    // Compare records without the file ID and without each version's `fate` (overwritten, deleted
+    // or moved). Any write adds these fields to a record from an earlier release, even if the file
+    // itself has not changed.
     current: current && { ...current, ...plain, fileId: undefined },
     expiring: expiring.map((one) =>
       withEnd({ ...one, ...plain, linkedUntil: undefined }, undefined)

@@ -71,8 +71,9 @@ export function contentsOfKept(item: HistoryItem): readonly Content[] {
 }
 
 /**
- * Returns the earlier versions of a file whose retention period started after `since`. In the
- * result, `replacedAt` is the start of that period, in ms since the epoch.
+ * Returns a file's earlier versions, limited to those that started their retention period after
+ * `since`. Retention starts when a version is replaced or when its last link expires, whichever is
+ * later. Each result has that time in `replacedAt`, in ms since the epoch.
  * @throws never
  */
 export function pastContentsOf({ key, value }: Entry, since: number): readonly Content[] {

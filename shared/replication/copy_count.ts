@@ -32,8 +32,8 @@ export interface CopyCount {
   /** Leaves among those without a copy that have k shards with the ones at foreign points. */
   readonly foreign?: number;
   /**
-   * Bytes that would not yet survive the loss of a zone. Omitted if no block lacks copies, while a
-   * member is offline, and by releases up to 0.6.0.
+   * Bytes that would not yet survive the loss of a zone. The field is omitted if all blocks have
+   * enough copies, or if a node is offline. Releases up to 0.6.0 never send it.
    */
   readonly zoneBacklog?: number;
 }

@@ -47,7 +47,7 @@ export class RepairWindow {
     return this.#bytes;
   }
 
-  /** The size of the next request. */
+  /** The number of bytes that the next repair request should fetch. */
   get partBytes(): number {
     return Math.max(1, Math.floor(this.#bytes / partsPerWindow / partBytesMin)) * partBytesMin;
   }

@@ -22,7 +22,7 @@ export function credentialOf(
   return keyId ?? (sessionId && `session:${sessionId}:${name}`.slice(0, authorLengthMax));
 }
 
-/** The session ID in a result of credentialOf(); undefined for a key. */
+/** Extracts the ID from a `session:ID:USER` credential. Returns undefined for a key's ID. */
 export function sessionIdOf(credential: string): string | undefined {
   return /^session:(.+):/.exec(credential)?.[1];
 }

@@ -53,8 +53,8 @@ export function evidenceOf(samples: Samples): Evidence {
   const growth = after.size - before.size;
   const isAppended = after.name.startsWith(`${before.name}.`);
   if (extensionOf(after.name) !== extensionOf(before.name) && isConversionName(after.name)) {
-    // Some ransomware appends a common extension. Detect it by the file's growth: the embedded
-    // encryption key adds more bytes than gzip's overhead would.
+    // Some ransomware appends a harmless extension, such as `.gz`. It also embeds a key in the
+    // file, which adds more bytes than gzip's overhead. Treat such growth as a sign of encryption.
     const isDisguised = is === "binary" && isAppended && growth >= 64 && hasSimilarSize(samples);
     return isDisguised ? "encrypted" : "opaque";
   }

@@ -82,7 +82,10 @@ function versionsLeftBehind(
   return mayRead(name) ? visibleVersions(entry, { name, lineage, mayRead }) : [];
 }
 
-/** Updates the paths in a timeline state (`other` and `keptAt`) for later folder renames. */
+/**
+ * Applies later folder renames to the paths in one entry of a file's history. For example, "moved
+ * to `a/x`" becomes "moved to `b/x`" if `a/` has since been renamed to `b/`.
+ */
 function withCurrentNames(
   state: NameState,
   { name, followed, recordOf }: Following & { readonly name: string },
@@ -90,9 +93,9 @@ function withCurrentNames(
   const { from, other } = state;
   const keptAt = state.keptAt && followed.currentName(state.keptAt, from);
   if (other === undefined) return { ...state, keptAt };
-  // Suppose that a file was moved into `a/`, and `a/` was then renamed. With clock skew, the file's
-  // old record can date the move after the folder rename. If the two times are that close, use the
-  // move's time from the file's record in `a/`, which is always ordered correctly.
+  // Suppose that `x` was moved to `a/x`, and `a/` was renamed just afterwards. With clock skew, the
+  // record of `x` can show these events in the wrong order. If they are within the maximum skew,
+  // take the move's time from the record of `a/x`, which always has the correct order.
   const isAmbiguous = !hasFile(state) &&
     followed.departureTimes(other).some((time) => time < from && from - time < clockSkewMsMax);
   const arrival = isAmbiguous
@@ -103,7 +106,7 @@ function withCurrentNames(
   return { ...state, keptAt, other: followed.currentName(other, arrival?.from ?? from) };
 }
 
-/** Removes the timeline states that record only a rename of the file's folder. */
+/** Removes the entries of a file's history that record only a rename of the file's folder. */
 function withoutFolderMoves(states: readonly NameState[], name: string): NameState[] {
   const mapped = states.filter((state) => hasFile(state) || state.other !== name);
   // A deleted file that arrives with its folder's trash also begins a state.

@@ -122,7 +122,7 @@ export function isUrgent(hold: Hold): boolean {
   return isAlarm(hold) && hold.undoneAt === null;
 }
 
-/** The IDs of the keys and sessions with which a user made a mass change, the main one first. */
+/** The IDs of the keys and sessions that made a mass change, starting with the most active one. */
 export function credentialsOf(change: Pick<MassChange, "keyId" | "otherKeyIds">): string[] {
   return [change.keyId ?? [], change.otherKeyIds ?? []].flat();
 }
@@ -207,7 +207,10 @@ export function withChange(
   return { ...record, changes };
 }
 
-/** Records an alarm for files that `sync` has held back, or adds them to the user's open alarm. */
+/**
+ * Records a ransomware alarm for suspicious files that `sync` refused to upload. If the user
+ * already has an ongoing alarm, updates that alarm instead.
+ */
 export function withWithheld(
   record: HoldRecord,
   { by, keyId, withheld, now }: AuthorAt & Pick<FoundChange, "keyId" | "withheld">,
@@ -333,7 +336,9 @@ export function purgeHoldWords(files: number): string {
     `admin can purge ${agreeing(files, "it")}, after which the mass change cannot be undone.`;
 }
 
-/** The command that undoes the changes of `by` in a held folder since the time `at`. */
+/**
+ * Returns the `skyring restore` command that undoes one author's changes to a folder since `at`.
+ */
 export function undoCommand(
   hold: { readonly folder: string; readonly grade?: string | undefined },
   { by, at }: { readonly by: string; readonly at: string },

@@ -23,6 +23,10 @@ export interface Look {
   readonly forgottenUntil: number;
   /** The entry of another name; undefined if the caller may not read it. */
   readonly entryOf: (name: string) => FileEntry | undefined;
+  /** The stored entry of a name, without the view's adjustments for folder renames. */
+  readonly recordOf?: (name: string) => FileEntry;
+  /** Returns a file's path, and the paths that it had before its folders were renamed. */
+  readonly joinedNames?: (name: string) => readonly string[];
   /** The names that renames of its folders have given to a name since a time. */
   readonly laterNames: (name: string, at: number) => readonly string[];
   readonly open: OpenPage;
@@ -165,6 +169,24 @@ export function versionsBefore(
  * rename first, because that rename usually moved the wanted file.
  */
 function* laterPlaces(start: Named, look: Look): Generator<Named> {
+  yield* followRenames(start, look, (named) => [named]);
+  // A view joins the timelines of several names, and can drop the state that says where a moved or
+  // deleted file went. The stored timelines still have it.
+  const { recordOf, joinedNames } = look;
+  if (recordOf === undefined || joinedNames === undefined) return;
+  const read = new Set<string>();
+  yield* followRenames(start, look, (named) => {
+    const unread = joinedNames(named.name).filter((name) => !read.has(name));
+    for (const name of unread) read.add(name);
+    return [...unread.map((name) => ({ name, entry: recordOf(name) })), named];
+  });
+}
+
+function* followRenames(
+  start: Named,
+  look: Look,
+  sourcesOf: (named: Named) => readonly Named[],
+): Generator<Named> {
   const seen = new Set<string>();
   const stack = [start.name];
   for (let name = stack.pop(); name !== undefined && seen.size < renamesMax; name = stack.pop()) {
@@ -173,13 +195,18 @@ function* laterPlaces(start: Named, look: Look): Generator<Named> {
     const entry = name === start.name ? start.entry : look.entryOf(name);
     if (entry === undefined) continue;
     yield { name, entry };
-    for (const state of timelineOf(entry)) {
-      const { from, keptAt, other } = state;
-      if (keptAt !== undefined || isDeparture(state) && isDeletion(state)) {
-        stack.push(...look.laterNames(name, from), keptAt ?? name);
-      }
-      if (isDeparture(state) && from > look.at) stack.push(other ?? name);
+    for (const source of sourcesOf({ name, entry })) stack.push(...destinationsOf(source, look));
+  }
+}
+
+/** Yields the paths to which a name's files or its trash have moved, most recent first. */
+function* destinationsOf({ name, entry }: Named, look: Look): Generator<string> {
+  for (const state of timelineOf(entry)) {
+    const { from, keptAt, other } = state;
+    if (keptAt !== undefined || isDeparture(state) && isDeletion(state)) {
+      yield* [...look.laterNames(name, from), keptAt ?? name];
     }
+    if (isDeparture(state) && from > look.at) yield other ?? name;
   }
 }
 

@@ -1,10 +1,11 @@
-// Suggests where a recovery should start. An attack usually begins before the first change that
-// raised its alarm: in another folder, with files of unknown formats, or with a ransom note.
+// Suggests the time to which files should be restored after a ransomware attack. An attack usually
+// begins before the changes that raised the alarm. For example, it may first write a ransom note,
+// or encrypt files in another folder or of unknown formats.
 
 import type { Evidence } from "./file_evidence.ts";
 import { extensionOf, lastPart, massWindowMs, pauseMs } from "./mass_change.ts";
 
-/** A file that an author has created. */
+/** The name and creation time of a file that the suspected attacker created. */
 export interface Addition {
   readonly name: string;
   readonly at: number;

@@ -34,13 +34,13 @@ export function secondFactorText({ secondFactor }: UserRow): string {
   return `on${isRequired ? " and required" : ""}, with ${codes} left`;
 }
 
-/** A warning about guesses at a user's account; undefined if there have been none. */
+/** Returns a warning about a user's consecutive failed logins, or undefined if there are none. */
 export function failedLoginsText({ failedLogins }: UserRow): string | undefined {
   if (!failedLogins) return undefined;
   return `${formatCount(failedLogins, "failed login")} in a row from unknown browsers.`;
 }
 
-/** The choices of the login policy for the second factor. */
+/** The display text for each setting of who must use a second factor. */
 export const secondFactorRuleWords = {
   optional: "optional",
   admins: "required for admins",

@@ -13,8 +13,8 @@ export function authorWords(
 }
 
 /**
- * Names the user and keys whose changes a restore leaves in place. If the restore undoes the
- * changes of one of that user's keys, that key is not named.
+ * Formats the name and key IDs of a user whose changes a restore preserves. Omits any key whose
+ * changes the restore undoes.
  */
 export function keptAuthorWords(
   { by, keyIds }: Parameters<typeof authorWords>[0],

@@ -91,6 +91,7 @@ const folders: readonly Sample[] = [
   ["POST /ui/trash-selection/restore", { prefix: "$dir/into/", pick: "$dir/into/g/" }],
   ["POST /ui/trash/restore", { prefix: "$dir/into/" }],
   ["DELETE /api/folders?name=$dir/into/"],
+  ["POST /api/trash/undo?prefix=$dir/into/g/&operation=other"],
   ["POST /api/trash?prefix=$dir/into/g/"],
   ["POST /ui/trash/empty", { prefix: "$dir/into/" }],
   ["DELETE /api/files/$dir/u"],

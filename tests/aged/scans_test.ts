@@ -28,7 +28,7 @@ const isGrowth = (rows: number, before: number) => rows > 1.5 * before + 60;
 
 type Allowance = readonly [request: RegExp, query: RegExp, reason: string, rowsMax?: number];
 
-/** Reads that may grow with the pool. */
+/** The requests and queries that are allowed to read more rows in a larger pool, with reasons. */
 const allowed: readonly Allowance[] = [
   [
     /^(S3 GET \/|POST \/ui\/access|GET \/\w+\/(access|audit\/export|buckets|users|people)) .*boss/,
@@ -54,20 +54,9 @@ const allowed: readonly Allowance[] = [
   [/ for a search /, /json_group_array/, "the small pool does not fill the search's first batch"],
   [/^GET \/api\/folders for a large/, /RecordIndex.below/, "it returns every link in the folder"],
   [
-    /^GET \/ui\/(past|part\/times) (without|for a large)/,
-    /getAny|FROM catalog WHERE kind = . AND name = |revised IN .1./,
-    "on the first visit, its marks read each file that was replaced or deleted in the last 30 days",
-    2.5 * 10 * small.deleted,
-  ],
-  [
     /^GET \/ui\/(past|part\/times) for a long/,
     /revised IN .1./,
     "it reads the index entries of the pool's recent changes or of the folder, whichever are fewer",
-  ],
-  [
-    /^GET \/ui\/(past|part\/times|undo) (without|for a large)/,
-    /RecordIndex.* of . from,to /,
-    "it visits the folder's renames in memory",
   ],
   [/^GET \/ui\/(part\/)?computers .*boss/, /report,seenAt/, "a row per computer", 11 * small.users],
   [
@@ -107,7 +96,8 @@ class Pass {
       const filled = path.replace(/\*|:\w+(\{.*\})?/g, (part) => pathValues[part] ?? "none");
       await this.#saveAsColleague();
       for (const [target, query] of Object.entries(targets)) {
-        // Skip the file and search queries on these slow pages, which ignore those parameters.
+        // To save time, do not request these two slow pages with a file name or a search term. They
+        // ignore both parameters.
         if (/^\/ui\/(past|part\/times)$/.test(path) && /file|search/.test(target)) continue;
         await this.#measure(browser, [`GET ${filled}?${query}`], `GET ${path} ${target}`);
       }

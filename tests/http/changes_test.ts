@@ -155,3 +155,21 @@ Deno.test("a write with a cursor is refused only if its folder has been renamed 
     assert.deepEqual(await statuses({ "skyring-unless-renamed": "x" }), [200, 412, 412, 412]);
     assert.deepEqual(await statuses(await now()), [200, 201, 204, 200]);
   }));
+
+Deno.test("a log that may lack recent changes cannot rule out a rename", async () => {
+  let isFresh = true;
+  const feed = new ChangeFeed({
+    ...createPoolPorts(Date.now),
+    self: asNodeId("a"),
+    signingKey: () => new Uint8Array(32),
+    offlineSince: () => undefined,
+    readPeer: () => Promise.resolve(null),
+    freshCatalog: () => Promise.resolve(isFresh),
+  });
+  const { signal } = new AbortController();
+  const query = { prefix: "", cursor: undefined, limit: 1, waitMs: 0, signal };
+  const { cursor } = await feed.read(tokenHolder, query);
+  assert.equal(await feed.mayBeRenamed("a/x", { cursor, signal }), false);
+  isFresh = false;
+  assert.equal(await feed.mayBeRenamed("a/x", { cursor, signal }), true);
+});

@@ -9,7 +9,7 @@ import { fieldsOfForm, submit } from "./html_forms.ts";
 import { type Office, withCommandLine, withOffice } from "./office.ts";
 import { moment, move, names, put, restore, share, textOf } from "./past_steps.ts";
 
-const revert = "/ui/files/revert";
+const revert = "/ui/files/undo";
 
 Deno.test("the command that `rm` prints restores neither earlier nor later deletions", () =>
   withOffice((office) =>
@@ -157,7 +157,10 @@ Deno.test("Undo of many selected files skips a name that another file has taken"
     assert.deepEqual(await names(bob, "trash"), []);
   }));
 
-/** Each leaves a copy of anna/p/a in team/offers/p/ that an undo must not purge. */
+/**
+ * Cases in which a move of anna/p/ to team/offers/p/ cannot be fully undone, because the undo must
+ * not purge team/offers/p/a. Each case is set up before or during the move.
+ */
 const hindrances: Record<
   string,
   Partial<Record<"before" | "during", (office: Office) => Promise<unknown>>>
@@ -204,7 +207,8 @@ for (const [why, { before, during }] of Object.entries(hindrances)) {
       const page = await pageOf(id);
       const warning = /The undo is incomplete: 1 file is still readable in team\/offers/;
       assert.match((await submit(anna, page, revert)).text, warning);
-      // A long undo shows only its job's page, so the job itself must fail.
+      // Repeat the undo as a background job, and check that the job fails with the same warning.
+      // When an undo takes long, the job's status page is all that the user sees.
       const caller = await callerOf(office, "anna");
       const job = await services.operations.start(
         caller,

@@ -12,6 +12,8 @@ export interface Turn {
   readonly person: { readonly sub: string } & Record<string, unknown>;
   readonly token?: object;
   readonly fault?: "signature" | "slow" | "denied";
+  /** Called when a slow provider has received the request that it will not answer. */
+  readonly onStall?: () => void;
 }
 
 function jwtOf(claims, { privateKey }) {
@@ -45,7 +47,7 @@ function serveProvider(codes, ended: AbortSignal) {
     if (request.headers.get("authorization") !== `Basic ${btoa("pool:hush-1")}`) {
       return Response.json({ error: "invalid_client" }, { status: 401 });
     }
-    const { asked, person, token, fault } = codes.get(form.get("code")) ?? {};
+    const { asked, person, token, fault, onStall } = codes.get(form.get("code")) ?? {};
     codes.delete(form.get("code"));
     const challenge = createHash("sha256").update(form.get("code_verifier") ?? "").digest(
       "base64url",
@@ -56,7 +58,10 @@ function serveProvider(codes, ended: AbortSignal) {
     ) {
       return Response.json({ error: "invalid_grant" }, { status: 400 });
     }
-    if (fault === "slow") await new Promise((resolve) => ended.addEventListener("abort", resolve));
+    if (fault === "slow") {
+      onStall?.();
+      await new Promise((resolve) => ended.addEventListener("abort", resolve));
+    }
     const iat = Math.floor(Date.now() / 1_000);
     const claims = {
       iss: issuer,
@@ -91,6 +96,7 @@ export async function withProvider(
   /** Goes to the provider. @returns the request by which the browser comes back, and its cookie */
   const leave = async (turn: Turn, start = team.stranger("GET /login/sso?next=/ui/trash")) => {
     const begun = await start;
+    if (!begun.headers.has("location")) throw new Error(`${begun.status}: ${begun.text}`);
     const asked = new URL(begun.headers.get("location") ?? "").searchParams;
     const code = crypto.randomUUID();
     codes.set(code, { ...turn, asked });

@@ -16,7 +16,7 @@ function wordsIn(html: string, part: RegExp): string {
 
 /** The form of the page's "Undo" button, as a query; "" without one. */
 function undoOn(html: string): string {
-  const form = /action="\/ui\/files\/revert".*?<\/form>/s.exec(html)?.[0] ?? "";
+  const form = /action="\/ui\/files\/undo".*?<\/form>/s.exec(html)?.[0] ?? "";
   const fields = [...form.matchAll(/name="(\w+)" value="(.*?)"/g)];
   return String(new URLSearchParams(fields.map(([, name = "", value = ""]) => [name, value])));
 }
@@ -58,13 +58,13 @@ Deno.test("Undo reverses a move or a deletion, and nothing else", () =>
     for (const round of ["first", "second"]) {
       const moved = await send(anna, "files/move", `${picks}&into=anna/new/`);
       assert.deepEqual(await files(), ["anna/new/a", "anna/new/in/x", "anna/to/in/y"], round);
-      assert.match(await send(anna, "files/revert", undoOn(moved)), /2 files were moved back/);
+      assert.match(await send(anna, "files/undo", undoOn(moved)), /2 files were moved back/);
       assert.deepEqual(await files(), before);
     }
     const undo = undoOn(await send(anna, "files/delete", picks));
-    await send(carl, "files/revert", undo);
+    await send(carl, "files/undo", undo);
     assert.deepEqual(await files(), ["anna/to/in/y"]);
-    assert.match(await send(anna, "files/revert", undo), /2 files were restored/);
+    assert.match(await send(anna, "files/undo", undo), /2 files were restored/);
     assert.deepEqual(await files(), before, "earlier deletions stay in the trash");
     await send(anna, "files/move", "pick=anna/in/&into=anna/&as=to&rename=1");
     assert.deepEqual(await files(), before, "a rename never merges two folders");
@@ -81,12 +81,12 @@ Deno.test("Undo never merges a folder into a new one that has its old name", () 
     const undo = undoOn(await rename());
     await anna("PUT /api/files/anna/draft/new", { body: "new" });
     await share();
-    assert.match(await send(anna, "files/revert", undo), /Cannot [^<]*anna\/draft/);
+    assert.match(await send(anna, "files/undo", undo), /Cannot [^<]*anna\/draft/);
     assert.equal((await carl("GET /api/files/anna/draft/private")).status, 404);
     assert.equal((await anna("GET /api/files/anna/final/private")).text, "private");
     const moved = await send(anna, "files/move", "pick=anna/draft/&into=anna/old/");
     assert.match(moved, /1 file was moved\. Also moved: user carl may read/);
-    assert.match(await send(anna, "files/revert", undoOn(moved)), /1 file was moved back/);
+    assert.match(await send(anna, "files/undo", undoOn(moved)), /1 file was moved back/);
     assert.equal((await carl("GET /api/files/anna/draft/new")).text, "new");
   }));
 
@@ -102,25 +102,25 @@ Deno.test("Undo restores only the visitor's deletions, and reports what is missi
       await bob(`DELETE /api/files/${folder}${name}`);
     }
     assert.match(
-      await send(anna, "files/revert", undo),
+      await send(anna, "files/undo", undo),
       /1 file was restored\. 1 file is no longer/,
     );
     assert.deepEqual(await inFolder(), [`${folder}y`]);
-    assert.match(await send(admin, "files/revert", await remove(admin)), /1 file was restored\.</);
+    assert.match(await send(admin, "files/undo", await remove(admin)), /1 file was restored\.</);
     const purged = await remove(anna);
     await send(admin, "trash/empty", `prefix=${folder}`);
-    assert.match(await send(anna, "files/revert", purged), /Nothing was restored\. 1 file is no/);
+    assert.match(await send(anna, "files/undo", purged), /Nothing was restored\. 1 file is no/);
     assert.deepEqual(await inFolder(), []);
     await order("PUT /api/buckets/team", { versioning: "Enabled" });
     await bob(`PUT /api/files/${folder}z`, { body: "versioned" });
-    assert.match(await send(anna, "files/revert", await remove(anna)), /1 file was restored\.</);
+    assert.match(await send(anna, "files/undo", await remove(anna)), /1 file was restored\.</);
   }));
 
 Deno.test("Undo restores an empty folder, but is not offered once its shares are revoked", () =>
   withOffice(async ({ anna }) => {
     await send(anna, "files/folder", "folder=anna/&name=d");
     const undo = undoOn(await send(anna, "files/delete", "pick=anna/d/"));
-    assert.match(await send(anna, "files/revert", undo), /The empty folder was restored\.</);
+    assert.match(await send(anna, "files/undo", undo), /The empty folder was restored\.</);
     await send(anna, "sharing", "name=anna/d/&holder=user:carl&access=read");
     const detached = await send(anna, "files/detach", "folder=anna/d/");
     assert.match(detached, /The empty folder was deleted/);
@@ -258,7 +258,7 @@ Deno.test("Undo of a move into a shared folder purges the files there, or says t
       const { cid } = (await anna(`GET /api/files?prefix=${into}report`)).json.items[0];
       const read = () => reader(`GET /api/files/${into}report?version=${cid}`);
       assert.equal((await read()).text, "final");
-      assert.match(await send(anna, "files/revert", undo), /2 files were moved back\.</);
+      assert.match(await send(anna, "files/undo", undo), /2 files were moved back\.</);
       assert.deepEqual(await trash(reader, into), [], into);
       assert.equal((await read()).status, 404);
     }
@@ -269,9 +269,9 @@ Deno.test("Undo of a move into a shared folder purges the files there, or says t
     await bob("DELETE /api/files/team/offers/report");
     const undo = await move("team/offers/");
     await bob("PUT /api/files/team/offers/d/added", { body: "added since" });
-    assert.match(await send(anna, "files/revert", undo), /Nothing has been moved back yet/);
+    assert.match(await send(anna, "files/undo", undo), /Nothing has been moved back yet/);
     assert.match(
-      await send(anna, "files/revert", `${undo}&confirm=1`),
+      await send(anna, "files/undo", `${undo}&confirm=1`),
       /3 files were moved back\.</,
     );
     const { items } = (await bob("GET /api/files/team/offers/report?view=versions")).json;

@@ -54,7 +54,7 @@ Deno.test("the owner keeps a copy of files that a colleague moves out and purges
     }
     await bob("POST /api/moves", { body: { from: "anna/study/c", to: "bob/c" } });
     const body = new URLSearchParams("pick=anna/study/c&to=bob/c&operation=other");
-    await bob("POST /ui/files/revert", { body });
+    await bob("POST /ui/files/undo", { body });
     assert.deepEqual(
       (await trashOf(anna)).sort(),
       [..."abc"].map((one) => `anna/study/${one} bob`),
@@ -239,7 +239,7 @@ for (const [how, prepare] of Object.entries(detours)) {
       const body = new URLSearchParams("pick=bob/x/&into=anna/study");
       const { text } = await bob("POST /ui/files/move", { body });
       await bob("DELETE /api/files/anna/study/sub/d?moved=1&to=anna/study/x/d");
-      assert.match((await submit(bob, text, "/ui/files/revert")).text, /moved back/);
+      assert.match((await submit(bob, text, "/ui/files/undo")).text, /moved back/);
       const kept = await Promise.all(
         ["sub", "x"].map((folder) => textOf(anna, `anna/study/${folder}/d?view=versions`)),
       );

@@ -95,7 +95,8 @@ Deno.test("a connection that never completes a handshake or a request is closed"
   await Promise.all(["", "\x16\x03", "\x16 is not TLS at all", "GET / HT"].map((start) => {
     const socket = connect(server.port, "127.0.0.1").resume();
     socket.write(start);
-    return once(socket, "close");
+    // If the timeout fires before a busy server has read these bytes, its close is a TCP reset.
+    return once(socket, "close").catch((error) => assert.equal(error.code, "ECONNRESET"));
   }));
 });
 

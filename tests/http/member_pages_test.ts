@@ -168,7 +168,7 @@ Deno.test("Connect a device offers the program of this node, and lists who syncs
     assert.match(await wordsOn(anna, "/ui/devices"), /desk has stopped syncing some changes/);
     await anna("POST /ui/devices/remove", { body: new URLSearchParams({ id: "ab" }) });
     assert.doesNotMatch(await wordsOn(anna, "/ui/devices"), /desk/);
-    // This is how a node of 0.6.0 stores a report.
+    // Store a sync status report in the format of release 0.6.0, and check that it is displayed.
     const { id } = (await anna("GET /api/me")).json;
     await ports.own.change(activityRecords, { id, edit: () => ({ syncs: [{ ...body, at: 1 }] }) });
     assert.match(await wordsOn(anna, "/ui/devices"), /desk has stopped syncing syncs anna/);

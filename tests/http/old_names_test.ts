@@ -28,8 +28,8 @@ Deno.test("a folder's readers follow its old name, but not a file's private one"
     assert.deepEqual(await follows(bob), [true, true, true, true, true]);
     assert.deepEqual(await follows(anna), [true, true, true, true, false]);
     assert.deepEqual(await follows(carl), [false, false, false, false, false]);
-    // A user who can read only the new name must also be told where the old name has moved. Clients
-    // of 0.6.0 rely on this.
+    // A request for a renamed folder's old path must return the new path, even if the user can read
+    // only the new path. Clients of 0.6.0 rely on this.
     await share(bob, "bob/review/", "carl");
     assert.deepEqual(await follows(carl), [true, true, true, true, false]);
   }));

@@ -88,6 +88,7 @@ const requests: readonly (readonly [operation: string, path: string, json?: unkn
   ["POST /api/index/rebuild", "/api/index/rebuild"],
   ["GET /api/trash", "/api/trash"],
   ["GET /api/trash/obstacles", "/api/trash/obstacles?name=a&at=0"],
+  ["POST /api/trash/undo", "/api/trash/undo?operation=a"],
   ["POST /api/trash", "/api/trash"],
   ["DELETE /api/trash", "/api/trash"],
   ["GET /api/restores", "/api/restores?folder=media"],

@@ -40,10 +40,14 @@ Deno.test("the idle timeout waits for a slow handler, then closes the idle conne
 });
 
 Deno.test("headers and bodies that arrive while the server is blocked are not late", async () => {
-  await using server = await serve(
-    async (request) => new Response(`got ${await request.text()}`),
-    { headersMs: 1_500, bodyWindowMs: 300 },
-  );
+  await using server = await serve(async (request) => {
+    // Set this timer before the body's timeout starts, so that it fires first on any machine.
+    setTimeout(() => {
+      blockEventLoop(900);
+      setTimeout(() => client.write("hello"));
+    });
+    return new Response(`got ${await request.text()}`);
+  }, { headersMs: 1_500, bodyWindowMs: 300 });
   const client = await rawSocket(server.port);
   const head = uploadHead(5);
   client.write(head.slice(0, 10));
@@ -51,8 +55,6 @@ Deno.test("headers and bodies that arrive while the server is blocked are not la
   blockEventLoop(2_000);
   setTimeout(() => client.write(head.slice(10)));
   assert.match(await client.until(/HTTP/), /100 Continue/);
-  blockEventLoop(900);
-  setTimeout(() => client.write("hello"));
   await client.until(/got hello/);
   client.write(head.slice(0, 10));
   assert.match(await client.closed(), /HTTP\/1.1 40[08]/);

@@ -1,5 +1,6 @@
-// A node with a slow clock sees recent changes as dated after the start of its own folder rename.
-// It must not mistake them for changes that somebody made during that rename.
+// Tests folder renames on a node whose clock is slow. To that node, changes made just before the
+// rename appear to be later than the rename's start. The node must not mistake them for changes
+// made during the rename.
 
 import assert from "node:assert/strict";
 import { MovedClock } from "../pool/stories/moved_clock.ts";
@@ -44,3 +45,17 @@ for (const [title, { prepare, expected }] of Object.entries(cases)) {
     });
   });
 }
+
+Deno.test("a link to a fixed version survives a rename on a node with a slow clock", async () => {
+  using clock = new MovedClock();
+  await withOffice(async ({ bob, link }) => {
+    await put(bob, { "bob/a/x": "first" });
+    // The fixture's record stamps follow its clock backwards only if it jumps by over 30 seconds.
+    clock.aheadMs = 50_000;
+    const { id, url } = await link(bob, { kind: "files", names: ["bob/a/x"] });
+    clock.aheadMs = 0;
+    await move(bob, "bob/a/x", "bob/b/x");
+    assert.equal((await bob(`GET ${url}`)).text, "first");
+    assert.deepEqual((await bob("GET /api/links")).json.items.map((one) => one.id), [id]);
+  });
+});

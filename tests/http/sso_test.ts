@@ -14,8 +14,21 @@ import { testToken } from "./token_fetch.ts";
 
 const password = "a long password";
 const dora = { sub: "1", preferred_username: "Dora_B@example", groups: ["/office"] };
-const withSso = (use) =>
-  withOffice((office) => withProvider(office, (sso) => use({ ...office, ...sso })));
+
+/**
+ * The provider runs in this process, so a pause of the process would look like a slow provider.
+ * The 6-second timeout of a request therefore fires only when the test calls `expireRequest`.
+ */
+async function withSso(use): Promise<void> {
+  const { timeout } = AbortSignal;
+  let latest: AbortController | undefined;
+  AbortSignal.timeout = (ms) =>
+    ms === 6_000 ? (latest = new AbortController()).signal : timeout(ms);
+  const expireRequest = () => latest?.abort(new DOMException("Timed out", "TimeoutError"));
+  await withOffice((office) =>
+    withProvider(office, (sso) => use({ ...office, ...sso, expireRequest }))
+  ).finally(() => AbortSignal.timeout = timeout);
+}
 
 Deno.test("the first login makes a user, and each login sets their groups and role", () =>
   withSso(async ({ logIn, order, admin }) => {
@@ -79,7 +92,7 @@ Deno.test("a user is linked by an admin, or by their own login, and by nobody el
   }));
 
 Deno.test("each wrong answer of a provider gets a clear page, and no login", () =>
-  withSso(async ({ logIn, leave, comeBack, order }) => {
+  withSso(async ({ logIn, leave, comeBack, order, expireRequest }) => {
     const assertRefused = ({ status, text, me }, words) => {
       assert.match(text, words);
       assert.deepEqual([status >= 400, me.status], [true, 401], String(words));
@@ -92,7 +105,7 @@ Deno.test("each wrong answer of a provider gets a clear page, and no login", () 
       [{ token: { sub: "2" } }, /different people/],
       [{ fault: "signature" }, /signature of its ID token/],
       [{ fault: "denied" }, /refused or cancelled/],
-      [{ fault: "slow" }, /not respond within 6 s/],
+      [{ fault: "slow", onStall: expireRequest }, /not respond within 6 s/],
       [{ person: { sub: "1", groups: ["guests"] } }, /any group that this pool allows/],
       [{ person: { sub: "1" } }, /sent no groups for your account/],
     ];

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { until } from "../e2e/until.ts";
 import { submit } from "./html_forms.ts";
 import { type Office, withCommandLine, withOffice } from "./office.ts";
-import { type Ask, asking } from "./team.ts";
+import { type Ask, asking, withTeam } from "./team.ts";
 
 /** A time after all earlier changes, and before all later ones. */
 async function moment(): Promise<number> {
@@ -196,3 +196,18 @@ Deno.test("Undo of a move does not purge a held file, even for an admin", () =>
     assert.match(text, /1 file was moved back\./);
     assert.equal((await order("GET /api/trash?prefix=team/report")).items.length, 1);
   }));
+
+Deno.test("a busy folder's timeline says that it is partial, and links to the rest", () =>
+  withTeam(async ({ admin, ports: { pool } }) => {
+    assert.doesNotMatch((await admin("GET /ui/part/times?prefix=team/")).text, /Only the last/);
+    for (let at = 0; at < 500; at++) {
+      await pool.push(new Blob(["x"]).stream(), { name: `team/${at}.txt` });
+      await pool.remove(`team/${at}.txt`);
+    }
+    const { text } = await admin("GET /ui/part/times?prefix=team/");
+    const href = /Only the last 3 days were checked\.\s+<a href="([^"]+)"/.exec(text)?.[1];
+    assert.ok(href, text);
+    const complete = await admin(`GET ${href.replaceAll("&amp;", "&")}`);
+    assert.match(complete.text, /class="mark mark-change"/);
+    assert.doesNotMatch(complete.text, /Only the last/);
+  }, { keepVersionsMs: 30 * 86_400_000 }));

@@ -11,7 +11,7 @@ import { inProcess, type LocalNode, LocalPool } from "./local_pool.ts";
 
 const names = Array.from({ length: 20 }, (_, index) => `new/${10 + index}`);
 
-/** Uploads `names`, stops the pool, and removes them from every catalog. */
+/** Uploads the test files, stops the pool, and deletes the files' rows from each node's catalog. */
 async function loseCatalogCommits(pool: LocalPool, moreSql: (node: LocalNode) => string) {
   for (const node of pool.nodes) {
     await node.json("/api/workers/record%20sweep/pause", { method: "POST" });

@@ -73,12 +73,22 @@ async function create(scene: Scene, fields: Fields): Promise<{ page: string; dra
     await scene.post("backup/create", { draft, key: "0".repeat(64) }),
     /not its recovery/,
   );
-  assert.deepEqual((await scene.send("GET /api/backups")).items, []);
+  assert.deepEqual(await reportsOf(scene), []);
   assert.equal(await scene.post("backup/create", { draft, key: scene.key.toUpperCase() }), "");
-  scene.id = (await scene.send("GET /api/backups")).items[0].id;
+  // Node n1 waits at most a second for n0 to receive the backup's report.
+  scene.id = await until("the report", async () => (await reportsOf(scene))[0]?.id);
   await Deno.writeTextFile(join(scene.pool.folder, "key"), scene.key);
   await scene.see(/Back up now/);
   return { page, draft };
+}
+
+async function remove(scene: Scene): Promise<void> {
+  await scene.post("backup/remove", { id: scene.id });
+  await until("the report's removal", async () => (await reportsOf(scene)).length === 0);
+}
+
+async function reportsOf(scene: Scene): Promise<{ id: string }[]> {
+  return (await scene.send("GET /api/backups")).items;
 }
 
 async function runsOnDisk({ run }: Scene): Promise<number[]> {
@@ -200,12 +210,12 @@ async function interrupt(scene: Scene): Promise<void> {
 
 async function turnOff(scene: Scene): Promise<void> {
   const disk = { kind: "disk", target: "pool", keep: "1d" };
-  await scene.post("backup/remove", { id: scene.id });
+  await remove(scene);
   await until("a notification", () => /turned off/.test(scene.notices.join()));
   assert.match(await scene.post("backup/new", disk), /Enter its recovery key/);
   await create(scene, { ...disk, key: scene.key });
   await scene.see(/keeps all runs.*drops to 1 daily/);
-  await scene.post("backup/remove", { id: scene.id });
+  await remove(scene);
   assert.equal((await runsOnDisk(scene)).length, 3);
 }
 

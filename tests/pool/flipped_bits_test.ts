@@ -131,8 +131,11 @@ async function inSums(pool: LocalPool): Promise<void> {
     const place = placeOf(node, cid);
     setSums(node, cid, right.with(4 * piece, (right[4 * piece] ?? 0) ^ 1));
     const from = leaf * MiB + piece * pieceBytes;
-    await (piece === 31 ? read(node) : read(node, [from, from + 9]));
-    await until("the right sums", () => sumsOf(node, cid)?.equals(right));
+    // Just after their commit, the node still has the intact checksums in memory, so read again.
+    await until("the right sums", async () => {
+      await (piece === 31 ? read(node) : read(node, [from, from + 9]));
+      return sumsOf(node, cid)?.equals(right);
+    });
     assert.equal(placeOf(node, cid), place, "the good copy stays");
   }
 }

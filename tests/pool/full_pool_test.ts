@@ -1,4 +1,5 @@
-// A pool that filled up before it stored its first internal record can still be administered.
+// Tests that admin operations work in a full pool, even if the pool filled up before it stored any
+// internal record, such as a user account.
 
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";

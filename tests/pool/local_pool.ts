@@ -8,7 +8,7 @@
 //   } });
 
 import assert from "node:assert/strict";
-import { tmpdir } from "node:os";
+import { getPriority, setPriority, tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Config } from "../../server/apps/launch/config.ts";
 import { readProcessConfig } from "../../server/apps/launch/process_config.ts";
@@ -102,6 +102,21 @@ export class LocalNode {
   }
 }
 
+/**
+ * Raises this process's priority on an overloaded machine, if permitted. All nodes run on one
+ * thread, so together they would otherwise get only the CPU time of one node process.
+ */
+function claimCpuShares(nodes: number): void {
+  if ((Deno.loadavg()[0] ?? 0) < 6 * navigator.hardwareConcurrency) return;
+  // Each step of niceness changes a thread's share of the CPU by a quarter.
+  const niceness = -Math.round(Math.log(nodes) / Math.log(1.25));
+  try {
+    setPriority(Math.min(getPriority(), niceness));
+  } catch {
+    // Only root may raise a priority. For other users, the test runs more slowly.
+  }
+}
+
 /** A pool of nodes named n0, n1 and so on, in a temporary folder. */
 export class LocalPool {
   readonly nodes: LocalNode[] = [];
@@ -151,6 +166,7 @@ export class LocalPool {
     const name = `n${this.nodes.length}`;
     const node = new LocalNode(this.folder, { name, flags: [...this.#flags, ...flags] });
     this.nodes.push(node);
+    claimCpuShares(this.nodes.length);
     await node.start(joins);
     return node;
   }

@@ -103,11 +103,21 @@ async function useCodesOnce(site: Site): Promise<void> {
   const { secret, ...setup } = (await logIn(gateway, { name: "anna", password })).json;
   const page = await logIn(gateway, { challenge: setup.challenge, code: totpCode(secret) });
   codes.push(...page.json.recoveryCodes);
-  const { challenge } = (await logIn(gateway, { name: "anna", password })).json;
+  const { challenge } = await until("a challenge that every node accepts", async () => {
+    const { challenge } = (await logIn(gateway, { name: "anna", password })).json;
+    const replies = await Promise.all(pool.nodes.map(({ url }) => logIn(url, { challenge })));
+    const asksForCode = replies.every(({ json }) =>
+      json.reason === "code_required" && !json.secret
+    );
+    return asksForCode && { challenge };
+  });
   const urls = [gateway, ...pool.nodes.map(({ url }) => url)];
   for (const code of [totpCode(secret, Date.now() + 30_000), codes.pop()]) {
     const replies = await Promise.all(urls.map((url) => logIn(url, { challenge, code })));
-    assert.deepEqual(replies.map(({ status }) => status).sort(), [303, 401, 401, 401]);
+    const outcomes = replies.map(({ status, json }) =>
+      `${status} ${json?.reason ?? json?.detail ?? ""}`
+    );
+    assert.deepEqual(outcomes.sort(), ["303 ", ...Array(3).fill("401 wrong_code")]);
   }
 }
 

@@ -56,7 +56,7 @@ Deno.test("the Undo of a folder move survives a crash", inProcess, async () => {
     hasCrashed = await crashInside(
       pool.node(0),
       writes,
-      () => submit(anna, text, "/ui/files/revert"),
+      () => submit(anna, text, "/ui/files/undo"),
     );
     assert.deepEqual([writes, await state()], [writes, before]);
     assert.equal((await anna(`GET /api/folders?name=${folder}`)).json.unfinishedRename, undefined);

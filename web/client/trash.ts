@@ -2,9 +2,9 @@
 
 import { restoreObstaclesAnswer } from "../../shared/api/file_answers.ts";
 import { allFieldsOf } from "../../shared/api/fields.ts";
-import { undefinedIf } from "../../shared/base/errors.ts";
+import { hasCode, SkyringError, undefinedIf } from "../../shared/base/errors.ts";
 import { readShape } from "./answer_shape.ts";
-import type { CallOptions, Connection } from "./connection.ts";
+import type { Ask, CallOptions, Connection } from "./connection.ts";
 import type { NameCipher } from "./hidden_names.ts";
 import { pagesOf } from "./pages.ts";
 import { type DeletedFile, readDeleted, readTrashChange, type TrashChange } from "./past_files.ts";
@@ -19,7 +19,7 @@ export interface TrashOptions extends CallOptions {
   readonly onProgress?: (files: number) => void;
   /** Also restores the files that a newer link or public access would show. */
   readonly confirm?: boolean | undefined;
-  /** Restores only the files that were deleted with this ID. */
+  /** Restores only the files that were deleted by the operation with this ID. */
   readonly operation?: string | undefined;
 }
 
@@ -28,6 +28,14 @@ function hiddenPrefix(names: NameCipher | undefined, prefix: string): string {
   const folder = prefix.slice(0, prefix.lastIndexOf("/") + 1);
   if (names === undefined) return prefix;
   return folder === "" ? "" : `${names.hide(folder.slice(0, -1))}/`;
+}
+
+/** Rethrows an undo's error, with a clearer message if the node is too old to have the route. */
+function explainMissingUndo(cause: unknown): never {
+  if (!hasCode(cause, "not_found") || cause.message !== "Cannot find that path") throw cause;
+  const text = "Cannot undo the deletion: the request reached a node older than 0.7.0. " +
+    "Try again, or upgrade all nodes";
+  throw new SkyringError("not_found", text, { cause });
 }
 
 /** The trash of a pool. All methods throw SkyringError, or the reason of an abort. */
@@ -61,10 +69,13 @@ export class Trash {
   async restore(folder = "", options: TrashOptions = {}): Promise<TrashChange> {
     const { operation, signal } = options;
     if (operation === undefined) return await this.#changeAll("POST", folder, options);
-    // Restore only if the trash lists a file with this operation ID. A node of 0.6.0 lists no IDs,
-    // and would ignore the filter and restore everything.
-    for await (const file of this.list(folder, { signal })) {
-      if (file.operation === operation) return await this.#changeAll("POST", folder, options);
+    // A 0.6.0 node cannot undo a deletion by its operation ID, and omits those IDs from the trash
+    // listing. So send the undo to a node whose listing contains the ID.
+    const query = { prefix: hiddenPrefix(await this.#names(), folder) };
+    for await (const page of pagesOf(this.#connection, "/api/trash", { signal, query })) {
+      if (!page.items.some((item) => readDeleted(item).operation === operation)) continue;
+      return await this.#changeAll("POST", folder, { ...options, onlyBase: page.base })
+        .catch(explainMissingUndo);
     }
     return { files: 0, bytes: 0, taken: [] };
   }
@@ -79,14 +90,14 @@ export class Trash {
   }
 
   /** Permanently deletes those of these files that the caller may purge. */
-  empty(folder = "", call: TrashOptions = {}): Promise<TrashChange> {
+  empty(folder = "", call: Omit<TrashOptions, "operation"> = {}): Promise<TrashChange> {
     return this.#changeAll("DELETE", folder, call);
   }
 
   async #changeAll(
     method: "POST" | "DELETE",
     folder: string,
-    { onProgress, confirm, operation, ...call }: TrashOptions,
+    { onProgress, confirm, operation, ...call }: TrashOptions & Pick<Ask, "onlyBase">,
   ): Promise<TrashChange> {
     const names = await this.#names();
     const prefix = hiddenPrefix(names, folder);
@@ -98,7 +109,7 @@ export class Trash {
       if (cursor !== null) search.set("cursor", cursor);
       if (operation !== undefined) search.set("operation", operation);
       if (confirm) search.set("confirm", "1");
-      const path = `/api/trash?${search}`;
+      const path = `/api/trash${operation === undefined ? "" : "/undo"}?${search}`;
       const { value } = await this.#connection.askJson(method, path, call);
       const { next, files, bytes, taken, held = 0, foreign = 0, ...page } = readTrashChange(value);
       const unconfirmed = [...all.unconfirmed ?? [], ...(page.unconfirmed ?? []).map(shown)];

@@ -107,8 +107,8 @@ export interface RestorePlan {
     | readonly { readonly from: string; readonly to: string; readonly reason: string }[]
     | undefined;
   /**
-   * Side effects of the restore, such as exposing files to more readers. The restore requires
-   * `confirm` if any of them is not also listed in `warnings`.
+   * Side effects of the restore, such as exposing files to more readers. Each side effect requires
+   * the `confirm` option, unless it is also listed in `warnings`.
    */
   readonly obstacles?: readonly string[] | undefined;
   /** The entries of `obstacles` that need no confirmation, such as name conflicts. */

@@ -49,7 +49,8 @@ export class UploadFolder {
   }
 
   /**
-   * Looks up the folder's name after any running lookup ends. Concurrent calls share one request.
+   * Fetches the destination folder's current name. If a lookup is already running, queues one more
+   * lookup, which is shared by all callers that arrive in the meantime.
    */
   #refresh(): Promise<void> {
     return this.#next ??= this.#running.then(() => {

@@ -89,8 +89,8 @@ export async function answerAtFront(
       : await answer(who);
   } catch (error) {
     if (hasCode(error, "unauthorized") && request.headers.has("authorization")) {
-      // Log a refused credential separately from failed logins, which fail2ban counts. A device
-      // with a revoked key retries automatically, and would get its IP address banned.
+      // Do not log a refused key as a failed login, because fail2ban bans addresses for those. A
+      // device with a revoked key keeps retrying, and would get its IP address banned.
       desk.log.info("credential_refused", { address: addressOf(request, { config, connection }) });
     }
     response = wantsLogin(error, request)

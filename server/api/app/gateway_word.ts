@@ -111,19 +111,12 @@ export function visitorAddress(
     address = told.pop()?.trim().slice(0, 64) ?? "";
     isProxy = isInRanges(address, trustedProxies);
   }
-  // Some proxies append the client's port, which would give each connection limits of its own.
+  // Strip the port that some proxies append to the client's address. Otherwise, per-client limits
+  // would treat each connection as a different client.
   return address.replace(/^\[(.*)\](?::\d+)?$|^([\d.]+):\d+$/, "$1$2").replace(
     /^::ffff:(?=\d+\.)/i,
     "",
   );
-}
-
-/** An address as limits count it. One household has a whole /64 of IPv6. */
-export function networkOf(address: string): string {
-  if (address.includes(".") || !address.includes(":")) return address.replace(/^::ffff:/i, "");
-  const [head = [], tail = []] = address.split("::").map((part) => part.split(":").filter(Boolean));
-  const zeros = Array.from({ length: Math.max(0, 8 - head.length - tail.length) }, () => "0");
-  return [...head, ...zeros, ...tail].slice(0, 4).join(":");
 }
 
 function jsonOf(text: string): unknown {

@@ -6,6 +6,7 @@ import * as v from "valibot";
 import { browserText } from "../../../shared/words/people_words.ts";
 import { isSame } from "../../engine/auth/signing.ts";
 import { isRefusal, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
+import { networkOf } from "../../../shared/base/places.ts";
 import { LoginPage, type LoginRefusal } from "../../../web/pages/access/login.tsx";
 import { UnsavedPage } from "../../../web/pages/files/edit.tsx";
 import { editFormBytesMax } from "../http/previews.ts";
@@ -29,7 +30,7 @@ import {
 import { styleSheet } from "./static_files.ts";
 import type { Login, LoginWish, Sessions, Visitors } from "../../engine/people/accounts.ts";
 import { statusOf } from "../http/problems.ts";
-import { addressOf, networkOf, visitedOrigin } from "./gateway_word.ts";
+import { addressOf, visitedOrigin } from "./gateway_word.ts";
 import { logoutCookie } from "./sso_state.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { loginRefused, logLogin } from "../../engine/auth/login_log.ts";

@@ -39,7 +39,7 @@ export async function findProperties(request: DavRequest, ports: DavPorts): Prom
   const [over, room, first] = await allInOrder([
     showsLocks(wanted) ? locksOver(resource.name, checks) : [],
     showsRoom(wanted) ? ports.room(resource.name) : undefined,
-    // The first page is read before the response starts, so that its error can set the status.
+    // Read the listing's first page before responding, so a failure can still set the HTTP status.
     depth === "1" && resource.kind === "folder" ? pages.next() : undefined,
   ]);
   const asXml = (locks: readonly Lock[]) => locks.map((lock) => lockXml(lock, now()));

@@ -1,6 +1,7 @@
 // DELETE of a file, or of a folder with all below it. Source: RFC 4918, 9.6
 
 import { SkyringError } from "../../../shared/base/errors.ts";
+import { may } from "../../../shared/people/rights.ts";
 import { isBucketName } from "../../../shared/names/bucket_name.ts";
 import { dateOf } from "../../../shared/files/file_attributes.ts";
 import { keepFolder } from "../../engine/files/folder_marks.ts";
@@ -36,9 +37,13 @@ export async function deleteResource(request: DavRequest, ports: DavPorts): Prom
   return { status: 204, failures: [] };
 }
 
-/** On a drive, no folder goes with its last file. The pool itself keeps buckets. */
-export async function keepParent(name: string, { pool }: DavPorts): Promise<void> {
-  if (!isBucketName(parentOf(name))) await keepFolder(parentOf(name), pool);
+/** Keeps a folder after its last entry is removed, as a file system does. Buckets always stay. */
+export async function keepParent(name: string, { pool, folders }: DavPorts): Promise<void> {
+  const [{ caller }, parent] = [folders, parentOf(name)];
+  // Keeping the parent requires writing a folder marker there. Skip that for a user who has access
+  // only to the subfolder, or their deletion or move would be refused.
+  if (may(caller, "write", `${name}/`) && !may(caller, "create", `${parent}/`)) return;
+  if (!isBucketName(parent)) await keepFolder(parent, pool);
 }
 
 /** Waits for an operation. @returns the responses for the names that it left as they were */

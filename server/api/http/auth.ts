@@ -48,7 +48,7 @@ export interface HttpConfig {
   readonly publicUrl?: string | undefined;
   /** The node's LAN URL with --https-lan. It uses HTTP: new devices do not trust the CA yet. */
   readonly lanUrl?: (() => string | null) | undefined;
-  /** The fingerprint of the pool CA, if it certifies this server for `host` (--https-lan). */
+  /** Returns the pool CA's fingerprint if this server's --https-lan certificate includes `host`. */
   readonly poolCaFor?: ((host: string) => string | undefined) | undefined;
 }
 

@@ -20,7 +20,7 @@ export interface Connection {
 
 /** What the server knows of one connection. */
 export interface HttpSocket extends Connection {
-  /** Becomes true when a TLS handshake completes. */
+  /** Whether the connection has completed a TLS handshake. */
   encrypted: boolean;
   readonly trust: () => void;
   /** A request has come. */

@@ -18,7 +18,7 @@ export interface ManagedHttps {
   readonly certificate: ManagedCertificate;
   /** The HTTPS origin of the server's first public domain; undefined with --https-lan. */
   readonly publicUrl: string | undefined;
-  /** Additional ports, on which nothing is served without TLS. */
+  /** The extra ports that --https opens, usually 80 and 443. They serve files only over TLS. */
   readonly publicPorts: readonly number[];
   /** The address that `publicPorts` bind to; undefined for all addresses. */
   readonly publicHost: string | undefined;
@@ -27,9 +27,9 @@ export interface ManagedHttps {
 const yearSeconds = 365 * 86_400;
 const challengePath = /^\/\.well-known\/acme-challenge\/([\w-]{1,256})$/;
 /**
- * The cookie that marks a browser as trusting the pool CA. It replaces HSTS, which does not apply
- * to IP addresses. Such a browser is redirected to HTTPS, because its Secure session cookie blocks
- * any login over plain HTTP.
+ * The cookie that marks a browser as trusting the pool CA. A browser that sends it is redirected to
+ * HTTPS. HSTS cannot do this, because it does not apply to IP addresses. Without the redirect,
+ * logins over HTTP would fail, since they cannot overwrite the browser's Secure session cookie.
  */
 const trustCookie = "skyring-https=1";
 

@@ -139,7 +139,7 @@ export function createHttpServer(handler: FetchHandler, options: HttpServerOptio
   return { node, end, certificate, https, ...ports };
 }
 
-/** Closes a socket whose inactivity timeout expired, unless the server caused the silence. */
+/** Closes a socket after its inactivity timeout, unless the client is waiting for a response. */
 function closeIfIdle(
   socket: Socket,
   { connection, idleMs }: { readonly connection: HttpSocket; readonly idleMs: number },
@@ -186,7 +186,7 @@ function rejectRequest(
   const answer = `HTTP/1.1 ${status}\r\nConnection: close\r\n${known}Content-Length: 0\r\n\r\n`;
   // Destroyed after the write, because a half-open client would keep the socket.
   socket.end(answer, () => socket.destroy());
-  // Also close on a timer, because a write never completes before TLS is established.
+  // Also close the socket on a timer: during a TLS handshake, the write above never completes.
   const late = setTimeout(() => socket.destroy(), httpLingerMs);
   socket.once("close", () => clearTimeout(late));
 }

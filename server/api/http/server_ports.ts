@@ -42,7 +42,7 @@ export function managePorts(
       const mainPort = await listen(node, options);
       for (const port of https?.publicPorts ?? []) {
         if (https?.publicHost !== undefined) await listenPublicly(https.publicHost, port);
-        // "::" also accepts IPv4, but fails on a machine without IPv6.
+        // Listen on "::" for both IPv6 and IPv4. On a machine without IPv6, fall back to IPv4.
         else await listenPublicly("::", port).catch(() => listenPublicly("0.0.0.0", port));
       }
       return mainPort;

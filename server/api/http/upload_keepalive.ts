@@ -15,8 +15,9 @@ import type { Chunks } from "./body_chunks.ts";
 
 const defaultIntervalMs = 15_000;
 /**
- * How much more of a waiting body is buffered per interval. Linux wakes a blocked writer only when
- * a third of its send buffer, up to 4 MiB, is free.
+ * How many more bytes of a stalled upload the server reads in each keep-alive interval. This must
+ * be enough to unblock the client's write: Linux resumes a write only when a third of the socket's
+ * send buffer is free, and that buffer can be 4 MiB.
  */
 const bytesPerInterval = 2 * MiB;
 const bufferedBytesMax = { perUpload: 16 * MiB, total: 128 * MiB } as const;

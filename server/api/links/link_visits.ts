@@ -2,6 +2,7 @@
 // nothing. Programs, and the pictures of a page, get bytes and problems from the same addresses.
 
 import { hasCode, isRefusal, SkyringError } from "../../../shared/base/errors.ts";
+import { networkOf } from "../../../shared/base/places.ts";
 import { text } from "../../../shared/api/fields.ts";
 import { linkUploadAnswer } from "../../../shared/api/link_answers.ts";
 import { type LinkFailure, LinkFailurePage } from "../../../web/pages/access/link_gate.tsx";
@@ -17,7 +18,7 @@ import { isCrowdRequest, readCrowdScript } from "./link_crowd.ts";
 import { routeLinkParts } from "./link_parts.ts";
 import { linkPortsOf } from "./link_ports.ts";
 import { wantsPage } from "./link_request.ts";
-import { addressOf, networkOf } from "../app/gateway_word.ts";
+import { addressOf } from "../app/gateway_word.ts";
 import { type App, bytesType, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import { answerRead } from "./link_reads.ts";

@@ -42,8 +42,8 @@ export function routeMoves(app: App, services: Services): void {
     handle: async ({ req: { raw } }) => {
       const { from, to, replace, confirm } = await readJson(raw, moveBody);
       const pair = { from: allowed(checkOldName(from)), to };
-      // Check the client's precondition that no folder was renamed, unless the request only polls a
-      // running move. That move is itself a rename, so the check would fail.
+      // The client may require that no parent folder was renamed since its last listing. Skip that
+      // check when the request only polls a running move, which would itself count as a rename.
       if (!new URL(raw.url).searchParams.has("job")) {
         for (const name of [pair.from, to]) await renameCondition(raw, services)?.(name);
       }

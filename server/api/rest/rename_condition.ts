@@ -1,11 +1,15 @@
 // A precondition for writes: the target's folder must not have been renamed since the client last
 // read the change feed. Without this check, if `a/` and `b/` swap names during an upload to `a/x`,
 // the file ends up in the wrong folder.
+//
+// The file and the rename are in different registers, so the check cannot be atomic with the write.
+// docs/internals/sync.md describes the cases that remain.
 
 import { unlessRenamedHeader } from "../../../shared/api/change_answers.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { may } from "../../../shared/people/rights.ts";
-import { hasRenameHistory } from "../../engine/folders/rename_records.ts";
+import type { NameOptions } from "../../engine/files/pool.ts";
+import { renameFingerprinter } from "../../engine/folders/rename_records.ts";
 import type { Services } from "../app/services.ts";
 
 /**
@@ -15,14 +19,25 @@ import type { Services } from "../app/services.ts";
 export function renameCondition(
   request: Request,
   { changes, own, caller }: Pick<Services, "changes" | "own" | "caller">,
-): ((name: string) => Promise<void>) | undefined {
+): NameOptions["finalCheck"] {
   const cursor = request.headers.get(unlessRenamedHeader);
   if (cursor === null) return undefined;
   return async (name) => {
     // A caller without permission gets the usual 403, and learns nothing about the folder.
-    if (!may(caller, "write", name) || !await hasRenameHistory(own, name)) return;
-    if (!await changes.mayBeRenamed(name, { cursor, signal: request.signal })) return;
-    const text = `Cannot change ${name}: its folder may have been renamed since the given cursor`;
-    throw new SkyringError("precondition_failed", text, { data: { name, renamed: true } });
+    if (!may(caller, "write", name)) return () => {};
+    // Rename records are in NFC, but an existing file may be named in another Unicode form.
+    const composed = name.normalize("NFC");
+    const fingerprint = await renameFingerprinter(own, composed);
+    const checked = fingerprint();
+    const query = { cursor, signal: request.signal };
+    if (checked !== "" && await changes.mayBeRenamed(composed, query)) throw folderRenamed(name);
+    return () => {
+      if (fingerprint() !== checked) throw folderRenamed(name);
+    };
   };
+}
+
+function folderRenamed(name: string): SkyringError {
+  const text = `Cannot change ${name}: its folder may have been renamed since the given cursor`;
+  return new SkyringError("precondition_failed", text, { data: { name, renamed: true } });
 }

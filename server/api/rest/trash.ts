@@ -45,6 +45,18 @@ export function routeTrash(app: App, services: Services): void {
     gives: trashDoneAnswer,
     handle: ({ req }) => restorePage(services, req.raw),
   });
+  // A 0.6.0 node ignores `operation` in POST /api/trash, and restores every file under the prefix.
+  // It answers this path with 404, so clients can safely send it through a load balancer.
+  route(app, "POST /api/trash/undo", {
+    summary: "Restores the files that one `operation` deleted, one page of results per request",
+    access: "member",
+    query: { prefix: text, confirm: isOn, operation: text, ...pageQuery },
+    gives: trashDoneAnswer,
+    handle: ({ req }) => {
+      if (operationIn(req.raw) !== undefined) return restorePage(services, req.raw);
+      throw new SkyringError("bad_setting", "Cannot undo a deletion: operation is required");
+    },
+  });
   route(app, "GET /api/trash/obstacles", {
     summary: "Links and public access that would expose a file if it were restored to a given time",
     access: "member",

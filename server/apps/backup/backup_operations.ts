@@ -1,5 +1,5 @@
-// What the backup worker does for its node. Each operation calls the code behind `skyring backup`,
-// so the command line can read and continue whatever the dashboard has written.
+// The operations of a node's backup worker thread. They use the same code as `skyring backup`, so a
+// backup made in the dashboard can also be restored or continued from the command line.
 
 import type { CallInput, CallOutput } from "../../../shared/admin/node_calls.ts";
 import { type BackupTask, retentionDelayMs } from "../../../shared/backup/backup_plan.ts";
@@ -26,7 +26,7 @@ import type { Plan } from "./plan_file.ts";
 import { RunListing } from "./run_listing.ts";
 import { allowedPath, probeBucket, probeFolder } from "./target_probe.ts";
 
-/** The folders that the node's permissions let a backup use. */
+/** The local paths that backups need: the node's data folder, a lock folder, --backup-folder. */
 export interface BackupFolders {
   readonly dataFolder: string;
   readonly lockFolder: string;
@@ -42,7 +42,7 @@ export interface TestedTarget extends Pick<Plan, "name" | "target" | "key" | "lo
 type OnPlan = BackupFolders & { readonly plan: Plan };
 
 const testMsMax = 20_000;
-/** A run waits this long for a pool that is briefly unavailable, as during a rolling restart. */
+/** How long a backup waits for an unavailable pool, for example during a rolling restart. */
 const patienceMs = 60_000;
 const [linesMax, lineCharactersMax, runsMax] = [12, 1_000, 5_000];
 /** A signal that never aborts, since the node cancels operations by terminating the worker. */

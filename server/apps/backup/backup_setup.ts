@@ -33,7 +33,10 @@ export class BackupSetup {
   readonly #drafts = new Map<string, Draft>();
   /** Limits concurrent target tests to bound memory use, since each test starts a worker. */
   readonly #tests = new Semaphore(() => 2);
-  /** Serializes set-ups: two at once for one target would overwrite each other's key. */
+  /**
+   * Creates one backup at a time. Two concurrent set-ups of the same destination would overwrite
+   * each other's encryption key.
+   */
   readonly #creations = new Semaphore(() => 1);
 
   constructor(backups: NodeBackups) {

@@ -32,7 +32,7 @@ interface Running {
   isCancelled?: boolean;
 }
 
-/** A worker that keeps a backup open for browsing, and the listings that pages are waiting for. */
+/** A backup that is open for browsing: its worker thread and its requested folder listings. */
 interface Reader {
   readonly thread: BackupThread;
   readonly listings: Map<string, Promise<CallOutput<"backup.browse">>>;
@@ -212,7 +212,8 @@ export class NodeBackups {
     const [isRun, now] = [task.kind !== "restore", Date.now()];
     const mustRetry = error !== undefined && !running.isCancelled;
     if (isRun) {
-      // Set the retry delay first: if the result cannot be saved, the run must not repeat at once.
+      // Set the retry delay before saving the backup's result. If saving fails, the backup still
+      // looks due, and would otherwise start again immediately.
       const count = (this.#failures.get(id)?.count ?? 0) + 1;
       this.#failures.set(id, { count, retryAt: now + retryDelayMs(count) });
       if (error === undefined) this.#closeReader(id);
@@ -239,6 +240,6 @@ export class NodeBackups {
 }
 
 function dueTimeOf({ lastRunAt, everyMs }: Plan): number {
-  // A last run in the future means that the clock was wrong, which must not delay the next one.
+  // If the last backup's time is in the future, the clock was wrong, so make the backup due now.
   return lastRunAt > Date.now() ? 0 : lastRunAt + everyMs;
 }

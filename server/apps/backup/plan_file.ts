@@ -1,7 +1,8 @@
-// Stores a node's backup plans, with their keys and credentials, in backups/plans.json in its data
-// folder. They are not pool records, because the admin token can export those.
+// Stores a node's backup configurations ("plans") in backups/plans.json in its data folder. Plans
+// contain keys and credentials, so they are kept out of the pool's replicated records, which anyone
+// with the admin token can export.
 //
-// Invariant: a change and its notification are saved in one write.
+// Invariant: a change to a plan and the pending notification about it are saved in one write.
 
 import { join } from "node:path";
 import * as v from "valibot";

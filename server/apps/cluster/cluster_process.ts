@@ -31,7 +31,8 @@ export async function shareSecrets(
 ): Promise<Config & { readonly token: string }> {
   const beyond = !isLoopback(config.host);
   await Deno.mkdir(founder, { recursive: true, mode: 0o700 });
-  // --https generates a secret only for a new pool: a new secret would break existing links.
+  // With --https, generate a pool secret only for a new pool. Adding a secret to an existing pool
+  // would invalidate its share links.
   const isExistingWithoutSecret = await readSecret(founder, "secret") === undefined &&
     (config.join.length > 0 || await readSecret(founder, "token") !== undefined);
   const needsSecret = beyond || (config.https.length > 0 && !isExistingWithoutSecret);

@@ -330,8 +330,8 @@ export function publicUrlOf({ advertise }: Config): string | undefined {
 }
 
 /**
- * The HTTPS origin of the first domain in --https. Several nodes can serve that domain, so unlike
- * publicUrlOf(), the origin may lead to another node.
+ * The HTTPS origin of the first domain in --https. Several nodes can share that domain, so use
+ * publicUrlOf() instead for a URL that must reach this particular node.
  */
 export function httpsUrlOf({ https: [name], httpsPort, advertise }: Config): string | undefined {
   if (name === undefined) return undefined;

@@ -447,8 +447,8 @@ function connect(parts: NodeParts): void {
       const [now] = value.stamp;
       if (Date.now() - now >= newsMs) continue;
       const entry = decodeEntry(value);
-      // Do not report a deletion for a renamed file's old name, or for a name that had no live
-      // file. The latter happens when a file in the trash is moved.
+      // Leave two kinds of deletion out of the activity history: the old name of a renamed file,
+      // and the name of an already deleted file, which changes when a file in the trash is moved.
       if (value.deleted && (wasMovedAway(entry) || before?.value.deleted !== false)) continue;
       if (entry.current?.isRenamed && now === before?.value.stamp[0]) continue;
       parts.history.file(key.name, { ...change, now, arrival: arrivalOf(key.name, entry) });

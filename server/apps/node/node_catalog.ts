@@ -70,8 +70,8 @@ export async function makeCatalog(options: EngineParts): Promise<NodeCatalog> {
   };
   // The brake must count before it takes the lower number of names for the usual one.
   const saved = { summaryFile, indexFile, onRowsDiffer: options.disk.brake.countNames };
-  // Expire tombstones once a day, on all nodes at once, so that idle disks can sleep. Nodes before
-  // 0.7 expire them continuously. While one is online, do the same, or the catalogs would differ.
+  // Expire tombstones once a day, on all nodes at once, so that idle disks can sleep. While a node
+  // older than 0.7 is online, expire them continuously as it does, so that all catalogs match.
   const isOld = (id: NodeId) => /^0\.[0-6]\./.test(netmap.profileOf(id)?.version ?? "");
   const now = () =>
     netmap.aliveOthers().some(isOld) ? Date.now() : dailyMaintenanceBefore(Date.now());

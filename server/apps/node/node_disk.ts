@@ -71,7 +71,10 @@ export interface NodeDisk {
     /** The IDs of this run of the node process and of the previous run. */
     readonly run: string;
     readonly previous: string;
-    /** The node process's previous run; undefined if the database may have changed since then. */
+    /**
+     * The ID of the node's previous run, and whether the machine has stayed up since. Undefined if
+     * the database may have changed after that run.
+     */
     readonly last: LastRun | undefined;
   };
   stop(): Promise<void>;

@@ -1,5 +1,6 @@
 // Makes the engines of a node over its disk and network, and the pool that the API uses.
 
+import { jobStartTimes } from "../../engine/bulk/job_records.ts";
 import { createLinkedFiles, linkHooksOf } from "../../engine/links/linked_files.ts";
 import { watchMissedRenames } from "../../engine/folders/missed_renames.ts";
 import { dialAddressesOf } from "../../platform/net/http_address.ts";
@@ -129,6 +130,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     holds: makeHolds(options, { ...named, ports, engines: () => ({ own, accounts }) }),
     buckets: createBucketRules({ catalog: named.catalog, own: () => own, useFeature, lockMsMax }),
     ...linkHooksOf(() => own),
+    jobStartTimes: () => jobStartTimes(own),
     fetchMissedRenames: watchMissedRenames({ ...named, ...network, streams: network.host.streams }),
     renames: new KnownRenames({ ...named, own: () => own, now: Date.now, keepVersionsMs }),
     nodeName: options.seat.name,

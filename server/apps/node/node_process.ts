@@ -47,7 +47,10 @@ const refusedCode = 2;
 const refusals: readonly ErrorCode[] = ["bad_setting", "locked", "corrupt"];
 /** A clean stop that takes longer is not one. Docker kills a process after 10 seconds. */
 const stopMsMax = 8_000;
-/** The shutdown timeout for a restart. It is long, since the ports and database must be free. */
+/**
+ * How long a restart waits for the node to shut down. The timeout is long, because the node cannot
+ * start again until its ports and database are released.
+ */
 const restartMsMax = 300_000;
 /** `deno task` forwards a Ctrl-C that the terminal sent already: not an impatient second one. */
 const echoMs = 700;

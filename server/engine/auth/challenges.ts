@@ -13,7 +13,10 @@ import { totpSecretOf, totpUri } from "./totp.ts";
 /** How long a login challenge is valid: long enough to install an authenticator app. */
 const lifetimeMs = 15 * 60_000;
 
-/** Creates a challenge that asks for a code of the user's app, or for setting up a new app. */
+/**
+ * Creates the signed token for the second step of a login. `purpose` says whether the user must
+ * enter a code from their authenticator app, or set up such an app.
+ */
 export function createChallenge(
   user: SessionOwner,
   { purpose, now }: { readonly purpose: "code" | "setup"; readonly now: number },

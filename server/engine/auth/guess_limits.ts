@@ -60,7 +60,10 @@ interface LocalFailures {
   running: number;
   /** The counter update being saved: how many failed logins it adds, and the new stored total. */
   writing?: { readonly added: number; readonly total: number } | undefined;
-  /** The last queued write. Writes run in order, so a reset never overtakes a failure. */
+  /**
+   * The last queued save of this counter. Saves run in order, so that a failed login from before a
+   * counter reset is never stored after the reset.
+   */
   write: Promise<void>;
 }
 
@@ -122,7 +125,7 @@ export class GuessLimits {
     return counter?.epoch === epochOf(stored, factor) ? counter : none;
   }
 
-  /** Deletes the record of a removed user. */
+  /** Deletes the stored failed-login counts of a user whose account was removed. */
   forget(userId: string): Promise<void> {
     return this.#ports.own.remove(guessRecords, userId);
   }

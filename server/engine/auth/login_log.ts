@@ -22,7 +22,10 @@ const messages = {
   suspended: "this account is suspended",
 } satisfies Partial<Record<LoginFailure, string>>;
 
-/** The error for a refused login. With a challenge, the client can continue by sending a code. */
+/**
+ * Creates the error for a refused login. If `next` is set, the error includes that challenge, and
+ * the client can continue the login by sending a second-factor code.
+ */
 export function loginRefused(reason: keyof typeof messages, next?: Challenge): SkyringError {
   return new SkyringError("unauthorized", `Cannot log in: ${messages[reason]}`, {
     data: { reason, ...next as Readonly<Record<string, string>> | undefined },
@@ -36,7 +39,8 @@ export function logLogin(
 ): void {
   const fields = { address, method, user, reason };
   if (reason === undefined) log.info("login_succeeded", fields);
-  // Log a missing or expired second step as incomplete, so that fail2ban does not count it.
+  // A login that still needs a second-factor code, or that expired while waiting for one, is logged
+  // as incomplete. fail2ban must not count it as a failure.
   else if (reason === "code_required" || reason === "expired") log.info("login_incomplete", fields);
   else log.warn("login_failed", fields);
 }

@@ -5,9 +5,9 @@ import { waitFor } from "../../../shared/peer/wait.ts";
 
 const pollMs = 20;
 /**
- * Repair waits for the block copies that this node is receiving. If new ones keep arriving, it
- * stops waiting once `inTransitMs` have passed and the initial number of copies, plus
- * `inTransitBlocks` more, have finished.
+ * Limits on how long repair waits for incoming block copies while new ones keep arriving. If N
+ * copies were in transit when the wait began, it ends once N + `inTransitBlocks` copies have
+ * finished and at least `inTransitMs` have passed.
  */
 const inTransitMs = 1_000;
 const inTransitBlocks = 2;

@@ -8,7 +8,7 @@ import { RepairWindow } from "../../../shared/replication/repair_window.ts";
 import { Semaphore } from "../../platform/work/semaphore.ts";
 import { matches } from "./store/verified_store.ts";
 
-/** The repair traffic from one peer. */
+/** Fetches blocks from one peer for repair, limiting the bytes in flight. */
 export class PacedFetch {
   readonly #window = new RepairWindow();
   readonly #inFlight = new Semaphore(() => this.#window.bytes);

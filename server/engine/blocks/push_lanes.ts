@@ -1,11 +1,11 @@
-// Sends the copies of one upload, and tracks which nodes accept them. Each node has a lane. A node
-// that is unreachable, full or stalled is excluded, and its blocks go to the next node.
+// Sends the block copies of one upload, and tracks each destination node's state (its "lane"). A
+// node that is unreachable, full or stalled is excluded, and its blocks go to the next node.
 //
 // A long upload retries an excluded node with exponential backoff. Otherwise one stall would send
-// all further blocks to stand-ins, and repair would write them a second time.
+// all further blocks to substitute nodes, and repair would write them a second time.
 //
-// When the upload stops waiting for a copy, one that is already being sent completes in the
-// background. One that is still queued is withdrawn, so a slow node cannot fill our memory.
+// If the upload stops waiting for a copy that is already being sent, the transfer completes in the
+// background. A copy that is still queued is cancelled, so a slow node cannot fill our memory.
 
 import { undefinedIf } from "../../../shared/base/errors.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";

@@ -393,8 +393,8 @@ export class SentCopies {
     const { deferred } = this.#stragglers;
     const lacking = [...deferred].filter((id) => !this.#ledger.has(row, id));
     if (count + lacking.filter((id) => this.#isOwner(id, cid)).length >= needed) return false;
-    // If slow nodes lack the block, resend it only if some other node can take the copy. The write
-    // would not wait for a slow node on a second attempt either.
+    // The write has stopped waiting for the slow nodes in `lacking`, so resending the block to them
+    // is pointless. If there are any, resend only if a different node can take a copy.
     return lacking.length === 0 ||
       targetsOf(ring, cid).some((id) => !deferred.has(id) && this.#mayGet(id, row));
   }

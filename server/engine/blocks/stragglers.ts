@@ -17,10 +17,13 @@ import type { HoldersPorts } from "./holders.ts";
  */
 const deferredStallMs = 1_000;
 
-/** Requests to several peers for the same blocks. */
+/** The timing of a group of requests that a write sends to several peers for the same blocks. */
 export interface Round {
   readonly startedAt: number;
-  /** When a quorum had responded, and the longest round trip among the peers in that quorum. */
+  /**
+   * The time at which the responses reached a quorum, and the longest round-trip time among the
+   * peers in that quorum. Absent until then.
+   */
   quorum?: { readonly at: number; readonly roundTripMs: number };
 }
 
@@ -66,7 +69,10 @@ export class Stragglers {
     this.#startedAt = this.#sweptAt = ports.clock.now();
   }
 
-  /** Resolves with the response, or with the reason for not waiting. @throws as `response` */
+  /**
+   * Waits for a peer's response. Resolves with "deferred" or "stalled" instead if the write stops
+   * waiting for that peer. Rejects if `response` rejects first.
+   */
   wait<T>(request: RoundRequest, response: Promise<T>): Promise<T | Abandoned> {
     if (request.peer === this.#ports.ring.self) return response;
     const { promise, resolve, reject } = Promise.withResolvers<T | Abandoned>();

@@ -1,7 +1,8 @@
 // Reads and changes the settings of buckets (shared/buckets/bucket_settings.ts).
 
 import { bucketRecords, type BucketSettings } from "../../../shared/buckets/bucket_settings.ts";
-import { checkOpening } from "../../../shared/buckets/public_access.ts";
+import { addsGrant, checkOpening } from "../../../shared/buckets/public_access.ts";
+import { timeAfter } from "../../../shared/files/history_time.ts";
 import type { OwnRecords } from "../own/own_records.ts";
 
 /**
@@ -27,19 +28,32 @@ export async function changeSettings(
 ): Promise<void> {
   const first = { createdAt: now() };
   const lastAt = (await own.files.peek(bucketRecords.folder + bucket))?.modifiedAt;
-  await own.change(bucketRecords, {
-    id: bucket,
-    edit(settings = first) {
-      const changed = edit(settings);
-      checkOpening(changed, { bucket, settings });
-      const next = { ...settings, ...changed };
-      if (next.policy === undefined && next.acl === undefined) return next;
-      const isSame = accessOf(next) === accessOf(settings);
-      return { ...next, accessChangedAt: isSame ? settings.accessChangedAt ?? lastAt : now() };
-    },
-  });
+  const store = (exposedAt?: number): Promise<void> =>
+    own.change(bucketRecords, {
+      id: bucket,
+      edit(settings = first) {
+        const changed = edit(settings);
+        checkOpening(changed, { bucket, settings });
+        const next = { ...settings, ...changed };
+        if (next.policy === undefined && next.acl === undefined) return next;
+        if (!addsGrant(next, { bucket, settings })) {
+          return { ...next, accessChangedAt: settings.accessChangedAt ?? lastAt };
+        }
+        if (exposedAt === undefined) throw new NeedsExposureTime();
+        return { ...next, accessChangedAt: timeAfter([next.accessChangedAt ?? 0], exposedAt) };
+      },
+    });
+  try {
+    await store();
+  } catch (error) {
+    if (!(error instanceof NeedsExposureTime)) throw error;
+    await own.refresh();
+    await store(await own.facts.exposureTime(`${bucket}/`, now()));
+  }
 }
 
-function accessOf({ policy, acl, blocked }: BucketSettings): string {
-  return JSON.stringify([policy, acl, blocked]);
-}
+/**
+ * Aborts a settings edit that turns out to extend public access. Such a change must be dated after
+ * the bucket's deletions, and an edit cannot look them up, because it runs inside consensus.
+ */
+class NeedsExposureTime extends Error {}

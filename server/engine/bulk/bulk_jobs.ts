@@ -32,6 +32,8 @@ export interface BulkPorts extends Omit<RunPorts, "records"> {
 export interface BulkRequest extends Pick<JobRecord, "what" | "key" | "undo"> {
   readonly params: BulkParams;
   readonly caller: Caller;
+  /** The job preserves changes after this logical timestamp, which may be ahead of the clock. */
+  readonly begunAt?: number;
 }
 
 /** How far a job has come. `error` is why it has failed. */
@@ -175,7 +177,7 @@ export class BulkJobs {
     return await jobs.addCancelled(kind, { id, what, note, blocks });
   }
 
-  /** How to undo one of the caller's jobs, even after it has ended (JobRecord.undo). */
+  /** Returns the stored data for undoing one of the caller's jobs, even a finished one. */
   undoOf(id: string, caller: Caller): Promise<string | undefined> {
     return this.#ports.records.undoOf(id, caller);
   }
@@ -232,7 +234,7 @@ export class BulkJobs {
 
   async #record(
     kind: string,
-    { what, key, undo, caller, ...request }: BulkRequest,
+    { what, key, undo, caller, begunAt = 0, ...request }: BulkRequest,
   ): Promise<{ readonly run: BulkRun; readonly record: JobRecord }> {
     const { records, node, now } = this.#ports;
     const run = new BulkRun(jobIdFor(caller), this.#ports);
@@ -244,7 +246,7 @@ export class BulkJobs {
       key,
       undo,
       node,
-      startedAt: now(),
+      startedAt: Math.max(now(), begunAt),
       user,
       keyId,
       params: run.params,

@@ -26,7 +26,7 @@ export interface FileChange extends ChangeCaller {
   readonly unlocks?: Unlocks | undefined;
 }
 
-/** A new name, and the precondition for writing it. */
+/** The destination name of a file transfer, and the precondition for writing to that name. */
 interface Target extends FileChange {
   readonly to: string;
   readonly condition: WriteCondition | undefined;

@@ -23,6 +23,7 @@ const recordShape = v.object({
   /** Absent if they are too large for the record. They are then stored in a file. */
   params: v.optional(v.record(v.string(), v.string())),
   node: v.string(),
+  /** A logical timestamp. Until the job ends, every node dates its file changes after it. */
   startedAt: v.optional(v.number(), 0),
   /** The id of the user who started it, and of the key that they used. */
   user: v.optional(v.string()),
@@ -63,6 +64,13 @@ export function followJobs(catalog: FollowedCatalog): () => PoolJob[] {
   const index = new RecordIndex(catalog, records);
   return () =>
     sortedById(index.all()).flatMap(({ id, value }) => value.ended ? [] : [{ ...value, id }]);
+}
+
+/** Returns the start times of the unfinished jobs in this node's catalog. */
+export function jobStartTimes(own: OwnRecords): number[] {
+  return [...own.localIndex(records).all()].flatMap(({ value }) =>
+    value.ended ? [] : value.startedAt
+  );
 }
 
 /** The name under which the record of a job is stored. */

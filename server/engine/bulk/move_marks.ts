@@ -19,9 +19,9 @@ export interface MoveMarks {
 }
 
 /**
- * Reads the entries of a move's source and target folders. During the move, a header in each has
- * the move's ID. If that ID is not `expectedId`, the entry is reread from a quorum, since a crash
- * can leave the local catalog incomplete.
+ * Reads the folder entries of a move's source and target. While a move runs, both entries carry its
+ * ID in a header. A crash can leave the local catalog outdated, so an entry that lacks `expectedId`
+ * is read again from a quorum.
  */
 export async function readMarks(
   pool: Pool,

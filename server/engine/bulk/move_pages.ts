@@ -48,7 +48,10 @@ export interface Move extends MoveTimes {
 
 /** How many files are moved at once. It is high because each batch costs several round trips. */
 const filesAtOnce = 256;
-/** Bounds the memory of a batch, in which each file may buffer one block to replace a lost copy. */
+/**
+ * The memory limit for a batch of file moves. Moving a file may buffer one of its blocks, if a lost
+ * replica of that block has to be recreated.
+ */
 const bufferedBytesMax = 128 * blockBytesMax;
 
 /** The files of a page with their names in another folder. */
@@ -193,8 +196,10 @@ async function isLinked(
   if (mayBeLinked && there.cid === file.cid) return true;
   // An earlier pass may have linked this file, and one of its two names has changed since.
   const hasOldChanged = mayBeLinked && await hasHeld(pool, file.name, there);
-  // Each name has held the other's content if an earlier version was restored.
-  const isOldNewer = hasOldChanged && file.modifiedAt > there.modifiedAt;
+  // Each name has held the other's content if an earlier version was restored. Clocks decide which
+  // name is newer only if both have changed since the file was linked.
+  const isOldNewer = hasOldChanged &&
+    (hasArrived(target, file.name, move) || file.modifiedAt > there.modifiedAt);
   if (mayBeLinked && !isOldNewer && await hasHeld(pool, there.name, file)) return true;
   if (hasOldChanged || move.replaces && !mayBeLinked) return false;
   throw nameTaken(there.name);

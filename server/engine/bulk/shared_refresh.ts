@@ -1,8 +1,9 @@
-// A folder operation reads many listings and records between two writes. Each would refresh the
-// catalog, at one round trip to the other nodes. This lets them share one refresh.
+// Lets consecutive reads of a folder operation share one catalog refresh. Otherwise every listing
+// and record read would fetch the other nodes' changes, at the cost of a round trip.
 //
 // Invariant: a read that follows a write sees everything that any node acknowledged before that
-// write completed. So of two operations that each write and then check, one sees the other.
+// write completed. So if two operations each write and then check for conflicts, at least one of
+// them sees the other's write.
 
 import type { Pool } from "../files/pool.ts";
 

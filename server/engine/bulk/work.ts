@@ -5,16 +5,16 @@ import { isRefusal, type SkyringError } from "../../../shared/base/errors.ts";
 import { kindOf } from "../../../shared/files/file_attributes.ts";
 import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
-import { timeAfter } from "../../../shared/files/history_time.ts";
+import { clockSkewMsMax, timeAfter } from "../../../shared/files/history_time.ts";
 import { changedAtOf, isChangedAfter } from "../../../shared/files/later_changes.ts";
 import { addFailure, type Failure, type Tally } from "../../../shared/files/tally.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
+import { type ChangedScanPorts, scanChanged } from "../names/changed_scan.ts";
 import { conditionHolds } from "../files/file_info.ts";
 import type { RenameRules } from "../files/past_files.ts";
 import type { FileInfo, KnownFile, Pool, WriteCondition } from "../files/pool.ts";
 import { openIfThere, requireCurrent, requireWhole } from "../files/pool_reads.ts";
-import type { Catalog } from "../names/catalog.ts";
-import { scanCatalog, type ScanPorts } from "../names/catalog_scan.ts";
+import { scanCatalog } from "../names/catalog_scan.ts";
 
 /** An old and a new name. Both are files, or both are folders, which end with a slash. */
 export interface Pair {
@@ -23,8 +23,7 @@ export interface Pair {
 }
 
 /** The names of this node, regardless of permissions. They must not reach the caller. */
-export interface NamePorts extends ScanPorts {
-  readonly catalog: ScanPorts["catalog"] & Pick<Catalog, "getAny">;
+export interface NamePorts extends ChangedScanPorts {
   readonly renames: Pick<RenameRules, "lineage" | "pending">;
   /** In ms since the epoch. */
   readonly now: () => number;
@@ -156,6 +155,25 @@ export async function survey(
     }
   }
   return found;
+}
+
+/**
+ * Returns the same times as survey(), without reading every record. Clock skew is bounded, so only
+ * recently written records can be dated in the future.
+ */
+export async function surveyRecent(
+  ports: NamePorts,
+  prefix: string,
+): Promise<{ readonly begunAt: number; readonly lastStamp: number }> {
+  const now = ports.now();
+  let [begunAt, lastStamp] = [now, now];
+  for await (const page of scanChanged(ports, { prefix, since: now - 3 * clockSkewMsMax })) {
+    for (const { value } of page) {
+      begunAt = Math.max(begunAt, changedAtOf(decodeEntry(value), now));
+      lastStamp = Math.max(lastStamp, value.stamp[0]);
+    }
+  }
+  return { begunAt, lastStamp };
 }
 
 /** A timestamp no earlier than `begunAt`, and after every rename that affects the folders. */

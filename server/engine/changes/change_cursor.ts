@@ -11,7 +11,10 @@ export interface ChangeCursor extends LogPosition {
   readonly node: NodeId;
 }
 
-/** The pool's signing key, and a text that identifies the names that the caller can list. */
+/**
+ * The inputs for signing a cursor. `key` is the pool's signing key. `scope` encodes which paths the
+ * caller may list, so that a change in those permissions invalidates the cursor.
+ */
 export interface CursorSigner {
   readonly key: Uint8Array;
   readonly scope: string;

@@ -74,7 +74,7 @@ interface Poll {
 const [outageMsMin, outageMsMax] = [10_000, 120_000];
 const outageMsPerFile = 1;
 
-/** The feed of one node. */
+/** Serves change feed requests, including long polls, on one node. */
 export class ChangeFeed {
   readonly #ports: ChangeFeedPorts;
   readonly #polls = new Set<Poll>();
@@ -121,7 +121,7 @@ export class ChangeFeed {
 
   /**
    * Whether any parent folder of `name` was the source or target of a rename since the cursor. Also
-   * true if the cursor has expired, or the node that issued the cursor does not respond.
+   * true if the cursor has expired, or if the node that issued it is unreachable or out of date.
    */
   async mayBeRenamed(
     name: string,
@@ -131,11 +131,11 @@ export class ChangeFeed {
       const { node, ...start } = parseChangeCursor(cursor);
       for (let after = start;;) {
         const request = { after, prefixes: [name], limit: 1, onlyRenames: true };
-        const { renames, position, more } = await this.#readLog(node, request, signal);
+        const { renames, position, more, stale } = await this.#readLog(node, request, signal);
         if (renames.some(({ from, to }) => name.startsWith(from) || name.startsWith(to))) {
           return true;
         }
-        if (!more) return false;
+        if (!more) return stale;
         after = position;
       }
     } catch (error) {
@@ -185,7 +185,8 @@ export class ChangeFeed {
       } catch (error) {
         if (!hasCode(error, "unreachable", "timeout")) throw error;
       }
-      // Count repeated failures as an outage: a downgraded node stays online but always fails.
+      // Treat the peer as offline since its first consecutive failure. A peer that was downgraded
+      // to a release without the change feed stays online, but fails every request.
       const earlier = this.#failures.get(node);
       since = earlier && now() - earlier.lastAt < outageMsMax ? earlier.firstAt : now();
       this.#failures.set(node, { firstAt: since, lastAt: now() });
@@ -209,7 +210,10 @@ export class ChangeFeed {
   }
 }
 
-/** The prefixes that contain every name that a caller can list, and a text that identifies them. */
+/**
+ * Returns the path prefixes to watch for a caller who requested the prefix `asked`. Also returns
+ * `scope`, an encoding of the caller's list permissions that is used to sign cursors.
+ */
 function viewOf(caller: Caller, asked: string): { prefixes: string[]; scope: string } {
   if (isOwnName(asked)) throw ownNameRefused(asked);
   // A permission with a name pattern can match top-level folders that are created later. For a

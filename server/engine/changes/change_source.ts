@@ -14,7 +14,10 @@ import type { FreshCatalog } from "../names/fresh_page.ts";
 
 const position = v.object({ epoch: text, seq: count });
 
-/** Asks for the changes after a position. Without one, it asks only for the current position. */
+/**
+ * A request for the change log entries that follow the position `after`. If `after` is omitted, the
+ * response contains only the log's current position.
+ */
 export const sourceRequest = v.object({
   after: v.optional(position),
   prefixes: texts,

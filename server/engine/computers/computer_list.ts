@@ -45,7 +45,7 @@ export async function listComputers(ports: ComputerPorts, owner?: string): Promi
     const report = { ...value.report, details };
     return [id, { ...value, report, seenAt: Math.max(seenAt, value.seenAt) }];
   }));
-  // Nodes of 0.6.0 store the reports that they receive in the user's activity record.
+  // Also read the users' activity records, which is where 0.6.0 nodes store sync reports.
   const activities = owner === undefined
     ? await Array.fromAsync(own.all(activityRecords))
     : [{ id: owner, value: await readActivity({ own, caller: { id: owner } }) }];
@@ -93,7 +93,10 @@ export function waitingComputers(
     ).map(({ id, value }) => ({ id, name: value.report.computer }));
 }
 
-/** Stores an answer for the computer to fetch. @throws {SkyringError} conflict, not_found */
+/**
+ * Stores the user's answer to a question that `sync` has asked, for the computer to fetch.
+ * @throws {SkyringError} conflict, not_found
+ */
 export async function answerQuestion(
   ports: ComputerPorts,
   { id, question, choice }: Readonly<Record<"id" | "question" | "choice", string>>,
@@ -116,7 +119,10 @@ export async function answerQuestion(
   });
 }
 
-/** Adds to the changes that the computer has yet to apply. @throws {SkyringError} not_found */
+/**
+ * Queues a request for a computer to start or stop syncing some folders. It is merged with earlier
+ * requests that the computer has not applied yet. @throws {SkyringError} not_found
+ */
 export async function selectFolders(
   ports: ComputerPorts,
   { id, select, deselect }: { readonly id: string } & Omit<Selection, "id">,

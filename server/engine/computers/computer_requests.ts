@@ -105,7 +105,7 @@ export async function pollUpdate(
     ? await changedFolders(ports, { ...wait, waitMs, signal, stored })
     : await waitFor(waitMs, signal).then(() => ({ changed: [] }));
   if (stored && found.changed?.length && now() - stored.seenAt > storeSeenMs) {
-    // Store the time of last contact now, while the disks are still awake from a file change.
+    // Save the computer's last-seen time. A file has just changed, so this wakes no sleeping disk.
     own.changeIfThere(computerRecords, { id, edit: (old) => ({ ...old, seenAt: now() }) })
       .catch((error) => ports.accounts.options.log.debug("contact_not_stored", { id, error }));
   }
@@ -118,9 +118,11 @@ export async function pollUpdate(
 }
 
 /**
- * Returns the time of the latest rename of these shared folders or their ancestors. `sync` gets the
- * folder names with a timestamp, and follows any rename after it. That timestamp must be later than
- * all past renames, even one dated ahead of this node's clock.
+ * Returns the time of the latest rename of these shared folders or their ancestors.
+ *
+ * The server sends `sync` the folder names with a timestamp, and `sync` applies every later rename.
+ * A node with a fast clock may have dated a past rename in the future. So the caller uses this
+ * result to choose a timestamp after that rename, which `sync` must not apply again.
  */
 function lastRenameAt(own: OwnRecords, shares: readonly string[]): number {
   const renames = own.localIndex(renameRecords);

@@ -22,7 +22,7 @@ export const presenceChannelLimits: ChannelLimits = {
 
 /** The number of computers that a node tracks. Their heartbeats must fit into one message. */
 const entriesMax = 5_000;
-/** How long a page waits for another node's heartbeats. */
+/** How long a dashboard request waits for another node to return its computers' heartbeats. */
 const peerMsMax = 1_500;
 
 const { progress, isStalled, hasExited } = syncReportShape.entries.details.wrapped.entries;

@@ -32,7 +32,7 @@ export interface IndexStatus {
   readonly problem?: string;
 }
 
-/** The state of one open connection. It is replaced after a failure. */
+/** The state of one connection to the index database. A failure starts a new session. */
 interface Session {
   opened: Promise<void>;
   /** The build that updates the index; undefined if the index already matched the catalog. */
@@ -49,7 +49,7 @@ const backlogBytesMax = 16 * MiB;
 const changeOverheadBytes = 400;
 /** How long a query waits for an index build: less than the timeouts of S3 clients and proxies. */
 const buildWaitMs = 45_000;
-/** After this many failures within `retryMs`, requests fail without reopening the file. */
+/** If the index fails this often within `retryMs`, queries fail without trying to reopen it. */
 const attemptsMax = 3;
 const retryMs = 30_000;
 
@@ -134,7 +134,10 @@ export class FileIndex {
     this.#scheduleCommit();
   }
 
-  /** Runs queries that accept partial results. `isWhole` is false if names may be missing. */
+  /**
+   * Runs `query` even if the index is still being built. Its `isWhole` argument is false if some
+   * files below `prefixes` may not be indexed yet.
+   */
   read<Result>(
     prefixes: readonly string[],
     query: (call: IndexCall, isWhole: boolean) => Promise<Result>,
@@ -217,7 +220,7 @@ export class FileIndex {
     if (this.#isClosed) return;
     this.#isClosed = true;
     clearTimeout(this.#timer);
-    // Without this commit, the next start would have to compare all names.
+    // Commit pending index changes, or the next start must compare the index with the catalog.
     const hasChanged =
       (this.#baseline ?? this.#source.fingerprint()) !== this.#source.fingerprint();
     const session = this.#session ?? (hasChanged ? this.#open() : undefined);

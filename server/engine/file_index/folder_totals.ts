@@ -1,6 +1,7 @@
-// Maintains the folder rows of the index. Changes accumulate in memory, so a batch of files updates
-// each ancestor once. Sums are adjusted by their difference. Newest times cannot be subtracted, so
-// they are read again from the folder's sorted children.
+// Maintains each folder's totals and newest change time in the file index. Changes accumulate in
+// memory, so a batch of files updates each ancestor folder once. Sizes and counts are updated
+// incrementally. The newest change time is read again from the folder's children, because the
+// newest file may have been removed.
 
 import { ownFolder } from "../../../shared/names/own_names.ts";
 import { hourMs } from "../../../shared/names/recent_changes.ts";

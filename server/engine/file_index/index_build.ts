@@ -10,7 +10,10 @@ import { prefixRange } from "./index_tables.ts";
 import type { IndexedRecord } from "./record_facts.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 
-/** Runs an operation after all earlier changes. @throws {SkyringError} unavailable, internal */
+/**
+ * Runs an operation in the index worker, after all catalog changes queued so far have been applied.
+ * @throws {SkyringError} unavailable, internal
+ */
 export type IndexCall = <Name extends keyof IndexOperations>(
   operation: Name,
   argument: Parameters<IndexOperations[Name]>[0],
@@ -64,7 +67,7 @@ export class IndexBuild {
   readonly #call: IndexCall;
   readonly #all: Pass = { after: undefined, isDone: false, effort: 0 };
   readonly #ahead = new RecentMap<string, Pass>(passesMax);
-  /** How many names were missing, outdated or surplus. */
+  /** How many index records this build has added, updated or removed to match the catalog. */
   corrected = 0;
   /** Whether the build is paused because its disk is full. */
   needsSpace = false;

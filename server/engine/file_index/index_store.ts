@@ -27,7 +27,10 @@ export interface NameRange {
   readonly to: string;
 }
 
-/** Why an operation failed. Only `query` leaves the index usable. */
+/**
+ * Why an index operation failed: an error in one query, a full disk, or a damaged index file. The
+ * index remains usable only in the first case.
+ */
 export type IndexFault = "query" | "full" | "damaged";
 
 const queries = {
@@ -41,7 +44,7 @@ const queries = {
 
 type Command = "open" | "apply" | "replaceRange" | "expire" | "commit" | "close";
 
-/** Every operation, as a function of its one argument. */
+/** The signatures of the index worker's commands and queries, by name. Each takes one argument. */
 export type IndexOperations =
   & Pick<IndexStore, Command>
   & {
@@ -83,8 +86,9 @@ export class IndexStore {
   }
 
   /**
-   * Opens the file, after deleting it if the last fault was damage. Without a path, or without
-   * space for a new file, the index is in memory. @returns the fingerprint of the last commit
+   * Opens the index file, deleting it first if `fault` is "damaged". The index is kept in memory if
+   * there is no `path`, or no space for a new file.
+   * @returns the catalog fingerprint that was saved with the last index commit
    */
   open({ path, fault }: {
     readonly path: string | undefined;

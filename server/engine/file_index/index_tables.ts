@@ -2,14 +2,14 @@
 // separate folder trees in the same tables, so they share the code for totals and sorting.
 //
 //   names      every file record of the catalog; `tree` is NULL if neither tree shows it, and
-//              `revised` is 0 for a file that was only created, and NULL for internal records
+//              `revised` is 1 for a file changed since its creation, else 0 (NULL if internal)
 //   folders    the totals and newest change of everything below each folder
 //   recent     how many files each author stored or deleted in a folder, by hour
 //   trash      each deleted file under each of its ancestors, for paging by time
 //   deleters   the trash totals of each folder, by the user who deleted the files
-//   contents   names by a hash of their file ID, and of each root CID that they reference
+//   contents   maps the hash of a file ID or root CID to the names that use it
 //   usage      the bytes that count toward each quota
-//   renamed    reference counts of renamed contents, which count toward a quota only once
+//   renamed    how many names reference the content of a renamed file, which a quota counts once
 //   *_text     trigrams of names and folders, for search
 
 import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite";

@@ -38,6 +38,13 @@ const trigramsMax = 24;
  * common that a plain scan finds it quickly.
  */
 const alternativesMax = 200;
+/** The fewest names that are sampled to find out which trigrams most names contain. */
+const sampledNamesMin = 8;
+/**
+ * The most candidate names for which a search skips very common trigrams. Checking this many names
+ * costs about as much as reading the index entries of one trigram that a million names contain.
+ */
+const candidatesMax = 2_000;
 
 /** The search, lookup and quota queries that the index worker can run, by name. */
 export const nameQueries = {
@@ -87,10 +94,9 @@ function compileSearch(
   tables: IndexTables,
   { table, words }: Pick<WordQuery, "table" | "words">,
 ): string {
-  const quote = (trigram: string) => `"${trigram.replaceAll('"', '""')}"`;
   const folded = words.map(foldName);
   const trigrams = folded.flatMap((word) => [...word.matchAll(/(?=(\P{C}{3}))/gu)])
-    .map(([, trigram = ""]) => quote(trigram));
+    .map(([, trigram = ""]) => trigram);
   const step = Math.ceil(trigrams.length / trigramsMax);
   const nextTerm = `SELECT term FROM ${table}_terms WHERE term >= ? LIMIT 1`;
   const alternatives = folded.filter((word) => /^\P{C}{1,2}$/u.test(word)).flatMap((word) => {
@@ -105,7 +111,44 @@ function compileSearch(
     }
     return [];
   });
-  return [...trigrams.filter((_, at) => at % step === 0), ...alternatives].join(" AND ");
+  const required = omitCommonTrigrams(tables, table, trigrams.filter((_, at) => at % step === 0));
+  return [...required.map(quote), ...alternatives].join(" AND ");
+}
+
+/**
+ * Omits the trigrams that most names contain, such as "jpg", if the others leave few candidates.
+ * FTS5 reads such a trigram's list of names, which grows with the pool, and rules out almost
+ * nothing. Results are unaffected, because every candidate is checked against the search words.
+ */
+function omitCommonTrigrams(
+  tables: IndexTables,
+  table: WordQuery["table"],
+  trigrams: readonly string[],
+): readonly string[] {
+  const sample = trigrams.length > 1 ? sampleNames(tables, table) : [];
+  const rare = trigrams.filter((trigram) =>
+    sample.filter((name) => name.includes(trigram)).length <= sample.length / 2
+  );
+  if (rare.length === 0 || rare.length === trigrams.length) return trigrams;
+  const sql = `SELECT rowid FROM ${table}_text WHERE ${table}_text MATCH ? LIMIT 1 OFFSET ?`;
+  return tables.get(sql, rare.map(quote).join(" AND "), candidatesMax) ? trigrams : rare;
+}
+
+/** Reads evenly spaced names, folded for search. */
+function sampleNames(tables: IndexTables, table: WordQuery["table"]): string[] {
+  const last = tables.get<{ id: number }>(`SELECT id FROM ${table} ORDER BY id DESC LIMIT 1`);
+  if (last === undefined || last.id < sampledNamesMin) return [];
+  // With a power of two, the same rows are sampled as files are added, so they stay cached.
+  const stride = 2 ** Math.floor(Math.log2(last.id / sampledNamesMin));
+  const sql = `SELECT name FROM ${table} WHERE id >= ? ORDER BY id LIMIT 1`;
+  return Array.from(
+    { length: Math.floor(last.id / stride) },
+    (_, at) => foldName(tables.get<{ name: string }>(sql, (at + 1) * stride)?.name ?? ""),
+  );
+}
+
+function quote(trigram: string): string {
+  return `"${trigram.replaceAll('"', '""')}"`;
 }
 
 /** Searches the next `rows` candidates of the trigram index, which are not in name order. */
@@ -113,7 +156,7 @@ function matchNames(
   tables: IndexTables,
   query: WordQuery & {
     readonly rows: number;
-    /** The result of compileSearch(). */
+    /** The search expression for the trigram index, as built by compileSearch(). */
     readonly match: string;
     readonly afterId: number;
     /** Return only names that sort before this one. Set once the caller has a full result page. */

@@ -23,7 +23,7 @@ export interface IndexedRecord {
   readonly body: Uint8Array;
 }
 
-/** How a name appears in a folder tree. */
+/** The listing details of one entry in the index's tree of live files or its tree of trash. */
 export interface TreeItem {
   readonly tree: Tree;
   readonly kind: number;
@@ -73,7 +73,10 @@ export function contentHash(key: string): number {
   return hash;
 }
 
-/** Derives the facts of a record. Versions replaced at or before `cutoff` have expired. */
+/**
+ * Computes the values that the index stores for a file record, such as its lookup keys. Versions
+ * replaced at or before `cutoff` count as expired.
+ */
 export function factsOf(record: IndexedRecord, cutoff: number): RecordFacts {
   const { name, stamp, deleted, body } = record;
   const entry = decodeEntry({ body, deleted: deleted === 1, stamp: [stamp, 0] });

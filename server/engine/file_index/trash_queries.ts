@@ -42,8 +42,8 @@ function readTombstones(tables: IndexTables, { prefix, after, limit }: {
   readonly limit: number;
 }): FoundRecord[] {
   const [stamp, name] = after ?? [Number.MAX_SAFE_INTEGER, ""];
-  // For a prefix that ends inside a name, sort the matches if there are few. Otherwise scan the
-  // folder's trash in time order and filter it.
+  // A prefix such as `a/rep` selects only part of the folder `a/`. If few deleted files match, look
+  // them up by name and sort them. Otherwise scan the trash of `a/` in time order and filter it.
   const isByTime = prefix === folderPart(prefix) ||
     tables.get(`SELECT 1 FROM ${byName} LIMIT 1 OFFSET ${sortedMax}`, ...visibleRange(prefix));
   const [time, rows, params] = isByTime

@@ -8,6 +8,11 @@ import type { WordQuery } from "./name_queries.ts";
 
 /** The bounds on rows per search step. The maximum delays other queries by a few milliseconds. */
 const [rowsMin, rowsMax] = [250, 8_000];
+/**
+ * A search skips the trigram index if matches are so frequent that scanning this many names would
+ * fill a page of results.
+ */
+const denseScanRowsMax = 16_000;
 
 /** Up to `limit` matches. Fewer means that there are no more. @throws as `call` */
 export async function searchWords(
@@ -23,6 +28,9 @@ export async function searchWords(
       return scanned.slice(0, limit);
     }
     after = scan.next;
+    // At this rate of matches, the scan fills the page within `denseScanRowsMax` names, whereas the
+    // trigram index would have to return a share of the whole pool.
+    if (scan.names.length / rows >= limit / denseScanRowsMax) continue;
     match ??= await call("compileSearch", query);
     if (match === "") continue;
     const before = matched[limit - 1];

@@ -48,7 +48,7 @@ export interface FormRules {
 }
 
 export interface FormPorts extends PullPorts {
-  readonly catalog: Pick<Catalog, "getAny" | "preload">;
+  readonly catalog: Pick<Catalog, "getAny" | "whenCached">;
   readonly policies: FormRules;
   readonly replicas: number;
 }
@@ -77,8 +77,8 @@ export async function formFor(
   },
 ): Promise<WriteForm> {
   const { name, partOf, cid } = write;
-  await ports.catalog.preload([fileKey(partOf ?? name)]);
-  const known = write.entry ?? decodeEntry(ports.catalog.getAny(fileKey(partOf ?? name))?.value);
+  const readValue = () => ports.catalog.getAny(fileKey(partOf ?? name))?.value;
+  const known = write.entry ?? decodeEntry(await ports.catalog.whenCached(readValue));
   const policy = ports.policies.policyFor(partOf ?? name);
   const wanted = allowedForm(name, {
     asked: write,

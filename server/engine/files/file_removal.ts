@@ -149,8 +149,9 @@ export async function predecessorsOf(
   const [entry, time] = [decodeEntry(value), changeTime(ports)];
   const movedTo = recentNewName(entry, { name, now: time.now });
   if (movedTo === undefined) return [];
-  // A new `a/x` normally inherits the versions of an `a/x` that was just renamed away. Inherit none
-  // if `a/` itself was renamed in between, because the new file is then in a different folder.
+  // If `a/x` is renamed and a new `a/x` is created soon after, the new file inherits the old one's
+  // earlier versions. Skip that if the folder `a/` was also renamed in between, because the new
+  // file is then in an unrelated folder with the same name.
   if ((await ports.renames.lineage()).pathOf(name, lastStateTime(entry)).length > 0) return [];
   return versionsThatLeft(entry, await entryOf(ports, movedTo), time);
 }

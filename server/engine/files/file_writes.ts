@@ -120,7 +120,10 @@ interface Source
   /** The entry of its old name. */
   readonly entry?: FileEntry;
   readonly isCounted?: boolean;
-  /** A hook that runs after the write is validated, while its block replicas are being counted. */
+  /**
+   * A step that must finish before the file's record is written. To save time, it runs while the
+   * node checks that the file's blocks have enough copies.
+   */
   readonly prepare?: (() => Promise<unknown>) | undefined;
 }
 
@@ -175,8 +178,9 @@ export function createFileWrites(ports: WritePorts, pool: Pick<Pool, "open">): W
     adopt(cid, options) {
       const entry = knownEntry(ports, options.name);
       const isRestore = entry.expiring.some((one) => one.cid === cid);
-      // Only a restore may reuse the file ID of an earlier version with the same content. An
-      // upload, recognizable by its `mtime`, must not take the ID of a matching file in the trash.
+      // This call is an upload of already stored content if `mtime` is set. An upload must not take
+      // the file ID of a deleted file that happens to have the same content. So look up the earlier
+      // version's ID only if `mtime` is absent, as in a restore.
       const provenance = options.mtime === undefined ? provenanceOfVersion(entry, cid) : undefined;
       const named = () => link(ports, { cid, restoresLabels: true, provenance }, options);
       const work = isRestore ? named : () => trimmed(named());
@@ -333,9 +337,9 @@ async function renamed(
   { name, isClaimed, isUnconfirmed, movesWithFolder }: Parameters<Pool["rename"]>[1],
 ): Promise<Source> {
   if (isOwnRecord(from.name)) throw ownNameRefused(from.name);
-  // Avoid a quorum read of the source file if the local catalog has the version that the caller
-  // wants to rename. `isUnconfirmed` means that this version may be outdated. It is then verified
-  // later, before the new name is written.
+  // Avoid a quorum read of the source file if the local catalog has the version to be renamed. With
+  // `isUnconfirmed`, the caller also got that version from the local catalog, so a quorum must
+  // confirm it later, before the new name is written.
   const known = ports.catalog.get(fileKey(from.name))?.value;
   const isKnown = !isClaimed && known !== undefined && known.stamp[0] === from.modifiedAt;
   if (isUnconfirmed && !isKnown) throw conditionFailed(from.name, known);
@@ -452,7 +456,6 @@ async function write(
       const stored = await store(reservation);
       await options.pendingCheck;
       await reservation.resize(stored.file.size);
-      await options.finalCheck?.(name);
       return await decideName(ports, stored, { ...options, sleptMs });
     } finally {
       reservation.release();
@@ -496,6 +499,7 @@ async function decideName(
   options: NameOptions & { readonly sleptMs: number },
 ): Promise<PushResult> {
   const { name, condition, imported, inherits, by, signal } = options;
+  const recheck = await options.finalCheck?.(name);
   const predecessors = prefetched ?? await predecessorsOf(ports, name);
   const settings = isImplied(content) ? {} : await ports.buckets.settingsFor(name, signal);
   await ports.histories.fold(name);
@@ -513,6 +517,7 @@ async function decideName(
   const since = options.partOf === undefined ? now - ports.keepVersionsMs : Infinity;
   const put = { file, inherits, restoresLabels, isImported: imported !== undefined, now, since };
   const edit: EntryEdit = (entry, open) => {
+    recheck?.();
     if (!holdsFor(condition, { name, entry })) return undefined;
     const all = arrivingVersions(entry, [...brought, ...predecessors]);
     return putVersion(entry, { ...put, brought: all, open });

@@ -71,6 +71,8 @@ export interface HistoryPorts extends PullPorts, FileRecordsPorts {
   readonly relocateLinks?: (fileId: string, name: string) => Promise<void>;
   /** Fetches any renames of `name`'s parent folders that happened while this node was offline. */
   readonly fetchMissedRenames?: (name: string) => Promise<void>;
+  /** When the running jobs started. A job would override a change that is dated before that. */
+  readonly jobStartTimes?: () => readonly number[];
   readonly renames: { lineage(): Promise<Lineage>; intactLineage(): Lineage };
   /** In ms since the epoch. */
   readonly now: () => number;
@@ -181,7 +183,7 @@ export class Histories {
       const dated = withTimeline(before, identified, {
         ...time,
         name,
-        follows,
+        follows: [...follows, ...this.#ports.jobStartTimes?.() ?? []],
         moveTimes: lineage.lastMoveTimes(name),
         folderMovedAt: movesWithFolder
           ? lineage.timeOfMove({ from: name, to: why.other })

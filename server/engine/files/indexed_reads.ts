@@ -12,7 +12,7 @@ import { deepFilesKey, type IndexedRecord } from "../file_index/record_facts.ts"
 import { searchWords } from "../file_index/word_search.ts";
 import { isOwnName } from "../../../shared/names/own_names.ts";
 
-/** Results that say whether they are complete. They are partial while the index is being built. */
+/** The results of an index query. `isWhole` is false if some may be missing, as during a build. */
 export interface IndexedList<Item> {
   readonly items: readonly Item[];
   readonly isWhole: boolean;

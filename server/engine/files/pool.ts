@@ -107,8 +107,11 @@ export interface PushOptions extends ChangeCaller, FileAttributes, ContentOption
   readonly skipsEarlyRead?: boolean;
   /** A check that runs while the content is stored. If it rejects, the name is not written. */
   readonly pendingCheck?: Promise<unknown>;
-  /** A check that starts once the content is stored. If it rejects, the name is not written. */
-  readonly finalCheck?: ((name: string) => Promise<void>) | undefined;
+  /**
+   * A check that starts once the content is stored. It returns a synchronous check, which runs each
+   * time the new record is proposed to its voters. If either throws, the name is not written.
+   */
+  readonly finalCheck?: ((name: string) => Promise<() => void>) | undefined;
   /**
    * The name of an existing zero-byte record. A zero-byte upload reuses that record's block instead
    * of storing its own, so the record must exist until the upload completes.
@@ -231,8 +234,8 @@ export interface PastVersion {
   /** The file's current name, if it was renamed within the restored folder. */
   readonly movedFrom: string | undefined;
   /**
-   * Whether the undo will delete the file's current name (`movedFrom`) after restoring its old
-   * name. False if the undo restores a different file under the current name.
+   * Whether the undo deletes the path `movedFrom` after moving the file back to its old path. False
+   * if the undo restores a different file at `movedFrom`.
    */
   readonly endsNewName?: boolean;
 }

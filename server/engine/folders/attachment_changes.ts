@@ -1,6 +1,7 @@
 // Copies, moves and ends attachments in the records that hold them. Each change can be repeated, so
 // an order that broke off does the same again. Nothing here checks the caller's rights.
 
+import { timeAfter } from "../../../shared/files/history_time.ts";
 import { bucketRecords } from "../../../shared/buckets/bucket_settings.ts";
 import {
   type Attachment,
@@ -46,7 +47,10 @@ export async function copyAttachments(
   if (parentOf(pair.from) === "" && ids.length > 0) {
     const bucket = topOf(pair.to);
     const old = await currentSettings(ports.own, topOf(pair.from));
-    await changeSettings(ports, { bucket, edit: () => settingsForBucket(old, { ids, bucket }) });
+    // The trash follows the folder, so public access must not get an earlier start time.
+    const since = ids.includes("public") && { accessChangedAt: old.accessChangedAt };
+    const edit = () => ({ ...settingsForBucket(old, { ids, bucket }), ...since });
+    await changeSettings(ports, { bucket, edit });
   }
   for (const item of items) {
     const folder = renamed(item.folder, pair);
@@ -78,7 +82,8 @@ export async function releaseAccess(
   const move = to === undefined ? undefined : (name: string) => renamed(name, { from, to });
   // A link works by its maker's rights, so it must leave the old name before they do.
   const links = items.filter(({ kind }) => kind === "link" || kind === "file-link");
-  await forEachConcurrent(links, linksAtOnce, (link) => changeLink(ports, link, move));
+  if (to === undefined) await revokeLinks(ports, links);
+  else await moveLinks(ports, links, { from, to });
   for (const key of items.filter(({ kind }) => kind === "user-key")) {
     await changeUserKey(ports, key, move);
   }
@@ -202,21 +207,43 @@ async function changeUserKey(ports: FolderPorts, item: Attachment, move: Move): 
   if (!isKept) await ports.own.remove(keyUseRecords, item.id);
 }
 
-async function changeLink(
-  ports: FolderPorts,
-  { id, folder }: Attachment,
-  move: Move,
+async function revokeLinks(ports: FolderPorts, links: readonly Attachment[]): Promise<void> {
+  await forEachConcurrent(links, linksAtOnce, async ({ id }) => {
+    const endedAt = ports.now();
+    await ports.links.useFeature(linksFeature, new AbortController().signal);
+    await ports.own.changeIfThere(linkRecords, { id, edit: (link) => ({ ...link, endedAt }) });
+  });
+}
+
+/**
+ * Points links to a folder's new name. The destination may have deleted files that a link never
+ * showed. Such a link gets a new start time, so that restoring them needs confirmation.
+ */
+async function moveLinks(
+  { own, now }: FolderPorts,
+  links: readonly Attachment[],
+  pair: Pair,
 ): Promise<void> {
-  const now = ports.now();
-  if (move === undefined) await ports.links.useFeature(linksFeature, new AbortController().signal);
-  const hasTrash = move && await ports.own.facts.lastDeletedAt(move(folder)) !== undefined;
-  const moved = hasTrash ? { movedAt: now } : {};
-  await ports.own.changeIfThere(linkRecords, {
-    id,
-    edit: (link) =>
-      move === undefined
-        ? { ...link, endedAt: now }
-        : { ...link, ...moved, folder: move(link.folder), names: link.names.map(move) },
+  const move = (name: string): string => renamed(name, pair);
+  let exposedAt: Promise<number> | undefined;
+  await forEachConcurrent(links, linksAtOnce, async ({ id, folder, showsSince }) => {
+    const isExposing = showsSince !== undefined &&
+      await own.facts.lastDeletedAt(move(folder)) !== undefined;
+    const moved = isExposing && {
+      movedAt: timeAfter(
+        [showsSince],
+        await (exposedAt ??= own.facts.exposureTime(pair.to, now())),
+      ),
+    };
+    await own.changeIfThere(linkRecords, {
+      id,
+      edit: (link) => ({
+        ...link,
+        ...moved,
+        folder: move(link.folder),
+        names: link.names.map(move),
+      }),
+    });
   });
 }
 

@@ -24,7 +24,7 @@ export interface FolderPorts extends PeoplePorts, Pick<KeyPorts, "rootKey"> {
 interface AttachmentQuery {
   readonly folder: string;
   readonly isSure: boolean;
-  /** Limits the search for access keys below the folder to these subfolders. */
+  /** The subfolders to search for access keys. By default, all of `folder` is searched. */
   readonly subtrees?: readonly string[];
   /** Selects which of the folder's share links to include. By default, all are included. */
   readonly selectLinks?: (links: FolderLinks) => Iterable<Attachment>;

@@ -71,8 +71,8 @@ export class FolderLinks {
   }
 
   /**
-   * Yields the multi-file links of a folder and its ancestors that may share more files than their
-   * records have room to list.
+   * Yields the multi-file links in a folder or its ancestors whose stored list of file names may be
+   * truncated. Such a link can share a file that its record does not name.
    */
   *truncated(folder: string): Generator<Attachment> {
     yield* this.#working(this.#index.above(linkKeys.truncated + folder));

@@ -74,11 +74,11 @@ export async function attachmentsOfRows(
     for (const parent of new Set([folder, ...parents])) yield* links.truncated(parent);
   }
   const all = await attachmentsOf(ports, { folder, isSure: false, subtrees: folders, selectLinks });
-  // That has the settings of one bucket only, and at the top each folder is a bucket.
-  for (const bucket of folder === "" ? folders.map(topOf) : []) {
-    const settings = await ports.own.peek(bucketRecords, bucket);
-    all.push(...settingAttachments(settings?.value ?? {}, bucket));
-  }
+  // Each top-level folder is a bucket with its own settings. Concurrent reads share one round trip
+  // to the database thread.
+  const settingsOf = async (bucket: string) =>
+    settingAttachments((await ports.own.peek(bucketRecords, bucket))?.value ?? {}, bucket);
+  if (folder === "") all.push(...(await Promise.all(folders.map(topOf).map(settingsOf))).flat());
   const known = all.filter((item) => isKnownTo(ports.caller, item));
   const partial = known.filter(({ picks = [], folder: base }) =>
     picks.length >= linkNamesMax && (base === folder || files.some((name) => name.startsWith(base)))

@@ -47,7 +47,7 @@ export function jobAccess(
   return access;
 }
 
-/** Wraps `ports` so that file listings and internal record reads reuse the same catalog refresh. */
+/** Lets several reads share one request for the other nodes' latest changes. */
 export function withRefresh(ports: FolderPorts, shared: SharedRefresh): FolderPorts {
   return { ...ports, pool: shared.wrap(ports.pool), own: ports.own.through(shared) };
 }

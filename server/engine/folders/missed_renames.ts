@@ -34,8 +34,8 @@ export function watchMissedRenames(
   streams.onPeer((event) => event.kind === "admitted" && event.role === "member" && noteOutage());
   return async (name) => {
     const last = outage;
-    // Stop checking once the maximum clock skew has elapsed since the outage. By then, even a slow
-    // clock dates new writes after any missed rename.
+    // Look for missed renames only for `clockSkewMsMax` after an outage. After that, a new write
+    // gets a later timestamp than any rename during the outage, even if this node's clock is slow.
     const isRecent = performance.now() - last.seenAt < clockSkewMsMax;
     if (last.isOver || !isRecent || (netmap.roster()?.members.length ?? 0) < 2) return;
     if (!last.isRefreshing) {

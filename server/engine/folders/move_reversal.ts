@@ -1,11 +1,13 @@
-// Undoes a move, whether it finished or was cancelled. The method depends on each item's state:
+// Undoes a finished or cancelled move. A folder move commits once all its files have their new
+// names. The undo depends on how far the move got:
 //
-//   a folder that was moved            moves back as a whole, with its attachments and trash
-//   ... cancelled after its commit     is finished first, since all files have their new names
-//   ... cancelled before its commit    loses the new names and the copied attachments
-//   a file, or a merged folder         only the files that this operation brought move back
+// - Finished: the folder moves back as a whole, with its permissions, links, settings and trash.
+// - Cancelled after the commit: the move is finished first, and then reversed.
+// - Cancelled before the commit: the new names and the copied access and settings are removed.
 //
-// Invariant: no further file becomes readable at the destination.
+// For single files, or a folder that was merged into another, only the moved files go back.
+//
+// Invariant: the undo makes no additional file readable at the move's destination.
 
 import { undefinedIf } from "../../../shared/base/errors.ts";
 import { shortCid } from "../../../shared/files/renames.ts";
@@ -47,7 +49,7 @@ import type { UndoOffer } from "./undo_offer.ts";
 /** The move to undo. */
 export interface MoveReversal extends Required<Omit<UndoOffer, "deleted" | "isExact">> {
   readonly kind: "revert";
-  /** Whether files that others have added or edited since may move too. */
+  /** Whether the undo may also move files that other users added or edited after the move. */
   readonly isConfirmed?: boolean | undefined;
 }
 
@@ -137,8 +139,8 @@ async function stateOf(
   const { movedAt } = record;
   if (await isMoveUnfinished(pool, pair)) {
     if (movedAt === undefined) return "uncommitted";
-    // The folders are flagged as being moved, either by the original move or by an interrupted undo
-    // of it. A later rename in the opposite direction means that an undo set the flags.
+    // Both folders have the move-in-progress header. Either the original move is unfinished, or it
+    // finished and its undo was interrupted. Only an undo records a later rename back.
     const back = await lastRename(own, pair.to.normalize("NFC"));
     return back?.to === pair.from && back.begunAt >= movedAt ? "moved" : "committed";
   }
@@ -202,8 +204,8 @@ function folderPasses(
 async function abandon({ ports, pool }: FolderWork, { from, to, isMerge }: Item): Promise<void> {
   const record = await lastRename(ports.own, from.normalize("NFC"));
   const { copied = [], movedAt } = record ?? {};
-  // Mark the folder's trash as already moved. Otherwise the abandoned move would look complete, and
-  // the trash would be sent to the destination.
+  // Once a recorded rename is no longer in progress, the source folder's trash is moved to the
+  // destination. Prevent that for this abandoned move by marking the trash as already moved.
   if (record && movedAt) {
     await noteRename(ports.own, { ...record, trashMovedUntil: movedAt }, { isFinal: true });
   }
@@ -229,8 +231,8 @@ async function returnFile(
   const end = states.findIndex(({ content }) => content === noFile);
   const arrival = states.slice(0, end === -1 ? undefined : end).find((state) =>
     state.operation === plan.operation ||
-    // The operation ID can differ if the folder move was resumed, and older nodes record none. So
-    // also accept any rename from the file's old name since the move began.
+    // Also accept any rename from the file's old name since the move began. Matching by operation
+    // ID is not enough: a resumed move can have a different ID, and older nodes record none.
     item.state !== "other" && !state.isCopy && state.from >= plan.since &&
       state.other === renamed(file.name, reversed(item))
   );

@@ -43,8 +43,9 @@ export async function findNewName(
 }
 
 /**
- * Returns the current name of a folder that a browser is uploading to. Pass the previous result's
- * `since` to detect a rename even if an in-flight upload has recreated the old folder.
+ * Returns the current name of a folder that a browser is uploading to, and a `since` timestamp to
+ * pass to the next call. That call follows all renames from that time on, even if a running upload
+ * has meanwhile recreated a folder under the old name.
  */
 export async function trackFolder(
   ports: Ports,

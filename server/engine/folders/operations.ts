@@ -189,7 +189,13 @@ export class Operations {
       ...json && { undo: json },
     };
     const undo = utf8Of(json ?? "").length > undoBytesMax ? undefined : json;
-    return { what: plan.what.slice(0, titleLengthMax), caller, params, undo };
+    return {
+      what: plan.what.slice(0, titleLengthMax),
+      caller,
+      params,
+      undo,
+      begunAt: plan.begunAt,
+    };
   }
 
   async #outcomeOf(

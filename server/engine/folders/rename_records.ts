@@ -60,6 +60,8 @@ export type RenameRecord = v.InferOutput<typeof shape>;
 
 /** Prefixes of secondary index keys. The leading slash keeps them apart from folder names. */
 const [targetKey, pendingKey, recentKey, arrivalKey] = ["/to/", "/pending", "/recent/", "/into/"];
+/** Indexes a rename record by its latest time, under each ancestor of its old and new names. */
+const latestKey = "/latest/";
 
 /** Where the records are, and their shape. */
 export const renameRecords = {
@@ -211,24 +213,49 @@ function lineageOf(records: RecordIndex<RenameRecord>, since: number): Lineage {
         movesOf(records.at(folder).filter(({ value }) => value.from === folder)),
     to: (folder) =>
       inTimeOrder(movesOf(records.at(targetKey + folder)).filter(({ to }) => to === folder)),
-    below: (prefix) =>
-      movesOf([...records.below(prefix), ...records.below(targetKey + prefix)]).filter((
+    below: (prefix, newerThan = 0) =>
+      movesOf(recordsBelow(records, { prefix, since: newerThan })).filter((
         { from, to },
       ) => from.startsWith(prefix) || to.startsWith(prefix)),
   });
 }
 
+/** Finds the records of renames from or to a prefix. It may skip those older than `since`. */
+function* recordsBelow(
+  records: RecordIndex<RenameRecord>,
+  { prefix, since }: { readonly prefix: string; readonly since: number },
+): Generator<OwnRecord<RenameRecord>> {
+  if (since <= 0) return yield* [...records.below(prefix), ...records.below(targetKey + prefix)];
+  for (const record of records.below(`${latestKey}${foldersOf(prefix).at(-1) ?? ""}\0`)) {
+    if (latestTimeOf(record.value) < since) return;
+    yield record;
+  }
+}
+
+function latestTimeOf(record: RenameRecord): number {
+  return Math.ceil(
+    Math.max(record.forgottenUntil ?? 0, ...movesIn(record).map(({ movedAt }) => movedAt)),
+  );
+}
+
+/** Builds an index key with an inverted time, so that a folder's newest rename sorts first. */
+function timeKey(folder: string, at: number): string {
+  return `${folder}\0${Number.MAX_SAFE_INTEGER - at}`;
+}
+
 function keysOf(record: RenameRecord): string[] {
   const moves = movesIn(record);
   const isPending = moves.some(({ movedAt }) => movedAt > (record.trashMovedUntil ?? 0));
+  const ancestors = ["", ...foldersOf(record.from), ...moves.flatMap(({ to }) => foldersOf(to))];
+  const latest = latestTimeOf(record);
   return [
     record.from,
     record.to,
+    ...ancestors.map((folder) => latestKey + timeKey(folder, latest)),
     ...moves.map(({ to }) => targetKey + to),
     ...moves.flatMap(({ to, movedAt }) =>
       ["", ...foldersOf(to)].flatMap((folder) => [
-        // The index is ascending, so inverted times put the newest rename first.
-        `${recentKey}${folder}\0${Number.MAX_SAFE_INTEGER - movedAt}`,
+        recentKey + timeKey(folder, movedAt),
         ...record.from.startsWith(folder) ? [] : [arrivalKey + folder],
       ])
     ),
@@ -236,12 +263,18 @@ function keysOf(record: RenameRecord): string[] {
   ];
 }
 
-/** Whether any ancestor folder of `name` is the source or target of a rename, finished or not. */
-export async function hasRenameHistory(own: OwnRecords, name: string): Promise<boolean> {
+/**
+ * Returns a function that fingerprints the renames from or to the ancestor folders of `name`, using
+ * only the local catalog. The fingerprint is "" if there are none, and changes whenever one starts
+ * or commits.
+ */
+export async function renameFingerprinter(own: OwnRecords, name: string): Promise<() => string> {
   const index = own.localIndex(renameRecords);
   await index.preload();
-  return foldersOf(name).flatMap((folder) => [folder, targetKey + folder])
-    .some((key) => !index.at(key).next().done);
+  const keys = foldersOf(name).flatMap((folder) => [folder, targetKey + folder]);
+  return () =>
+    keys.flatMap((key) => [...index.at(key)])
+      .map(({ id, value }) => [id, value.to, value.begunAt, value.movedAt === undefined]).join();
 }
 
 /** The last rename of a folder, including one that another node has just recorded. */

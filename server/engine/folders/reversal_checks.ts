@@ -27,9 +27,9 @@ interface AffectedFile {
   readonly name: string;
   readonly origin: string;
   readonly entry: FileEntry;
-  /** The state in which the move brought the file here. */
+  /** The entry in the destination path's history that records the move, if there is one. */
   readonly arrival: NameState | undefined;
-  /** The states since then, the newest first. */
+  /** The history entries of the destination path that follow the move, newest first. */
   readonly later: readonly NameState[];
 }
 
@@ -53,7 +53,8 @@ export async function assertNoLaterWork(
       const work = later.find((state) => hasFile(state) && state.by !== authorOf(caller));
       if (work === undefined) continue;
       count++;
-      // A deleted file may belong to an earlier folder of this name, which the caller cannot read.
+      // Name only existing files in the error. A deleted file may belong to a previous folder with
+      // the same path, which the caller may have no permission to read.
       if (entry.current && may(caller, "list", name) && obstacles.length < namesShownMax) {
         obstacles.push(`${name} (${work.by ?? "an admin"}) moves to ${origin}`);
       }
@@ -77,7 +78,8 @@ export async function describeLeftovers(
     for await (const { origin, entry, arrival, later } of affectedFiles(names, destination)) {
       const moved = new Set([arrival?.content, ...contentsOf(entryOf(names, origin))]);
       for (const state of timelineOf(entry)) {
-        // Content that another user uploaded was meant for this folder's readers.
+        // Do not report content that another user uploaded directly to the destination. That user
+        // chose to share it with the destination's readers, so the move did not expose it.
         if (state.other === undefined && state.by !== authorOf(caller)) moved.delete(state.content);
       }
       const { other = origin } = arrival && later.findLast((state) => !hasFile(state)) || {};

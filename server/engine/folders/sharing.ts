@@ -5,6 +5,7 @@
 import type { RightOrder, Sharing, UserChange } from "../../../shared/api/people_answers.ts";
 import { utf8Of } from "../../../shared/base/bytes.ts";
 import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
+import { clockSkewMsMax } from "../../../shared/files/history_time.ts";
 import { attachedWithin, topOf } from "../../../shared/folders/attachment.ts";
 import { folderOfRight } from "../../../shared/people/account_forms.ts";
 import {
@@ -16,11 +17,12 @@ import {
 } from "../../../shared/people/rights.ts";
 import { releaseAccess } from "./attachment_changes.ts";
 import { attachmentsOf, type FolderPorts } from "./attachments.ts";
-import { type OtherName, otherNamesOf, presentName } from "./rename_records.ts";
+import { allRenames, type OtherName, otherNamesOf, presentName } from "./rename_records.ts";
 import {
   groupRecords,
   sharingId,
   sharingRecords,
+  type StoredGroup,
   type StoredUser,
 } from "../people/account_records.ts";
 import { plainGrants } from "../people/directory.ts";
@@ -257,10 +259,15 @@ async function revoke(
   { holder, folder, edit, revoked, resumes }: Revocation,
 ): Promise<void> {
   const shares = revoked.some(({ isShared }) => isShared) ? revoked.map((one) => one.folder) : [];
+  // The next rename may be dated by a slower clock than this node's, but always after the folder's
+  // earlier renames. So record that rename's earliest possible timestamp, not the current time.
+  const moveTimes = (await allRenames(ports.own)).lastMoveTimes(folder);
+  const namedAt = Math.max(ports.now() - clockSkewMsMax, ...moveTimes.map((time) => time + 1));
   const pending = await beginCommand(ports, {
     key: revocationKey({ holder, folder }),
     deed: { action: "folder.unshare", subject: folder, detail: `${holder.kind} ${holder.name}` },
     cleanup: shares,
+    grant: { holderId: (await requireHolder(ports, holder)).id, namedAt },
   });
   await revokeDependents(ports, { folders: shares, losing: holder });
   await editGrants(ports, { holder, edit });
@@ -301,9 +308,13 @@ export async function settleRevocation(
 
 /** Repeats an interrupted revocation. @throws {SkyringError} not_found if nothing is left to do */
 export async function finishRevocation(ports: FolderPorts, pending: PendingCommand): Promise<void> {
-  const [, kind, name = ""] = pending.key;
-  // The revocation does not apply to a new user who has the same name.
-  if (kind === "user" && (await requireUser(ports.own, name)).madeAt > pending.entry.at) return;
+  const { key: [, kind, name = ""], grant, entry } = pending;
+  // The revocation does not apply to a new user or group with the same name. A record written by
+  // 0.6.0 has no ID, so only the user's creation time can show that the name was reused.
+  const user = kind === "user" ? await requireUser(ports.own, name) : undefined;
+  const { id } = user ?? await requireGroup(ports.own, name);
+  const isReused = grant === undefined ? (user?.madeAt ?? 0) > entry.at : id !== grant.holderId;
+  if (isReused) return;
   const holder = kind === "user" ? { user: name } : { group: name };
   const folder = await revokedFolderOf(ports, pending);
   await changeRight(ports, { ...holder, folder, access: "none" }, pending);
@@ -312,9 +323,9 @@ export async function finishRevocation(ports: FolderPorts, pending: PendingComma
 /** The current name of a revocation's folder, which may have been renamed since it started. */
 function revokedFolderOf(
   { own }: FolderPorts,
-  { key: [, , , folder = ""], entry: { at } }: PendingCommand,
+  { key: [, , , folder = ""], entry, grant }: PendingCommand,
 ): Promise<string> {
-  return presentName(own, { folder, at });
+  return presentName(own, { folder, at: grant?.namedAt ?? entry.at });
 }
 
 function revocationKey({ holder, folder }: Omit<HolderChange, "edit">): string[] {
@@ -353,8 +364,15 @@ async function revokeDependents(
   }
 }
 
-async function grantsOf({ own }: FolderPorts, { kind, name }: Holder): Promise<Grants> {
-  return (await (kind === "user" ? requireUser(own, name) : requireGroup(own, name))).grants;
+function requireHolder(
+  { own }: FolderPorts,
+  { kind, name }: Holder,
+): Promise<StoredUser | StoredGroup> {
+  return kind === "user" ? requireUser(own, name) : requireGroup(own, name);
+}
+
+async function grantsOf(ports: FolderPorts, holder: Holder): Promise<Grants> {
+  return (await requireHolder(ports, holder)).grants;
 }
 
 async function editGrants(

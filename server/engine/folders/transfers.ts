@@ -90,7 +90,7 @@ export function clearPasses(work: Work, { clears }: TransferPlan): Pass[] {
     tally.isStopped = tally.failed > 0;
     tally.files = 0;
     // The job's own deletions must not count as later changes.
-    tally.begunAt = (await survey(names, [clears], () => false)).begunAt;
+    tally.begunAt = Math.max(tally.begunAt, (await survey(names, [clears], () => false)).begunAt);
   };
   return [...deletePasses(work, { names: [clears] }), step(finish, { commits: true })];
 }

@@ -10,8 +10,7 @@ import {
 } from "../bulk/trash_pages.ts";
 import type { Pass } from "../bulk/runner.ts";
 import { purgeFiles } from "../bulk/purges.ts";
-import { entryOf, listPage, type NamePorts } from "../bulk/work.ts";
-import { scanCatalog } from "../names/catalog_scan.ts";
+import { entryOf, isLater, listPage, surveyRecent } from "../bulk/work.ts";
 import type { FolderPorts } from "./attachments.ts";
 import { type FolderWork, type OperationKind, type Plan, shownNames } from "./operation_kind.ts";
 import { assertNoObstacles, RestoreAccess } from "./restore_access.ts";
@@ -30,7 +29,12 @@ export interface TrashRequest extends TrashSelection {
 /** The total only scales the progress bar. */
 const countedMax = 20_000;
 
-type TrashKind = OperationKind<TrashRequest, Plan & TrashRequest>;
+interface TrashPlan extends Plan, TrashRequest {
+  /** The newest record stamp below the prefix at the start. Absent in plans of 0.6.0. */
+  readonly lastStamp?: number;
+}
+
+type TrashKind = OperationKind<TrashRequest, TrashPlan>;
 
 /** Gives deleted files their names again, unless other files have them now. */
 export const restoreKind: TrashKind = trashKind("restored");
@@ -42,11 +46,7 @@ function trashKind(verb: string): TrashKind {
     verb,
     async plan({ ports, ports: { pool }, names }, request) {
       const { kind, prefix, picks, since, by, operation, includesVersions } = request;
-      const { items: [last], stale = false } = await pool.deleted({
-        prefix,
-        limit: 1,
-        fresh: true,
-      });
+      const { stale = false } = await pool.deleted({ prefix, limit: 1, fresh: true });
       if (kind === "restore") requireWhole({ stale });
       if (kind === "restore" && !request.isConfirmed) {
         assertNoObstacles("these files", await findObstacles(ports, request));
@@ -55,13 +55,12 @@ function trashKind(verb: string): TrashKind {
         ? (await pool.trashSize(prefix)).files
         : (await readTrash(pool, { prefix, limit: countedMax })).files
           .filter(trashFilter(request)).length;
-      const changedAt = includesVersions ? await lastChangeIn(names, prefix) : 0;
       return {
         what: picks
           ? `${kind} ${shownNames(picks)} from the trash`
           : `${kind} the trash${prefix && ` of ${shownNames([prefix])}`}`,
         total,
-        begunAt: Math.max(names.now(), last ? entryOf(names, last.name).changedAt : 0, changedAt),
+        ...await surveyRecent(names, prefix),
         kind,
         prefix,
         picks,
@@ -80,11 +79,15 @@ function trashKind(verb: string): TrashKind {
             // The share dialog asks for this purge, and does not mention holds.
             obeysHolds: plan.includesVersions,
             after: parseTrashCursor(after),
-            // Stamps order the changes of different nodes, even if their clocks disagree.
-            isLater: (name) => entryOf(work.names, name).changedAt > work.tally.begunAt,
+            isLater(name) {
+              const entry = entryOf(work.names, name);
+              // A folder rename can bring in old deleted files while this job runs. The job must
+              // skip them, and only their records' write time shows that they are new.
+              return isLater(work, entry) || entry.changedAt > (plan.lastStamp ?? plan.begunAt);
+            },
           }),
         ),
-    }, ...plan.includesVersions ? [purgeVersions(work, plan.prefix)] : []],
+    }, ...plan.includesVersions ? [purgeVersions(work, plan)] : []],
   };
 }
 
@@ -100,27 +103,21 @@ async function findObstacles(ports: FolderPorts, request: TrashRequest): Promise
 }
 
 /** Purges the versions of current files that were replaced before the job began. */
-function purgeVersions(work: FolderWork, folder: string): Pass {
-  const { tally, names } = work;
+function purgeVersions(
+  work: FolderWork,
+  { prefix: folder, begunAt, lastStamp = 0 }: TrashPlan,
+): Pass {
+  const until = Math.max(begunAt, lastStamp);
   return {
     async page(after) {
       const { files, next } = await listPage(work, { folder, after });
       const due = files.flatMap(({ name }) => {
-        const { expiring } = entryOf(names, name);
+        const { expiring } = entryOf(work.names, name);
         const size = expiring.reduce((sum, version) => sum + version.size, 0);
-        return expiring.length === 0 ? [] : [{ name, size, until: tally.begunAt }];
+        return expiring.length === 0 ? [] : [{ name, size, until }];
       });
       await purgeFiles(work, { purger: work.ports, prefix: folder, files: due, obeysHolds: true });
       return next;
     },
   };
-}
-
-/** The time of a version comes from a stamp, which may be ahead of the clock. */
-async function lastChangeIn(names: NamePorts, prefix: string): Promise<number> {
-  let last = 0;
-  for await (const page of scanCatalog(names, { kind: "file", prefix })) {
-    last = Math.max(last, ...page.map(({ value }) => value.stamp[0]));
-  }
-  return last;
 }

@@ -14,7 +14,7 @@ export interface UndoOffer {
   readonly operation: string;
   /** When the operation began, in ms since the epoch. */
   readonly since: number;
-  /** The names that a deletion covers. */
+  /** For a deletion, the paths in which the undo looks for files to restore. */
   readonly deleted?: readonly string[];
   /** The old and new names of a move. */
   readonly moved?: readonly Pair[];

@@ -1,4 +1,4 @@
-// Runs issuer_worker.ts for one certificate.
+// Obtains one certificate in a worker thread.
 
 import { orderMsMax } from "../../../shared/https/renewal.ts";
 import type { IssuerResult, IssuerTask } from "./issuer_worker.ts";

@@ -28,7 +28,7 @@ import { isPrivateName } from "./private_names.ts";
 
 /** The names that a server needs, and the certificate that it has. */
 export type CertificateRequest = Shaped<typeof certificateRequestShape>;
-/** A newer certificate if there is one, and when to ask again. */
+/** The reply to a certificate request: a newer certificate, if any, and when to ask again. */
 export type CertificateStatus = Shaped<typeof certificateAnswer>;
 
 interface CertificatePorts {
@@ -122,7 +122,10 @@ export class PoolCertificates {
     return this.#failures.values().find(({ askedAt }) => askedAt > since)?.text;
   }
 
-  /** Cancels running orders, and releases their claims if a quorum responds in time. */
+  /**
+   * Cancels this node's running ACME orders. If a quorum responds in time, the orders are also
+   * marked as no longer in progress, so that another node can retry them.
+   */
   async stop(): Promise<void> {
     this.#stopping.abort();
     await within(Promise.all(this.#orders.values()), stopMsMax);

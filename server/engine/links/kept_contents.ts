@@ -10,7 +10,7 @@ import type { Cid } from "../../../shared/base/ids.ts";
 import { RecentMap } from "../../../shared/base/recent_map.ts";
 import { decodeEntry, historyOf } from "../../../shared/files/file_entry.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
-import { retainedFrom } from "../../../shared/files/linked_versions.ts";
+import { retainedFrom, versionKey } from "../../../shared/files/linked_versions.ts";
 import { isOwnRecord } from "../../../shared/names/own_names.ts";
 import type { KeptVersions } from "../files/pool.ts";
 import type { PoolPorts } from "../files/pool_service.ts";
@@ -27,7 +27,12 @@ export interface SoughtContent {
   readonly cid: Cid;
   /** Its name when the link was created, as far as the link knows it. */
   readonly name: string;
-  /** Another name counts only if it was written since then. An older one is no new name of it. */
+  /** The versionKey() of each linked version, which identifies its file under any name. */
+  readonly versions?: readonly string[] | undefined;
+  /**
+   * When the link was created. A different file with the same content keeps the link working only
+   * if that file was written after this time.
+   */
   readonly since: number;
   readonly mayRead: (name: string) => boolean;
 }
@@ -96,12 +101,15 @@ export function createFindContents(ports: ContentPorts): FindContents {
 
 async function keeps(
   { catalog, kept, keepVersionsMs, now }: ContentPorts,
-  { name, cid, since, mayRead }: SoughtContent,
+  { name, cid, versions, since, mayRead }: SoughtContent,
 ): Promise<boolean> {
   const value = (await catalog.whenCached(() => catalog.getAny(fileKey(name))))?.value;
   if (value === undefined || isOwnRecord(name) || !mayRead(name)) return false;
-  const counts = (version: { readonly cid: Cid }) => version.cid === cid && value.stamp[0] >= since;
   const entry = decodeEntry(value);
+  const { fileId } = entry.current ?? entry.gone ?? {};
+  const isLinkedFile = fileId !== undefined && versions?.includes(versionKey(fileId, cid));
+  const counts = (version: { readonly cid: Cid }) =>
+    version.cid === cid && (isLinkedFile || value.stamp[0] >= since);
   const history = historyOf(entry);
   if (history.some((item) => item.kind === "file" && counts(item))) return true;
   const earlier = entry.expiring.filter((one) => retainedFrom(one) + keepVersionsMs > now());

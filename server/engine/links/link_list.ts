@@ -1,5 +1,6 @@
 // Lists links, changes their expiry and revokes them. Callers see the links that they may revoke.
 
+import { versionKey } from "../../../shared/files/linked_versions.ts";
 import { isRefusal, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { asCid, type Cid } from "../../../shared/base/ids.ts";
 import { shareLifetimeMsMax } from "../../../shared/base/limits.ts";
@@ -23,7 +24,6 @@ import {
   linkRecords,
   linksFeature,
   makerOfLink,
-  versionKey,
 } from "./link_records.ts";
 import { dropUnfinished } from "./link_uploads.ts";
 import { topOf } from "../../../shared/folders/attachment.ts";
@@ -279,6 +279,7 @@ async function working(ports: LinkPorts, links: readonly ListedLink[]): Promise<
       linkId: link.id,
       cid: asCid(link.subject),
       name: link.folder + link.name,
+      versions: link.versions,
       since: link.createdAt,
       // A link stays in the list while its maker lacks a right, since that may come back.
       mayRead: (name: string) =>
@@ -286,7 +287,8 @@ async function working(ports: LinkPorts, links: readonly ListedLink[]): Promise<
     }
   );
   const gone = new Set(single.map(({ linkId }) => linkId));
-  // During an index build, list a link whose file may be gone, so that it can still be revoked.
+  // While the file index is being built, it may be unknown whether a link's file still exists. Keep
+  // such links in the list, so that they can be revoked.
   const found = await undefinedIf("not_ready", ports.findContents(single)) ?? single;
   for (const { linkId } of found) gone.delete(linkId);
   return links.filter(({ id }, at) => rights[at] !== undefined && !gone.has(id));

@@ -6,6 +6,7 @@ import type { Cid } from "../../../shared/base/ids.ts";
 import type { Maker } from "../../../shared/people/rights.ts";
 import * as v from "valibot";
 import { linkKinds } from "../../../shared/api/link_answers.ts";
+import { versionKey } from "../../../shared/files/linked_versions.ts";
 import { linkFolder, ownFolders } from "../../../shared/names/own_names.ts";
 import type { Pool } from "../files/pool.ts";
 import type { OwnRecords } from "../own/own_records.ts";
@@ -50,7 +51,10 @@ const shape = v.object({
   /** The link's expiry time, if it was changed. It overrides the time encoded in the link's ID. */
   expiresAt: v.optional(v.number()),
   createdAt: v.number(),
-  /** When a rename moved the link to a folder name that already had deleted files. */
+  /**
+   * The logical time since which a folder link has shown its folder, if later than `createdAt`.
+   * It is set if the link moves to a folder with trash, or follows a change on a faster node.
+   */
   movedAt: v.optional(v.number()),
   /** None for the admin token. */
   maker: v.optional(v.object({ id: v.string(), name: v.string() })),
@@ -74,11 +78,6 @@ export function makerOfLink(
 /** When a link expires, in ms since the epoch. */
 export function expiryOf(id: string, record: Pick<LinkRecord, "expiresAt"> | undefined): number {
   return record?.expiresAt ?? expiryOfId(id);
-}
-
-/** Builds a file version's index key. Without `cid`, returns the prefix common to all versions. */
-export function versionKey(fileId: string, cid = ""): string {
-  return fileId.slice(0, 12) + cid.slice(-6);
 }
 
 /** The folder that contains all that a link opens. */

@@ -5,12 +5,12 @@ import { isRefusal } from "../../../shared/base/errors.ts";
 import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts";
 import { fileIdOf } from "../../../shared/files/file_ids.ts";
 import { type ExpiringVersion, fileKey } from "../../../shared/files/file_record.ts";
-import type { LinkedUntil } from "../../../shared/files/linked_versions.ts";
+import { type LinkedUntil, versionKey } from "../../../shared/files/linked_versions.ts";
 import { Histories, type HistoryPorts } from "../files/history_changes.ts";
 import { recordsByContent } from "../files/indexed_reads.ts";
 import type { PoolPorts } from "../files/pool_service.ts";
 import type { OwnRecords } from "../own/own_records.ts";
-import { expiryOf, type LinkedFiles, linkKeys, linkRecords, versionKey } from "./link_records.ts";
+import { expiryOf, type LinkedFiles, linkKeys, linkRecords } from "./link_records.ts";
 
 /**
  * Creates the hooks through which file writes read and update links. `own` is a getter, because the
@@ -75,8 +75,9 @@ export function createLinkedFiles(ports: PoolPorts): LinkedFiles {
       await ports.freshCatalog();
       const isAffected = ({ cid, linkedUntil = 0 }: ExpiringVersion) =>
         linkedUntil === expiry.old && cids.includes(cid);
-      // This may shorten a version's retention (`linkedUntil`). That is safe even if other links
-      // need the version, because writing the record extends the retention to cover them.
+      // Set the version's retention (`linkedUntil`) to this link's new expiry, even if that is
+      // earlier. If another link needs the version for longer, saving the file's record raises
+      // `linkedUntil` again.
       const edit = (entry: FileEntry) => ({
         ...entry,
         expiring: entry.expiring.map((one) =>

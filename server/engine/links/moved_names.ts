@@ -7,7 +7,10 @@ import { hasFile } from "../../../shared/files/timeline.ts";
 import { timelineOf } from "../../../shared/files/timeline_changes.ts";
 import type { Catalog } from "../names/catalog.ts";
 
-/** How long a visitor waits for the index if the recorded moves do not lead to the file. */
+/**
+ * How long a share link request waits for the file index to be built. The index is needed only if
+ * the linked file cannot be found by following its rename history.
+ */
 export const indexWaitMs = 5_000;
 const namesMax = 16;
 

@@ -7,6 +7,7 @@ import { liveLinksFeature } from "../../../shared/base/version.ts";
 import { expiryWithin, type Maker } from "../../../shared/people/rights.ts";
 import { hasCode, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { formatCount } from "../../../shared/base/units.ts";
+import { versionKey } from "../../../shared/files/linked_versions.ts";
 import { isOwnName, isOwnRecord, ownNameRefused } from "../../../shared/names/own_names.ts";
 import { keepFolder } from "../files/folder_marks.ts";
 import { expiryOfId, linkIdIn, linkPath, newLinkId } from "./link_grant.ts";
@@ -22,7 +23,6 @@ import {
   linkRecords,
   linksFeature,
   type MakerRights,
-  versionKey,
 } from "./link_records.ts";
 import {
   currentFiles,
@@ -81,6 +81,9 @@ export async function createLink(
   if (crowd) await ports.useFeature(crowdsFeature, maker.signal);
   if (!isPlain) await ports.useFeature(linksFeature, maker.signal);
   if (kind === "upload") await keepFolder(target.folder.slice(0, -1), maker.pool);
+  const showsSince = kind === "folder"
+    ? await ports.own.facts.exposureTime(target.folder, createdAt)
+    : createdAt;
   const record: LinkRecord = {
     kind,
     ...target,
@@ -88,6 +91,7 @@ export async function createLink(
     bytesMax,
     crowd: crowd || undefined,
     createdAt,
+    ...showsSince > createdAt && { movedAt: showsSince },
     maker: maker.user && { id: maker.user.id, name: maker.user.name },
     makerKey: maker.user?.key,
     password: password && await hashLinkPassword(password, { id, key: await ports.keyOf(id) }),
@@ -191,7 +195,10 @@ async function liveFolder(
   return { subject: kind, name: "", folder, files: 0, bytes: 0 };
 }
 
-/** Deletes expired links. IDs sort by initial expiry, so the scan must skip extended links. */
+/**
+ * Deletes some expired links. It scans links in the order of their original expiry, which is
+ * encoded in their IDs, and skips those that are still valid because their expiry was extended.
+ */
 async function removeExpired({ own, now }: LinkPorts): Promise<void> {
   for (const { folder } of [linkRecords, linkLists]) {
     let after: string | undefined;

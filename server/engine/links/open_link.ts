@@ -138,9 +138,9 @@ async function stillKept<File extends Pick<PickedFile, "cid" | "name">>(
   { link: { id, record, maker }, files }: { link: OpenLink; files: readonly File[] },
 ): Promise<File[]> {
   const mayRead = (name: string) => maker.may("read", name);
-  const since = record?.createdAt ?? 0;
+  const { folder = "", versions, createdAt: since = 0 } = record ?? {};
   const sought = files.map((file) => (
-    { file, linkId: id, cid: file.cid, name: (record?.folder ?? "") + file.name, since, mayRead }
+    { file, linkId: id, cid: file.cid, name: folder + file.name, versions, since, mayRead }
   ));
   const kept = await findContents(sought);
   if (kept.length > 0) return kept.map(({ file }) => file);

@@ -25,6 +25,7 @@ import {
   type TreeRange,
 } from "../../../shared/names/fingerprint_tree.ts";
 import { catalogPageEntriesMax } from "../../../shared/base/limits.ts";
+import { RecentMap } from "../../../shared/base/recent_map.ts";
 import { TableFilter } from "../../../shared/base/table_filter.ts";
 import { ByteCache } from "../../../shared/base/byte_cache.ts";
 import { ByteWriter } from "../../../shared/base/byte_writer.ts";
@@ -51,6 +52,7 @@ import {
   type NamePage,
   putContent,
   putEntry,
+  readEntryIds,
   readMarked,
   readOldTombstones,
   readRebuilding,
@@ -90,6 +92,7 @@ const auditDepth = 3;
 const tombstonesDroppedAtOnce = 500;
 /** Entries kept in memory, in bytes. One change of a key looks it up several times. */
 const cachedBytesMax = 16 * 2 ** 20;
+const absentKeysMax = 4_096;
 
 /** The catalog of this node. Methods throw as Database.read() and write() do. */
 export class Catalog implements CatalogView {
@@ -110,6 +113,11 @@ export class Catalog implements CatalogView {
   readonly #out = new ByteWriter();
   /** Register keys of all entries. */
   readonly #known: TableFilter;
+  /**
+   * Keys of internal records that do not exist. Most requests look up some, such as unset folder
+   * settings, and a large catalog's Bloom filter is incomplete for a long time after startup.
+   */
+  readonly #absent = new RecentMap<string, true>(absentKeysMax);
   readonly #listeners: ((changes: readonly CatalogChange[]) => void)[] = [];
 
   /** Only for a database without entries. Any other needs open(). */
@@ -151,11 +159,14 @@ export class Catalog implements CatalogView {
 
   async #auditRange(): Promise<void> {
     const range = { depth: auditDepth, index: --this.#unaudited };
-    await this.preloadEach([range], (one) => this.marksIn(one));
+    const matches = async () => {
+      const ids = await readEntryIds(this.#options.database, pointsOfRange(range));
+      return sameFingerprint(fingerprintOf(ids), this.fingerprint(range));
+    };
+    if (await matches()) return;
+    // A concurrent catalog write can also cause a mismatch, so compare again while writes wait.
     await this.#queue.inTurn(async () => {
-      if (!this.isSaved) return;
-      const marks = this.marksIn(range);
-      if (sameFingerprint(fingerprintOf(marks), this.fingerprint(range))) return;
+      if (!this.isSaved || await matches()) return;
       await this.#options.onRowsDiffer?.();
       await this.#options.summaryFile?.drop();
       this.#summary = await readSummary(this.#options.database);
@@ -214,7 +225,7 @@ export class Catalog implements CatalogView {
     return this.#options.database.preload(keys, (key) => this.getAny(key));
   }
 
-  /** Loads the pages that `read` needs for each item, without blocking the main thread. */
+  /** Caches the database pages that `read` needs for each item, off the main thread. */
   preloadEach<Item>(
     items: Iterable<Item>,
     read: (item: Item) => unknown,
@@ -233,9 +244,10 @@ export class Catalog implements CatalogView {
     const register = registerKey(key);
     const cached = this.#cache.get(register);
     if (cached !== undefined) return { key, value: readValue(cached) };
-    if (!this.#known.mayHave(register)) return undefined;
+    if (!this.#known.mayHave(register) || this.#absent.get(register)) return undefined;
     const entry = this.#rows.entry(key);
     if (entry !== undefined) this.#keep(register, entry);
+    else if (isOwnName(key.name)) this.#absent.set(register, true);
     return entry;
   }
 
@@ -247,13 +259,14 @@ export class Catalog implements CatalogView {
     const register = registerKey(key);
     const cached = this.#cache.get(register);
     if (cached !== undefined) return readBallot(cached);
-    if (!this.#known.mayHave(register)) return undefined;
+    if (!this.#known.mayHave(register) || this.#absent.get(register)) return undefined;
     return this.#rows.entry(key)?.value.version;
   }
 
   #keep(register: string, { value }: CatalogEntry): void {
     writeValue(this.#out.reset(), value);
     this.#cache.set(register, this.#out.done());
+    this.#absent.delete(register);
   }
 
   /** Live entries by name, in byte order. */

@@ -26,9 +26,9 @@ export interface FreshnessOptions {
   /** Chooses the fastest peers that together know every change, avoiding `excluded` if possible. */
   readonly plan: (excluded: ReadonlySet<NodeId>) => ListingPlan;
   /**
-   * Fetches the catalog changes that `peer` made. It also fetches the changes that `peer` voted on
-   * for the `omitted` members, which are not queried directly. An undefined `peer` means this node.
-   * The promise never rejects.
+   * Fetches two kinds of catalog changes from `peer`: its own, and those that the `omitted` nodes
+   * proposed and `peer` voted on. The `omitted` nodes then need not be queried. An undefined `peer`
+   * means this node. The promise never rejects.
    */
   readonly query: (peer: NodeId | undefined, omitted: readonly NodeId[]) => Promise<QueryResult>;
   /** Called when a peer is slow, so that later catalog refreshes avoid it until it responds. */

@@ -294,8 +294,8 @@ export class CatalogSync {
         return { kind: "done" };
       case "compare": {
         const answers = answerClaims(catalog, request.claims);
-        // During crash recovery, this catalog may lack changes, so tell the peer that more exist.
-        // The peer then requests them, and that request waits for the recovery.
+        // While crash recovery is restoring lost catalog changes, reply with `more: true`. The peer
+        // then sends a follow-up request for changes, which waits for the recovery.
         const rest = this.#options.recovery?.isComplete === false && { changes: [], more: true };
         return { kind: "answers", answers, mark: catalog.mark, ...rest };
       }

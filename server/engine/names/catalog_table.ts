@@ -249,6 +249,22 @@ export function readMarks(database: Tables, range: { from: number; to: number })
 }
 
 /**
+ * Reads the IDs of the entries in a range on a reader thread. They are concatenated in SQL, because
+ * creating a JavaScript object for each row would cost far more than reading it.
+ */
+export async function readEntryIds(
+  database: Tables,
+  range: { from: number; to: number },
+): Promise<Uint8Array> {
+  const [row] = await database.readAsync<{ ids: Uint8Array | null }>(
+    "SELECT unhex(group_concat(hex(id), '')) AS ids FROM catalog WHERE point >= ? AND point < ?",
+    range.from,
+    range.to,
+  );
+  return row?.ids ?? new Uint8Array();
+}
+
+/**
  * A request for a page of catalog entries in key order. With `within`, the page ends at the last
  * name that has the given prefix.
  */

@@ -21,7 +21,10 @@ interface FreshCatalogPorts extends Pick<CatalogSyncOptions, "settle"> {
   readonly netmap: Netmap;
   readonly reach: Reach;
   readonly streams: Pick<StreamPort, "timing" | "onPeer">;
-  /** The latest roster epoch in which all voters were serving their ring slots. */
+  /**
+   * The latest version (epoch) of the pool's node list for which every voter has finished taking
+   * over its assigned ring slots.
+   */
   readonly settledEpoch: () => number;
   readonly log: Log;
   readonly sync: CatalogSync;
@@ -40,8 +43,9 @@ export function createFreshCatalog(ports: FreshCatalogPorts): FreshCatalog {
   function plan(excluded: ReadonlySet<NodeId>): ListingPlan {
     const { self } = netmap;
     const roster = netmap.roster() ?? { members: [], council: [] };
-    // A listing can skip a distant peer, and find that peer's changes in other nodes' recent votes.
-    // Older releases can silently forget votes, so skip only if all live nodes run this release.
+    // A listing need not query a distant peer, because the nodes that voted on that peer's changes
+    // remember them. Older releases can silently forget such votes, so this shortcut requires all
+    // live nodes to run this release.
     const isUniform = netmap.aliveOthers().every((id) => netmap.profileOf(id)?.version === version);
     const others = roster.members.filter(({ id }) => id !== self).map(({ id }) => ({
       id,

@@ -57,7 +57,7 @@ export function indexSourceOf({ rows, database, fingerprint, betweenMerges }: {
     preloadPage: (prefix, after = prefix) =>
       database.whenCached(() => database.readOne(touchBodies, after)),
     page(prefix, after) {
-      // The prefix itself can be a name, such as a folder's marker.
+      // Include the record whose name equals the prefix, such as the entry of the folder `a/`.
       const first = after === undefined ? rows.entry(fileKey(prefix)) : undefined;
       const page = rows.after({ after: fileKey(after ?? prefix), limit: pageRows })
         .filter(({ key }) => key.kind === "file" && key.name.startsWith(prefix));

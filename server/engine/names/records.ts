@@ -193,8 +193,11 @@ export class Records {
     if (this.#awaitedFor(key).length > 0) await this.assertDecidable(key);
     const stamp = await this.#stamp();
     let before: Value | undefined;
+    let wasProposed = false;
     const apply: Edit = (current) => {
-      if (signal?.aborted) return undefined;
+      // A write that was already sent to the voters can take effect even if its request is aborted.
+      // Keep calling `edit` in that case, so that the caller learns which value was replaced.
+      if (signal?.aborted && !wasProposed) return undefined;
       const next = edit(live(current), current, stamp[0]);
       if (next === undefined) return undefined;
       if (key.kind === "file") {
@@ -202,6 +205,8 @@ export class Records {
         assertLocksKept({ ...lock, name: key.name, before: current, after: next, now });
       }
       before = live(current);
+      if (signal?.aborted) return undefined;
+      wasProposed = true;
       return { ...next, stamp: keepsTime && current ? stampBeside(current.stamp) : stamp };
     };
     const { era } = this.#options.catalog;
@@ -301,8 +306,9 @@ export class Records {
   async #reserve(ms: number): Promise<void> {
     try {
       const sql = "INSERT OR REPLACE INTO clock_mark (one, ms) VALUES (1, ?)";
-      // The saved clock value keeps timestamps monotonic if the clock is set back before a restart.
-      // That is rare, so skip the fsync: this node's next vote makes the value durable.
+      // Save the clock value without an fsync; this node's next vote makes it durable. The value
+      // matters only in a rare case: it keeps timestamps increasing across a restart if the system
+      // clock was set back.
       const written = this.#options.database.write([{ sql, params: [ms] }], { synced: false });
       await undefinedIf("metadata_full", written);
       this.#reserved = ms;

@@ -51,7 +51,10 @@ export function readLastVote(database: Database): number {
   return database.readOne<{ seq: number | null }>("SELECT max(seq) AS seq FROM vote_log")?.seq ?? 0;
 }
 
-/** The current state of one page of logged registers. `next` is undefined on the last page. */
+/**
+ * Lists the consensus registers that this node has recently voted on, with their current state.
+ * Results are paginated, and the cursor `next` is undefined on the last page.
+ */
 export function readVotePage(
   database: Database,
   { after, limit }: { readonly after: number; readonly limit: number },

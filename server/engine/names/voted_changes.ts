@@ -41,9 +41,9 @@ export class VotedChanges {
    */
   readonly #distant = new Map<string, Vote>();
   /**
-   * When this node last had to forget a vote for a high-latency peer's change, by peer. Listings
-   * use these votes to find that peer's newest changes without asking it, so they cannot do so for
-   * `votedChangesMs` afterwards.
+   * For each distant peer, when this node last evicted a vote on a change by that peer that the
+   * catalog still lacked. For `votedChangesMs` afterwards, the remembered votes count as
+   * incomplete, so listings must query the peer directly.
    */
   readonly #evictedAt = new Map<NodeId, number>();
   #catalog: Pick<Catalog, "versionOf"> | undefined;

@@ -3,11 +3,19 @@
 // learn that its bucket exists. No answer contains a CID, content or headers.
 
 import { SkyringError } from "../../../shared/base/errors.ts";
+import { decodeEntry } from "../../../shared/files/file_entry.ts";
 import { isImplied, moveHeader } from "../../../shared/files/file_labels.ts";
+import { clockSkewMsMax, timeAfter } from "../../../shared/files/history_time.ts";
 import { isLocked } from "../../../shared/files/object_lock.ts";
+import { timelineOf } from "../../../shared/files/timeline_changes.ts";
+import { systemClock } from "../../platform/work/clock.ts";
 import type { FileInfo, Pool } from "../files/pool.ts";
 import { filePages, openIfThere, requireWhole } from "../files/pool_reads.ts";
 import { versionPages } from "../files/version_lists.ts";
+import type { Catalog } from "../names/catalog.ts";
+import { type ChangedScanPorts, scanChanged } from "../names/changed_scan.ts";
+
+export type FactsCatalog = ChangedScanPorts["catalog"] & Pick<Catalog, "settled">;
 
 /** What a folder contains, as the target of a rename. */
 export interface FolderUsage {
@@ -26,10 +34,12 @@ export interface KeptExamples {
 /** Folder names end with a slash. All methods throw as those of Pool. */
 export class FolderFacts {
   readonly #pool: Pool;
+  readonly #catalog: FactsCatalog;
 
   /** @param pool a pool that reaches every name */
-  constructor(pool: Pool) {
+  constructor(pool: Pool, catalog: FactsCatalog) {
     this.#pool = pool;
+    this.#catalog = catalog;
   }
 
   /** Whether this node's catalog has the folder. With `isSure`, a quorum must confirm it. */
@@ -95,6 +105,29 @@ export class FolderFacts {
   async lastDeletedAt(folder: string): Promise<number | undefined> {
     const { items: [last] } = await this.#pool.deleted({ prefix: folder, limit: 1 });
     return last?.deletedAt;
+  }
+
+  /**
+   * Returns the logical start time for a new link or public access to a folder. It is `now`, unless
+   * a node with a faster clock has dated a deletion or overwrite there later. This reads the local
+   * catalog, so fetch the other nodes' changes first.
+   */
+  async exposureTime(folder: string, now: number): Promise<number> {
+    // Changes that were just fetched from other nodes may not be committed to the catalog yet.
+    await this.#catalog.settled();
+    let time = now;
+    // Clock skew is bounded, so only recently written records can contain a future time.
+    const recent = { prefix: folder, since: now - clockSkewMsMax };
+    for await (const page of scanChanged({ catalog: this.#catalog, clock: systemClock }, recent)) {
+      for (const { value } of page) {
+        const entry = decodeEntry(value);
+        // The oldest state of a timeline is the file's creation, which replaced nothing.
+        const changes = timelineOf(entry).slice(0, -1).map(({ from }) => from);
+        const replacements = entry.expiring.map(({ replacedAt }) => replacedAt);
+        time = Math.max(time, timeAfter([...changes, ...replacements], now));
+      }
+    }
+    return time;
   }
 
   /**

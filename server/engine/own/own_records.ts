@@ -15,7 +15,7 @@ import { dateOf } from "../../../shared/files/file_attributes.ts";
 import { ownFolder, type ownFolders, valueHeader } from "../../../shared/names/own_names.ts";
 import { featuresOfOwnRecord } from "../../../shared/files/record_features.ts";
 import type { EntryQuery, HeaderEdit, KnownFile, Pool } from "../files/pool.ts";
-import { FolderFacts } from "./folder_facts.ts";
+import { type FactsCatalog, FolderFacts } from "./folder_facts.ts";
 import { type OwnFiles, ownFilesOf } from "./own_files.ts";
 import {
   type FollowedCatalog,
@@ -50,7 +50,7 @@ export interface OwnPage<Value> {
 
 /** What the store needs of a node that is part of a pool. */
 export interface OwnPorts {
-  readonly catalog: FollowedCatalog;
+  readonly catalog: FollowedCatalog & FactsCatalog;
   /** Gives the record of a name to the catalogs of the other members. */
   readonly spread?: (name: string) => Promise<void>;
   readonly useFeature?: (name: string, signal: AbortSignal) => Promise<void>;
@@ -74,7 +74,7 @@ export class OwnRecords {
   /** @param pool a pool that reaches every name. It is not exposed. */
   constructor(pool: Pool, ports: OwnPorts) {
     this.files = ownFilesOf(pool);
-    this.facts = new FolderFacts(pool);
+    this.facts = new FolderFacts(pool, ports.catalog);
     this.#ports = ports;
     this.#pool = pool;
   }
@@ -126,7 +126,7 @@ export class OwnRecords {
     return { items: records, next, stale };
   }
 
-  /** All records of index(), in the order of their ids. Callers must not modify them. */
+  /** Yields all records of one kind, sorted by ID. They are cached, so do not modify them. */
   async *all<Value extends Fields>(
     kind: OwnKind<Value>,
     options: Pick<EntryQuery, "fresh"> = {},
@@ -135,8 +135,9 @@ export class OwnRecords {
   }
 
   /**
-   * The records of a kind as this node knows them. With `fresh`, it first asks the other nodes for
-   * changes. The records stay in memory, so use list() for a kind that grows without limit.
+   * Returns this node's copy of all internal records of one type, such as links. With `fresh`, it
+   * first asks the other nodes for changes. The records stay in memory, so use list() for a type
+   * that grows without limit.
    */
   async index<Value extends Fields>(
     kind: OwnKind<Value>,

@@ -26,7 +26,7 @@ export interface IndexedKind<Value> {
   keysOf?(value: Value, id: string): readonly string[];
 }
 
-/** What an index needs from the catalog. */
+/** The catalog methods with which a RecordIndex loads its records and follows their changes. */
 export type FollowedCatalog = Pick<Catalog, "names" | "whenCached" | "onChange" | "cleared">;
 
 interface Posting {
@@ -173,7 +173,7 @@ export class RecordIndex<Value> {
   }
 }
 
-/** Removes duplicates from the results of several queries, and sorts them as a listing would. */
+/** Removes duplicate records and sorts the rest by ID. Use it to merge query results. */
 export function sortedById<Value>(records: Iterable<OwnRecord<Value>>): OwnRecord<Value>[] {
   return [...new Set(records)].sort((one, other) => compareAsListed(one.id, other.id));
 }

@@ -92,7 +92,10 @@ const user = v.looseObject({
   /** Their ids. */
   groups: v.array(v.string()),
   keys: v.array(key),
-  /** The last revoked keys, so that a recovery can still name the computer. */
+  /**
+   * The IDs and labels of the user's most recently revoked keys. A ransomware recovery uses the
+   * label to show which computer made a change, even after its key was revoked.
+   */
   revokedKeys: v.optional(v.array(v.object({ id: v.string(), label: v.string() }))),
 });
 
@@ -195,7 +198,10 @@ export const activityRecords = {
 
 const revokedKeysMax = 10;
 
-/** The user without one key, or without any if `id` is omitted. The labels are remembered. */
+/**
+ * Returns a copy of the user's record with the key `id` revoked, or with all keys revoked if `id`
+ * is omitted. The IDs and labels of those keys are added to `revokedKeys`.
+ */
 export function withKeysRevoked(user: StoredUser, id?: string): StoredUser {
   const revoked = user.keys.filter((key) => id === undefined || key.id === id);
   const labels = [...user.revokedKeys ?? [], ...revoked.map(({ id, label }) => ({ id, label }))];

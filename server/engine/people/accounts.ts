@@ -40,7 +40,7 @@ import { IdleSessions } from "./idle_sessions.ts";
 /** What a request shows: the secret of a user's key, or the sessions in its cookies. */
 export type Credential = { readonly key: string; readonly isHeartbeat?: boolean | undefined } | {
   readonly sessions: readonly string[];
-  /** Whether the request restarts the inactivity timeout. A page's own polling does not. */
+  /** Whether the request restarts the session's idle timeout. False for background polling. */
   readonly isActivity?: boolean;
 };
 
@@ -74,7 +74,7 @@ export interface Sessions {
 export interface Login {
   readonly session: string;
   readonly device: string;
-  /** Set if this login has also enabled a second factor. */
+  /** The user's new recovery codes. Present only if they set up a second factor in this login. */
   readonly recoveryCodes?: readonly string[] | undefined;
 }
 
@@ -254,7 +254,8 @@ export class Accounts implements Visitors {
   }
 
   /**
-   * Finds the creator of a key or link, even if suspended, so that lists can still show the item.
+   * Finds the user who created a key or link. Suspended users are returned too, so that their keys
+   * and links still appear in listings.
    */
   async findMaker(
     maker: Maker,

@@ -195,7 +195,7 @@ async function level(
 ): Promise<LevelPage> {
   const byRow = Map.groupBy(granted, (one) => one.slice(0, one.indexOf("/", above.length) + 1));
   // A permitted prefix can end in the middle of a name: `docs/re` matches both `docs/readme` and
-  // `docs/reports/`. List such a prefix's rows, instead of summing it up as one subfolder.
+  // `docs/reports/`. Such a prefix is not one subfolder, so list each file and folder it matches.
   const pages = await Promise.all(
     (byRow.get("") ?? []).map((prefix) => pool.level(prefix, { order, limit: from + limit })),
   );

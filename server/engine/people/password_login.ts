@@ -46,7 +46,10 @@ export async function logInWithPassword(accounts: Accounts, wish: LoginWish): Pr
   });
 }
 
-/** The second step for a user who has entered their password; undefined if they need none. */
+/**
+ * Creates the challenge that follows a correct password: the user must enter a second-factor code,
+ * or set up a second factor. Returns undefined if the password alone is enough.
+ */
 export async function challengeFor(
   accounts: Accounts,
   user: NamedUser,

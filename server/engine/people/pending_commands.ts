@@ -55,6 +55,16 @@ const shape = v.object({
   /** What finishing needs to know once the target has changed, such as ids or folder names. */
   cleanup: v.array(v.string()),
   bequest: v.optional(bequestShape),
+  /** Identifies the permission that a revocation removes, if names are reused. Since 0.7.0. */
+  grant: v.optional(v.object({
+    /** The ID of the user or group that loses access. */
+    holderId: v.string(),
+    /**
+     * A logical time at which the folder had the name in this record. If the revocation is
+     * interrupted, the pool finds the folder by following the renames since that time.
+     */
+    namedAt: v.number(),
+  })),
   /** When a node last worked on it, in ms since the epoch. */
   claimedAt: v.number(),
   /** Set if the pool tried to finish it and was refused. It does not try again. */
@@ -69,7 +79,7 @@ export type PendingCommand = v.InferOutput<typeof shape>;
 /** Records a command, replacing an earlier run with this key. Call it before the first write. */
 export async function beginCommand(
   ports: AuditPorts,
-  { key, deed, cleanup = [], bequest }: Pick<PendingCommand, "bequest"> & {
+  { key, deed, cleanup = [], bequest, grant }: Pick<PendingCommand, "bequest" | "grant"> & {
     readonly key: readonly string[];
     readonly deed: Deed;
     readonly cleanup?: readonly string[];
@@ -78,7 +88,7 @@ export async function beginCommand(
   const { own, now } = ports.accounts.options;
   const prepared = newAuditEntry(ports, deed);
   const intent = { key: [...key], cleanup: [...cleanup], ...bequest && { bequest } };
-  const pending = { ...intent, ...prepared, claimedAt: now() };
+  const pending = { ...intent, ...grant && { grant }, ...prepared, claimedAt: now() };
   await logRefusal(ports, own.change(pendingRecords, { id: idOf(key), edit: () => pending }));
   return pending;
 }

@@ -50,8 +50,9 @@ const snapshotsKept = 3;
 const everyMs = 2_000;
 const [pauseMsMin, pauseMsMax] = [60_000, 24 * 3_600_000];
 /**
- * An idle node takes its next snapshot early, so that its disk need not spin up for it later. It
- * does so only if its regular snapshot interval, which grows with the database, is at most this.
+ * An idle node takes its next snapshot early, so that its disk need not spin up for it later. This
+ * is the longest regular snapshot interval for which that is allowed. The interval grows with the
+ * database, so large databases get no early snapshots.
  */
 const earlyPauseMsMax = 3_600_000;
 /** The pause grows with the database, so that snapshots write no more than this on average. */

@@ -1,7 +1,7 @@
 // Finds the largest bursts of changes in a folder, which the dashboard marks on the folder's
 // history timeline. Finding them requires reading every file that was replaced or deleted in the
-// retention period, and every page of the history shows them. So bursts that have ended are cached,
-// and only newer changes are read.
+// searched period. So in a busy folder, only the last few days are searched unless the caller asks
+// for more. Every page of the history shows the marks, so bursts that have ended are cached.
 
 import { RecentMap } from "../../../shared/base/recent_map.ts";
 import { clockSkewMsMax } from "../../../shared/files/history_time.ts";
@@ -16,17 +16,25 @@ export interface Mark extends MassChange {
   readonly isRoutine: boolean;
 }
 
+/** The bursts of changes that began at or after `markedFrom`. */
+export interface MarkedPeriod {
+  readonly marks: readonly Mark[];
+  readonly markedFrom: number;
+}
+
 interface MarkQuery {
   readonly caller: Caller;
   /** The parts of the folder that the caller may list. */
   readonly prefixes: readonly string[];
+  /** The start of the retention period. */
   readonly from: number;
+  /** The search goes back at least to this time, however busy the folder is. */
+  readonly backTo: number;
   readonly signal: AbortSignal;
 }
 
 /** A cache entry: the largest bursts of changes before `until`. No burst spans that time. */
-interface FinishedRuns {
-  readonly runs: readonly Mark[];
+interface FinishedRuns extends MarkedPeriod {
   readonly until: number;
   readonly readAt: number;
 }
@@ -44,6 +52,10 @@ const cacheMs = 600_000;
  */
 const cachedChangesMin = 200;
 const cachedViewsMax = 200;
+/** The recent periods that a timeline searches for changes first. Three days span a weekend. */
+const shortPeriodsMs = [3, 10].map((days) => days * 86_400_000);
+/** A timeline stops searching further back once it has found this many visible changes. */
+const busyChangesMin = 500;
 
 /** The timeline marks of one node, cached separately for each caller. */
 export class ChangeMarks {
@@ -54,8 +66,8 @@ export class ChangeMarks {
     this.#ports = ports;
   }
 
-  /** Finds the largest bursts of changes since `from`, oldest first. @throws as scanCatalog() */
-  async find(query: MarkQuery): Promise<Mark[]> {
+  /** Finds the largest bursts of changes, oldest first. @throws as scanCatalog() */
+  async find(query: MarkQuery): Promise<MarkedPeriod> {
     const limit = Math.ceil(markedFilesMin / markedShareMin);
     const files = query.prefixes.values()
       .flatMap((prefix) =>
@@ -63,33 +75,51 @@ export class ChangeMarks {
       )
       .take(limit).toArray().length;
     const filesMin = Math.max(2, Math.min(markedFilesMin, markedShareMin * files));
-    return largest(await this.#readThroughCache(query)).filter((run) => run.files >= filesMin)
-      .sort((one, other) => one.since - other.since);
+    const { marks, markedFrom } = await this.#readThroughCache(query);
+    const shown = largest(marks).filter((run) => run.files >= filesMin);
+    return { marks: shown.sort((one, other) => one.since - other.since), markedFrom };
   }
 
-  async #readThroughCache(query: MarkQuery): Promise<Mark[]> {
-    const { caller, prefixes, from } = query;
+  async #readThroughCache(query: MarkQuery): Promise<MarkedPeriod> {
+    const { caller, prefixes, from, backTo } = query;
     const [lineage, now] = [await this.#ports.renames.lineage(), this.#ports.now()];
     // Include rename times in the cache key: after a rename, a path can refer to another folder.
     const folders = prefixes.map((prefix) => [prefix, lineage.lastMoveTimes(prefix)]);
     const key = JSON.stringify([caller, folders]);
     const cached = this.#cache.get(key);
-    if (cached !== undefined && cached.readAt <= now && now < cached.readAt + cacheMs) {
+    const isValid = cached !== undefined && cached.readAt <= now && now < cached.readAt + cacheMs;
+    if (isValid && cached.markedFrom <= Math.max(from, backTo)) {
       const newer = await this.#readRuns({ ...query, from: Math.max(from, cached.until) });
-      return [...cached.runs.filter(({ since }) => since >= from), ...newer];
+      const marks = [...cached.marks.filter(({ since }) => since >= from), ...newer];
+      return { marks, markedFrom: Math.max(from, cached.markedFrom) };
     }
     const isFresh = await this.#ports.freshCatalog();
-    const runs = await this.#readRuns(query);
-    if (isFresh && runs.reduce((sum, { files }) => sum + files, 0) >= cachedChangesMin) {
-      this.#cache.set(key, finishedRuns(runs, now));
+    const period = await this.#readUntilBusy(query, now);
+    if (isFresh && countChanges(period.marks) >= cachedChangesMin) {
+      this.#cache.set(key, finishedRuns(period, now));
     }
-    return runs;
+    return period;
+  }
+
+  /** Reads the shortest period that has many changes, or else the whole retention period. */
+  async #readUntilBusy(query: MarkQuery, now: number): Promise<MarkedPeriod> {
+    for (const markedFrom of shortPeriodsMs.map((ms) => now - ms)) {
+      // Reading one pause earlier reveals the bursts that began before the period. They must not
+      // be marked: restoring to their apparent start would undo only a part of them.
+      const from = markedFrom - pauseMs;
+      if (markedFrom > query.backTo || from <= query.from) continue;
+      const runs = await this.#readRuns({ ...query, from });
+      const marks = runs.filter(({ since }) => since >= markedFrom);
+      const splitsLargeBurst = countChanges(runs) - countChanges(marks) >= markedFilesMin;
+      if (countChanges(marks) >= busyChangesMin && !splitsLargeBurst) return { marks, markedFrom };
+    }
+    return { marks: await this.#readRuns(query), markedFrom: query.from };
   }
 
   async #readRuns({ caller, prefixes, from, signal }: MarkQuery): Promise<Mark[]> {
     const [usual, routine] = [new Losses(), new Losses()];
     for (const prefix of prefixes) {
-      // A past view includes the changes that were made under the folder's former names.
+      // Read the changes through PastFolder, which also finds those made before a folder rename.
       const past = await PastFolder.open(
         this.#ports,
         viewpointOf({ caller, at: from - 1 }, prefix),
@@ -108,12 +138,17 @@ export class ChangeMarks {
 }
 
 /** Selects the bursts of changes that are too old to grow any further, allowing for clock skew. */
-function finishedRuns(runs: readonly Mark[], now: number): FinishedRuns {
+function finishedRuns({ marks: runs, markedFrom }: MarkedPeriod, now: number): FinishedRuns {
   let until = now - 2 * clockSkewMsMax;
   for (const { since, lastAt } of runs.toSorted((one, other) => other.lastAt - one.lastAt)) {
     if (lastAt + pauseMs >= until) until = Math.min(until, since);
   }
-  return { runs: largest(runs.filter(({ lastAt }) => lastAt < until)), until, readAt: now };
+  const marks = largest(runs.filter(({ lastAt }) => lastAt < until));
+  return { marks, markedFrom, until, readAt: now };
+}
+
+function countChanges(runs: readonly Mark[]): number {
+  return runs.reduce((sum, { files }) => sum + files, 0);
 }
 
 function largest(runs: readonly Mark[]): Mark[] {

@@ -90,7 +90,8 @@ export class PastFolder {
     this.#following = { ...renames, at, mayRead, recordOf };
     const entryOf = (name: string) => mayRead(name) ? this.named(name).entry : undefined;
     const { lineage, followed } = renames;
-    // A view joins the histories of a file's former names, so a deletion may be from any of them.
+    // Lists the paths to which folder renames after `since` may have moved a deleted file. The file
+    // may have been deleted under a former path, so follow the renames from those paths too.
     const laterNames = (name: string, since: number) =>
       followed.formerNames(name)
         .filter((former) => former === name || followed.currentName(former, since) === name)
@@ -99,7 +100,9 @@ export class PastFolder {
         );
     const now = ports.now();
     const [expiredUntil, forgottenUntil] = [now - ports.keepVersionsMs, now - tombstoneAgeMs];
-    this.#look = { at, author, expiredUntil, forgottenUntil, entryOf, laterNames };
+    const joinedNames = (name: string) => followed.formerNames(name);
+    const lookups = { entryOf, recordOf, joinedNames, laterNames };
+    this.#look = { at, author, expiredUntil, forgottenUntil, ...lookups };
   }
 
   /** With `isLiteral`, names mean what they meant at that time, whatever was renamed since. */

@@ -25,8 +25,8 @@ export interface RowRange {
 }
 
 /**
- * One of several listings that are merged into a page. It has only its first rows, but its totals
- * cover all of its rows.
+ * A listing of some of a folder's files, to be merged with other such listings into one page. Its
+ * rows may be truncated, but its totals also count the omitted rows.
  */
 type Part = PastLevel;
 
@@ -103,8 +103,9 @@ async function readHistories(
     if (files >= historiesMax) return partOf(count.result(false), unknown);
     for (const named of names) {
       const { name, entry } = named;
-      // Skip unchanged files, which are counted separately from the index. After a folder merge,
-      // the scan for changes can return such a file because the record at its former path changed.
+      // When listing only changed files, skip unchanged ones: the caller gets those from the file
+      // index. The scan can return an unchanged file after two folders were merged, because the
+      // record at the file's former path has changed.
       if (isChanged && entry.current && entry.changedAt < past.changedSince) continue;
       const state = await past.stateOf(named);
       if (state.kind === "unknown") unknown++;

@@ -12,7 +12,7 @@ import type { Named } from "../../../shared/undo/past_state.ts";
  */
 const keysMax = 200_000;
 
-/** The latest copy of each file. Keys and names are hashed to save memory. */
+/** Remembers where each file was last copied to. It stores only hashes, to save memory. */
 export class RecentCopies {
   readonly #names = new RecentMap<number, number>(keysMax);
 

@@ -8,9 +8,6 @@ import type { RestoreList, UndoPlan } from "../../../shared/api/undo_answers.ts"
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { tombstoneAgeMs } from "../../../shared/base/limits.ts";
 import { allowed, checkOldName } from "../../../shared/base/name.ts";
-import { decodeEntry } from "../../../shared/files/file_entry.ts";
-import { clockSkewMsMax } from "../../../shared/files/history_time.ts";
-import { changedAtOf } from "../../../shared/files/later_changes.ts";
 import { isHeld } from "../../../shared/files/held_versions.ts";
 import { mayPurge, type PurgeState } from "../../../shared/files/purge_rights.ts";
 import { topFolderOf } from "../../../shared/files/quota.ts";
@@ -30,7 +27,7 @@ import {
 import { changeSettings } from "../buckets/settings.ts";
 import type { BulkJobs } from "../bulk/bulk_jobs.ts";
 import { redactJob } from "../bulk/job_ids.ts";
-import { timeAfterRenames } from "../bulk/work.ts";
+import { surveyRecent, timeAfterRenames } from "../bulk/work.ts";
 import type { DeletedFile, FileInfo, OpenFile } from "../files/pool.ts";
 import type { FolderPorts } from "../folders/attachments.ts";
 import { findNewName, recentRenames, trackFolder } from "../folders/new_names.ts";
@@ -38,7 +35,7 @@ import { shownNames } from "../folders/operation_kind.ts";
 import { assertNoObstacles } from "../folders/restore_access.ts";
 import { assertMay, authorOf, forAdmins } from "../people/guarded_pool.ts";
 import { withAudit } from "../people/pending_commands.ts";
-import { ChangeMarks, type Mark } from "./change_marks.ts";
+import { ChangeMarks, type MarkedPeriod } from "./change_marks.ts";
 import type { WithheldReport } from "./holds.ts";
 import { listPast, openPast, type PastPage, viewpointOf } from "./past_pool.ts";
 import { type PastLevel, pastLevel, type RowRange } from "./past_level.ts";
@@ -48,7 +45,6 @@ import { planRecovery, type RecoveryQuery } from "./recovery_plan.ts";
 import { runUndo, type UndoOrder, type UndoPorts } from "./undo_job.ts";
 import { planUndo } from "./undo_plan.ts";
 import { listRestores } from "./restore_records.ts";
-import { scanChanged } from "../names/changed_scan.ts";
 import { readRange } from "../names/catalog_scan.ts";
 
 export interface UndoOptions extends UndoPorts {
@@ -112,18 +108,22 @@ export interface Undo {
   findNewName(name: string): Promise<string | undefined>;
   trackFolder(folder: TrackedFolder): Promise<TrackedFolder>;
   recentRenames(): Promise<RecentRename[]>;
-  /** When much changed in a folder, and from when on the pool keeps versions. */
+  /**
+   * Finds a folder's largest bursts of changes. `from` is the start of the retention period. In a
+   * busy folder, the search covers only the last few days, but always includes the time `backTo`.
+   */
   marks(
     folder: string,
     signal: AbortSignal,
-  ): Promise<{ readonly from: number; readonly marks: readonly Mark[] }>;
+    backTo?: number,
+  ): Promise<MarkedPeriod & { readonly from: number }>;
   /** How much of its past a share of the folder would show. */
   pastSize(folder: string, signal: AbortSignal): Promise<PastSize>;
   plan(asked: FolderAt, signal: AbortSignal): Promise<UndoPlan>;
   /** Also throws the plan's refusal, and `conflict` with `data.obstacles` unless confirmed. */
   start(asked: RestoreRequest): Promise<JobSnapshot>;
   planRecovery(query: RecoveryQuery): Promise<RecoveryPlan>;
-  /** Undoes one author's changes in several folders, and logs that. @throws as start() */
+  /** Starts and logs a job that undoes one author's changes across folders. @throws as start() */
   recover(asked: RecoveryRequest): Promise<JobSnapshot>;
   /** Hides the notice about a mass change from the caller. Earlier versions stay protected. */
   dismiss(hold: Hold): Promise<void>;
@@ -179,10 +179,10 @@ export function createUndo(options: UndoOptions): UndoFor {
     findNewName: (name) => findNewName(options, caller, name),
     trackFolder: (folder) => trackFolder(options, caller, folder),
     recentRenames: () => recentRenames(options, caller),
-    async marks(folder, signal) {
+    async marks(folder, signal, backTo = Infinity) {
       const from = now() - Math.min(options.keepVersionsMs, tombstoneAgeMs);
       const prefixes = listable(caller, folder);
-      return { from, marks: await marks.find({ caller, prefixes, from, signal }) };
+      return { from, ...await marks.find({ caller, prefixes, from, backTo, signal }) };
     },
 
     async pastSize(folder, signal) {
@@ -233,13 +233,18 @@ async function startRestore(
   asked: RestoreRequest,
 ): Promise<JobSnapshot> {
   const order = await checkRestore(options, caller, asked);
-  const { folder, at, author } = order;
+  const { folder, at, author, begunAt } = order;
   const shown = folder.slice(0, shownFolderMax);
   const what = author === undefined
     ? `restore ${shown} as of ${utcText(at)}`
     : `undo the changes of ${author.slice(0, shownAuthorMax)} in ${shown} since ${utcText(at)}`;
   const start = () =>
-    options.jobs.start(jobKind, { what, caller, params: { order: JSON.stringify(order) } });
+    options.jobs.start(jobKind, {
+      what,
+      caller,
+      begunAt,
+      params: { order: JSON.stringify(order) },
+    });
   const isRecovery = options.holds.all().some((hold) =>
     isAlarm(hold) && hold.undoneAt === null && folder.startsWith(hold.folder) && at < hold.lastAt &&
     (author === undefined || involves(hold, author))
@@ -262,7 +267,8 @@ async function startRecovery(
     utcText(asked.at)
   }`;
   const deed = { action: "recovery.start", subject: shownNames(folders), detail: what };
-  const request = { what, caller, params: { orders: JSON.stringify(orders) } };
+  const begunAt = Math.max(...orders.map((order) => order.begunAt));
+  const request = { what, caller, begunAt, params: { orders: JSON.stringify(orders) } };
   return await withAudit(
     options.portsOf(caller),
     deed,
@@ -306,15 +312,7 @@ async function checkRestore(
  */
 async function startTime(ports: UndoPorts, folder: string): Promise<number> {
   await ports.freshCatalog();
-  const now = ports.now();
-  let begunAt = now;
-  // Look for changes with future timestamps. Clock skew is bounded, so only recently written
-  // records need to be scanned.
-  for await (
-    const page of scanChanged(ports, { prefix: folder, since: now - 3 * clockSkewMsMax })
-  ) {
-    begunAt = Math.max(begunAt, ...page.map(({ value }) => changedAtOf(decodeEntry(value), now)));
-  }
+  const { begunAt } = await surveyRecent(ports, folder);
   return await timeAfterRenames(ports, { folders: [folder], begunAt });
 }
 

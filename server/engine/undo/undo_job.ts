@@ -24,6 +24,7 @@ import type { Named, UndoStep } from "../../../shared/undo/past_state.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import type { BulkRun } from "../bulk/bulk_run.ts";
 import { type Pass, runPasses } from "../bulk/runner.ts";
+import { timeAfterRenames } from "../bulk/work.ts";
 import type { KnownFile } from "../files/pool.ts";
 import type { Operations } from "../folders/operations.ts";
 import type { OwnRecords } from "../own/own_records.ts";
@@ -108,7 +109,11 @@ export async function runUndo(ports: UndoPorts, run: BulkRun): Promise<void> {
   await restoreFolder(ports, { run, order, mark: run.mark, saveMark: (mark) => run.save(mark) });
 }
 
-/** Restores one folder within a job, from a checkpoint. @returns a summary @throws as runUndo() */
+/**
+ * Restores one folder of an undo job, resuming at the job's last checkpoint.
+ * @returns a summary of the changes
+ * @throws the same errors as runUndo()
+ */
 export async function restoreFolder(
   ports: UndoPorts,
   { run, order, mark, saveMark }: Pick<Work, "run" | "order"> & {
@@ -138,7 +143,8 @@ export async function restoreFolder(
   await save();
   if (order.renames?.length && progress.renamedAt === undefined) {
     await renameFolders(ports, { order, run });
-    progress.renamedAt = ports.now();
+    const folders = order.renames.map(({ from }) => from);
+    progress.renamedAt = await timeAfterRenames(ports, { folders, begunAt });
     await save();
   }
   const [past, { renamedAt = 0 }] = [await PastFolder.open(ports, order), progress];
@@ -206,7 +212,8 @@ async function finish(work: Work, progress: Progress): Promise<void> {
 async function noteUndo({ ports, order, signal }: Work, by: string | undefined): Promise<void> {
   const { folder, at, begunAt, author } = order;
   if (author?.startsWith(operationAuthor(""))) {
-    // Undoing an operation, such as a restore, must not mark any mass change as resolved.
+    // This job undid one operation, such as an earlier restore, rather than a user's changes.
+    // Record it with an empty time range, so that no mass change is marked as resolved.
     return await ports.holds.noteUndo(folder, { at, begunAt: at });
   }
   let keyId: string | undefined;

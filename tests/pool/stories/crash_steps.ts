@@ -255,9 +255,6 @@ export async function playCrash(
   }
   // Without a record in the pool the operation is over, and only a repeat can finish it.
   const isOpen = (plot.isJob ? crash.openJobs : crash.openCommands).size > 0;
-  // Before changing a file during the interrupted job, wait for longer than the clock skew. The job
-  // preserves the change only if the change's timestamp is later than the job's start.
-  if (isOpen && plot.later) await stage.pause();
   const later = isOpen && plot.later && await change(as(token), plot.later) || undefined;
   const ending = isOpen ? plot.ending : "repeat";
   resume?.();

@@ -11,11 +11,11 @@ import { Visitor } from "./visitor.ts";
 
 interface Mirror {
   cursor: string;
-  /** The CID of each name. */
+  /** The client's file list, which maps each file name to the CID of its content. */
   readonly files: Map<string, string>;
 }
 
-/** The mirrors of one story, by the id of their credential. */
+/** The file list and change feed cursor of each simulated client, by credential ID. */
 export type Mirrors = Map<string, Mirror>;
 
 /**

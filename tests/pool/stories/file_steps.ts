@@ -90,9 +90,10 @@ const move: Step = {
     );
     // Clients of earlier releases give the new name, and then delete the old one.
     const isSplit = way === "api" && outcome === "done" && dice.chance("split", 0.4);
-    // Some clients rename in two requests: create the new name, then delete the old one. If an
-    // earlier rename of this content never deleted its old name, the pool may charge the quota for
-    // both names this time. That stops clients from making free copies through unfinished renames.
+    // Predict whether the quota may count this file twice. Some clients rename by creating the new
+    // name and then deleting the old one, and the pool normally counts the file once. But if an
+    // earlier rename of the same content skipped the deletion, the pool may count both names.
+    // Otherwise, clients could bypass the quota by never finishing their renames.
     const mayCountTwice = (isSplit || way === "sync") && outcome === "done" &&
       model.files.values().some(({ unfinishedRename }) => unfinishedRename === content.id);
     const fitsTwice = !mayCountTwice ||

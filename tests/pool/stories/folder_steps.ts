@@ -219,7 +219,7 @@ export function renameFolder(model: Model, { from, to, way, who }: Pair & Actor)
   // The drive replaces a folder. The other ways merge the two.
   if (way === "dav") deleteFiles(model, to);
   moveAttachments(model, { from, to, user: who.user });
-  for (const { renames } of model.points) renames.push({ from, to });
+  for (const { renames } of [model, ...model.points]) renames.push({ from, to });
   for (const [name, { present }] of [...model.files]) {
     if (present || !name.startsWith(from)) continue;
     moveTrash(model, { from: name, to: to + name.slice(from.length) });

@@ -1,5 +1,5 @@
-// Stories in which people undo a restore or a cancelled move between ordinary steps. These steps
-// are not in plot.ts, so that they do not change the stories of its seeds.
+// Randomized tests (stories) in which users also undo restores and cancelled moves. The undo steps
+// are defined here because adding them to plot.ts would change what every existing seed generates.
 
 import assert from "node:assert/strict";
 import { Histories } from "../../../server/engine/files/history_changes.ts";
@@ -83,7 +83,8 @@ function cancelMove(when: "before" | "after"): Step {
           if (when === "before") return;
           renameFolder(model, { from, to, ...actor });
           renameFolder(model, { from: to, to: from, ...actor });
-          // The checks now treat any content at the destination as a leak.
+          // Make the model forget that the files were ever at the move's destination. Later checks
+          // then report a leak if the undo left any content at that path.
           for (const [name, entry] of model.files) if (name.startsWith(to)) entry.placed.clear();
         },
       };
@@ -91,7 +92,7 @@ function cancelMove(when: "before" | "after"): Step {
   };
 }
 
-/** Blocks the next write of a file until its job is cancelled. */
+/** Makes the next write to the file `stalled` hang until the job that writes it is cancelled. */
 function stallWrite(stalled: string | undefined): Disposable & { isReached(): boolean } {
   const { change } = Histories.prototype;
   const restore = () => void (Histories.prototype.change = change);
@@ -123,7 +124,7 @@ Deno.test("the stories hold when people undo restores and cancelled moves", inPr
   await using teller = await Storyteller.open(1);
   for (const seed of [1, 2]) {
     const failure = await teller.tell(seed, { shrinkMs: 0, plot });
-    // The suggested command would tell the seed's ordinary story.
+    // Remove the rerun command from the failure report: it would run this seed without undo steps.
     if (failure !== undefined) assert.fail(failure.replace(/^Again: .*\n/m, ""));
   }
   assert.deepEqual(undoSteps.filter(({ name }) => !teller.reached.has(name)), []);

@@ -155,6 +155,8 @@ export interface Model {
   uploads: OpenUpload[];
   /** The earlier times that the pool must know, the oldest first. */
   points: Point[];
+  /** Every folder rename so far. */
+  readonly renames: Pair[];
   /** The top folders that a step has put on hold. */
   readonly holds: Map<string, { readonly step: number; readonly until: number }>;
   /** Some content needs every node: it has one copy. */
@@ -194,6 +196,7 @@ export function emptyModel(nodes: number): Model {
     policies: new Map(),
     uploads: [],
     points: [],
+    renames: [],
     holds: new Map(),
     needsAllNodes: false,
     restoredBytes: 0,

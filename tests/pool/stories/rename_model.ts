@@ -4,7 +4,7 @@
 
 import { type Pair, parentOf, topOf } from "./model.ts";
 
-/** A file. `id` is what the pool returned when the file was created. */
+/** A file in the model. `id` is the file ID that the pool assigned when the file was created. */
 export interface File {
   readonly id: string;
   readonly size: number;
@@ -23,11 +23,11 @@ interface Slot {
 interface Trace {
   readonly name: string;
   readonly sizes: readonly number[];
-  /** The value of `name` after applying all later folder renames. */
+  /** The path from which the file was moved, updated for all later folder renames. */
   currentName: string;
   /**
-   * The paths whose readers may see the versions that a move left behind. `name` is the path as
-   * first recorded, and `currentName` is the same path after later folder renames.
+   * Users who can read one of these paths may see the versions that a move left in the trash. Each
+   * entry has the original path (`name`) and the path after folder renames (`currentName`).
    */
   readonly audiences: { readonly name: string; currentName: string }[];
 }

@@ -21,6 +21,12 @@ for (const seed of [1, 10, 17]) {
 Deno.test("a past view finds a deleted file whose trash has moved through reused names", () =>
   withFixtureVenue((venue) => tellRenameStory(venue, { seed: 397296144, renames: 10 })));
 
+Deno.test("a past view finds a deleted file after another folder has left its name and returned", () =>
+  withFixtureVenue((venue) => tellRenameStory(venue, { seed: 492292186 })));
+
+Deno.test("a past view finds a file that moved away before its folder was merged into another", () =>
+  withFixtureVenue((venue) => tellRenameStory(venue, { seed: 185998758, renames: 14 })));
+
 Deno.test("the rename stories fail if access to an old name reveals its past", async () => {
   const { reveals } = Lineage.prototype;
   Lineage.prototype.reveals = function (mayRead, name, at) {

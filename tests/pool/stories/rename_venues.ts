@@ -1,5 +1,5 @@
-// Where a rename story runs: on the HTTP fixture, which is fast, or on three real nodes, which also
-// crash and miss renames.
+// The two environments for randomized rename tests. One is the fast in-process HTTP fixture. The
+// other has three real nodes, which the test can crash or keep offline during a rename.
 
 import assert from "node:assert/strict";
 import { withOffice } from "../../http/office.ts";
@@ -11,7 +11,7 @@ import { MovedClock } from "./moved_clock.ts";
 import { Stage } from "./stage.ts";
 import { Visitor } from "./visitor.ts";
 
-/** A pool without files, with the members anna, bob and carl. */
+/** The environment of a rename test: an initially empty pool with the users anna, bob and carl. */
 export interface Venue extends Readonly<Record<"admin" | "bob" | "carl", Ask>> {
   /** Chooses the node that serves the next requests. @returns a description of the choice */
   chooseNode(dice: Dice): Promise<string>;
@@ -27,7 +27,7 @@ export interface Venue extends Readonly<Record<"admin" | "bob" | "carl", Ask>> {
 }
 
 const merging = { replace: true, confirm: true };
-/** The approximate number of writes in a folder rename, in addition to two per file. */
+/** A folder rename performs about this many writes as fixed overhead, plus two writes per file. */
 const writesPerRename = 9;
 
 /** Runs each request under one of three clocks, as if three nodes served them. */

@@ -15,6 +15,7 @@ import {
 import { type Credential, may, type Model, type Pair, parentOf, token, topOf } from "./model.ts";
 import { deleteFile, entryOf, filesBelow, moveFile, putFile } from "./model_files.ts";
 import { isShared } from "./model_folders.ts";
+import { readersIn } from "./model_past.ts";
 import type { Dice } from "./dice.ts";
 import {
   type Actor,
@@ -27,6 +28,7 @@ import {
   queryOf,
 } from "./step.ts";
 import { type Step, Violation } from "./step.ts";
+import { contentsIn, earlierOf, surveyFiles } from "./survey.ts";
 import { isCalm } from "./undo_steps.ts";
 import { type Answer, Visitor, wordsOf } from "./visitor.ts";
 
@@ -41,6 +43,8 @@ const undoDeletion: Step = {
     const files = [...filesBelow(model)].filter(([name]) => isPicked(name));
     const rewritten = dice.chance("rewrite", 0.4) ? files[0]?.[0] : undefined;
     const content = newContent(model, dice);
+    const isExposed = model.buckets.get(topOf(pick))?.isPublic ||
+      readersIn(model).some(({ who }) => who.kind === "link");
     return {
       ...actor,
       says: `deletes ${pick}${
@@ -55,6 +59,8 @@ const undoDeletion: Step = {
         ),
       },
       async perform(visitor) {
+        // Undo may ask for confirmation if a link or public access is newer than the clock skew.
+        if (isExposed) await visitor.stage.pause();
         const page = await visitor.form("/ui/files/delete", { pick, folder: parentOf(pick) });
         const admin = new Visitor(visitor.stage, { ...visitor, who: token });
         if (rewritten) await admin.api("PUT", filePath(rewritten), { body: content });
@@ -87,10 +93,18 @@ const undoFileMove: Step = {
       says: `moves ${from} to ${to}, and presses Undo`,
       names: [from, to],
       outcome: "done",
-      perform: (visitor) => moveAndUndo(visitor, { from, to }),
+      async perform(visitor) {
+        const answer = await moveAndUndo(visitor, { from, to });
+        if (answer.ok) await checkLeftovers(visitor, { model, from, to, answer });
+        return answer;
+      },
       apply(model) {
         moveFile(model, { from, to });
+        const target = entryOf(model, to);
+        const moved = target.present;
         moveFile(model, { from: to, to: from });
+        // Only a locked copy must stay. checkLeftovers() asserts when the others must be gone.
+        target.kept = target.kept.filter((one) => one !== moved || one.lockedUntil > model.now);
       },
     };
   },
@@ -229,16 +243,43 @@ async function moveAndUndo(visitor: Visitor, { from, to }: Pair): Promise<Answer
   return page.ok ? await pressUndo(visitor, { page, done }) : page;
 }
 
+/**
+ * Checks what an undone file move has left at its destination. A copy may remain only if it is
+ * locked or the name was used before, and the user must then be told. `model` predates the move.
+ * @throws {Violation}
+ */
+async function checkLeftovers(
+  { admin }: Visitor,
+  { model, from, to, answer }: Pair & { readonly model: Model; readonly answer: Answer },
+): Promise<void> {
+  const { trash, kept } = await surveyFiles(admin, []);
+  const rows = [...trash, ...kept].filter(({ name }) => name === to);
+  const left = await contentsIn(admin, [...rows, ...await earlierOf(admin, to)]);
+  const fail = (text: string): never => {
+    throw new Violation("result", `${text}; ${to} has [${left}]: ${wordsOf(answer)}`, admin.lines);
+  };
+  const formerNames = model.renames.filter((rename) => to.startsWith(rename.to))
+    .map((rename) => rename.from + to.slice(rename.to.length));
+  const wasUsed = [to, ...formerNames].some((name) => model.files.get(name)?.placed.size);
+  const isLocked = model.buckets.get(topOf(to))?.lockDays !== undefined;
+  if (left.length > 0 && !wasUsed && !isLocked) fail(`Undo has left a copy of ${from}`);
+
+  const isReported = answer.text.includes("The undo is incomplete");
+  const hasNewCopy = left.some((id) => !model.files.get(to)?.placed.has(id));
+  if (hasNewCopy && !isReported) fail("Undo does not report the copy that it has left");
+  if (left.length === 0 && isReported) fail("Undo reports a copy that does not exist");
+}
+
 /** @throws {Violation} if the page has no such button, or if the result does not match `done` */
 export async function pressUndo(
   visitor: Visitor,
   { page, done }: { readonly page: Answer; readonly done: RegExp },
 ): Promise<Answer> {
-  const [form] = /action="\/ui\/files\/revert">.*?<\/form>/s.exec(page.text) ?? [];
+  const [form] = /action="\/ui\/files\/undo">.*?<\/form>/s.exec(page.text) ?? [];
   if (form === undefined) throw new Violation("result", `no Undo is offered: ${wordsOf(page)}`);
   const inputs = [...form.matchAll(/name="(\w+)" value="([^"]*)"/g)];
   const fields = Object.fromEntries(inputs.map(([, name, value]) => [name, value]));
-  const answer = await visitor.form("/ui/files/revert", fields, done);
+  const answer = await visitor.form("/ui/files/undo", fields, done);
   if (!answer.ok) throw new Violation("result", `Undo has failed: ${wordsOf(answer)}`);
   return answer;
 }

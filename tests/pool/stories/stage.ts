@@ -97,8 +97,8 @@ export class Stage {
   }
 
   /**
-   * Records a timestamp for `step` that precedes all later changes. With `isExact`, it waits out
-   * the clock skew, so that the timestamp also follows all earlier changes.
+   * Records the time at which `step` ended. Changes by later steps always have later timestamps.
+   * With `isExact`, first waits out the clock skew, so that no earlier change has a later one.
    */
   async markTime(step: number, { isExact }: { readonly isExact: boolean }): Promise<void> {
     this.#times.set(step, isExact ? await this.pause() : Date.now() - 1);

@@ -197,9 +197,11 @@ export function allOf(...needs: readonly (Outcome | boolean)[]): Outcome {
 }
 
 /**
- * Predicts whether the quotas allow a change. A change that adds no bytes is normally allowed even
- * over quota. It may be refused if `mustFit` is set, if it is a multipart upload (which frees space
- * only on completion), or if two names may share content after an unfinished rename.
+ * Predicts whether the quotas allow a change. A folder that is over quota normally accepts a change
+ * that adds no bytes, but may refuse it in three cases:
+ * - The caller sets `mustFit`, which requires the result to be within the quota.
+ * - The change is a multipart upload, which frees the replaced file's space only on completion.
+ * - Two files have the same content, so the pool may have counted them only once.
  * Source: docs/versions.md
  */
 export function byQuota(

@@ -215,7 +215,8 @@ const deleteVersion: Step = {
       outcome: allOf(
         isAllowed(actor.who),
         lockedUntil <= model.now,
-        // Others may delete only a version that they uploaded, which the model omits.
+        // A user who is neither an admin nor the folder's owner may delete only their own uploads.
+        // The model does not track uploaders, so it accepts both success and refusal.
         isAdmin(model, actor.who) || owns(model, actor.who.user, name) ||
           actor.who.user === undefined || "either",
       ),

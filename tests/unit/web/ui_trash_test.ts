@@ -24,7 +24,7 @@ Deno.test("a deleted file comes back by one form, and never over a name taken si
   assert.match(await (await fixture.ask("/ui/trash")).text(), /The trash is empty/);
   const deleted = await post(fixture, "/ui/file/delete", { name: "a/plan.txt", cid });
   const list = await (await fixture.ask(deleted.headers.get("location") ?? "")).text();
-  assert.match(list, /plan\.txt was deleted.*action="\/ui\/files\/revert"/s);
+  assert.match(list, /plan\.txt was deleted.*action="\/ui\/files\/undo"/s);
   // A name that ended because the file was renamed is not a deleted file.
   const renamed = { name: "b.txt", cid: await put(fixture, "b.txt", "b"), to: "c.txt" };
   assert.equal((await post(fixture, "/ui/file/rename", renamed)).status, 303);

@@ -17,7 +17,10 @@ interface SystemSteps {
   readonly steps: readonly (readonly [text: string, command?: string])[];
 }
 
-/** Shows the fingerprint, and opens the steps for the visitor's system. */
+/**
+ * Shows the pool CA's fingerprint, and how to trust the CA on each operating system. The
+ * instructions for the visitor's system are expanded.
+ */
 export function TrustSteps(
   { ca, url, userAgent, path = "ui/devices" }: {
     readonly ca: PoolCaView;

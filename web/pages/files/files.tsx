@@ -34,7 +34,7 @@ import { type AttachedView, type FilesView, pageRows } from "./files_view.ts";
 /** The result of the action that led to the list. */
 export interface ActionResult {
   readonly told?: string;
-  /** True if it did less than was asked. The result is then shown as a warning. */
+  /** True if the user's action only partly succeeded. Its result is then shown as a warning. */
   readonly isIncomplete?: boolean;
   /** The form that reverses it. */
   readonly undo?: string | undefined;

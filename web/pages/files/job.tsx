@@ -74,7 +74,7 @@ export function UndoButton(
   { undo, label = "Undo" }: { readonly undo: string; readonly label?: string },
 ) {
   return (
-    <form method="post" action="/ui/files/revert">
+    <form method="post" action="/ui/files/undo">
       {[...new URLSearchParams(undo)].map(([name, value]) => (
         <input type="hidden" name={name} value={value} />
       ))}

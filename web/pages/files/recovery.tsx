@@ -31,7 +31,7 @@ export interface Cause {
    * the visitor may revoke.
    */
   readonly keys: readonly { readonly id: string; readonly label?: string | undefined }[];
-  /** The label of the main key or session. A user's key keeps it after it is revoked. */
+  /** The display name of the first key or session under review. Also set for a revoked user key. */
   readonly label?: string | undefined;
   /** True if keys made it, and none of them works any more. */
   readonly isRevoked: boolean;

@@ -21,6 +21,8 @@ export interface TimesView {
   readonly at: number | null;
   /** From when on the pool keeps earlier versions. */
   readonly from: number;
+  /** The start of the period that was searched for marks. In a busy folder, it is after `from`. */
+  readonly markedFrom: number;
   /** The oldest first. */
   readonly marks: readonly (MassChange & { readonly isRoutine: boolean })[];
 }
@@ -68,7 +70,7 @@ export function EarlierTimes({ prefix }: { readonly prefix: string }) {
 
 /** The line of time, a field for any time, and the list of marks. */
 export function TimeControl({ view }: { readonly view: TimesView }) {
-  const { prefix, now, at, marks } = view;
+  const { prefix, now, at, from, marks, markedFrom } = view;
   return (
     <>
       <TimeLine view={view} />
@@ -93,6 +95,12 @@ export function TimeControl({ view }: { readonly view: TimesView }) {
           </li>
         ))}
       </ul>
+      {markedFrom > from && (
+        <p class="caption">
+          Only the last {counted(Math.round((now - markedFrom) / dayMs), "day")} were checked.{" "}
+          <a href={pastHref(prefix, at ?? now, { marks: "all" })}>Find earlier mass changes</a>
+        </p>
+      )}
     </>
   );
 }

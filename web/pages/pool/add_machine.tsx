@@ -21,7 +21,7 @@ export interface Invitation {
   readonly ca: PoolCaView | undefined;
   readonly hasLanHttps: boolean;
   readonly known: string;
-  /** Whether other machines cannot reach this pool. */
+  /** True if the pool has only loopback addresses, so that other machines cannot join it. */
   readonly isLocal: boolean;
   readonly start: "node" | "cluster";
 }

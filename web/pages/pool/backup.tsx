@@ -24,7 +24,7 @@ import { PlanPanel, type PlanStatus } from "./backup_status.tsx";
 export interface BackupView {
   readonly now: number;
   readonly items: readonly ListedBackup[];
-  /** Whether an address for notifications is set. */
+  /** Whether a notification URL is configured, on this node or for the whole pool. */
   readonly notifies: boolean;
 }
 

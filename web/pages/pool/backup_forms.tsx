@@ -163,7 +163,10 @@ function Submit({ label }: { readonly label: string }) {
   );
 }
 
-/** Step 2 of the backup setup: the admin saves the recovery key, and submits it as proof. */
+/**
+ * Step 2 of the backup setup. The admin saves the recovery key, and then submits the key to prove
+ * that it was saved.
+ */
 export function RecoveryKeyPage(
   { view, frame }: PageProps<FormOutcome & CallOutput<"backup.draft"> & { readonly node: string }>,
 ) {

@@ -67,7 +67,7 @@ interface EditView extends FormOutcome {
   readonly node: { readonly id: string; readonly name: string };
   readonly settings: CallOutput<"settings.read">;
   readonly others: readonly (EditView["node"] & Pick<EditView, "settings">)[];
-  /** A change that would purge data, and is saved only once the admin confirms it. */
+  /** A submitted setting that awaits the admin's confirmation, because it would purge data. */
   readonly unconfirmed: Record<"flag" | "value", string> | undefined;
 }
 

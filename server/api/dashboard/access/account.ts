@@ -59,8 +59,8 @@ export function routeAccountPage(app: App, ui: Ui): void {
     },
     async render({ frame, outcome, request, secret: made }) {
       const name = ownName();
-      // Start listLogins() first, because it needs two consecutive reads. Reads of the same record
-      // run one at a time, so it would otherwise wait behind the other lookups.
+      // Start listLogins() first: it makes two reads in a row, so it takes the longest. Reads of
+      // one record are queued, so starting it last would add the other lookups' time.
       const [logins, user, keys] = await allInOrder([
         listLogins(services, name),
         findUser(services, name),

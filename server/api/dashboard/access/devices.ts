@@ -40,14 +40,17 @@ export function routeDevicesPage(app: App, ui: Ui): void {
     return await show(asked, await makeUserKey(services, wish));
   });
   form("/ui/devices/remove", async (asked) => {
-    // Pages of 0.6.0 send the computer's id without its owner.
+    // A form rendered by a 0.6.0 node has no `name`, so derive it from the computer's ID and user.
     const id = fieldOf(asked, "name") || recordIdOf(services.caller, fieldOf(asked, "id"));
     await removeComputer(services, id);
     return "/ui/computers";
   });
 }
 
-/** The URL at which other devices reach this server. It uses HTTPS if the pool CA covers it. */
+/**
+ * The URL at which other devices reach this server. The URL uses HTTPS if the server has a
+ * certificate from the pool CA for that host.
+ */
 export function deviceAddress(request: Request, ui: Ui) {
   const link = linkTo("/", request, ui);
   return { ...link, ca: undefined, ...poolCaAt(link.url, request, ui.services.config) };

@@ -94,7 +94,7 @@ export async function linkByForm(
       wish: { ...what, follow, password, crowd, expiresAt: expiryIn(fields, services.now()) },
       maker: linkMakerOf(services, request.signal),
     });
-  // Older nodes do not support links that follow a file, so fall back to a fixed-version link.
+  // Older nodes cannot link to a file's latest version, so fall back to a fixed-version link.
   const link = what.follow && await undefinedIf("conflict", create(true)) || await create(false);
   return withAddress(link, { ui, request });
 }

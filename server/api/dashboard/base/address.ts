@@ -18,7 +18,10 @@ export function linkTo(path: string, request: Request, { services }: Ui) {
   return { url: new URL(path, open ?? seen).href, isLocal: open === undefined, start };
 }
 
-/** The pool CA and the HTTPS form of `origin`; undefined unless the CA certifies that origin. */
+/**
+ * Returns the HTTPS version of the URL `origin`, and the pool CA's fingerprint and download URL.
+ * Returns undefined if this server has no certificate from the pool CA for that host.
+ */
 export function poolCaAt(origin: string, { headers }: Request, config: HttpConfig) {
   const { host, hostname, port, protocol } = new URL(origin);
   const gateway = readWord(headers, config);

@@ -16,7 +16,10 @@ import { linksToDeleted } from "../access/links.ts";
 import { page, part, type Ui } from "../base/page_routes.ts";
 import { undoForm } from "./undo_offers.ts";
 
-/** A list that is reloaded later, or opened from a bookmark, no longer reports the action. */
+/**
+ * How long after an action a page still shows the action's result message. The limit keeps an old
+ * message from reappearing when the page is reloaded or opened from a bookmark.
+ */
 const reportMsMax = 120_000;
 
 /** Adds both pages, and their live parts. */
@@ -133,7 +136,10 @@ async function afterDeletion(ui: Ui, query: URLSearchParams): Promise<ActionResu
   return { told: `${baseOf(name)} was deleted.`, undo, links: await linksToDeleted(ui, [name]) };
 }
 
-/** Confirms the release of a hold, and names the visitor's folders that are still held. */
+/**
+ * Builds the message shown after a hold (protection of a folder's earlier versions) is released.
+ * The message lists the folders that are still on hold.
+ */
 function afterRelease({ services }: Ui, releasedAt: number): ActionResult {
   if (!(services.now() - releasedAt < reportMsMax)) return {};
   const holds = services.undoFor(services.caller).holds();

@@ -76,7 +76,10 @@ export async function runOrShowJob(
   return seeOther(fileJobHref(folder, id));
 }
 
-/** Offers to repeat a restore or undo with `confirm`. @throws the error unless it has obstacles */
+/**
+ * Renders a page that lists why a restore or undo was refused, and asks whether to proceed anyway.
+ * @throws `error`, unless it is a conflict that lists such reasons in `obstacles`
+ */
 export function askToConfirm(
   ui: Ui,
   { error, request, fields, back, isMove = false }: {

@@ -58,7 +58,7 @@ export function routePicked(app: App, ui: Ui): void {
     // Revoked permissions and links cannot be restored.
     return await remove(ui, order, { offersUndo: false });
   });
-  const selected = "/ui/files/:order{move|copy|delete|archive|share|revert}";
+  const selected = "/ui/files/:order{move|copy|delete|archive|share|revert|undo}";
   openTo(app, "member").post(selected, async ({ req }) => {
     const fields = await readForm(req.raw, picksBytesMax);
     const picks = await picksOf(fields, ui.services.pool);
@@ -79,7 +79,10 @@ export function routePicked(app: App, ui: Ui): void {
         return await share(ui, order);
       case "delete":
         return await remove(ui, order);
+      // Pages of 0.6.0 post to "revert". Newer pages post to "undo", which 0.6.0 rejects, because
+      // it would ignore the form's operation ID and also restore or move unrelated files.
       case "revert":
+      case "undo":
         return await revert(ui, order);
       default:
         return await transfer(ui, order, req.param("order") === "copy" ? "copy" : "move");

@@ -97,7 +97,7 @@ async function pastView(services: Services, { url, signal }: Request): Promise<P
   const level = await past.level(prefix, { from: row, limit: pageRows });
   const size = name === null ? 0 : (await past.open(name)).info.size;
   return {
-    ...await undo.marks(prefix, signal),
+    ...await undo.marks(prefix, signal, query.get("marks") === "all" ? 0 : at),
     prefix,
     now,
     at,

@@ -13,8 +13,8 @@ export function undoForm(
   { operation, since, deleted = [], moved, merged = [] }: UndoOffer,
   { folder, files = 0 }: { readonly folder: string; readonly files?: number },
 ): string {
-  // Send the start time as `since` for a deletion, but as `begun` for a move. A 0.6.0 node treats
-  // any form with a `since` field as the undo of a deletion.
+  // Send the start time as `since` for a deletion, but as `begun` for a move. As in the forms of
+  // 0.6.0, the presence of `since` marks the undo of a deletion.
   const time = { [moved === undefined ? "since" : "begun"]: String(since) };
   return String(
     new URLSearchParams([
@@ -43,7 +43,8 @@ export function revertingOperation(fields: URLSearchParams, caller: Caller): Ope
     const [folder, [first = ""]] = [fields.get("folder") ?? "", picks];
     const common = picks.every((pick) => pick.startsWith(folder)) ? folder : "";
     const prefix = picks.length === 1 ? first : common;
-    // Include `since` and `by`, which limit the restore if a 0.6.0 node takes over the job.
+    // A 0.6.0 node that takes over this job ignores the operation ID. Also pass the deletion's time
+    // and author, so that such a node does not restore unrelated files from the trash.
     const by = authorOf(caller) ?? "";
     return { kind: "restore", prefix, picks, operation, since, by, isConfirmed };
   }

@@ -1,4 +1,4 @@
-// The page of the pool's settings, and its forms: notifications, the repair limit and the token.
+// The pool settings page, with forms for notifications, repair bandwidth and the admin token.
 
 import { messageOf, SkyringError } from "../../../../shared/base/errors.ts";
 import { parseRate, rateDoubt } from "../../../../shared/base/units.ts";

@@ -44,8 +44,8 @@ const pageBlocks = 1_000;
 const wholeKeptMs = 30_000;
 const keptMax = 16;
 /**
- * The maximum offset of the files that are sampled to decide whether a folder is a photo album.
- * Below this limit, the sample comes from the middle of the folder's listing.
+ * How far into a folder's listing a sample of files may start. The sample decides whether the
+ * folder is shown as a photo album, and is normally taken from the middle of the listing.
  */
 const sampleOffsetMax = 1_000;
 
@@ -265,7 +265,7 @@ async function levelPage(
     limit: pageRows,
   });
   const names = files.map(({ name }) => name);
-  // Sample the same files for every page and sort order, so that the layout stays the same.
+  // Choose photo grid or list from a fixed sample of files, so paging never changes the layout.
   const looksLikeAlbum = async (): Promise<boolean> => {
     const start = folderCount + Math.min(sampleOffsetMax, Math.max(0, fileCount - pageRows) >> 1);
     const sample = files.length === fileCount

@@ -1,5 +1,5 @@
-// How much of the trash a visitor can see, restore and purge. Permissions, ownership and holds all
-// apply to whole prefixes, so each figure is a sum of a few folder totals.
+// Counts the files and bytes in the trash that a visitor can see, restore and purge. Access is
+// decided per folder, so these counts come from folder totals, without checking each file.
 
 import { undefinedIf } from "../../../../shared/base/errors.ts";
 import { mayPurge } from "../../../../shared/files/purge_rights.ts";

@@ -32,7 +32,7 @@ import { futureRunsText } from "./chosen_run.ts";
 /** What to do, and where. */
 export interface JobOrder extends BackupWish {
   readonly target: Target;
-  /** Runs younger than this are never pruned. */
+  /** The minimum age at which a backup run may be pruned. */
   readonly keptAgeMs?: number;
 }
 

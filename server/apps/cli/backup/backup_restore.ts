@@ -36,7 +36,7 @@ import { RecordCounts } from "./record_counts.ts";
 import { BlockSender, type SenderPorts } from "./restored_blocks.ts";
 
 interface RestoreOptions {
-  /** With `--replace`, restores deleted files but leaves changed ones as they are. */
+  /** Whether to keep pool files that changed since the backup, even with `--replace`. */
   readonly keepsChanged?: boolean;
   /** Formats the restore's summary line. The default is written for a terminal. */
   readonly summarize?: (counts: Record<"files" | "equal" | "changed", number>) => string;

@@ -18,7 +18,7 @@ import { appendSparse } from "../local/sparse_file.ts";
 const linkBytesMax = 4_095;
 /** A small file is read first, and then written under its name, which takes half as long. */
 const smallBytesMax = 64 * 1024;
-/** FAT rounds modification times to this interval. */
+/** The resolution of modification times on a FAT file system. */
 const fatTickMs = 2_000;
 
 /** The temporary name of the item that is being written. */

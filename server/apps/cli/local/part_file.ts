@@ -1,9 +1,9 @@
-// A file that is being downloaded. Its bytes go to a part file beside the target, which is renamed
-// once it is complete and durable. A note beside the part records the CID and the flushed length.
-// A download resumes from that length, because a power failure can leave zeros in the rest.
+// A resumable download. Data goes to a temporary "part file", which is renamed to the destination
+// once it is complete and flushed. A progress file records the CID and the number of flushed bytes.
+// A download resumes from that offset, because a power failure can corrupt the bytes after it.
 //
-// Invariants: one process at a time writes a part (an OS lock); no downloaded file replaces another
-// of the same command, even if the disk does not distinguish their names (`A` and `a`).
+// Invariants: an OS lock allows only one process to write a part file. Two files downloaded by one
+// command never overwrite each other, even `A` and `a` on a case-insensitive disk.
 
 import { basename, dirname, join } from "node:path";
 import { CliFailure, exitCodes } from "../base/cli_failure.ts";

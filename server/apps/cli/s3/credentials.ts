@@ -18,7 +18,7 @@ type Field = readonly [name: string, value: string];
 
 const comment = /^(#|;|\/\/|::|@?rem(\s|$))/i;
 const blockComment = /^[ \t]*(<#[^]*?#>|\/\*[^]*?\*\/)/gm;
-/** What precedes a variable's name in sh, fish, cmd.exe, PowerShell, Dockerfiles and YAML lists. */
+/** Matches the text before the variable name in an assignment, such as `export ` or `$env:`. */
 const commandPrefix =
   /^[\s,;&{$>*-]*(@?(export|setx?|setenv|declare|env|aws configure set)\s+([-/]\w+\s+)*|env:)?/i;
 const assignment = /^["']?([\w .-]+?)["']?\s*[=:]\s*("[^"]*"|'[^']*'|[^\s"'{]*)/;
@@ -134,7 +134,8 @@ function tableFields(lines: readonly string[]): Field[] | undefined {
       );
       const names = line.split(outsideQuotes);
       const kinds = names.filter((name) => name.trim() !== "").map(kindOf);
-      // A row that starts with the secret's label is a header only if it also has a key ID column.
+      // Accept "ID,Secret" or "Secret,ID" as a header row, but not "Secret,abc123", which is a
+      // label followed by its value.
       const isHeader = kinds.indexOf("secret") >= (kinds.includes("id") ? 0 : 1);
       if (!isHeader || line.includes("=")) continue;
       return lines.slice(at + 1).map((row) => row.split(outsideQuotes))
@@ -156,7 +157,7 @@ function lineFields(lines: readonly string[]): Field[] {
 }
 
 function fieldsInLine(line: string): Field[] {
-  // cmd.exe and Compose put the quotes around the whole assignment.
+  // Strip command syntax, and turn "NAME=value" (as in cmd.exe and Compose) into NAME="value".
   const rest = line.replace(dotNetAssignment, "$1=").replace(commandPrefix, "").replace(
     /^(["'])(\w+)=/,
     "$2=$1",

@@ -11,7 +11,11 @@ import type { Command } from "../base/command.ts";
 const what = "file index";
 const pollMs = 250;
 
-/** Waits for a requested check or rebuild. @throws {SkyringError} as the client */
+/**
+ * Reports the state of the node's file index. With --check-index or --rebuild-index, it first runs
+ * that operation and waits for it to finish.
+ * @throws {SkyringError} if a request to the node fails
+ */
 export async function aboutIndex({ client, args: { flags } }: Command): Promise<Finding[]> {
   const ask = async (method: string, path = "") =>
     readShape(allFieldsOf(fileIndexAnswer), await client.json(method, `/api/index${path}`));

@@ -173,8 +173,8 @@ async function printUndo(
 ): Promise<void> {
   const [at, by] = [startedAt - 1, operationAuthor(id)];
   const place = `${folder}@${localIsoTime(at)}`;
-  // The suggested undo command selects changes by job ID. Nodes running 0.6.0 do not record that
-  // ID, so first check that some change has it.
+  // Suggest an undo command only if the pool has changes tagged with this job's ID, since the
+  // command selects changes by that ID. Nodes running 0.6.0 do not tag changes.
   const { isAuthorFound } = await client.files.undo.plan(folder, at, { by });
   terminal.remark(
     isAuthorFound

@@ -156,7 +156,7 @@ function storeOf(parts: Parts): Omit<BlockFiles, "missingAtStart"> {
     noteHashed: (cid, bytes) => noteHashed(parts, cid, bytes),
     wantsMorePuts: () => parts.database.syncs.areCostly && parts.putBytes < syncGroupBytesMax,
     preload: parts.database.preload,
-    has: (cid) => index.find(cid) !== undefined,
+    has: (cid) => index.has(cid),
     sizeOf: (cid) => index.find(cid)?.bytes,
     pointOf: (cid) => index.find(cid)?.point,
     remove: (cid) => remove(parts, cid),

@@ -42,7 +42,7 @@ interface OpenFile {
   users: number;
 }
 
-/** The reads of one block store. */
+/** Reads blocks from the segment files of one block store. */
 export class BlockReader {
   readonly #options: ReaderOptions;
   /** The cache of open segment files, ordered from least to most recently used. */
@@ -58,7 +58,8 @@ export class BlockReader {
   }
 
   /**
-   * With `fromDisk`, the page cache and open files are bypassed, since both can hide lost data.
+   * Reads a byte range of a segment file. `fromDisk` bypasses the page cache and already open file
+   * descriptors, since both can still return data that the disk has lost.
    * @returns undefined if the file is missing or too short @throws disk errors
    */
   async read(range: FileRange, fromDisk = false): Promise<Uint8Array<ArrayBuffer> | undefined> {

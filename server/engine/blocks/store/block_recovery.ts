@@ -71,8 +71,9 @@ export async function recoverBlocks(recovery: Recovery): Promise<SegmentEnd> {
     if (isBack) await enterAgain(recovery, segment);
     if (segment >= segmentOf(indexed)) {
       const from = segment === segmentOf(indexed) ? offsetOf(indexed) : 0;
-      // An earlier recovery may have skipped an unwritten tail and started another segment, so
-      // every tail is rewritten. A rebuild of the whole index does that only for the newest two.
+      // After a failed fsync, the end of a segment may exist only in the page cache, so write it to
+      // disk again. Older segments need this too, since an earlier recovery may have left one
+      // unflushed. When the whole index is rebuilt, only the newest two segments are rewritten.
       const trustsCache = isLost && !segments.slice(-2).includes(segment) ||
         await rewriteLastGroup(paths.segment(segment), from);
       last = await enterRecords(recovery, { segment, end: from, trustsCache });

@@ -8,6 +8,7 @@
 import { BusyMap } from "../../../../shared/base/busy_map.ts";
 import { newRowsAtOnce, newRowsWaitMs } from "../../../../shared/base/disk_limits.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
+import { RecentMap } from "../../../../shared/base/recent_map.ts";
 import { TableFilter } from "../../../../shared/base/table_filter.ts";
 import type { HeldBlock } from "../../../../shared/blocks/block_store.ts";
 import type { Database, Statement } from "../../../platform/disk/database.ts";
@@ -52,12 +53,18 @@ export interface IndexOptions {
 
 /** A filter is made again when it has taken more new blocks than it began with, and than these. */
 const filterAddsMin = 500_000;
+const recentBlocksMax = 4_096;
 
 /** The rows of all held blocks. Methods throw as those of the database do. */
 export class BufferedIndex {
   readonly #options: IndexOptions;
   readonly #groups: Group[] = [];
   readonly #rows = new BusyMap<Cid, NewRow>();
+  /**
+   * The most recently stored blocks. The reference table checks for each new block a moment after
+   * its upload, which would otherwise cost a query on a reader thread.
+   */
+  readonly #recent = new RecentMap<Cid, true>(recentBlocksMax);
   /** Lets find() do without the database for most blocks that are not held. Made when needed. */
   #known: { readonly filter: TableFilter; addsLeft: number } | undefined;
   #entering: Promise<void> | undefined;
@@ -79,6 +86,7 @@ export class BufferedIndex {
     this.#groups.push({ rows, end });
     for (const row of rows) {
       this.#rows.set(row.cid, row);
+      if (!row.moved) this.#recent.set(row.cid, true);
       this.#known?.filter.add(row.cid);
     }
     if (this.#known !== undefined && (this.#known.addsLeft -= rows.length) < 0) {
@@ -87,6 +95,10 @@ export class BufferedIndex {
     this.#totals &&= withRows(this.#totals, rows);
     if (this.#rows.size >= newRowsAtOnce && this.#entering === undefined) this.#enterAside();
     else this.#enterLater();
+  }
+
+  has(cid: Cid): boolean {
+    return this.#recent.get(cid) ?? this.find(cid) !== undefined;
   }
 
   find(cid: Cid): BlockRow | undefined {
@@ -145,9 +157,11 @@ export class BufferedIndex {
 
   /** Changes the rows of these blocks, durably. */
   async change(cids: readonly Cid[], statements: readonly Statement[]): Promise<void> {
+    for (const cid of cids) this.#recent.delete(cid);
     if (cids.some((cid) => this.#rows.get(cid) !== undefined)) await this.enter();
     await this.#options.commit(statements, true);
-    // Discard the cached totals only after a deletion, since rereading them may wait for the disk.
+    // Invalidate the cached block totals only if rows were deleted. Keep them otherwise, because
+    // reading them again may block on the disk.
     if (statements.some(({ sql }) => sql.startsWith("DELETE"))) this.#totals = undefined;
   }
 

@@ -248,8 +248,9 @@ export class SegmentWriter {
   }
 
   /**
-   * Takes more queued blocks for the current group commit, if the previous batch had a large block.
-   * If that batch had only large blocks, it may wait briefly for another to arrive.
+   * Returns more queued blocks to write before the next fsync, or none if the previous batch
+   * (`last`) had only small blocks. If `last` had only large blocks and the queue is empty, it may
+   * wait briefly for another block.
    */
   async #nextBatch(last: readonly Waiting[], groupBytes: number): Promise<Waiting[]> {
     const waitMs = this.#arrivedAt + openGroupMsMax.silence - performance.now();

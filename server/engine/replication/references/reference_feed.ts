@@ -66,8 +66,8 @@ const statementsAtOnce = 500;
 /** A range with more records or roots is compared in parts. */
 const rangeRecordsMax = 512;
 /**
- * If only a few subranges of a catalog key range have changed, and the range has more records than
- * this, its subranges are checked separately so that the unchanged ones are skipped.
+ * The size, in records, above which a mostly unchanged catalog key range is split into subranges.
+ * Splitting lets the comparison with the reference table skip the unchanged subranges.
  */
 const differingRecordsMax = 16;
 const differingPartsMax = 3;

@@ -397,8 +397,9 @@ export class ReferenceSweep implements WantedView {
     });
     const ms = isUrgent ? 0 : checkRestMs(clock.now() - began, this.#isDiskResting);
     this.#checkRests = { from: clock.now(), ms };
-    // On an idle node, sleep through the short pause between check steps here. Waiting for the
-    // worker's next tick each time would stretch the check, and keep the disk spinning, for hours.
+    // The background check of all block references pauses between its steps. On an idle node, sleep
+    // through a short pause here instead of waiting for the worker's next tick. One step per tick
+    // would make the check last for hours, and the disk could not spin down meanwhile.
     if (this.#isDiskResting && ms < everyMs) await clock.sleep(ms + 1, signal);
     this.#unsaved ||= 1;
     if (state.check === null) passes.ended = passes.begun;

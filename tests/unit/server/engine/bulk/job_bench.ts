@@ -13,8 +13,14 @@ import { until } from "../../../../e2e/until.ts";
 import { fixtureNode } from "../../../../http/fixture_node.ts";
 import { createPoolPorts } from "../files/real_pool.ts";
 
+/** How far a clock is ahead, in ms: while the first files are written, and on node A. */
+export interface Skew {
+  readonly filesMs?: number;
+  readonly jobMs?: number;
+}
+
 /** A pool whose folder top/a/ has these files. Each contains its own name. */
-export async function poolWith(names: readonly string[]) {
+export async function poolWith(names: readonly string[], { filesMs = 0, jobMs = 0 }: Skew = {}) {
   let time = Date.UTC(2026, 0, 1);
   /** How far the stamps of new records are ahead of the clock, as they are after a restart. */
   const stamps = { leadMs: 0 };
@@ -28,7 +34,9 @@ export async function poolWith(names: readonly string[]) {
       name: `top/${name}`,
       mode: name.endsWith("/") ? folderMode : undefined,
     });
+  time += filesMs;
   for (const name of names) await put(`a/${name}`, name);
+  time -= filesMs;
   const other = fixtureNode(ports, { pool, node: "B", isUp: (node) => node !== "A" });
   const records = async () =>
     (await other.own.files.entries({ prefix: jobFolder, limit: 9 })).items.length;
@@ -61,7 +69,9 @@ export async function poolWith(names: readonly string[]) {
         }, options);
       const dying = { ...ports, records: { ...ports.records, change } };
       const { operations } = fixtureNode(dying, { pool: createPool(dying), node: "A" });
+      time += jobMs;
       await operations.run(tokenHolder, operation).catch((error) => assert.ok(writes < 0, error));
+      time -= jobMs;
       return writes < 0;
     },
     /** Lets node B finish the job without any client. @returns the job, if it took one over */

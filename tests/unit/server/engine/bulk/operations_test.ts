@@ -8,28 +8,33 @@ import { createPool } from "../../../../../server/engine/files/pool_service.ts";
 import type { Operation } from "../../../../../server/engine/folders/operations.ts";
 import { until } from "../../../../e2e/until.ts";
 import { fixtureNode } from "../../../../http/fixture_node.ts";
-import { poolWith } from "./job_bench.ts";
+import { poolWith, type Skew } from "./job_bench.ts";
 
 const pairs = [{ from: "top/a/", to: "top/b/" }];
 const move = { kind: "move", pairs, onTaken: "refuse" } as const;
 
 type Bench = Awaited<ReturnType<typeof poolWith>>;
 
+const allSkews: Skew[] = [{}, { jobMs: 25_000 }, { filesMs: 25_000 }];
+
 /** Crashes the operation after its first write, after its second, and so on until it ends. */
 async function afterEachWrite(
-  { names, operation, prepare }: {
+  { names, operation, prepare, skews = allSkews }: {
+    skews?: readonly Skew[];
     names: readonly string[];
     operation: Operation;
     prepare?: (bench: Bench) => Promise<unknown>;
   },
   check: (bench: Bench, at: string) => Promise<void>,
 ) {
-  for (let writes = 1, hasCrashed = true; hasCrashed; writes++) {
-    const bench = await poolWith(names);
-    await prepare?.(bench);
-    hasCrashed = await bench.crash(operation, writes);
-    await check(bench, `after ${writes} writes`);
-    assert.ok(hasCrashed || writes > 5, "the operation was never interrupted");
+  for (const skew of skews) {
+    for (let writes = 1, hasCrashed = true; hasCrashed; writes++) {
+      const bench = await poolWith(names, skew);
+      await prepare?.(bench);
+      hasCrashed = await bench.crash(operation, writes);
+      await check(bench, `after ${writes} writes, with skew ${JSON.stringify(skew)}`);
+      assert.ok(hasCrashed || writes > 5, "the operation was never interrupted");
+    }
   }
 }
 
@@ -37,7 +42,7 @@ const names = ["1", "2", "empty/", "in/3"];
 const below = (folder: string) => ["1=1", "2=2", "empty/=", "in/3=in/3"].map((one) => folder + one);
 
 Deno.test("another node finishes a move, and no file is ever without a name", () =>
-  afterEachWrite({ names, operation: move }, async ({ all, takeOver, pool }, at) => {
+  afterEachWrite({ names, operation: move, skews: [{}] }, async ({ all, takeOver, pool }, at) => {
     const during = (await all()).join(" ");
     for (const name of ["1", "2", "in/3"]) assert.ok(during.includes(`=${name}`), at);
     assert.notEqual((await takeOver())?.state, "failed", at);
@@ -49,6 +54,7 @@ Deno.test("another node finishes the move of a folder onto its parent", () =>
   afterEachWrite({
     names: names.map((name) => `a/${name}`),
     operation: { ...move, pairs: [{ from: "top/a/a/", to: "top/a/" }] },
+    skews: [{}],
   }, async ({ all, takeOver }, at) => {
     assert.notEqual((await takeOver())?.state, "failed", at);
     assert.deepEqual(await all(), ["a/1=a/1", "a/2=a/2", "a/empty/=", "a/in/3=a/in/3"], at);
@@ -133,6 +139,7 @@ Deno.test("another node finishes a move of several files and folders that replac
       clears: "top/b/",
     },
     prepare: ({ put }) => Promise.all([put("x"), put("b/1", "old"), put("b/9")]),
+    skews: [{}],
   }, async ({ all, takeOver }, at) => {
     assert.notEqual((await takeOver())?.state, "failed", at);
     assert.deepEqual(await all(), [...below("b/"), "y=x"], at);
@@ -210,6 +217,23 @@ Deno.test("a purge includes a file whose time of deletion is ahead of the later 
   await pool.remove("top/a/2");
   await other.operations.run(tokenHolder, { kind: "purge", prefix: "top/" });
   assert.deepEqual((await pool.deleted({ limit: 9 })).items, []);
+});
+
+Deno.test("a purge includes trash that a node with a fast clock has just moved", async () => {
+  const { pool, other, crash, put } = await poolWith(["1", "2", "3"], { jobMs: 25_000 });
+  await put("c");
+  for (const name of ["a/1", "a/2", "c"]) await pool.remove(`top/${name}`);
+  await crash(move, Infinity);
+  await other.operations.run(tokenHolder, { kind: "purge", prefix: "top/" });
+  assert.deepEqual((await pool.deleted({ limit: 9 })).items, []);
+});
+
+Deno.test("a file from a node with a fast clock can replace another file", async () => {
+  const { all, other, put } = await poolWith(["1"], { filesMs: 25_000 });
+  await put("b");
+  const pairs = [{ from: "top/a/1", to: "top/b" }];
+  await other.operations.run(tokenHolder, { ...move, pairs, onTaken: "remove", clears: "top/b" });
+  assert.deepEqual(await all(), ["b=1"]);
 });
 
 Deno.test("undoing a deletion leaves an earlier one whose time is ahead of the clock", async () => {

@@ -48,7 +48,7 @@ export function fileOfSize(size: number): FileRecord {
   return { cid: cidOfSize(size), size, blocks: 1, chunkBytes: 1_024, replicas: 1, writer: "n" };
 }
 
-/** An entry that supersedes all earlier ones. */
+/** Builds a catalog entry for a file. Each call uses a higher version than the previous call. */
 export function entryOf(name: string, entry: Partial<FileEntry>): CatalogEntry {
   const version = [1, ++round, asNodeId("n"), 1] as const;
   const stamp = [entry.changedAt ?? 1, 0] as const;

@@ -103,7 +103,7 @@ Deno.test("push() keeps a file's number of copies, and the register judges its c
       renames: { lineage: () => Promise.resolve(new Lineage([])) },
       policies: { policyFor: () => undefined },
       catalog: {
-        preload: () => undefined,
+        whenCached: (read) => read(),
         get: () => ({ key, value }),
         getAny: () => ({ key, value }),
       },

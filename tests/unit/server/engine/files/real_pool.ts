@@ -1,6 +1,7 @@
 // The real pool over a real catalog, with one node that decides every name alone.
 
 import { DatabaseSync } from "node:sqlite";
+import { jobStartTimes } from "../../../../../server/engine/bulk/job_records.ts";
 import { linkHooksOf } from "../../../../../server/engine/links/linked_files.ts";
 import { asNodeId } from "../../../../../shared/base/ids.ts";
 import type { Value } from "../../../../../shared/consensus/value.ts";
@@ -78,6 +79,7 @@ export function createPoolPorts(
       callerOf: () => Promise.resolve(undefined),
     }),
     ...linkHooksOf(own),
+    jobStartTimes: () => jobStartTimes(own()),
     renames: new KnownRenames({ catalog, own, now, keepVersionsMs: 0 }),
     policies: knownPolicies({ catalog, useFeature: () => Promise.resolve() }),
     ...createTestPool({ nodes: 1, clock: systemClock }).ports(0),

@@ -12,8 +12,9 @@ import { inVirtualTime } from "../../../../sim/erasure/virtual_time.ts";
 type Peer = Partial<ListingPeer> & { readonly ms?: number; readonly result?: QueryResult };
 
 /**
- * Returns a function that refreshes a node's catalog from simulated peers, and reports the queries
- * sent. "b-c" means that peer b was asked for its own changes and for those of the skipped peer c.
+ * Returns a function that refreshes a node's catalog from simulated peers. The function's result
+ * lists the queries sent. In that list, "b-c" means that the node did not query peer c directly,
+ * and asked peer b to cover for c.
  */
 function poolOf(peers: Record<string, Peer>) {
   const ids = Object.keys(peers).map(asNodeId);

@@ -5,7 +5,7 @@ import { searchNamesMax } from "../../../../../shared/base/limits.ts";
 import { findNames } from "../../../../../server/engine/names/name_search.ts";
 
 const value = { stamp: [0, 0], body: new Uint8Array() };
-/** These tests cover the scan that answers while the file index is being built. */
+/** A file index that is never ready, which forces searches to fall back to scanning the catalog. */
 const index = { tryRead: () => undefined };
 
 /** A catalog that has only names, sorted like the table. */

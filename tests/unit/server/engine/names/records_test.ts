@@ -265,3 +265,31 @@ Deno.test("stamps follow a clock that was set far back, but not one that is not 
       await database.stop();
     }
   }));
+
+Deno.test("an aborted change proposes nothing more, but reports what its first attempt replaced", () =>
+  inFolder(async (folder) => {
+    const path = `${folder}/skyring.db`;
+    const database = await openDatabase({ path, migrations: [clockMigrations, catalogMigrations] });
+    const catalog = await Catalog.open({ database, tombstoneAgeMs: Infinity, now: Date.now });
+    const [replaced, rival, value] = [1, 2, 3].map((round) => entry("a", round).value);
+    const request = new AbortController();
+    const records = new Records({
+      catalog,
+      sync: { announce() {} },
+      database,
+      now: Date.now,
+      sleptMs: () => 0,
+      operate(_key, { edit }) {
+        assert.ok(edit(replaced) && edit(rival));
+        request.abort();
+        assert.equal(edit(replaced), undefined);
+        return Promise.resolve({ kind: "ok", value, version: value.version });
+      },
+    });
+    try {
+      const edit = () => ({ deleted: false, body: value.body });
+      assert.equal((await records.change(key, edit, { signal: request.signal })).before, replaced);
+    } finally {
+      await database.stop();
+    }
+  }));

@@ -14,6 +14,7 @@ import { filesWith } from "../../../../../server/engine/replication/losses.ts";
 import { createPoolRecords } from "../../../../../server/engine/rescue/pool_records.ts";
 import { createPoolPorts, withPoolPorts } from "../files/real_pool.ts";
 import { sortedById } from "../../../../../server/engine/own/record_index.ts";
+import { changeSettings, currentSettings } from "../../../../../server/engine/buckets/settings.ts";
 import { createPrng } from "../../../../../shared/base/prng.ts";
 
 const unused = () => Promise.reject(new Error("not used by this test"));
@@ -139,4 +140,27 @@ Deno.test("an index finds the same records as a scan, after random changes and a
         scan((key) => key !== asked && asked.startsWith(key)),
       );
     }
+  }));
+
+Deno.test("granting public access waits for pending commits, but blocking it does not", () =>
+  withPoolPorts(Date.now, async (ports) => {
+    const own = new OwnRecords(createPool({ ...ports, isOwn: true }), ports);
+    const change = (fields) =>
+      changeSettings({ own, now: Date.now }, { bucket: "site", edit: () => fields });
+    await change({ acl: "public-read" });
+    const { accessChangedAt } = await currentSettings(own, "site");
+    assert.ok(accessChangedAt > 0);
+
+    const { settled } = ports.catalog;
+    own.refresh = () => Promise.resolve(true);
+    ports.catalog.settled = () => Promise.reject(new Error("commits are pending"));
+    try {
+      await change({ blocked: { IgnorePublicAcls: true } });
+      await assert.rejects(change({ blocked: undefined }), /commits are pending/);
+    } finally {
+      ports.catalog.settled = settled;
+    }
+    const after = await currentSettings(own, "site");
+    assert.equal(after.blocked?.IgnorePublicAcls, true);
+    assert.equal(after.accessChangedAt, accessChangedAt);
   }));

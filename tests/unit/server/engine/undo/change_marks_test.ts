@@ -30,3 +30,32 @@ Deno.test("cached marks include new changes, and belong to one caller and folder
   pass(dayMs);
   assert.deepEqual(afterRename, await sizes("t/a/"));
 });
+
+Deno.test("a busy folder's marks cover a shorter period, but never a part of a burst", async () => {
+  const { pool, put, pass, undo, undoFor, signal } = undoPool();
+  const find = async (view: typeof undo, backTo?: number) => {
+    const { marks, markedFrom } = await view.marks("t/", signal, backTo);
+    return [Math.round((pass(0) - markedFrom) / dayMs), marks.map(({ files }) => files)];
+  };
+  const burst = (folder: string, count: number, gapMs = 0) =>
+    times(count, async (at) => {
+      await put(`t/${folder}/${at}`, "x");
+      await pool.remove(`t/${folder}/${at}`);
+      pass(gapMs);
+    });
+  await burst("old", 12);
+  pass(15 * dayMs);
+  await burst("slow", 40, 60_000);
+  pass(3 * dayMs - 20 * 60_000);
+  await burst("new", 500);
+  assert.deepEqual(await find(undo), [10, [40, 500]], "three days would split the slow burst");
+  pass(dayMs);
+  assert.deepEqual(await find(undo), [3, [500]]);
+  assert.deepEqual(await find(undo, pass(0) - 5 * dayMs), [10, [40, 500]]);
+  assert.deepEqual(await find(undo, 0), [30, [12, 40, 500]]);
+  assert.deepEqual(await find(undo), [30, [12, 40, 500]], "the longer period is now cached");
+
+  const grants = [{ folder: "t/old/", access: "read" }] as const;
+  const member = undoFor({ kind: "user", name: "m", role: "member", mayWrite: true, grants });
+  assert.deepEqual(await find(member), [30, [12]], "hidden changes must not shorten the period");
+});

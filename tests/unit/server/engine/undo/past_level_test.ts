@@ -6,7 +6,10 @@ import { LevelCount, sortLevel, totalOf } from "../../../../../shared/names/fold
 import type { PastPool } from "../../../../../server/engine/undo/undo.ts";
 import { undoPool } from "./undo_pool.ts";
 
-/** Checks each page of a past folder view against totals computed from a full past listing. */
+/**
+ * Browses a folder as of an earlier time, page by page. Checks the rows and totals against a
+ * recursive listing of the folder at the same time.
+ */
 async function assertMatchesListing(past: PastPool, prefix: string): Promise<void> {
   const count = new LevelCount(prefix);
   const listing = await past.list({ prefix, after: undefined, limit: 1_000 });

@@ -415,7 +415,7 @@ Deno.test({
       });
     try {
       await restart();
-      // A write that fails on the full disk leaves an empty segment after the damaged one.
+      // Add an empty segment file after the damaged segment, as a write to a full disk would.
       (await Deno.create(`${drive.path}/blocks/segments/2`)).close();
       await restart();
     } finally {
