@@ -67,13 +67,13 @@ export async function startAgedPool(
   cleanup.defer(fleet.stop);
   for (let count = 0; count < nodes; count++) await fleet.add();
   await fleet.untilReady(nodes);
-  await untilSettled(fleet);
+  await untilSettled(fleet, join(folder, group));
   const running = cleanup.move();
   return { ...fleet, [Symbol.asyncDispose]: () => running.disposeAsync() };
 }
 
 /** Waits until all nodes finish indexing and background tasks. Logs the pending work meanwhile. */
-async function untilSettled(fleet: Fleet): Promise<void> {
+async function untilSettled(fleet: Fleet, folder: string): Promise<void> {
   for (let [quiet, reportedAt] = [0, Date.now()]; quiet < 3; await pause(pollMs)) {
     const tasks: string[] = [];
     for (const { name, url } of fleet.nodes) {
@@ -81,8 +81,12 @@ async function untilSettled(fleet: Fleet): Promise<void> {
       const { json: index } = await admin("GET /api/index");
       assert.notEqual(index.state, "failed", index.problem);
       if (index.state !== "ready") tasks.push(`${name} index: ${index.state}`);
+      // The database check after an unclean stop is not a worker, so the status omits it.
+      const { due } = JSON.parse(await Deno.readTextFile(join(folder, name, "last-run.json")));
+      if (due !== "none") tasks.push(`${name} database check`);
       for (const worker of (await admin("GET /api/status")).json.workers) {
-        // Treat the record sweep as busy until its first pass ends: it reports idle between steps.
+        // The "record sweep" worker reports that it is idle between steps. Treat the worker as busy
+        // until it has completed one full pass.
         const isSweeping = worker.name === "record sweep" && /^0 passes/.test(worker.progress);
         if (worker.state === "running" || isSweeping) {
           tasks.push(`${name} ${worker.name}: ${worker.progress}`);

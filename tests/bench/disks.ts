@@ -1,6 +1,7 @@
-// `deno task bench --only disks [--rows a,b] [--rest SECONDS]`: Skyring beside MinIO and Garage,
-// with each node on its own emulated hard disk. It needs root. Figures are per node. MinIO runs
-// four nodes with a 2+2 code, so each of them stores half as much as a node of the others.
+// `deno task bench --only disks [--rows a,b] [--rest SECONDS]` compares Skyring with MinIO and
+// Garage, with each node on its own emulated hard disk. It needs root. Figures are per node. MinIO
+// runs four nodes with a 2+2 erasure code, so a MinIO node stores half as much data as a Skyring or
+// Garage node.
 
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";

@@ -46,7 +46,7 @@ async function timeEach(operations: Operations): Promise<(label: string) => numb
   return (label) => quantile(times[label] ?? [], 0.25);
 }
 
-/** S3 requests to the host with index `at`. */
+/** Returns the S3 operations to time. Each sends its requests to `sites.hosts[at]`. */
 export function s3Operations(sites: Sites, at: number): Operations {
   return {
     "S3 PUT": (name) => sites.s3("PUT", `/${name}-${at}`, { at, ...smallFile() }),

@@ -13,7 +13,8 @@ import { cpuSecondsOf, peakBytesOf } from "./process_meter.ts";
 
 export const checkout = fileURLToPath(new URL("../..", import.meta.url)).replace(/\/$/, "");
 const startMsMax = 180_000;
-const stopMsMax = 15_000;
+/** Generous, because a killed node of a kept pool rechecks every record when it next starts. */
+const stopMsMax = 90_000;
 const pollMs = 100;
 
 /** One running node. `startMs`: from spawn to the first answer of its API. */

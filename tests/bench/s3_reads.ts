@@ -32,7 +32,7 @@ export interface Tally {
   readonly cpuMs: number;
 }
 
-const rounds = 3;
+const rounds = 6;
 const rangeBytes = 64 * KiB;
 const small = { folder: "small", objects: 256, objectBytes: 4 * KiB };
 
@@ -77,7 +77,10 @@ export async function inTurns(
   const done = stores.map((store) => ({ store, rounds: [] as Round[] }));
   for (let round = 0; round <= rounds; round++) {
     const ms = round === 0 ? 2 * roundMs : roundMs;
-    for (const { store, rounds } of done) rounds.push(await roundOf(store, { read, ms }));
+    // Alternate the order, because a store's background work slows down the one measured after it.
+    for (const { store, rounds } of round % 2 === 0 ? done : done.toReversed()) {
+      rounds.push(await roundOf(store, { read, ms }));
+    }
   }
   return {
     first: done.map(({ store, rounds }) => tallyOf(store.name, rounds.slice(0, 1))),

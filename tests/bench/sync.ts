@@ -1,6 +1,10 @@
 // Compares the resources that Skyring and Syncthing use to keep two computers in sync. Both
 // computers start with the same files. All traffic passes through relays on loopback that count the
 // bytes.
+//
+// Most phases consist of waiting, so the pairs of all tools and sizes run each phase at the same
+// time. Traffic, CPU time and memory are counted per process. No pair starts a phase until all have
+// finished the previous one, so that a first sync never delays a timed save.
 
 import { join } from "node:path";
 import { MiB } from "../../shared/base/limits.ts";
@@ -29,97 +33,134 @@ const patience = { withinMs: 1_800_000, everyMs: 50 };
 /** The computers count as idle once they use less than `quietCpuMs` of CPU within `quietMs`. */
 const [quietCpuMs, quietMs] = [60, 3_000];
 
+/** Two computers that sync the subfolders `a` and `b` of `folder` with one tool. */
+interface Pair extends Pick<Bench, "report" | "folder"> {
+  readonly name: string;
+  readonly tool: SyncTool;
+  readonly idleMs: number;
+  readonly running: RivalProcess[];
+  /** How long each saved file took to reach the second computer, in ms. */
+  readonly delays: number[];
+}
+
+const phases: Readonly<Record<string, (pair: Pair) => Promise<void>>> = {
+  "first sync": (pair) =>
+    measure(pair, { what: "first sync" }, () => start(pair).then(() => save(pair, 2))),
+  async save(pair) {
+    await measure(pair, { what: "save 15 bytes", scale: 1 / saves }, () => save(pair, saves));
+    const seconds = Math.max(...pair.delays.slice(-saves)) / 1e3;
+    pair.report.add(`${pair.name}: save 15 bytes, arrival`, seconds, "s", "slowest");
+  },
+  async idle(pair) {
+    const row = { what: "an idle hour, extrapolated", scale: 3_600_000 / pair.idleMs };
+    await measure(pair, row, () => waitFor(pair.idleMs));
+  },
+  async "rename and copy"(pair) {
+    await measure(pair, { what: `rename a folder of ${largeFiles} MiB` }, () => {
+      Deno.renameSync(join(pair.folder, "a/large"), join(pair.folder, "a/renamed"));
+      return untilArrived(pair, "renamed/0").then(() => untilQuiet(pair));
+    });
+    await measure(pair, { what: `copy a folder of ${largeFiles} MiB` }, () => {
+      writeLargeFiles(join(pair.folder, "a/copy"));
+      return untilArrived(pair, "copy/0").then(() => untilQuiet(pair));
+    });
+    reportPeak(pair, "peak memory");
+  },
+  async restart(pair) {
+    await stop(pair);
+    const row = { what: "restart, and save once" };
+    await measure(pair, row, () => start(pair).then(() => save(pair, 1)));
+    reportPeak(pair, "peak memory after it");
+  },
+};
+
 export async function syncCosts(bench: Bench, options: SyncBenchOptions): Promise<void> {
-  for (const count of options.counts) {
-    bench.report.heading(`Sync of ${count} files between two computers`);
-    for (const name of options.tools ?? Object.keys(syncTools)) {
-      const found = syncTools[name];
-      if (found === undefined || !await areInstalled("setpriv", ...found.needs)) {
-        console.log(`${name} is skipped: it is unknown or not installed`);
-        continue;
-      }
-      const folder = join(bench.folder, `${name}-${count}`);
-      for (const side of sides) fill(join(folder, side), count);
-      await using cleanup = new AsyncDisposableStack();
-      const tool = await found.create({ ...options, folder, cleanup });
-      const running: RivalProcess[] = [];
-      cleanup.defer(async () => void await Promise.all(running.map(({ stop }) => stop())));
-      await measure({ ...bench, folder }, { ...options, name, tool, running });
+  const [{ report }, { idleMs }, startedAt] = [bench, options, performance.now()];
+  await using cleanup = new AsyncDisposableStack();
+  const pairs: Pair[] = [];
+  for (const toolName of options.tools ?? Object.keys(syncTools)) {
+    const found = syncTools[toolName];
+    if (found === undefined || !await areInstalled("setpriv", ...found.needs)) {
+      console.log(`${toolName} is skipped: it is unknown or not installed`);
+      continue;
     }
+    for (const count of options.counts) {
+      const [name, folder] = [`${toolName} ${count}`, join(bench.folder, `${toolName}-${count}`)];
+      for (const side of sides) fill(join(folder, side), count);
+      const tool = await found.create({ ...options, folder, cleanup });
+      const pair: Pair = { report, folder, name, tool, idleMs, running: [], delays: [] };
+      pairs.push(cleanup.adopt(pair, stop));
+    }
+  }
+  for (const [title, run] of Object.entries(phases)) {
+    const seconds = Math.round((performance.now() - startedAt) / 1e3);
+    report.heading(`Sync between two computers: ${title} (started after ${seconds} s)`);
+    await Promise.all(pairs.map(run));
   }
 }
 
+/** Reports the traffic and CPU time that the busier computer uses during `work`, times `scale`. */
 async function measure(
-  { report, folder }: Bench,
-  { name, tool, running, idleMs }: {
-    name: string;
-    tool: SyncTool;
-    running: RivalProcess[];
-    idleMs: number;
-  },
+  pair: Pair,
+  { what, scale = 1 }: { what: string; scale?: number },
+  work: () => Promise<unknown>,
 ): Promise<void> {
-  const sumOf = (read: (pid: number) => number) =>
-    running.map(({ pid }) => familyOf(pid).reduce((sum, one) => sum + read(one), 0));
-  const cpuMs = () => sumOf((pid) => 1_000 * cpuSecondsOf(pid));
-  const growth = (now: number[], before: number[]) =>
-    Math.max(...now.map((value, at) => value - (before[at] ?? 0)));
-  const quiet = () =>
-    until("idle computers", async () => {
-      const before = cpuMs();
-      await waitFor(quietMs);
-      return growth(cpuMs(), before) < quietCpuMs;
-    }, patience);
-  const arrival = (path: string) =>
-    until(path, () => Deno.stat(join(folder, "b", path)).then(Boolean, () => false), patience);
-  const cost = async (what: string, work: () => Promise<unknown>, scale = 1) => {
-    const [bytes, cpu] = [tool.traffic(), cpuMs()];
-    await work();
-    const note = "the busier computer";
-    report.add(
-      `${name}: ${what}, traffic`,
-      scale * growth(tool.traffic(), bytes) / 1e3,
-      "kB",
-      note,
-    );
-    report.add(`${name}: ${what}, CPU time`, scale * growth(cpuMs(), cpu), "ms", note);
-  };
-  const start = async () => {
-    for (const side of sides) {
-      running.push(tool.start(side));
-      await quiet();
-    }
-  };
-  const delays: number[] = [];
-  const save = async () => {
-    const [path, startedAt] = [`0/0/saved-${delays.length}`, performance.now()];
-    Deno.writeTextFileSync(join(folder, "a", path), path.padEnd(15));
-    await arrival(path);
-    delays.push(performance.now() - startedAt);
-    await quiet();
-  };
-  await cost("first sync", () => start().then(save).then(save));
-  await cost("save 15 bytes", async () => {
-    for (let at = 0; at < saves; at++) await save();
-  }, 1 / saves);
-  report.add(
-    `${name}: save 15 bytes, arrival`,
-    Math.max(...delays.slice(-saves)) / 1e3,
-    "s",
-    "slowest",
-  );
-  await cost("an idle hour, extrapolated", () => waitFor(idleMs), 3_600_000 / idleMs);
-  await cost(`rename a folder of ${largeFiles} MiB`, () => {
-    Deno.renameSync(join(folder, "a/large"), join(folder, "a/renamed"));
-    return arrival("renamed/0").then(quiet);
-  });
-  await cost(`copy a folder of ${largeFiles} MiB`, () => {
-    writeLargeFiles(join(folder, "a/copy"));
-    return arrival("copy/0").then(quiet);
-  });
-  report.add(`${name}: peak memory`, Math.max(...sumOf(peakBytesOf)) / MiB, "MiB");
-  await Promise.all(running.splice(0).map(({ stop }) => stop()));
-  await cost("restart, and save once", () => start().then(save));
-  report.add(`${name}: peak memory after it`, Math.max(...sumOf(peakBytesOf)) / MiB, "MiB");
+  const { report, name, tool } = pair;
+  const [bytes, cpu] = [tool.traffic(), cpuMsOf(pair)];
+  await work();
+  const note = "the busier computer";
+  report.add(`${name}: ${what}, traffic`, scale * growth(tool.traffic(), bytes) / 1e3, "kB", note);
+  report.add(`${name}: ${what}, CPU time`, scale * growth(cpuMsOf(pair), cpu), "ms", note);
+}
+
+function reportPeak(pair: Pair, what: string): void {
+  pair.report.add(`${pair.name}: ${what}`, Math.max(...sumsOf(pair, peakBytesOf)) / MiB, "MiB");
+}
+
+async function start(pair: Pair): Promise<void> {
+  for (const side of sides) {
+    pair.running.push(pair.tool.start(side));
+    await untilQuiet(pair);
+  }
+}
+
+async function stop({ running }: Pair): Promise<void> {
+  await Promise.all(running.splice(0).map((computer) => computer.stop()));
+}
+
+async function save(pair: Pair, count: number): Promise<void> {
+  for (let at = 0; at < count; at++) {
+    const [path, startedAt] = [`0/0/saved-${pair.delays.length}`, performance.now()];
+    Deno.writeTextFileSync(join(pair.folder, "a", path), path.padEnd(15));
+    await untilArrived(pair, path);
+    pair.delays.push(performance.now() - startedAt);
+    await untilQuiet(pair);
+  }
+}
+
+async function untilArrived({ folder }: Pair, path: string): Promise<void> {
+  await until(path, () => Deno.stat(join(folder, "b", path)).then(Boolean, () => false), patience);
+}
+
+async function untilQuiet(pair: Pair): Promise<void> {
+  await until("idle computers", async () => {
+    const before = cpuMsOf(pair);
+    await waitFor(quietMs);
+    return growth(cpuMsOf(pair), before) < quietCpuMs;
+  }, patience);
+}
+
+function cpuMsOf(pair: Pair): number[] {
+  return sumsOf(pair, (pid) => 1_000 * cpuSecondsOf(pid));
+}
+
+/** Adds up a figure over the processes of each computer. */
+function sumsOf({ running }: Pair, read: (pid: number) => number): number[] {
+  return running.map(({ pid }) => familyOf(pid).reduce((sum, one) => sum + read(one), 0));
+}
+
+function growth(now: readonly number[], before: readonly number[]): number {
+  return Math.max(...now.map((value, at) => value - (before[at] ?? 0)));
 }
 
 function fill(root: string, count: number): void {

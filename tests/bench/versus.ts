@@ -34,7 +34,7 @@ const rivalsOf = {
 type Row = keyof typeof rivalsOf;
 
 const readGoals = { range: 1.2, head: 0.65, get4k: 3, put4k: 1.5, get1m: 1.2, large: 1 } as const;
-const putRuns = 3;
+const putRuns = 5;
 const startRuns = 3;
 
 export interface VersusOptions {

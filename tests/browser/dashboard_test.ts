@@ -106,8 +106,11 @@ Deno.test({
         await test.step("a node that does not answer is told on the page", async () => {
           await withPage(browser, {}, async ({ page }) => {
             await page.goto(`${base}/ui/nodes`);
+            const top = async () => (await page.locator("main").boundingBox())?.y;
+            const before = await top();
             await pool.node(0).end();
             await seen(page, "the notice", "#cut:not([hidden])", /is not responding\./);
+            assert.equal(await top(), before, "the notice moves nothing");
             assert.equal(await page.locator(".card").count(), 1, "the last picture stays");
             await shoot(page, "journey-cut-off");
           });

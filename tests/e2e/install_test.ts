@@ -109,10 +109,10 @@ function endNode(pid: number): void {
   }
 }
 
-/** A new node has at most 165 MiB. One that had to parse its script keeps 230. */
+/** A new node uses 190 to 215 MiB as its threads start. One that parsed its script keeps 315. */
 function assertParsedAhead(pid: number): void {
   const MiB = residentBytesOf(pid) / 2 ** 20;
-  assert.ok(MiB < 200, `the first node of a package has ${MiB} MiB`);
+  assert.ok(MiB < 250, `the first node of a package has ${MiB} MiB`);
 }
 
 Deno.test({

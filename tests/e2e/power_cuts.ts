@@ -25,7 +25,7 @@ export async function cutPower(
 ): Promise<number> {
   const prng = createPrng(seed);
   const promised = new Map<string, Content>();
-  // Without its periodic commits, ext4 keeps only what a program has synced.
+  // Postpone ext4's periodic journal commits, so that a power cut loses data that was not fsynced.
   await using drive = await Drive.create({ seed, mountOptions: ["commit=600"] });
   const place = () => ({ wrapper: drive.bootWrapper });
   await NodePool.with({ ...options, folder: drive.path, place }, async (pool) => {

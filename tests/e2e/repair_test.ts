@@ -126,6 +126,7 @@ Deno.test("a pool of five heals the death of two, and of a disk", async () => {
     console.log(`  all at three copies after ${since()} s`);
     for (const node of [a, b, c]) await assertReads(node, stored);
 
+    const all = await held(a); // each of three nodes has every block, until others join
     const fetchedBefore = await Promise.all([a, b, c].map(restored));
     const heldAtStart = await Promise.all([d, e].map(async (node) => {
       await node.start();
@@ -136,7 +137,6 @@ Deno.test("a pool of five heals the death of two, and of a disk", async () => {
     for (const [at, count] of heldAtStart.entries()) assert.ok(count >= (heldBefore[at] ?? 0));
     await membersAre(a, 5);
     for (const node of pool.nodes) await untilFilled(node);
-    const all = await held(a); // the three have every block
     for (const [at, node] of [d, e].entries()) {
       const lacked = all - (heldBefore[at] ?? 0);
       const fetched = await restored(node);

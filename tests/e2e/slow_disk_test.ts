@@ -73,8 +73,8 @@ Deno.test({
           await waitFor(2_500);
           return drive.counts(before).flushes === 0;
         });
-        // Write a key, because the commit clears SQLite's cache and so forces later reads to the
-        // disk.
+        // Write to the key-value store. The commit clears SQLite's cache, so the reads below must
+        // go to the disk.
         await statusOf(node, "/api/kv/key", { method: "PUT", body: "value" });
         await drive.evict();
         const reads = [

@@ -29,8 +29,11 @@ export interface Jobs {
 /** Hears how many seconds a job took. */
 export type OnDone = (job: Job, seconds: number) => void;
 
-/** Priority of jobs that compute: they take the time that the others leave. */
-const computingNice = 10;
+/**
+ * CPU-bound jobs get about half the CPU share of a node process. A much lower priority would starve
+ * them whenever a pool starts, and some of their tests have real timeouts.
+ */
+const computingNice = 3;
 /**
  * For jobs that start many processes. Deno keeps its compiled modules for one set of V8's flags, so
  * a node and a command would each compile them again after the other.

@@ -56,7 +56,7 @@ export class Drive implements AsyncDisposable {
     const drive = new Drive(folder, options);
     await Deno.mkdir(drive.path);
     await command("truncate", [`--size=${options.bytes ?? 2 ** 31}`, `${folder}/image`]);
-    // Lazy initialization would write in the background, and distort the counters.
+    // Disable ext4's lazy initialization, whose background writes would distort the I/O counters.
     const flags = "-q -b 4096 -N 60000 -e remount-ro -E lazy_itable_init=0,lazy_journal_init=0";
     await command("mkfs.ext4", [...flags.split(" "), `${folder}/image`]);
     await drive.#attach();

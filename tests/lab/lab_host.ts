@@ -16,8 +16,8 @@ export interface Ran {
 /** A command that runs in the background until the lab ends. */
 export interface Running {
   output(): string;
-  /** Ends it as Ctrl-C does, and waits. */
-  stop(): Promise<void>;
+  /** Sends a signal, by default that of Ctrl-C, and waits for the command to exit. */
+  stop(signal?: Deno.Signal): Promise<void>;
 }
 
 /** A machine with a user. */
@@ -84,8 +84,8 @@ export class LabHost extends Machine {
   /** Starts a line of shell in a terminal of its own. */
   start(line: string): Running {
     const { child, output, ended } = this.#spawn(line);
-    const stop = async () => {
-      signalGroup(child, "SIGINT");
+    const stop = async (signal: Deno.Signal = "SIGINT") => {
+      signalGroup(child, signal);
       await ended;
     };
     return { output, stop };

@@ -25,7 +25,7 @@ export async function insertEmulator(
 ): Promise<LinkEmulator> {
   const [inner, outer, bridge] = [`${port}in`, `${port}out`, `${port}br`];
   const main = fileURLToPath(new URL("link_main.ts", import.meta.url));
-  // A high priority keeps the delay accurate on a loaded machine.
+  // Run the emulator at high CPU priority, so that packet delays stay accurate on a loaded machine.
   const run = ["nice", "-n", "-10", Deno.execPath(), "run", "-qA", "--no-config", main];
   const child = new Deno.Command("ip", {
     args: ["netns", "exec", network, ...run, inner, outer],

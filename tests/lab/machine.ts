@@ -61,7 +61,10 @@ export class Machine {
     return bytesReceivedAt({ network: this.space, port: "eth0" });
   }
 
-  /** The bytes from this machine that reached the switch. The first shape() resets the count. */
+  /**
+   * The bytes that this machine has sent, excluding dropped packets. The count restarts at the
+   * first call of shape(), which inserts a link emulator.
+   */
   sentBytes(): Promise<number> {
     return bytesReceivedAt(this.#socket);
   }

@@ -20,7 +20,7 @@ export const siteRoundTripMs = 100;
 /** The store's S3 key, in the only format that Garage accepts. */
 export const siteKey = { id: `GK${"ab".repeat(12)}`, secret: "cd".repeat(32) } as const;
 
-/** The hosts of a layout. The home has 10 Mbit/s, and other sites 100 Mbit/s. */
+/** Three hosts on an emulated network. A home connection has 10 Mbit/s, and others 100 Mbit/s. */
 export class Sites implements AsyncDisposable {
   readonly lab = new Lab();
   readonly hosts: LabHost[] = [];

@@ -1,5 +1,6 @@
-// The command line and client library of earlier releases work with current nodes. This test uses
-// an empty pool, because the pool in stored_data_test.ts has object lock and so refuses `invite`.
+// Tests that the command line and client library of earlier releases work with current nodes. The
+// test needs its own pool: the one in stored_data_test.ts uses object lock, which makes the
+// `invite` command fail.
 
 import { join } from "node:path";
 import { NodePool } from "../e2e/node_pool.ts";

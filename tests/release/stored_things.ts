@@ -3,8 +3,9 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import { waitFor } from "../../shared/peer/wait.ts";
 import { assertSameBytes, bytesOf } from "../e2e/content.ts";
-import type { NodeChild } from "../e2e/node_child.ts";
+import { checkout, type NodeChild } from "../e2e/node_child.ts";
 import type { NodePool } from "../e2e/node_pool.ts";
 import type { Cli } from "./releases.ts";
 
@@ -22,13 +23,23 @@ export type Thing = (place: Place) => Promise<Check>;
 
 /** A request that must succeed. */
 export async function ask(node: NodeChild, path: string, init?: RequestInit): Promise<Response> {
-  const response = await node.request(path, init);
+  let response = await node.request(path, init);
+  for (let retries = 0; retries < 20 && await isOldListingTimeout(node, response); retries++) {
+    await waitFor(1_000);
+    response = await node.request(path, init);
+  }
   const body = response.status === 204 ? null : await response.bytes();
   assert.ok(
     response.ok,
     `${path}: ${response.status} ${new TextDecoder().decode(body ?? undefined)}`,
   );
   return new Response(body, response);
+}
+
+/** Releases up to 0.6.0 fail a listing when a peer takes over a second, as on a busy machine. */
+async function isOldListingTimeout(node: NodeChild, response: Response): Promise<boolean> {
+  return response.status === 503 && node.program.checkout !== checkout &&
+    (await response.clone().text()).includes("Cannot list all");
 }
 
 /** A POST of JSON that must succeed. @returns the answer */

@@ -109,12 +109,17 @@ async function useFeature(node: NodeChild): Promise<string> {
 
 async function showsRefused(pool: NodePool, cli: (...args: string[]) => Promise<string>) {
   const [first, last] = [pool.node(0), pool.node(2)];
-  const row = async () =>
-    (await first.json("/api/nodes")).items.find(({ name }: { name: string }) => name === "n2");
+  const row = async (of = "n2") =>
+    (await first.json("/api/nodes")).items.find(({ name }: { name: string }) => name === of);
+  // On a busy machine, a restart can outlast the grace period. Freezing a second node leaves the
+  // pool without the majority that could expel the restarting one.
+  pool.node(1).signal("SIGSTOP");
   // It says no goodbye, so only the refusal tells that it runs.
   await last.kill();
   await restartAs(last, otherProtocol);
   const refused = await until("the refusal", async () => (await row())?.refused);
+  pool.node(1).signal("SIGCONT");
+  await until("a majority", async () => (await row("n1"))?.state === "alive");
   assert.deepEqual(refused, { version: "2.0.0-test", mustUpgrade: "this node" });
   const graceOver = waitFor(graceMs + 3_000);
   assert.match(await cli("nodes"), /n2 +other-version .* 2\.0\.0-test\n/);
