@@ -147,8 +147,9 @@ async function servedBy({ address: host }: LabHost): Promise<string | undefined>
 async function renewDuringDownload(server: LabHost): Promise<void> {
   // The file exceeds the socket buffers, so the download stays active while the client pauses.
   const [body, path] = [randomBytes(40 * MiB), "/api/files/film"];
-  await (await fetchWithToken(`http://${server.address}:8080${path}`, { method: "PUT", body }))
-    .text();
+  const url = `http://${server.address}:8080${path}`;
+  const stored = await fetchWithToken(url, { method: "PUT", body });
+  assert.ok(stored.ok, `${stored.status} ${await stored.text()}`);
   const options = {
     headers: { authorization: `Bearer ${testToken}` },
     rejectUnauthorized: false,

@@ -4,6 +4,7 @@
 
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
+import { nextTick } from "node:process";
 import { createServer } from "node:tls";
 import type { TlsPair } from "../../engine/https/pem.ts";
 import { endpointsOf } from "./http_sockets.ts";
@@ -34,7 +35,7 @@ export function acceptTls(
   let installed: TlsPair | undefined;
   const serveTls = (socket: Socket) => {
     const current = pair();
-    if (current === undefined) return void socket.destroy();
+    if (current === undefined || socket.destroyed) return void socket.destroy();
     if (current !== installed) tls.setSecureContext(current);
     installed = current;
     tls.emit("connection", socket);
@@ -49,10 +50,16 @@ export function acceptTls(
       pending.delete(key);
     });
     socket.once("data", (bytes: Uint8Array) => {
-      socket.pause().unshift(bytes);
-      if (bytes[0] === handshakeRecord) return serveTls(socket);
+      if (bytes[0] === handshakeRecord) {
+        socket.pause().unshift(bytes);
+        // TLS takes the buffered bytes one tick after it takes the socket. Start it from a tick, so
+        // that the rest of a handshake cannot be read in between and overtake its first packet.
+        return nextTick(serveTls, socket);
+      }
       serveHttp(socket);
-      socket.resume();
+      // The HTTP parser reads directly from the operating system, bypassing the stream's buffer.
+      // Give it the first bytes now: after unshift(), later bytes could reach it before them.
+      socket.emit("data", bytes);
     });
   });
   return () => pending.forEach((socket) => socket.destroy());
