@@ -259,9 +259,11 @@ async function pump(
   try {
     for (;;) {
       const { done, value } = await pieces.next();
-      clearTimeout(flush);
       if (outgoing.destroyed) return;
       if (done) break;
+      // In Deno, writing zero bytes to a TLS socket fails or never completes.
+      if (value.length === 0) continue;
+      clearTimeout(flush);
       const written = (error?: Error | null) => {
         if (!error) onWritten?.(value);
       };
