@@ -4,6 +4,7 @@
 import { setPriority } from "node:os";
 import { join, resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
+import { stripVTControlCharacters } from "node:util";
 import { nodeV8Flags } from "../../server/apps/launch/permissions.ts";
 import { lanesMax, laneVariable } from "../e2e/free_port.ts";
 import { emptyReport, joinReports, parseJunit, type TestReport } from "./test_report.ts";
@@ -154,8 +155,11 @@ async function runDeno(
   if (!isQuiet) return (await child.status).success;
   const { success, stdout, stderr } = await child.output();
   if (!success) {
-    for (const text of [stdout, stderr]) {
-      console.log(new TextDecoder().decode(text));
+    const text = [stdout, stderr].map((bytes) => new TextDecoder().decode(bytes)).join("\n");
+    console.log(text);
+    // Repeat each error's first line, because long dumps can push it out of a truncated CI log.
+    for (const [line] of stripVTControlCharacters(text).matchAll(/^error: .{1,300}/gm)) {
+      console.log(line);
     }
   }
   return success;
