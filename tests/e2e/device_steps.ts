@@ -41,11 +41,14 @@ export function browserOf({ host, origin, trust }: Visit): Browse {
 export async function inviteAnna(visit: Visit): Promise<void> {
   const post = async (path: string, body: object) => {
     const init = { headers: { "content-type": "application/json" }, body: JSON.stringify(body) };
-    return await (await fetchWithToken(visit.adminUrl + path, { method: "POST", ...init })).json();
+    const response = await fetchWithToken(visit.adminUrl + path, { method: "POST", ...init });
+    const text = await response.text();
+    assert.ok(response.ok, `${path}: ${text}`);
+    return JSON.parse(text);
   };
   await post("/api/users", { name: "anna" });
   const { url } = await post("/api/users/anna/invitation", {});
-  await browserOf(visit)(url, { password, again: password });
+  assert.match(await browserOf(visit)(url, { password, again: password }), /My files/);
 }
 
 /** Anna sets up a second factor, and then logs in with it in a new browser. */

@@ -63,6 +63,15 @@ Deno.test("an admin manages users and groups by forms", () =>
     );
   }));
 
+Deno.test("an accepted invitation says that it was saved even if the login fails", () =>
+  withRealFixture(async (fixture) => {
+    const { anna, invitation } = await invited(fixture);
+    fixture.services.accounts.options.isInStep = () => false;
+    assert.match(await anna(invitation, twice), /^503 .*change was saved.*still synchronizing/s);
+    fixture.services.accounts.options.isInStep = () => true;
+    assert.match(await anna("/login", { name: "anna", password }), /^200 .*Log out anna/s);
+  }));
+
 Deno.test("a member follows an invitation, and finds only pages that work and are hers", () =>
   withRealFixture(async (fixture) => {
     const { anna, invitation } = await invited(fixture);

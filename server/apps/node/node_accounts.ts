@@ -21,9 +21,9 @@ export function makeAccounts(
   return new Accounts({
     own,
     catalog,
-    isInStep: () => sync.synced,
+    isInStep: () => sync.canAuthenticate,
     waitUntilInStep: async () => {
-      while (!sync.synced && performance.now() < deadline) await waitFor(syncPollMs);
+      while (!sync.canAuthenticate && performance.now() < deadline) await waitFor(syncPollMs);
     },
     switchOn: () => network.features.use("accounts", new AbortController().signal),
     nodeName: seat.name,

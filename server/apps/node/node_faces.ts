@@ -239,7 +239,7 @@ export function makeS3Face(
     threads: new SumThreads(),
     rootKey: config.rootKey,
     wanted: engines.wantedBuckets,
-    isInStep: () => engines.sync.synced,
+    isInStep: () => engines.sync.canAuthenticate,
     hasMajority: () => hearsCouncil(network.netmap),
     pool: engines.pool,
     own: engines.own,

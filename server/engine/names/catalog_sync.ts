@@ -89,6 +89,8 @@ export class CatalogSync {
   /** Entries from gossip that wait for their commit. */
   #heard = 0;
   #synced = false;
+  /** Whether this node has been the pool's only member since its catalog was opened or emptied. */
+  #wasAlone = false;
   #lastMark = "";
   /** For each peer, when a comparison with its catalog last found nothing new. */
   readonly #equalAt = new Map<NodeId, number>();
@@ -127,15 +129,14 @@ export class CatalogSync {
    * @returns whether this node may compare its catalog now
    */
   async renewOld(signal: AbortSignal): Promise<boolean> {
-    const { catalog, database, living, inTouch, now } = this.#options;
+    const { database, living, inTouch, now } = this.#options;
     if (!this.isOld()) return true;
     const own = readComparedAt(database) ?? 0;
     const asked = living().map((peer) => this.#comparison.comparedAt(peer, signal));
     const answers = await Promise.allSettled(asked);
     const others = answers.map((one) => one.status === "fulfilled" ? one.value : undefined);
     if (others.includes(Infinity)) {
-      this.#synced = false;
-      await catalog.clear();
+      await this.#emptyCatalog();
     } else if (!inTouch() || !others.every((at) => at !== undefined && at <= own)) return false;
     await database.write([putComparedAt(now())]);
     return true;
@@ -161,6 +162,14 @@ export class CatalogSync {
     return this.isCompared && (this.#options.recovery?.hasAttempted ?? true);
   }
 
+  /**
+   * Whether the catalog is recent enough to check logins and keys. A pool's first node keeps
+   * checking them while a second node joins, because the new node has no newer accounts.
+   */
+  get canAuthenticate(): boolean {
+    return this.synced || this.#wasAlone && (this.#options.recovery?.hasAttempted ?? true);
+  }
+
   /** Compares soon, since peers came or the lineage changed. */
   wake(): void {
     this.#equalAt.clear();
@@ -172,18 +181,21 @@ export class CatalogSync {
    * done, this node neither asks nor answers. After an error the next turn tries again.
    */
   async follow(roster: Pick<Roster, "lineage">): Promise<void> {
-    const { catalog, database } = this.#options;
+    const { database } = this.#options;
     const before = this.#copied;
     if (before === roster.lineage) return;
     this.#following = roster;
-    if (before !== undefined && !this.#options.isOurs(before)) {
-      this.#synced = false;
-      await catalog.clear();
-    }
+    if (before !== undefined && !this.#options.isOurs(before)) await this.#emptyCatalog();
     await database.write([putCatalogLineage(roster.lineage)]);
     this.#copied = roster.lineage;
     if (this.#following === roster) this.#following = undefined;
     this.#wake();
+  }
+
+  async #emptyCatalog(): Promise<void> {
+    this.#synced = false;
+    this.#wasAlone = false;
+    await this.#options.catalog.clear();
   }
 
   #lineage(): Lineage | undefined {
@@ -405,7 +417,9 @@ export class CatalogSync {
   /** The only member has the newest catalog. This notes it from time to time. */
   async #noteAlone(): Promise<void> {
     const { alone, now } = this.#options;
-    if (alone()) await this.#noteCompared(now(), comparedNoteMs);
+    if (!alone()) return;
+    this.#wasAlone = true;
+    await this.#noteCompared(now(), comparedNoteMs);
   }
 
   /**

@@ -1,7 +1,7 @@
 // Authenticates visitors by a key or a session. Each node has one instance.
 //
-// Invariant: the answer follows this node's catalog. A change of a user ends only when all members
-// that answer have it, and a node that has just started knows nobody before it has caught up.
+// Each node decides from its own catalog. A change to a user waits briefly for all online nodes to
+// store it; a slower node receives it later. A restarted node rejects users until it has caught up.
 
 import { keysPauseAt } from "../../../shared/people/sso.ts";
 import { type LoginOrigin, Logins, tokenOwner } from "../auth/logins.ts";

@@ -8,6 +8,7 @@ import { isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
 import { limitsOfChoice } from "../../../../shared/words/key_words.ts";
 import { AccountPage } from "../../../../web/pages/access/account.tsx";
 import { InvitationPage } from "../../../../web/pages/access/invitation.tsx";
+import { LogInAgainPage } from "../../../../web/pages/access/log_in_again.tsx";
 import type { NewUserKey } from "../../../../web/pages/access/user_keys.tsx";
 import { acceptInvitation, changePassword, invitedBy } from "../../../engine/people/invitations.ts";
 import { listUserKeys, makeUserKey, revokeUserKey } from "../../../engine/people/user_keys.ts";
@@ -157,12 +158,19 @@ async function logInAs(
     },
 ): Promise<Response> {
   const hasEnteredCode = isConfirmed && user.stored.secondFactor !== undefined;
-  const challenge = hasEnteredCode ? undefined : await challengeFor(accounts, user);
-  if (challenge !== undefined) return challengePage(challenge, { next });
-  const address = addressOf(request, { config, connection });
-  const browser = browserText(request.headers.get("user-agent") ?? "");
-  if (!isConfirmed) logLogin(log, { address, method: "invitation", user: user.name });
-  return loggedIn(await accounts.loginOf(user, { address, browser }), { request, config, next });
+  try {
+    const challenge = hasEnteredCode ? undefined : await challengeFor(accounts, user);
+    if (challenge !== undefined) return challengePage(challenge, { next });
+    const address = addressOf(request, { config, connection });
+    const browser = browserText(request.headers.get("user-agent") ?? "");
+    if (!isConfirmed) logLogin(log, { address, method: "invitation", user: user.name });
+    return loggedIn(await accounts.loginOf(user, { address, browser }), { request, config, next });
+  } catch (error) {
+    if (!isRefusal(error)) throw error;
+    // The account change is already stored, so the user must not be told that it failed.
+    const html = LogInAgainPage({ style: styleSheet.text, reason: error.message });
+    return visitorPage(html, { status: statusOf(error.code) });
+  }
 }
 
 /** Adds the page behind an invitation. Strangers reach it, so it shows nothing of the pool. */

@@ -92,13 +92,13 @@ export interface TestNode {
 /** Opens a node in a folder of its own. stop() asserts that no loop failed unexpectedly. */
 export async function openNode(
   name: string,
-  { wire, peers, deaf = false, start = true, now = Date.now, isAlone = false, ...more }: {
+  { wire, peers, deaf = false, start = true, now = Date.now, isAlone = () => false, ...more }: {
     wire: Wire;
     peers: string[] | (() => string[]);
     deaf?: boolean;
     start?: boolean;
     now?: () => number;
-    isAlone?: boolean;
+    isAlone?: () => boolean;
     /** The present lineage of its roster; undefined before its first one. */
     lineageOf?: () => Lineage | undefined;
     /** Whether it reaches a majority of the council. */
@@ -142,7 +142,7 @@ export async function openNode(
     offered,
     lineage: lineageOf,
     isOurs: (of) => of === lineageOf(),
-    alone: () => isAlone,
+    alone: isAlone,
     nameOf: (id) => id,
   });
   if (start) await sync.start();

@@ -266,13 +266,37 @@ Deno.test("an old catalog is kept until a member with a recent one answers", asy
   }
 });
 
+Deno.test("a single node checks logins while another joins, but not in a new pool", async () => {
+  const pool = { members: 1, lineage };
+  const options = {
+    wire: new Wire(),
+    peers: [],
+    isAlone: () => pool.members === 1,
+    lineageOf: () => pool.lineage,
+  };
+  const first = await openNode("a", options);
+  await first.sync.follow({ lineage });
+  pool.members = 2;
+  const second = await openNode("b", options);
+  try {
+    assert.ok(first.sync.canAuthenticate);
+    assert.ok(!first.sync.synced, "maintenance still waits for a comparison");
+    assert.ok(!second.sync.canAuthenticate);
+    pool.lineage = asLineage("f".repeat(lineage.length));
+    await first.sync.follow(pool);
+    assert.ok(!first.sync.canAuthenticate);
+  } finally {
+    await Promise.all([first.stop(), second.stop()]);
+  }
+});
+
 Deno.test("the catalog of a node alone never becomes too old", async () => {
   const time = { at: Date.now() };
   const node = await openNode("a", {
     wire: new Wire(),
     peers: [],
     now: () => time.at,
-    isAlone: true,
+    isAlone: () => true,
   });
   try {
     await node.catalog.merge([entry("kept", 1)]);

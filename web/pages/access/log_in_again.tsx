@@ -1,0 +1,21 @@
+// The page for a user whose account change was saved, but whose new session could not be started.
+
+import { LoneBox } from "../base/lone_page.tsx";
+
+/** The whole document. `reason` is the error that prevented the login. */
+export function LogInAgainPage(
+  { style, reason }: { readonly style: string; readonly reason: string },
+) {
+  return (
+    <LoneBox
+      title="Saved"
+      heading="Your change was saved, but you are not logged in."
+      style={style}
+    >
+      <p class="soft">{reason}.</p>
+      <p>
+        <a href="/login">Log in</a>
+      </p>
+    </LoneBox>
+  );
+}
