@@ -52,8 +52,8 @@ export function acceptTls(
     socket.once("data", (bytes: Uint8Array) => {
       if (bytes[0] === handshakeRecord) {
         socket.pause().unshift(bytes);
-        // TLS takes the buffered bytes one tick after it takes the socket. Start it from a tick, so
-        // that the rest of a handshake cannot be read in between and overtake its first packet.
+        // The TLS server reads buffered bytes in a nextTick callback. Call it from nextTick too, so
+        // that no socket read runs in between and reorders the handshake.
         return nextTick(serveTls, socket);
       }
       serveHttp(socket);

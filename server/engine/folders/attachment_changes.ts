@@ -47,7 +47,8 @@ export async function copyAttachments(
   if (parentOf(pair.from) === "" && ids.length > 0) {
     const bucket = topOf(pair.to);
     const old = await currentSettings(ports.own, topOf(pair.from));
-    // The trash follows the folder, so public access must not get an earlier start time.
+    // The trash follows the folder, so public access must not start earlier under the new name
+    // than it did under the old one.
     const since = ids.includes("public") && { accessChangedAt: old.accessChangedAt };
     const edit = () => ({ ...settingsForBucket(old, { ids, bucket }), ...since });
     await changeSettings(ports, { bucket, edit });

@@ -53,7 +53,8 @@ const shape = v.object({
   createdAt: v.number(),
   /**
    * The logical time since which a folder link has shown its folder, if later than `createdAt`.
-   * It is set if the link moves to a folder with trash, or follows a change on a faster node.
+   * It is set if the link moves to a folder with trash, or if a node with a fast clock dated an
+   * earlier deletion or overwrite after `createdAt`.
    */
   movedAt: v.optional(v.number()),
   /** None for the admin token. */

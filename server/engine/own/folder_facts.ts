@@ -108,8 +108,8 @@ export class FolderFacts {
   }
 
   /**
-   * Returns the logical start time for a new link or public access to a folder. It is `now`, unless
-   * a node with a faster clock has dated a deletion or overwrite there later. This reads the local
+   * Returns the logical start time for a new link or public access to a folder: `now`, or just
+   * after the folder's latest deletion or overwrite if that is later. This reads the local
    * catalog, so fetch the other nodes' changes first.
    */
   async exposureTime(folder: string, now: number): Promise<number> {
