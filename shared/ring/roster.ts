@@ -97,3 +97,8 @@ export function rosterName(roster: Roster): string {
   ];
   return toHex(sha256Text(JSON.stringify(content)));
 }
+
+/** Whether a node is its pool's only member. A joining node has the roster, but is not in it. */
+export function isOnlyMember(roster: Roster | undefined, id: NodeId): boolean {
+  return roster?.members.length === 1 && roster.members[0]?.id === id;
+}

@@ -23,7 +23,7 @@ import { type Operate, Records } from "../../engine/names/records.ts";
 import { createSecondCatalog } from "../../engine/names/second_catalog.ts";
 import { SummaryFile } from "../../engine/names/summary_file.ts";
 import type { Channel } from "../../platform/net/network.ts";
-import type { NodeNetwork } from "./node_network.ts";
+import { isOnlyMember } from "../../../shared/ring/roster.ts";
 import { timed } from "./node_timings.ts";
 import type { EngineParts } from "./engine_parts.ts";
 import { CatalogRecovery } from "../../engine/names/catalog_recovery.ts";
@@ -156,12 +156,8 @@ function makeSync(
     },
     lineage: () => netmap.roster()?.lineage,
     isOurs: (lineage) => consensus.descendsFrom(lineage),
-    alone: () => isAlone(options.network),
+    alone: () => isOnlyMember(netmap.roster(), options.network.self),
   });
-}
-
-function isAlone({ netmap }: NodeNetwork): boolean {
-  return netmap.roster()?.members.length === 1;
 }
 
 /** Names of earlier pools that members still offer to this one. */

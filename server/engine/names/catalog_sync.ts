@@ -80,6 +80,11 @@ const comparedNoteMs = catalogStaleMsMax / 15;
  * whether the catalog is outdated (rule T4 in shared/consensus/CONSENSUS.md).
  */
 const busyNoteMs = 600_000;
+/**
+ * How long a pool's first node checks logins without having compared catalogs with a newly joined
+ * node. It is short because a node restored from an old backup may wrongly believe it was alone.
+ */
+const firstJoinMs = 60_000;
 
 /** Keeps one catalog equal to those of the other members. */
 export class CatalogSync {
@@ -89,8 +94,8 @@ export class CatalogSync {
   /** Entries from gossip that wait for their commit. */
   #heard = 0;
   #synced = false;
-  /** Whether this node has been the pool's only member since its catalog was opened or emptied. */
-  #wasAlone = false;
+  /** When this node was last the pool's only member. Emptying the catalog resets it. */
+  #aloneAt = -Infinity;
   #lastMark = "";
   /** For each peer, when a comparison with its catalog last found nothing new. */
   readonly #equalAt = new Map<NodeId, number>();
@@ -163,11 +168,13 @@ export class CatalogSync {
   }
 
   /**
-   * Whether the catalog is recent enough to check logins and keys. A pool's first node keeps
-   * checking them while a second node joins, because the new node has no newer accounts.
+   * Whether the catalog is recent enough to check logins and keys. That normally takes a comparison
+   * with a peer, but a node that was the only member until just now already has all accounts.
    */
   get canAuthenticate(): boolean {
-    return this.synced || this.#wasAlone && (this.#options.recovery?.hasAttempted ?? true);
+    if (this.synced) return true;
+    const { now, recovery } = this.#options;
+    return Math.abs(now() - this.#aloneAt) < firstJoinMs && (recovery?.hasAttempted ?? true);
   }
 
   /** Compares soon, since peers came or the lineage changed. */
@@ -194,7 +201,7 @@ export class CatalogSync {
 
   async #emptyCatalog(): Promise<void> {
     this.#synced = false;
-    this.#wasAlone = false;
+    this.#aloneAt = -Infinity;
     await this.#options.catalog.clear();
   }
 
@@ -418,7 +425,7 @@ export class CatalogSync {
   async #noteAlone(): Promise<void> {
     const { alone, now } = this.#options;
     if (!alone()) return;
-    this.#wasAlone = true;
+    this.#aloneAt = now();
     await this.#noteCompared(now(), comparedNoteMs);
   }
 

@@ -101,9 +101,9 @@ export interface Visitors {
 export interface AccountsOptions {
   readonly own: OwnRecords;
   readonly catalog: Pick<Catalog, "onChange" | "cleared">;
-  /** Whether this node has compared its catalog with the others. */
+  /** Whether this node's catalog is recent enough to check logins and keys. */
   readonly isInStep: () => boolean;
-  /** Waits briefly until this node has synced its catalog with a peer since startup. */
+  /** Waits briefly after startup until isInStep() is true. */
   readonly waitUntilInStep?: () => Promise<void>;
   /** Resolves once every node checks rights. @throws as Features.use() */
   readonly switchOn: () => Promise<void>;

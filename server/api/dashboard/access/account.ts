@@ -163,8 +163,9 @@ async function logInAs(
     if (challenge !== undefined) return challengePage(challenge, { next });
     const address = addressOf(request, { config, connection });
     const browser = browserText(request.headers.get("user-agent") ?? "");
+    const login = await accounts.loginOf(user, { address, browser });
     if (!isConfirmed) logLogin(log, { address, method: "invitation", user: user.name });
-    return loggedIn(await accounts.loginOf(user, { address, browser }), { request, config, next });
+    return loggedIn(login, { request, config, next });
   } catch (error) {
     if (!isRefusal(error)) throw error;
     // The account change is already stored, so the user must not be told that it failed.

@@ -8,6 +8,7 @@ import {
   decodeCatalogRequest,
   encodeCatalogReply,
 } from "../../../../../shared/names/catalog_message.ts";
+import { isOnlyMember } from "../../../../../shared/ring/roster.ts";
 import { entry, inStep, lineage, openNode, type TestNode, until, Wire } from "./catalog_nodes.ts";
 
 Deno.test("Catalog merge() keeps the latest version whatever the order, and counts the living", async () => {
@@ -267,21 +268,26 @@ Deno.test("an old catalog is kept until a member with a recent one answers", asy
 });
 
 Deno.test("a single node checks logins while another joins, but not in a new pool", async () => {
-  const pool = { members: 1, lineage };
-  const options = {
-    wire: new Wire(),
-    peers: [],
-    isAlone: () => pool.members === 1,
-    lineageOf: () => pool.lineage,
-  };
-  const first = await openNode("a", options);
+  const pool = { members: ["a"], lineage, now: Date.now() };
+  const open = (name) =>
+    openNode(name, {
+      wire: new Wire(),
+      peers: [],
+      now: () => pool.now,
+      isAlone: () => isOnlyMember({ members: pool.members.map((id) => ({ id })) }, name),
+      lineageOf: () => pool.lineage,
+    });
+  // A joining node receives the roster before it is a member.
+  const [first, second] = [await open("a"), await open("b")];
   await first.sync.follow({ lineage });
-  pool.members = 2;
-  const second = await openNode("b", options);
+  pool.members.push("b");
   try {
     assert.ok(first.sync.canAuthenticate);
     assert.ok(!first.sync.synced, "maintenance still waits for a comparison");
     assert.ok(!second.sync.canAuthenticate);
+    pool.now += 60_000;
+    assert.ok(!first.sync.canAuthenticate, "without a comparison, it stops after a minute");
+    pool.now -= 60_000;
     pool.lineage = asLineage("f".repeat(lineage.length));
     await first.sync.follow(pool);
     assert.ok(!first.sync.canAuthenticate);
