@@ -5,9 +5,9 @@
 //
 // S3 and the HTTP API (part_uploads.ts) share these records.
 
-import { randomBytes } from "node:crypto";
 import { nothing } from "../../../shared/base/bytes.ts";
 import { ownFolders } from "../../../shared/names/own_names.ts";
+import { randomWord } from "../../platform/work/random_word.ts";
 import { allInOrder } from "../../platform/work/all_in_order.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import { entryPages, filePages, openIfThere } from "../files/pool_reads.ts";
@@ -56,7 +56,7 @@ export function placeOfUpload(
 /** Begins an upload, and deletes those that nobody continues. @returns its id */
 export async function beginUpload(
   { own, now }: { readonly own: OwnRecords; readonly now: () => number },
-  { bucket, key, headers, terms, id = randomBytes(24).toString("base64url"), ...caller }:
+  { bucket, key, headers, terms, id = randomWord(24), ...caller }:
     & Pick<Upload, "key" | "headers" | "terms">
     & ChangeCaller
     & { readonly bucket: string; readonly id?: string },

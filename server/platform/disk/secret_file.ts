@@ -4,9 +4,9 @@
 // keeps it.
 
 import { join } from "node:path";
-import { toString } from "uint8arrays/to-string";
 import { readIfThere, writeDurably } from "./durable_file.ts";
 import { blocksFolder } from "./disk_space.ts";
+import { randomWord } from "../work/random_word.ts";
 import { shellWord } from "../../../shared/base/shell.ts";
 
 /** Which of the two files. */
@@ -17,7 +17,7 @@ export const poolTokenFile = "pool-token.json";
 
 /** A new secret or token. */
 export function randomSecret(): string {
-  return toString(crypto.getRandomValues(new Uint8Array(32)), "base64url");
+  return randomWord(32);
 }
 
 /** The stored text; undefined when there is none. @throws {SkyringError} disk_failed */
