@@ -55,9 +55,16 @@ export function startProgress(options: ProgressOptions): Progress {
   let ended = false;
   const isLive = terminal.errorIsTerminal || options.onProgress !== undefined;
   let shownAt = isLive ? -Infinity : now();
-  const show = (force: boolean) => {
-    const every = isLive ? redrawMs : plainLineMs;
-    if (hidden || ended || (!force && now() - shownAt < every)) return;
+  let delayed: ReturnType<typeof setTimeout> | undefined;
+  const show = (force: boolean): void => {
+    if (hidden || ended) return;
+    if (!force && now() - shownAt < (isLive ? redrawMs : plainLineMs)) {
+      // Show a throttled update later, because it may be the last one before a long wait.
+      if (isLive) delayed ??= setTimeout(() => show(true), redrawMs);
+      return;
+    }
+    clearTimeout(delayed);
+    delayed = undefined;
     shownAt = now();
     const reading = { ...meter.read(), donePerSecond: pace.read().bytesPerSecond };
     if (options.onProgress) return options.onProgress({ label, total, done: reading.done });
@@ -92,6 +99,7 @@ export function startProgress(options: ProgressOptions): Progress {
     end: () => {
       if (!ended && !hidden && terminal.errorIsTerminal) terminal.complain("\r\x1b[K");
       ended = true;
+      clearTimeout(delayed);
     },
   };
 }

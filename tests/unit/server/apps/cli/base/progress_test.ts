@@ -55,6 +55,18 @@ Deno.test("startProgress() redraws no more than ten times a second", () => {
   const progress = startProgress({ label: "f", total: 1_000, terminal, now: () => now });
   for (; now < 1_000; now++) progress.add(1);
   assert.ok(written.length <= 11, `${written.length} lines`);
+  progress.end();
+});
+
+Deno.test("startProgress() shows the last update of a burst", async () => {
+  const { promise, resolve } = Promise.withResolvers();
+  const onProgress = ({ done }) => done > 0 && resolve(done);
+  const { terminal } = fakeTerminal({ errorIsTerminal: false });
+  const progress = startProgress({ label: "f", total: 9, terminal, now: () => 0, onProgress });
+  progress.add(2);
+  progress.add(3);
+  assert.equal(await promise, 5);
+  progress.end();
 });
 
 Deno.test("startProgress() counts resumed bytes as done, not as speed", () => {
