@@ -103,7 +103,7 @@ export interface AccountsOptions {
   readonly catalog: Pick<Catalog, "onChange" | "cleared">;
   /** Whether this node's catalog is recent enough to check logins and keys. */
   readonly isInStep: () => boolean;
-  /** Waits briefly after startup until isInStep() is true. */
+  /** Waits briefly after startup for the catalog to become recent enough to check logins. */
   readonly waitUntilInStep?: () => Promise<void>;
   /** Resolves once every node checks rights. @throws as Features.use() */
   readonly switchOn: () => Promise<void>;

@@ -2,7 +2,7 @@
 
 import { LoneBox } from "../base/lone_page.tsx";
 
-/** The whole document. `reason` is the error that prevented the login. */
+/** Renders the page that asks a user to log in again. `reason` says why the login failed. */
 export function LogInAgainPage(
   { style, reason }: { readonly style: string; readonly reason: string },
 ) {
