@@ -9,6 +9,7 @@ import { expireVersions } from "../../../shared/files/entry_changes.ts";
 import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts";
 import type { ExpiringVersion } from "../../../shared/files/file_record.ts";
 import { spareVersions } from "../../../shared/files/file_versions.ts";
+import { clockSkewMsMax } from "../../../shared/files/history_time.ts";
 import { topFolderOf } from "../../../shared/files/quota.ts";
 import { VersionAges } from "../../../shared/files/version_ages.ts";
 import { isHeld } from "../../../shared/files/held_versions.ts";
@@ -26,7 +27,7 @@ interface Trim {
   readonly allowed: number;
   readonly giveUp: Pool["giveUp"];
   readonly now: number;
-  /** Of versions with the same time, those of this name go last: it was written just now. */
+  /** The file whose upload caused this trim. */
   readonly written?: string;
   readonly signal?: AbortSignal | undefined;
 }
@@ -128,23 +129,22 @@ async function* versionsIn(
   const prefix = folder === undefined ? "" : `${folder}/`;
   const ofRenamed = new Set<Cid>();
   const isCounted = (cid: Cid) => ofRenamed.has(cid) || !ofRenamed.add(cid);
-  const last: NamedVersions[] = [];
   for await (const page of scanCatalog(ports, { kind: "file", prefix, signal })) {
-    const named = page.filter(({ key }) => topFolderOf(key.name) === folder).map(
+    yield page.filter(({ key }) => topFolderOf(key.name) === folder).map(
       ({ key, value }) => {
         const entry = decodeEntry(value);
         const isRenamed = entry.current?.isRenamed === true;
+        // The version that the upload has just replaced must be purged last, even if a node with a
+        // faster clock gave older versions a later time.
+        const justReplaced = key.name === written ? entry.expiring[0] : undefined;
         const versions = spareVersions(entry).map((version) => ({
           cid: version.cid,
           replacedAt: version.replacedAt,
-          neededAt: retainedFrom(version),
+          neededAt: retainedFrom(version) + (version === justReplaced ? clockSkewMsMax : 0),
           bytes: isRenamed && isCounted(version.cid) ? 0 : bytesOf(version),
         }));
         return { name: key.name, isRenamed, versions };
       },
     );
-    last.push(...named.filter(({ name }) => name === written));
-    yield named.filter(({ name }) => name !== written);
   }
-  yield last;
 }
