@@ -26,8 +26,15 @@ export function addsGrant(
   next: BucketSettings,
   { bucket, settings }: { readonly bucket: string; readonly settings: BucketSettings },
 ): boolean {
-  const existing = new Set(grantsOf(settings, bucket).map((grant) => JSON.stringify(grant)));
-  return grantsOf(next, bucket).some((grant) => !existing.has(JSON.stringify(grant)));
+  const existing = new Set(grantsOf(settings, bucket).flatMap(permissionsIn));
+  return grantsOf(next, bucket).flatMap(permissionsIn).some((one) => !existing.has(one));
+}
+
+/** Splits a grant into one comparable string for each pair of an action and a resource. */
+function permissionsIn({ actions, resources, prefixes }: Grant): string[] {
+  return actions.flatMap((action) =>
+    resources.map((resource) => JSON.stringify([action, resource, prefixes]))
+  );
 }
 
 function readGrants({ policy, acl, blocked }: BucketSettings, bucket: string): Grant[] {

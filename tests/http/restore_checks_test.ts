@@ -74,6 +74,29 @@ Deno.test("a link that a rename brings to another folder's trash counts as newer
     assert.deepEqual(unconfirmed, ["bob/final/prices"]);
   }));
 
+Deno.test("a moved link counts as newer even if its files take the names of the deleted ones", () =>
+  withOffice(async ({ bob, link }) => {
+    await put(bob, { "bob/draft/prices": "public", "bob/final/prices": "secret" });
+    await link(bob, { kind: "folder", names: ["bob/draft/"] });
+    await moment();
+    await bob("DELETE /api/files/bob/final/prices");
+    await move(bob, "bob/draft/", "bob/final/");
+    const [{ replacedAt }] =
+      (await bob("GET /api/files/bob/final/prices?view=versions")).json.items;
+    const { json } = await bob(`GET /api/trash/obstacles?name=bob/final/prices&at=${replacedAt}`);
+    assert.match(json.obstacles.join(), /shows the folder \(bob\/final\/\)/);
+  }));
+
+Deno.test("a restore needs no confirmation after public access was only narrowed", () =>
+  withOffice(async ({ admin, order }) => {
+    await put(admin, { "site/a": "a", "site/b": "b" });
+    await order("PATCH /api/buckets/site", { public: "public" });
+    await moment();
+    await admin("DELETE /api/files/site/a");
+    await order("PATCH /api/buckets/site", { public: "download" });
+    assert.equal((await order("POST /api/trash?prefix=site/")).files, 1);
+  }));
+
 Deno.test("the dashboard asks before it restores a file that a newer link would show", () =>
   withOffice(async (office) => {
     const { bob } = office;

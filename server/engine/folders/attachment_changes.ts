@@ -74,17 +74,19 @@ export async function copyAttachments(
  */
 export async function releaseAccess(
   ports: FolderPorts,
-  { items, from, to }: {
+  { items, from, to, isReusedName = false }: {
     readonly items: readonly Attachment[];
     readonly from: string;
     readonly to?: string;
+    /** Whether the new name had another folder's files or trash when the rename began. */
+    readonly isReusedName?: boolean;
   },
 ): Promise<void> {
   const move = to === undefined ? undefined : (name: string) => renamed(name, { from, to });
   // A link works by its maker's rights, so it must leave the old name before they do.
   const links = items.filter(({ kind }) => kind === "link" || kind === "file-link");
   if (to === undefined) await revokeLinks(ports, links);
-  else await moveLinks(ports, links, { from, to });
+  else await moveLinks(ports, links, { from, to, isReusedName });
   for (const key of items.filter(({ kind }) => kind === "user-key")) {
     await changeUserKey(ports, key, move);
   }
@@ -223,13 +225,15 @@ async function revokeLinks(ports: FolderPorts, links: readonly Attachment[]): Pr
 async function moveLinks(
   { own, now }: FolderPorts,
   links: readonly Attachment[],
-  pair: Pair,
+  { isReusedName, ...pair }: Pair & { readonly isReusedName: boolean },
 ): Promise<void> {
   const move = (name: string): string => renamed(name, pair);
   let exposedAt: Promise<number> | undefined;
   await forEachConcurrent(links, linksAtOnce, async ({ id, folder, showsSince }) => {
+    // Checking the trash is not enough: a deleted file leaves it when a moved file takes its name,
+    // but can still be restored as an earlier version.
     const isExposing = showsSince !== undefined &&
-      await own.facts.lastDeletedAt(move(folder)) !== undefined;
+      (isReusedName || await own.facts.lastDeletedAt(move(folder)) !== undefined);
     const moved = isExposing && {
       movedAt: timeAfter(
         [showsSince],

@@ -181,9 +181,10 @@ export class FolderRename {
   /** Moves keys and links, and revokes all other access to the old name. */
   async releaseAccess(): Promise<void> {
     const { ports } = this.#work;
-    const { moves, ends } = await this.#plan();
+    const { moves, ends, record } = await this.#plan();
     await releaseAccess(ports, { from: this.#pair.from, items: ends });
-    await releaseAccess(ports, { ...this.#pair, items: moves });
+    const isReusedName = record.targetHeld !== "nothing";
+    await releaseAccess(ports, { ...this.#pair, items: moves, isReusedName });
   }
 
   /** Handles one page of the old names in a bucket that keeps versions. */
