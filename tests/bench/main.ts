@@ -76,6 +76,8 @@ const { values: args } = parseArgs({
     /** The file counts to measure in the `folders` and `sync` benchmarks, separated by commas. */
     sizes: { type: "string", default: "10000,100000" },
     "last-release": { type: "boolean", default: false },
+    /** For versus: also measures the last two releases. */
+    "two-releases": { type: "boolean", default: false },
     /**
      * Options of the `aged` benchmark, which also takes --sizes, --keep and --nodes (1 or 3).
      * --browse keeps the last pool running for that many minutes. --memory-mb limits each node's
@@ -155,7 +157,7 @@ const longParts: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     versus(bench, {
       rows: args.rows?.split(","),
       roundMs: Number(args["round-ms"]),
-      withLastRelease: args["last-release"],
+      releases: args["two-releases"] ? 2 : Number(args["last-release"]),
     }),
   size: (bench) =>
     sizeCosts(bench, {

@@ -7,7 +7,13 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { freeBasePort, freePort, gatewayPortOf } from "../e2e/free_port.ts";
 import { fetchWithToken, testToken } from "../http/token_fetch.ts";
-import { lastRelease, programOf, succeed } from "../release/releases.ts";
+import {
+  lastRelease,
+  programOf,
+  type Release,
+  succeed,
+  thirdRelease,
+} from "../release/releases.ts";
 import { formGarage } from "./garage_cluster.ts";
 import { checkout } from "./node_fleet.ts";
 import { cpuSecondsOf, familyOf, peakBytesOf } from "./process_meter.ts";
@@ -46,8 +52,8 @@ type Ports = Promise<
 
 const starters = {
   "Skyring": (site: Site) => startSkyring(site, { nodes: 3 }),
-  "last release": async (site: Site) =>
-    await startSkyring(site, { nodes: 3, source: (await programOf(lastRelease)).checkout }),
+  "last release": (site: Site) => startRelease(site, lastRelease),
+  "release before": (site: Site) => startRelease(site, thirdRelease),
   "Skyring, six nodes": (site: Site) => startSkyring(site, { nodes: 6, code: [4, "bench/coded"] }),
   "Skyring 2+2": (site: Site) => startSkyring(site, { nodes: 4, code: [2, "bench"] }),
   "MinIO": (site: Site) => startMinio(site, { hasTls: false }),
@@ -114,6 +120,10 @@ async function takesWrite(door: S3Door): Promise<boolean> {
 
 function succeeds(work: Promise<unknown>): Promise<boolean> {
   return work.then(() => true, () => false);
+}
+
+async function startRelease(site: Site, release: Release): Ports {
+  return await startSkyring(site, { nodes: 3, source: (await programOf(release)).checkout });
 }
 
 /** `code` gives one folder the code k+2. */

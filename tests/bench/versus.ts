@@ -1,4 +1,4 @@
-// Skyring beside MinIO and Garage over S3, and beside its own gateway and its release before. Each
+// Skyring beside MinIO and Garage over S3, and beside its own gateway and earlier releases. Each
 // row ends with a ratio and its goal. A rival that is not installed is left out (conda-forge:
 // minio-server, garage, s5cmd).
 
@@ -34,6 +34,7 @@ const rivalsOf = {
 type Row = keyof typeof rivalsOf;
 
 const readGoals = { range: 1.2, head: 0.65, get4k: 3, put4k: 1.5, get1m: 1.2, large: 1 } as const;
+const earlierReleases = ["last release", "release before"] as const;
 const putRuns = 5;
 const startRuns = 3;
 
@@ -41,10 +42,8 @@ export interface VersusOptions {
   /** All by default. */
   readonly rows: readonly string[] | undefined;
   readonly roundMs: number;
-  /**
-   * Whether the comparisons with other stores also include a three-node pool of the last release.
-   */
-  readonly withLastRelease: boolean;
+  /** How many earlier releases to measure too, each as a three-node pool: 0, 1 or 2. */
+  readonly releases: number;
 }
 
 /** Adds the rows. The large upload has `bench.bytes`, and ranges read a quarter of that. */
@@ -56,7 +55,7 @@ export async function versus(bench: Bench, options: VersusOptions): Promise<void
     if (await isInstalled(name)) names.push(name);
     else console.log(`${name} is skipped: it is not installed`);
   }
-  if (options.withLastRelease) names.push("last release");
+  names.push(...earlierReleases.slice(0, options.releases));
   report.heading("Skyring (three nodes) and rivals; x: times the figure of Skyring");
   if (rows.includes("start")) await starts(bench, names.filter((name) => isIn("start", name)));
   const overS3 = rows.filter((row) => !["start", "push", "six", "fair"].includes(row));
@@ -124,7 +123,7 @@ function checkedRow(row: string): Row {
 }
 
 function isIn(row: Row, name: string): boolean {
-  return ["Skyring", "last release", ...rivalsOf[row]].includes(name);
+  return ["Skyring", ...earlierReleases, ...rivalsOf[row]].includes(name);
 }
 
 async function starts({ report, folder }: Bench, names: readonly StoreName[]): Promise<void> {
@@ -248,7 +247,9 @@ function tellGoal(
     readonly atMost?: number;
   },
 ): void {
-  const [rival] = others.filter(({ of }, at) => at === 0 || of !== "last release").toSorted((
+  const [rival] = others.filter(({ of }, at) =>
+    at === 0 || earlierReleases.every((name) => name !== of)
+  ).toSorted((
     one,
     other,
   ) => other.value - one.value);
