@@ -114,8 +114,8 @@ interface NamedVersions {
   readonly versions: readonly (Pick<ExpiringVersion, "cid" | "replacedAt"> & {
     readonly bytes: number;
     /**
-     * When the version was replaced or, if later, when its last share link expires. Versions with
-     * the earliest time are evicted first.
+     * Versions with the earliest time are evicted first. It is based on when the version was
+     * replaced or, if later, when its last share link expires.
      */
     readonly neededAt: number;
   })[];
@@ -136,7 +136,8 @@ async function* versionsIn(
         const isRenamed = entry.current?.isRenamed === true;
         // The version that the upload has just replaced must be purged last, even if a node with a
         // faster clock gave older versions a later time.
-        const justReplaced = key.name === written ? entry.expiring[0] : undefined;
+        const [newest] = entry.expiring;
+        const justReplaced = key.name === written && newest?.fate === "replaced" && newest;
         const versions = spareVersions(entry).map((version) => ({
           cid: version.cid,
           replacedAt: version.replacedAt,

@@ -334,3 +334,17 @@ Deno.test("deleting files that were just copied is a mass change, even if a copy
     assert.equal((await held())[0]?.files, expected, deleted);
   }
 });
+
+Deno.test("a quota purges the oldest deleted file, even if an upload reuses its name", async () => {
+  const given = undoPool();
+  const { pool, put, pass } = given;
+  await settings(given, { quota: 1_000 });
+  for (const name of "wxyz") {
+    await put(`docs/${name}`, name.repeat(300));
+    await pool.remove(`docs/${name}`);
+    pass(3_000);
+  }
+  await put("docs/w", "new");
+  const counts = [..."wx"].map(async (name) => (await pool.versions(`docs/${name}`)).items.length);
+  assert.deepEqual(await Promise.all(counts), [0, 1]);
+});
