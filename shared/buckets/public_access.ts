@@ -26,15 +26,21 @@ export function addsGrant(
   next: BucketSettings,
   { bucket, settings }: { readonly bucket: string; readonly settings: BucketSettings },
 ): boolean {
-  const existing = new Set(grantsOf(settings, bucket).flatMap(permissionsIn));
-  return grantsOf(next, bucket).flatMap(permissionsIn).some((one) => !existing.has(one));
+  const existing = grantsOf(settings, bucket);
+  return grantsOf(next, bucket).some(({ actions, resources, prefixes }) =>
+    actions.some((action) => {
+      const allowed = existing.filter((old) =>
+        old.actions.includes(action) &&
+        (old.prefixes.length === 0 || JSON.stringify(old.prefixes) === JSON.stringify(prefixes))
+      ).flatMap((old) => old.resources);
+      return resources.some((resource) => !allowed.some((old) => includesPattern(old, resource)));
+    })
+  );
 }
 
-/** Splits a grant into one comparable string for each pair of an action and a resource. */
-function permissionsIn({ actions, resources, prefixes }: Grant): string[] {
-  return actions.flatMap((action) =>
-    resources.map((resource) => JSON.stringify([action, resource, prefixes]))
-  );
+/** Whether `wide` certainly matches every name that `narrow` matches. */
+function includesPattern(wide: string, narrow: string): boolean {
+  return wide === narrow || wide.endsWith("*") && narrow.startsWith(wide.slice(0, -1));
 }
 
 function readGrants({ policy, acl, blocked }: BucketSettings, bucket: string): Grant[] {

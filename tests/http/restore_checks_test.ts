@@ -87,6 +87,16 @@ Deno.test("a moved link counts as newer even if its files take the names of the 
     assert.match(json.obstacles.join(), /shows the folder \(bob\/final\/\)/);
   }));
 
+Deno.test("a moved link keeps its date if the target has trash only outside its folder", () =>
+  withOffice(async ({ bob, link }) => {
+    await put(bob, { "bob/a/sub/seen": "seen", "bob/a/sub/kept": "kept", "bob/b/other": "other" });
+    await link(bob, { kind: "folder", names: ["bob/a/sub/"] });
+    await moment();
+    for (const name of ["a/sub/seen", "b/other"]) await bob(`DELETE /api/files/bob/${name}`);
+    await move(bob, "bob/a/", "bob/b/");
+    assert.equal((await bob("POST /api/trash?prefix=bob/b/sub/")).json.files, 1);
+  }));
+
 Deno.test("a restore needs no confirmation after public access was only narrowed", () =>
   withOffice(async ({ admin, order }) => {
     await put(admin, { "site/a": "a", "site/b": "b" });

@@ -230,10 +230,9 @@ async function moveLinks(
   const move = (name: string): string => renamed(name, pair);
   let exposedAt: Promise<number> | undefined;
   await forEachConcurrent(links, linksAtOnce, async ({ id, folder, showsSince }) => {
-    // Checking the trash is not enough: a deleted file leaves it when a moved file takes its name,
-    // but can still be restored as an earlier version.
     const isExposing = showsSince !== undefined &&
-      (isReusedName || await own.facts.lastDeletedAt(move(folder)) !== undefined);
+      (await own.facts.lastDeletedAt(move(folder)) !== undefined ||
+        isReusedName && await own.facts.hasCoveredTrash(move(folder)));
     const moved = isExposing && {
       movedAt: timeAfter(
         [showsSince],

@@ -13,6 +13,7 @@ import type { FileInfo, Pool } from "../files/pool.ts";
 import { filePages, openIfThere, requireWhole } from "../files/pool_reads.ts";
 import { versionPages } from "../files/version_lists.ts";
 import type { Catalog } from "../names/catalog.ts";
+import { scanCatalog } from "../names/catalog_scan.ts";
 import { type ChangedScanPorts, scanChanged } from "../names/changed_scan.ts";
 
 export type FactsCatalog = ChangedScanPorts["catalog"] & Pick<Catalog, "settled">;
@@ -105,6 +106,22 @@ export class FolderFacts {
   async lastDeletedAt(folder: string): Promise<number | undefined> {
     const { items: [last] } = await this.#pool.deleted({ prefix: folder, limit: 1 });
     return last?.deletedAt;
+  }
+
+  /**
+   * Whether a file in the folder has taken the name of a deleted file. The trash no longer lists
+   * the deleted file, but it can still be restored as an earlier version. Scans the local catalog.
+   */
+  async hasCoveredTrash(folder: string): Promise<boolean> {
+    await this.#catalog.settled();
+    const ports = { catalog: this.#catalog, clock: systemClock };
+    for await (const page of scanCatalog(ports, { kind: "file", prefix: folder })) {
+      for (const { key, value } of page) {
+        if (value.deleted || key.name.endsWith("/")) continue;
+        if (decodeEntry(value).expiring.some(({ fate }) => fate !== "replaced")) return true;
+      }
+    }
+    return false;
   }
 
   /**
