@@ -1,4 +1,4 @@
-// Decides which trash entries are purged automatically when a move is undone. This purge overrides
+// Decides which versions are purged automatically when a move is undone. This purge overrides
 // holds and folder ownership, so it covers only content that is back at its original location.
 
 import type { Cid } from "../base/ids.ts";
@@ -12,7 +12,7 @@ import { timelineOf } from "./timeline_changes.ts";
 export const undoKeptMs = 7 * 86_400_000;
 
 /**
- * After a move from `origin` to `name` is undone, returns the CIDs in the trash of `name` that are
+ * After a move from `origin` to `name` is undone, returns the CIDs left at `name` that are
  * safe to purge: those that `user` moved, and that are stored under `origin` again.
  */
 export function leftoversOf(
@@ -45,7 +45,8 @@ export function leftoversOf(
   if (formerNames.some((former) => former !== origin && entryOf(former).changedAt > 0)) return [];
   const foreign = new Set(others.map(({ content }) => content));
   const returned = new Set([source.current, ...source.expiring].map((one) => one?.cid));
-  return entry.expiring.map(({ cid }) => cid).filter((cid) =>
+  const kept = entry.objectVersions.filter((item) => item.kind === "file");
+  return [...new Set([...entry.expiring, ...kept].map(({ cid }) => cid))].filter((cid) =>
     returned.has(cid) && !foreign.has(shortCid(cid))
   );
 }

@@ -280,3 +280,20 @@ Deno.test("a restore uses a version that only a link retains", async () => {
     ]);
   });
 });
+
+for (const pick of ["private/p/a", "private/p/"]) {
+  Deno.test(`undoing the move of ${pick} to an unshared bucket leaves no kept version`, () =>
+    withOffice(async ({ admin, order }) => {
+      await put(admin, { "private/p/a": "secret", "media/other": "other" });
+      await order("PATCH /api/buckets/media", { versioning: "Enabled" });
+      const body = new URLSearchParams({ pick, into: "media/" });
+      const { text } = await admin("POST /ui/files/move", { body });
+      assert.match((await submit(admin, text, revert)).text, /1 file was moved back\.</);
+      const { items } = await order("GET /api/versions?prefix=media/");
+      assert.deepEqual(items.filter(({ size }) => size > 0).map(({ name }) => name), [
+        "media/other",
+      ]);
+      assert.deepEqual(await names(admin, "trash"), []);
+      assert.equal(await textOf(admin, "private/p/a"), "secret");
+    }));
+}

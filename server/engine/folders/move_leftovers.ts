@@ -1,64 +1,70 @@
-// Moving files out of a shared folder leaves them in its trash. If that move only undoes a mistaken
-// one, they should not stay readable there.
+// Moving files out of a folder can leave them in its trash or kept versions. If that move only
+// undoes a mistaken one, they should not stay readable there.
 
 import { idOf } from "../../../shared/files/file_history.ts";
+import { fileKey } from "../../../shared/files/file_record.ts";
 import { leftoversOf } from "../../../shared/files/move_leftovers.ts";
 import { newTally } from "../../../shared/files/tally.ts";
+import { renamed } from "../../../shared/folders/attachment.ts";
 import { type Purged, purgeFiles } from "../bulk/purges.ts";
-import type { Pass } from "../bulk/runner.ts";
-import { parseTrashCursor, trashCursorText } from "../bulk/trash_pages.ts";
-import { changeEach, entryOf, type Pair } from "../bulk/work.ts";
+import { listPass, type Pass, step } from "../bulk/runner.ts";
+import { changeEach, entryOf, isFolder, type Pair } from "../bulk/work.ts";
+import { readRange } from "../names/catalog_scan.ts";
 import { authorOf } from "../people/guarded_pool.ts";
 import type { FolderWork } from "./operation_kind.ts";
 
 /**
- * Purges the trash entries that are left behind when a move is undone. `pairs` are the sources and
- * destinations of the move back.
+ * Returns the job passes that purge the copies left behind when a move is undone. `pairs` are the
+ * sources and destinations of the move back.
  */
-export function purgeLeftovers(work: FolderWork, pairs: readonly Pair[]): Pass {
-  const [prefix, originOf] = [commonPrefix(pairs), newNames(pairs)];
-  const read = (name: string) => entryOf(work.names, name);
-  return {
-    mustFinish: true,
+export function purgeLeftovers(work: FolderWork, pairs: readonly Pair[]): Pass[] {
+  const prefix = commonPrefix(pairs);
+  const handle = (files: readonly Pair[]) => purgePage(work, { prefix, files });
+  const { catalog } = work.names;
+  // Scan the catalog, because the trash omits a name that has only kept versions.
+  const folderPass = (pair: Pair): Pass => ({
     async page(cursor) {
-      const { wholePool: pool, ports: purger, pageSize: limit } = work;
-      const query = { prefix, limit, after: parseTrashCursor(cursor), fresh: true };
-      const { items, next } = await pool.deleted(query);
-      const lineage = await work.names.renames.lineage();
-      const context = {
-        user: authorOf(purger.caller),
-        now: work.names.now(),
-        lineage,
-        entryOf: read,
-      };
-      const files: Purged[] = [];
-      // A separate tally keeps purged files out of the job's count of moved files.
-      const cleanup = { ...work, pool, tally: newTally(work.tally.begunAt) };
-      await changeEach(cleanup, items, async ({ name, size }) => {
-        const origin = originOf(name);
-        const cids = origin === undefined ? [] : leftoversOf(name, { ...context, origin });
-        if (cids.length === 0) return;
-        for (const version of read(name).objectVersions) {
-          if (version.kind !== "file" || !cids.includes(version.cid)) continue;
-          await pool.kept.remove(name, { versionId: idOf(version) });
-        }
-        const { expiring } = read(name);
-        const keeps = expiring.map(({ cid }) => cid).filter((cid) => !cids.includes(cid));
-        files.push({ name, size, keeps, until: expiring[0]?.replacedAt ?? 0 });
-      });
-      await purgeFiles(cleanup, { purger, prefix, files, obeysHolds: false });
-      return trashCursorText(next);
+      const after = cursor === undefined ? undefined : fileKey(cursor);
+      const { entries, next } = await catalog.whenCached(() =>
+        readRange(catalog, { kind: "file", prefix: pair.from, after })
+      );
+      const names = entries.filter(({ value }) => value.deleted).map(({ key }) => key.name);
+      await handle(names.map((from) => ({ from, to: renamed(from, pair) })));
+      return next?.name ?? null;
     },
-  };
+  });
+  return [
+    // A fresh listing brings the other nodes' changes into this node's catalog.
+    step(() => work.wholePool.entries({ prefix, limit: 1, fresh: true })),
+    ...listPass(pairs.filter(({ from }) => !isFolder(from)), { pageSize: work.pageSize, handle }),
+    ...pairs.filter(({ from }) => isFolder(from)).map(folderPass),
+  ].map((pass) => ({ ...pass, mustFinish: true }));
 }
 
-function newNames(pairs: readonly Pair[]): (name: string) => string | undefined {
-  const targets = new Map(pairs.map(({ from, to }) => [from, to]));
-  return (name) => {
-    let from = name;
-    while (from !== "" && !targets.has(from)) from = folderAbove(from);
-    return from === "" ? undefined : targets.get(from) + name.slice(from.length);
-  };
+async function purgePage(
+  work: FolderWork,
+  { prefix, files }: { readonly prefix: string; readonly files: readonly Pair[] },
+): Promise<void> {
+  const { wholePool: pool, ports: purger, names } = work;
+  const read = (name: string) => entryOf(names, name);
+  const lineage = await names.renames.lineage();
+  const context = { user: authorOf(purger.caller), now: names.now(), lineage, entryOf: read };
+  const purged: Purged[] = [];
+  // A separate tally keeps purged files out of the job's count of moved files.
+  const cleanup = { ...work, pool, tally: newTally(work.tally.begunAt) };
+  const items = files.map(({ from, to }) => ({ name: from, origin: to }));
+  await changeEach(cleanup, items, async ({ name, origin }) => {
+    const cids = leftoversOf(name, { ...context, origin });
+    if (cids.length === 0) return;
+    for (const version of read(name).objectVersions) {
+      if (version.kind !== "file" || !cids.includes(version.cid)) continue;
+      await pool.kept.remove(name, { versionId: idOf(version) });
+    }
+    const { expiring, gone } = read(name);
+    const keeps = expiring.map(({ cid }) => cid).filter((cid) => !cids.includes(cid));
+    purged.push({ name, size: gone?.size ?? 0, keeps, until: expiring[0]?.replacedAt ?? 0 });
+  });
+  await purgeFiles(cleanup, { purger, prefix, files: purged, obeysHolds: false });
 }
 
 function commonPrefix(pairs: readonly Pair[]): string {
