@@ -290,10 +290,32 @@ for (const pick of ["private/p/a", "private/p/"]) {
       const { text } = await admin("POST /ui/files/move", { body });
       assert.match((await submit(admin, text, revert)).text, /1 file was moved back\.</);
       const { items } = await order("GET /api/versions?prefix=media/");
-      assert.deepEqual(items.filter(({ size }) => size > 0).map(({ name }) => name), [
+      assert.deepEqual(items.filter(({ name }) => !name.endsWith("/")).map(({ name }) => name), [
         "media/other",
       ]);
       assert.deepEqual(await names(admin, "trash"), []);
       assert.equal(await textOf(admin, "private/p/a"), "secret");
+    }));
+}
+
+for (const edit of ["signed", "changed"]) {
+  Deno.test(`undoing the move of a ${edit} file keeps the kept version of an earlier move`, () =>
+    withOffice(async ({ admin, order }) => {
+      await put(admin, { "plain/a": "signed", "records/other": "other" });
+      await order("PATCH /api/buckets/records", { versioning: "Enabled" });
+      await move(admin, "plain/a", "records/a");
+      await move(admin, "records/a", "plain/a");
+      await put(admin, { "plain/a": edit });
+      const keptIds = async () =>
+        (await order("GET /api/versions?name=records/a")).items.filter(({ cid }) => cid).map((
+          { id },
+        ) => id);
+      const before = await keptIds();
+      assert.equal(before.length, 1);
+      await moment();
+      const body = new URLSearchParams({ pick: "plain/a", into: "records/" });
+      await submit(admin, (await admin("POST /ui/files/move", { body })).text, revert);
+      assert.deepEqual(await keptIds(), before);
+      assert.equal(await textOf(admin, "plain/a"), edit);
     }));
 }

@@ -15,11 +15,14 @@ import type { FolderWork } from "./operation_kind.ts";
 
 /**
  * Returns the job passes that purge the copies left behind when a move is undone. `pairs` are the
- * sources and destinations of the move back.
+ * sources and destinations of the move back, and `since` is when the original move began.
  */
-export function purgeLeftovers(work: FolderWork, pairs: readonly Pair[]): Pass[] {
+export function purgeLeftovers(
+  work: FolderWork,
+  { pairs, since }: { readonly pairs: readonly Pair[]; readonly since: number },
+): Pass[] {
   const prefix = commonPrefix(pairs);
-  const handle = (files: readonly Pair[]) => purgePage(work, { prefix, files });
+  const handle = (files: readonly Pair[]) => purgePage(work, { prefix, files, since });
   const { catalog } = work.names;
   // Scan the catalog, because the trash omits a name that has only kept versions.
   const folderPass = (pair: Pair): Pass => ({
@@ -43,7 +46,11 @@ export function purgeLeftovers(work: FolderWork, pairs: readonly Pair[]): Pass[]
 
 async function purgePage(
   work: FolderWork,
-  { prefix, files }: { readonly prefix: string; readonly files: readonly Pair[] },
+  { prefix, files, since }: {
+    readonly prefix: string;
+    readonly since: number;
+    readonly files: readonly Pair[];
+  },
 ): Promise<void> {
   const { wholePool: pool, ports: purger, names } = work;
   const read = (name: string) => entryOf(names, name);
@@ -54,15 +61,18 @@ async function purgePage(
   const cleanup = { ...work, pool, tally: newTally(work.tally.begunAt) };
   const items = files.map(({ from, to }) => ({ name: from, origin: to }));
   await changeEach(cleanup, items, async ({ name, origin }) => {
-    const cids = leftoversOf(name, { ...context, origin });
+    const { cids, kept } = leftoversOf(name, { ...context, origin, since });
     if (cids.length === 0) return;
-    for (const version of read(name).objectVersions) {
-      if (version.kind !== "file" || !cids.includes(version.cid)) continue;
-      await pool.kept.remove(name, { versionId: idOf(version) });
+    if (kept !== undefined) await pool.kept.remove(name, { versionId: idOf(kept) });
+    // A delete marker without versions would reveal the name, and block the bucket's deletion.
+    const [marker, older] = read(name).objectVersions;
+    if (marker?.kind === "marker" && older === undefined) {
+      await pool.kept.remove(name, { versionId: idOf(marker) });
     }
-    const { expiring, gone } = read(name);
+    const { expiring } = read(name);
+    const size = expiring.find(({ cid }) => cids.includes(cid))?.size ?? 0;
     const keeps = expiring.map(({ cid }) => cid).filter((cid) => !cids.includes(cid));
-    purged.push({ name, size: gone?.size ?? 0, keeps, until: expiring[0]?.replacedAt ?? 0 });
+    purged.push({ name, size, keeps, until: expiring[0]?.replacedAt ?? 0 });
   });
   await purgeFiles(cleanup, { purger, prefix, files: purged, obeysHolds: false });
 }

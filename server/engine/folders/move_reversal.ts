@@ -108,7 +108,7 @@ export const reversalKind: OperationKind<MoveReversal, ReversalPlan> = {
       ...rest.filter(({ to }) => isFolder(to)).flatMap((item) =>
         folderPasses(work, { plan, item })
       ),
-      ...purgeLeftovers(work, plan.items.map(reversed)),
+      ...purgeLeftovers(work, { pairs: plan.items.map(reversed), since: plan.since }),
       step(async () => {
         work.tally.shortfall = await describeLeftovers(work, destinationsOf(plan));
       }, { mustFinish: true }),
