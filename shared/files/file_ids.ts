@@ -22,6 +22,14 @@ export type Provenance =
     readonly movesWithFolder?: boolean | undefined;
   };
 
+/** A change after which a file's links may have to point to `name`. */
+export interface Relocation {
+  readonly fileId: string;
+  readonly name: string;
+  /** "abandoned" means that `from`, the new name of an interrupted rename, has been deleted. */
+  readonly cause: Provenance | { readonly kind: "abandoned"; readonly from: string };
+}
+
 /** The details of a write or deletion that determine the file's ID. */
 interface IdChange {
   readonly name: string;
@@ -47,6 +55,11 @@ export function fileIdOf(name: string, file: FileRecord, changedAt: number): str
   if (file.fileId !== undefined) return file.fileId;
   const date = file.mtime ?? file.writtenAt ?? changedAt;
   return toHex(sha256Text(`${file.cid} ${date} ${name}`).subarray(0, fileIdBytes));
+}
+
+/** The ID of the file at a path or, if there is none, of the file last deleted there. */
+export function lastFileIdOf(name: string, entry: FileEntry): string | undefined {
+  return entry.current ? fileIdOf(name, entry.current, entry.changedAt) : entry.gone?.fileId;
 }
 
 /**

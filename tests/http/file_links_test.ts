@@ -1,6 +1,8 @@
 // Links that follow a file, links that keep their version, and changing a link's expiry.
 
 import assert from "node:assert/strict";
+import { OwnRecords } from "../../server/engine/own/own_records.ts";
+import { SkyringError } from "../../shared/base/errors.ts";
 import { fileKey } from "../../shared/files/file_record.ts";
 import { pastContentsOf } from "../../shared/replication/contents.ts";
 import { MovedClock } from "../pool/stories/moved_clock.ts";
@@ -212,6 +214,7 @@ Deno.test("a following link shows the current name and folder of its file, and i
       (await bob(`GET /ui/sharing?name=${folder}`)).text.includes(id);
     await move(bob, "bob/a/draft.txt", "bob/b/final.txt");
     await move(bob, "bob/b/", "bob/c/");
+    await put(bob, { "bob/b/other": "a new folder with the old name" });
     assert.deepEqual(await Promise.all(["bob/a/", "bob/b/", "bob/c/"].map(isOnSharePage)), [
       false,
       false,
@@ -228,4 +231,52 @@ Deno.test("a following link shows the current name and folder of its file, and i
     assert.match((await bob("GET /ui/links")).text, /inactive: the file was deleted/);
     await bob("POST /api/trash?prefix=bob/");
     assert.doesNotMatch((await bob("GET /ui/links")).text, /inactive/);
+  }));
+
+for (const [linked, twin] of [["bob/new", "bob/old"], ["bob/old", "bob/new"]]) {
+  Deno.test(`after an unfinished rename, a new link to ${linked} never serves ${twin}`, () =>
+    withOffice(async (office) => {
+      const { bob } = office;
+      const { cid } = (await bob("PUT /api/files/bob/old", { body: "shared" })).json;
+      assert.equal((await bob(`PUT /api/files/bob/new?from=${cid}&formerly=bob/old`)).status, 201);
+      const link = await office.link(bob, { names: [linked], follow: true });
+      await put(bob, { [twin]: "private" });
+      assert.equal(await visit(office, link), "shared");
+      await bob(`DELETE /api/files/${linked}`);
+      assert.equal(await visit(office, link), "deleted");
+      await put(bob, { [linked]: "unrelated" });
+      await move(bob, twin, "bob/moved");
+      assert.equal(await visit(office, link), "deleted");
+    }));
+}
+
+Deno.test("a link finds its file after renames that failed to update the link", () =>
+  withOffice(async (office) => {
+    const { bob } = office;
+    await put(bob, { "bob/0": "shared" });
+    const link = await office.link(bob, { names: ["bob/0"], follow: true });
+    let refused = 0;
+    const { changeIfThere } = OwnRecords.prototype;
+    using cleanup = new DisposableStack();
+    cleanup.defer(() => OwnRecords.prototype.changeIfThere = changeIfThere);
+    OwnRecords.prototype.changeIfThere = function (kind, request) {
+      if (request.id !== link.id) return changeIfThere.call(this, kind, request);
+      return Promise.reject(new SkyringError("no_quorum", `refusal ${++refused}`));
+    };
+    for (let at = 0; at < 20; at++) await move(bob, `bob/${at}`, `bob/${at + 1}`);
+    await put(bob, { "bob/0": "private" });
+    assert.deepEqual([refused, await visit(office, link)], [20, "shared"]);
+  }));
+
+Deno.test("a link works again if its file is restored after several folder renames", () =>
+  withOffice(async (office) => {
+    const { bob } = office;
+    await put(bob, { "bob/a/doc": "shared", "bob/a/other": "other" });
+    const link = await office.link(bob, { names: ["bob/a/doc"], follow: true });
+    await move(bob, "bob/a/", "bob/b/");
+    await bob("DELETE /api/files/bob/b/doc");
+    for (const [from, to] of ["ba", "ac", "cd"]) await move(bob, `bob/${from}/`, `bob/${to}/`);
+    assert.equal(await visit(office, link), "deleted");
+    await bob("POST /api/trash?prefix=bob/d/");
+    assert.equal(await visit(office, link), "shared");
   }));

@@ -7,7 +7,7 @@
 //   recent     how many files each author stored or deleted in a folder, by hour
 //   trash      each deleted file under each of its ancestors, for paging by time
 //   deleters   the trash totals of each folder, by the user who deleted the files
-//   contents   maps the hash of a file ID or root CID to the names that use it
+//   contents   maps the hash of a root CID to the names that use it
 //   usage      the bytes that count toward each quota
 //   renamed    how many names reference the content of a renamed file, which a quota counts once
 //   *_text     trigrams of names and folders, for search
@@ -21,7 +21,7 @@ import { prepareOnce } from "../../platform/disk/sqlite_statement.ts";
  * The index format version. Increase it whenever the schema or record_facts.ts changes. An index
  * file with any other version is rebuilt.
  */
-const schemaVersion = 2;
+const schemaVersion = 3;
 
 /** The values of the `tree` column. */
 export const trees = { live: 0, trash: 1 } as const;

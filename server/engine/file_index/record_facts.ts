@@ -3,12 +3,11 @@
 
 import { linksMaxOf } from "../../../shared/blocks/file_layout.ts";
 import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts";
-import { fileIdOf } from "../../../shared/files/file_ids.ts";
 import { arrivalOf, wasMovedAway } from "../../../shared/files/file_moves.ts";
 import { contentAuthorOf } from "../../../shared/files/file_record.ts";
 import { deletedVersionOf } from "../../../shared/files/file_versions.ts";
 import { retainedFrom } from "../../../shared/files/linked_versions.ts";
-import { isOwnName, isOwnRecord } from "../../../shared/names/own_names.ts";
+import { isOwnRecord } from "../../../shared/names/own_names.ts";
 import type { Arrival } from "../../../shared/names/recent_changes.ts";
 import { isFinderFile } from "../../../shared/files/file_kind.ts";
 import { folderPart, kinds, type Tree, trees } from "./index_tables.ts";
@@ -85,7 +84,6 @@ export function factsOf(record: IndexedRecord, cutoff: number): RecordFacts {
   // Do not index the CID of empty internal records, or looking up an empty file would return all of
   // them.
   if (current && (current.size > 0 || !isOwnRecord(name))) keys.push(current.cid);
-  if (current && !isOwnName(name)) keys.push(fileIdOf(name, current, stamp));
   if (current && current.blocks > linksMaxOf(current.chunkBytes)) keys.push(deepFilesKey);
   for (const item of objectVersions) {
     if (item.kind !== "marker") keys.push(item.kind === "file" ? item.cid : pagedVersionsKey(name));

@@ -22,6 +22,7 @@ import { folded, foldsOf } from "../../../shared/files/file_history.ts";
 import {
   fileIdBytes,
   type Provenance,
+  type Relocation,
   withDerivedId,
   withFileId,
 } from "../../../shared/files/file_ids.ts";
@@ -68,7 +69,10 @@ export interface HistoryPorts extends PullPorts, FileRecordsPorts {
   /** Looks up when the last share link to a file version expires. Absent if links are unused. */
   readonly linkedUntil?: LinkedUntil;
   /** Records a renamed file's new name in the share links that serve its current version. */
-  readonly relocateLinks?: (fileId: string, name: string) => Promise<void>;
+  readonly relocateLinks?: (
+    catalog: Pick<Catalog, "getAny" | "whenCached">,
+    relocation: Relocation,
+  ) => Promise<void>;
   /** Fetches any renames of `name`'s parent folders that happened while this node was offline. */
   readonly fetchMissedRenames?: (name: string) => Promise<void>;
   /** When the running jobs started. A job would override a change that is dated before that. */

@@ -119,7 +119,7 @@ export async function linksToFiles(
 export function checkExpiry(expiresAt: number, now: number): void {
   const latest = now + shareLifetimeMsMax;
   if (expiresAt > now && expiresAt <= latest) return;
-  const text = "Cannot use expires: expected a time in the future, within a year";
+  const text = "Cannot use expires: a link must expire in the future, within 366 days";
   throw new SkyringError("bad_setting", text, { data: { latest } });
 }
 
@@ -301,10 +301,9 @@ async function withCurrentName(
 ): Promise<ListedLink> {
   const { fileId, location = link.names[0] ?? "" } = link;
   if (fileId === undefined) return link;
-  const names = await files.namesOf(fileId, location);
-  const isFileDeleted = names.length === 0;
-  const name = (isFileDeleted ? [location] : names).find((one) => may(caller, "read", one));
-  if (name !== undefined) return { ...link, names: [name], isFileDeleted };
+  const current = await files.nameOf(fileId, location);
+  const [name, isFileDeleted] = [current ?? location, current === undefined];
+  if (may(caller, "read", name)) return { ...link, names: [name], isFileDeleted };
   // The caller cannot read the file's current location, so hide the link's URL, except from admins
   // and the link's creator.
   const mayOpen = caller.role === "admin" || link.maker?.id === caller.id;

@@ -46,6 +46,8 @@ const shape = v.object({
   fileId: v.optional(v.string()),
   /** The linked file's last known name, if it has moved. The file is identified by `fileId`. */
   location: v.optional(v.string()),
+  /** The file's name before its last rename. The link returns there if the rename is abandoned. */
+  formerLocation: v.optional(v.string()),
   /** The versionKey() of each file version that the link is pinned to. Absent before 0.7.0. */
   versions: v.optional(v.array(v.string())),
   /** The link's expiry time, if it was changed. It overrides the time encoded in the link's ID. */
@@ -150,8 +152,8 @@ export interface MakerRights {
  * not check permissions. See linked_files.ts.
  */
 export interface LinkedFiles {
-  /** Finds a file's names in the local catalog by its ID. During a rename, a file has two names. */
-  namesOf(fileId: string, likelyName?: string): Promise<string[]>;
+  /** Follows a file from its former name `start`, in the local catalog; undefined if deleted. */
+  nameOf(fileId: string, start: string): Promise<string | undefined>;
   /** The ID of the file at this path or, if there is none, of the file last deleted there. */
   idOf(name: string): string | undefined;
   /**
@@ -191,4 +193,9 @@ export interface LinkPorts extends LinkEngine {
   ) => Promise<void>;
   /** The rights of a maker, or of the admin token; undefined once that user or key has ended. */
   readonly rightsOf: (maker: Maker | undefined) => Promise<MakerRights | undefined>;
+}
+
+/** The last known name of the file that a link follows. */
+export function locationOf(link: Pick<LinkRecord, "location" | "folder" | "name">): string {
+  return link.location ?? link.folder + link.name;
 }

@@ -1,15 +1,15 @@
 // Connects share links with file records. It finds a linked file by its ID, even after a rename. It
 // also tells file writes which versions to keep for links (shared/files/linked_versions.ts).
 
-import { isRefusal } from "../../../shared/base/errors.ts";
 import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts";
-import { fileIdOf } from "../../../shared/files/file_ids.ts";
+import { lastFileIdOf } from "../../../shared/files/file_ids.ts";
 import { type ExpiringVersion, fileKey } from "../../../shared/files/file_record.ts";
 import { type LinkedUntil, versionKey } from "../../../shared/files/linked_versions.ts";
 import { Histories, type HistoryPorts } from "../files/history_changes.ts";
 import { recordsByContent } from "../files/indexed_reads.ts";
 import type { PoolPorts } from "../files/pool_service.ts";
 import type { OwnRecords } from "../own/own_records.ts";
+import { locateFile, relocateLinks } from "./link_locations.ts";
 import { expiryOf, type LinkedFiles, linkKeys, linkRecords } from "./link_records.ts";
 
 /**
@@ -21,20 +21,7 @@ export function linkHooksOf(
 ): Required<Pick<HistoryPorts, "linkedUntil" | "relocateLinks">> {
   return {
     linkedUntil: linkedUntilIn(own),
-    async relocateLinks(fileId, location) {
-      for (
-        const { id, value } of [
-          ...own().localIndex(linkRecords).at(linkKeys.version + versionKey(fileId)),
-        ]
-      ) {
-        if (value.fileId !== fileId || (value.location ?? value.names[0]) === location) continue;
-        await own().changeIfThere(linkRecords, { id, edit: (link) => ({ ...link, location }) })
-          .catch((error) => {
-            // Do not fail the completed file write. The file's next write retries the link update.
-            if (!isRefusal(error)) throw error;
-          });
-      }
-    },
+    relocateLinks: (catalog, relocation) => relocateLinks({ own: own(), catalog }, relocation),
   };
 }
 
@@ -55,21 +42,12 @@ export function createLinkedFiles(ports: PoolPorts): LinkedFiles {
   const namesWith = (key: string) =>
     Array.fromAsync(recordsByContent(catalog.index, { prefixes: [""], key }), ({ name }) => name);
   const isIndexed = () => catalog.index.tryRead("", () => Promise.resolve(true));
-  const idOf = (name: string) => {
-    const { current, gone, changedAt } = entryOf(name);
-    return current ? fileIdOf(name, current, changedAt) : gone?.fileId;
-  };
+  const idOf = (name: string) => lastFileIdOf(name, entryOf(name));
   return {
     idOf,
-    async namesOf(fileId, likelyName = "") {
-      // A file that has not moved is found without the index, which may be rebuilding.
-      if (likelyName !== "" && await catalog.whenCached(() => idOf(likelyName) === fileId)) {
-        if (entryOf(likelyName).current !== undefined) return [likelyName];
-        // The file was deleted under this name, but may exist under another, as after a backup was
-        // restored. Search for other names only if the index is ready.
-        if (!await isIndexed()) return [];
-      }
-      return (await namesWith(fileId)).filter((name) => idOf(name) === fileId);
+    async nameOf(fileId, start) {
+      const found = await locateFile(catalog, { fileId, start });
+      return found?.isDeleted ? undefined : found?.name;
     },
     async updateRetention(cids, expiry) {
       await ports.freshCatalog();

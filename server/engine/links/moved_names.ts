@@ -12,7 +12,6 @@ import type { Catalog } from "../names/catalog.ts";
  * the linked file cannot be found by following its rename history.
  */
 export const indexWaitMs = 5_000;
-const namesMax = 16;
 
 /**
  * Yields the names that a moved file may have now: first the `start` names, then every name that
@@ -21,13 +20,15 @@ const namesMax = 16;
 export async function* followMoves(
   catalog: Pick<Catalog, "getAny" | "whenCached">,
   start: readonly string[],
+  namesMax = 16,
 ): AsyncGenerator<string> {
   const names = new Set(start);
   for (const name of names.values().take(namesMax)) {
     const entry = await catalog.whenCached(() => catalog.getAny(fileKey(name)));
     yield name;
     for (const state of timelineOf(decodeEntry(entry?.value))) {
-      if (!hasFile(state) && state.other !== undefined) names.add(state.other);
+      const next = state.other ?? state.keptAt;
+      if (!hasFile(state) && next !== undefined) names.add(next);
     }
   }
 }

@@ -15,6 +15,7 @@ import {
   type LinkPorts,
   type LinkRecord,
   linkRecords,
+  locationOf,
   makerOfLink,
   type MakerRights,
 } from "./link_records.ts";
@@ -102,19 +103,14 @@ async function openFollowed(
   for (const isRetry of [false, true]) {
     // Refresh the catalog before retrying, since another node may have just renamed the file.
     if (isRetry) await ports.own.refresh();
-    for (
-      const name of await ports.files.namesOf(
-        fileId,
-        isRetry ? undefined : link.location ?? link.folder + link.name,
-      )
-    ) {
-      if (!rights.may("read", name) || await isInForeignHome(ports, link, name)) {
-        fault = "ended";
-        continue;
-      }
-      const file = await openIfThere(name, rights.pool);
-      if (file?.info.id === fileId) return file;
+    const name = await ports.files.nameOf(fileId, locationOf(link));
+    if (name === undefined) continue;
+    if (!rights.may("read", name) || await isInForeignHome(ports, link, name)) {
+      fault = "ended";
+      continue;
     }
+    const file = await openIfThere(name, rights.pool);
+    if (file?.info.id === fileId) return file;
   }
   throw linkRefused(fault);
 }
