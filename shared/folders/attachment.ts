@@ -33,6 +33,8 @@ export interface Attachment {
   readonly access?: Access;
   /** Of a link to fixed files: the first few files and folders that were picked for it. */
   readonly picks?: readonly string[];
+  /** The ID of the file that a link follows. */
+  readonly fileId?: string | undefined;
   /** Of a folder link or public access: the latest time at which it may have begun, in ms. */
   readonly showsSince?: number | undefined;
   /** Of a right: the owner of the folder gave it, and no admin. */

@@ -120,3 +120,30 @@ Deno.test("a past view finds a moved file after a slower node has renamed its ne
     assert.deepEqual(await names(bob, `files?prefix=bob/d/&at=${at}`), ["bob/d/x", "bob/d/y"]);
   });
 });
+
+Deno.test("the trash and sharing pages of a folder follow its rename", () =>
+  withOffice(async ({ anna, bob, carl }) => {
+    await put(bob, { "bob/draft/a": "a", "bob/draft/b": "b" });
+    await share(bob, "bob/draft/", "anna");
+    await bob("DELETE /api/files/bob/draft/b");
+    await move(bob, "bob/draft/", "bob/review/");
+    for (const [ask, follows] of [[bob, true], [anna, true], [carl, false]]) {
+      const { headers } = await ask("GET /ui/trash?prefix=bob/draft/");
+      assert.equal(/bob%2Freview/.test(headers.get("location") ?? ""), follows);
+      assert.equal(
+        /bob%2Freview/.test((await ask("GET /ui/sharing?name=bob/draft/")).text),
+        follows,
+      );
+    }
+  }));
+
+Deno.test("a new file is not shown as shared by the link of a deleted file with its name", () =>
+  withOffice(async ({ bob, link }) => {
+    const isShared = async () => /1 link/.test((await bob("GET /ui/files?prefix=bob/")).text);
+    await put(bob, { "bob/a": "public" });
+    await link(bob, { names: ["bob/a"], follow: true });
+    assert.ok(await isShared());
+    await bob("DELETE /api/files/bob/a");
+    await put(bob, { "bob/a": "private" });
+    assert.ok(!await isShared());
+  }));

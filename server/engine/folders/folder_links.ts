@@ -120,6 +120,7 @@ function ofLink(
     kind: "file-link",
     folder,
     picks: link.names,
+    ...link.fileId && { fileId: link.fileId },
     text: `${name} shows ${what}`,
   }];
 }

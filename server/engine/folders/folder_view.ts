@@ -79,7 +79,14 @@ export async function attachmentsOfRows(
   const settingsOf = async (bucket: string) =>
     settingAttachments((await ports.own.peek(bucketRecords, bucket))?.value ?? {}, bucket);
   if (folder === "") all.push(...(await Promise.all(folders.map(topOf).map(settingsOf))).flat());
-  const known = all.filter((item) => isKnownTo(ports.caller, item));
+  // A link that follows a deleted file does not share a new file of the same name.
+  const isOfOtherFile = await Promise.all(
+    all.map(async ({ fileId, picks: [name = ""] = [] }) =>
+      fileId !== undefined && files.includes(name) && may(ports.caller, "read", name) &&
+      (await ports.pool.peek(name))?.id !== fileId
+    ),
+  );
+  const known = all.filter((item, at) => isKnownTo(ports.caller, item) && !isOfOtherFile[at]);
   const partial = known.filter(({ picks = [], folder: base }) =>
     picks.length >= linkNamesMax && (base === folder || files.some((name) => name.startsWith(base)))
   );

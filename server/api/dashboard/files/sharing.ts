@@ -38,6 +38,7 @@ import { linkPortsOf, ownerOf } from "../../links/link_ports.ts";
 import { checkedFolder } from "../../rest/folders.ts";
 import { fieldOf, formPage } from "../base/form_page.ts";
 import { type Ui, unlessRefused } from "../base/page_routes.ts";
+import { currentFolder } from "../files/file_pages.ts";
 import { visitorOf } from "../views/file_views.ts";
 
 /** The page must answer before the browser gives up. The job continues after this time. */
@@ -65,7 +66,8 @@ export function routeSharingPages(app: App, ui: Ui): void {
       purging: "The purge continues in the background. Wait for it to finish before you share.",
     },
     async render({ frame, outcome, fields, request }) {
-      const view = await sharingView(services, checkedFolder(fields.get("name")), request.signal);
+      const folder = await currentFolder(ui, checkedFolder(fields.get("name")));
+      const view = await sharingView(services, folder, request.signal);
       return SharingPage({ frame, view: { ...outcome, ...view } });
     },
   });

@@ -24,6 +24,7 @@ import { visitorOf } from "../views/file_views.ts";
 import { picksBytesMax } from "./picked.ts";
 import { askToConfirm, runOrShowJob } from "./jobs.ts";
 import { trashTotals } from "../views/trash_totals.ts";
+import { currentFolder } from "./file_pages.ts";
 
 interface TrashForm {
   readonly isRestore: boolean;
@@ -34,6 +35,12 @@ interface TrashForm {
 export function routeTrashPages(app: App, ui: Ui): void {
   const { services } = ui;
   openTo(app, "member").get("/ui/trash", async ({ req }) => {
+    const old = req.query("prefix") ?? "";
+    const prefix = await currentFolder(ui, old);
+    // A renamed folder takes its trash along, but the move may have left copies under the old name.
+    if (prefix !== old && !(await undefinedIf("forbidden", services.pool.trashSize(old)))?.files) {
+      return seeOther(trashHref({ prefix, q: req.query("q") ?? "" }));
+    }
     const view = await trashView(services, req.url);
     return await page(ui, req.raw, (frame) => TrashPage({ view, frame }));
   });
