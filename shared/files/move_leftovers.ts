@@ -14,17 +14,16 @@ export const undoKeptMs = 7 * 86_400_000;
 
 /** What an undo may purge at the destination of a move. */
 export interface Leftovers {
-  /** The contents to remove from the trash, including that of `kept`. */
+  /** The contents to remove from the trash, where a removed kept version goes too. */
   readonly cids: readonly Cid[];
   /** The kept version that the move created in a versioned bucket. */
   readonly kept?: KeptFile | undefined;
 }
 
-const none: Leftovers = { cids: [] };
-
 /**
  * After a move from `origin` to `name` is undone, returns the versions left at `name` that are
- * safe to purge: those that `user` moved, and that are stored under `origin` again.
+ * safe to purge: those that `user` moved, and that are stored under `origin` again. Returns
+ * undefined if the record must stay untouched.
  */
 export function leftoversOf(
   name: string,
@@ -37,29 +36,31 @@ export function leftoversOf(
     readonly lineage: Lineage;
     readonly entryOf: (name: string) => FileEntry;
   },
-): Leftovers {
+): Leftovers | undefined {
   const [entry, source] = [entryOf(name), entryOf(origin)];
   const states = timelineOf(entry);
   // Purge nothing if the history of `name` is at its size limit. Old entries may have been dropped,
   // including one that shows that another user wrote a version that is now in the trash.
-  if (entry.current !== undefined || states.length >= statesMax) return none;
+  if (entry.current !== undefined || states.length >= statesMax) return undefined;
   const isOwnArrival = (state: NameState) =>
     isArrival(state) && state.other === origin && state.by === user &&
     now - state.from < undoKeptMs;
   const hasTrashMoved = timelineOf(source).some(({ keptAt }) => keptAt === name);
-  if (!states.some(isOwnArrival) && !hasTrashMoved) return none;
+  if (!states.some(isOwnArrival) && !hasTrashMoved) return undefined;
   // Only versions that `user` moved from `origin` to `name` may be purged. If another file or
   // folder rename also moved versions to `name`, the file's history does not show which versions
   // came from which rename. In that case, purge nothing.
   const others = states.filter((state) => !isOwnArrival(state));
-  if (others.some((state) => isArrival(state) || state.content === unknownFile)) return none;
+  if (others.some((state) => isArrival(state) || state.content === unknownFile)) return undefined;
   const formerNames = lineage.touching(name).filter(({ to }) => name.startsWith(to))
     .map(({ from, to }) => from + name.slice(to.length));
-  if (formerNames.some((former) => former !== origin && entryOf(former).changedAt > 0)) return none;
+  if (formerNames.some((former) => former !== origin && entryOf(former).changedAt > 0)) {
+    return undefined;
+  }
   const foreign = new Set(others.map(({ content }) => content));
   const returned = new Set([source.current, ...source.expiring].map((one) => one?.cid));
   const isSpare = (cid: Cid) => returned.has(cid) && !foreign.has(shortCid(cid));
-  // Kept versions from the user's earlier moves must stay, because their copies at `origin` expire.
+  // Preserve kept versions from earlier moves: they may be the only permanent copy.
   const arrival = states.find((state) => isOwnArrival(state) && state.from >= since);
   const kept = entry.objectVersions.filter((item) => item.kind === "file").find((one) =>
     shortCid(one.cid) === arrival?.content && one.writtenAt >= since && isSpare(one.cid)

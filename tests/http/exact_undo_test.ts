@@ -281,11 +281,16 @@ Deno.test("a restore uses a version that only a link retains", async () => {
   });
 });
 
-for (const pick of ["private/p/a", "private/p/"]) {
-  Deno.test(`undoing the move of ${pick} to an unshared bucket leaves no kept version`, () =>
+for (
+  const [pick, versioning] of [["private/p/a", "Enabled"], ["private/p/", "Enabled"], [
+    "private/p/",
+    "Suspended",
+  ]]
+) {
+  Deno.test(`undoing the move of ${pick} to a bucket (${versioning}) leaves no kept version`, () =>
     withOffice(async ({ admin, order }) => {
       await put(admin, { "private/p/a": "secret", "media/other": "other" });
-      await order("PATCH /api/buckets/media", { versioning: "Enabled" });
+      await order("PATCH /api/buckets/media", { versioning });
       const body = new URLSearchParams({ pick, into: "media/" });
       const { text } = await admin("POST /ui/files/move", { body });
       assert.match((await submit(admin, text, revert)).text, /1 file was moved back\.</);

@@ -61,14 +61,16 @@ async function purgePage(
   const cleanup = { ...work, pool, tally: newTally(work.tally.begunAt) };
   const items = files.map(({ from, to }) => ({ name: from, origin: to }));
   await changeEach(cleanup, items, async ({ name, origin }) => {
-    const { cids, kept } = leftoversOf(name, { ...context, origin, since });
-    if (cids.length === 0) return;
+    const leftovers = leftoversOf(name, { ...context, origin, since });
+    if (leftovers === undefined) return;
+    const { cids, kept } = leftovers;
     if (kept !== undefined) await pool.kept.remove(name, { versionId: idOf(kept) });
     // A delete marker without versions would reveal the name, and block the bucket's deletion.
     const [marker, older] = read(name).objectVersions;
     if (marker?.kind === "marker" && older === undefined) {
       await pool.kept.remove(name, { versionId: idOf(marker) });
     }
+    if (cids.length === 0) return;
     const { expiring } = read(name);
     const size = expiring.find(({ cid }) => cids.includes(cid))?.size ?? 0;
     const keeps = expiring.map(({ cid }) => cid).filter((cid) => !cids.includes(cid));
