@@ -26,8 +26,8 @@ export type Provenance =
 export interface Relocation {
   readonly fileId: string;
   readonly name: string;
-  /** "abandoned" means that `from`, the new name of an interrupted rename, has been deleted. */
-  readonly cause: Provenance | { readonly kind: "abandoned"; readonly from: string };
+  /** How the file got that name. Absent if it already had the name. */
+  readonly provenance?: Provenance;
 }
 
 /** The details of a write or deletion that determine the file's ID. */

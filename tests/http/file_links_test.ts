@@ -280,3 +280,16 @@ Deno.test("a link works again if its file is restored after several folder renam
     await bob("POST /api/trash?prefix=bob/d/");
     assert.equal(await visit(office, link), "shared");
   }));
+
+for (const [from, to, stray] of [["a/x", "c/z", "b/y"], ["a/", "c/", "b/y"], ["b/", "c/", "c/y"]]) {
+  Deno.test(`a link survives an unfinished rename, a move of ${from} and the copy's deletion`, () =>
+    withOffice(async (office) => {
+      const { bob } = office;
+      const { cid } = (await bob("PUT /api/files/bob/a/x", { body: "shared" })).json;
+      const link = await office.link(bob, { names: ["bob/a/x"], follow: true });
+      await bob(`PUT /api/files/bob/b/y?from=${cid}&formerly=bob/a/x`);
+      await move(bob, `bob/${from}`, `bob/${to}`);
+      assert.equal((await bob(`DELETE /api/files/bob/${stray}`)).status, 204);
+      assert.equal(await visit(office, link), "shared");
+    }));
+}

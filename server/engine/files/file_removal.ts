@@ -132,7 +132,7 @@ export function createFileRemoval(
       if (renamed?.skipsTrash && movedTo !== undefined && before !== undefined) {
         await trashIfLost(ports, { name, movedTo, before: decodeEntry(before) });
       }
-      await returnLinks(ports, decodeEntry(before), { name, movedTo });
+      await returnLinks(ports, decodeEntry(before), movedTo);
       if (known === undefined && before) await keepBucket(name, before);
       return hasVersions(value.body) ? { marker: idOf(marker) } : {};
     },
@@ -163,7 +163,7 @@ export async function predecessorsOf(
 async function returnLinks(
   { catalog, relocateLinks }: RemovalPorts,
   deleted: FileEntry,
-  { name, movedTo }: { readonly name: string; readonly movedTo: string | undefined },
+  movedTo: string | undefined,
 ): Promise<void> {
   const fileId = deleted.current?.fileId;
   const origin = deleted.timeline?.find(({ other }) => other !== undefined)?.other;
@@ -171,8 +171,7 @@ async function returnLinks(
   const record = await catalog.whenCached(() => catalog.getAny(fileKey(origin)));
   const { current, changedAt } = decodeEntry(record?.value);
   if (current && fileIdOf(origin, current, changedAt) === fileId) {
-    const cause = { kind: "abandoned", from: name } as const;
-    await relocateLinks?.(catalog, { fileId, name: origin, cause });
+    await relocateLinks?.(catalog, { fileId, name: origin });
   }
 }
 

@@ -528,7 +528,7 @@ async function decideName(
   const written = await ports.histories.change(name, change);
   if (!written.ok) throw conditionFailed(name, written.value);
   const { fileId } = decodeEntry(written.value).current ?? {};
-  if (fileId) await ports.relocateLinks?.(ports.catalog, { fileId, name, cause: provenance });
+  if (fileId) await ports.relocateLinks?.(ports.catalog, { fileId, name, provenance });
   const info = infoOf(name, {
     file: { ...file, fileId },
     value: written.value,

@@ -301,7 +301,7 @@ async function withCurrentName(
 ): Promise<ListedLink> {
   const { fileId, location = link.names[0] ?? "" } = link;
   if (fileId === undefined) return link;
-  const current = await files.nameOf(fileId, location);
+  const current = await files.nameOf(link);
   const [name, isFileDeleted] = [current ?? location, current === undefined];
   if (may(caller, "read", name)) return { ...link, names: [name], isFileDeleted };
   // The caller cannot read the file's current location, so hide the link's URL, except from admins

@@ -44,7 +44,7 @@ const shape = v.object({
   }))),
   /** The ID of the file whose current version the link serves. Absent for fixed versions. */
   fileId: v.optional(v.string()),
-  /** The linked file's last known name, if it has moved. The file is identified by `fileId`. */
+  /** The linked file's last known name, if it has moved. */
   location: v.optional(v.string()),
   /** The file's name before its last rename. The link returns there if the rename is abandoned. */
   formerLocation: v.optional(v.string()),
@@ -152,8 +152,8 @@ export interface MakerRights {
  * not check permissions. See linked_files.ts.
  */
 export interface LinkedFiles {
-  /** Follows a file from its former name `start`, in the local catalog; undefined if deleted. */
-  nameOf(fileId: string, start: string): Promise<string | undefined>;
+  /** The name of a link's file in the local catalog; undefined if the file was deleted. */
+  nameOf(link: FollowedFile): Promise<string | undefined>;
   /** The ID of the file at this path or, if there is none, of the file last deleted there. */
   idOf(name: string): string | undefined;
   /**
@@ -195,7 +195,8 @@ export interface LinkPorts extends LinkEngine {
   readonly rightsOf: (maker: Maker | undefined) => Promise<MakerRights | undefined>;
 }
 
-/** The last known name of the file that a link follows. */
-export function locationOf(link: Pick<LinkRecord, "location" | "folder" | "name">): string {
-  return link.location ?? link.folder + link.name;
-}
+/** The fields by which a link finds the file that it follows. */
+export type FollowedFile = Pick<
+  LinkRecord,
+  "fileId" | "location" | "formerLocation" | "folder" | "name"
+>;

@@ -1,4 +1,4 @@
-// Connects share links with file records. It finds a linked file by its ID, even after a rename. It
+// Connects share links with file records. It finds a linked file, even after a rename. It
 // also tells file writes which versions to keep for links (shared/files/linked_versions.ts).
 
 import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts";
@@ -45,8 +45,8 @@ export function createLinkedFiles(ports: PoolPorts): LinkedFiles {
   const idOf = (name: string) => lastFileIdOf(name, entryOf(name));
   return {
     idOf,
-    async nameOf(fileId, start) {
-      const found = await locateFile(catalog, { fileId, start });
+    async nameOf(link) {
+      const found = await locateFile(catalog, link);
       return found?.isDeleted ? undefined : found?.name;
     },
     async updateRetention(cids, expiry) {

@@ -15,7 +15,6 @@ import {
   type LinkPorts,
   type LinkRecord,
   linkRecords,
-  locationOf,
   makerOfLink,
   type MakerRights,
 } from "./link_records.ts";
@@ -103,7 +102,7 @@ async function openFollowed(
   for (const isRetry of [false, true]) {
     // Refresh the catalog before retrying, since another node may have just renamed the file.
     if (isRetry) await ports.own.refresh();
-    const name = await ports.files.nameOf(fileId, locationOf(link));
+    const name = await ports.files.nameOf(link);
     if (name === undefined) continue;
     if (!rights.may("read", name) || await isInForeignHome(ports, link, name)) {
       fault = "ended";

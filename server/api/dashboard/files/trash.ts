@@ -37,7 +37,7 @@ export function routeTrashPages(app: App, ui: Ui): void {
   openTo(app, "member").get("/ui/trash", async ({ req }) => {
     const old = req.query("prefix") ?? "";
     const prefix = await currentFolder(ui, old);
-    // A renamed folder takes its trash along, but the move may have left copies under the old name.
+    // Redirect to a renamed folder's trash, unless the move left copies under the old name.
     if (prefix !== old && !(await undefinedIf("forbidden", services.pool.trashSize(old)))?.files) {
       return seeOther(trashHref({ prefix, q: req.query("q") ?? "" }));
     }
