@@ -5,7 +5,7 @@ import * as v from "valibot";
 import { renameFolder } from "../../shared/names/own_names.ts";
 import { MovedClock } from "../pool/stories/moved_clock.ts";
 import { withOffice } from "./office.ts";
-import { moment, move, names, put, share } from "./past_steps.ts";
+import { moment, move, names, put, restore, share } from "./past_steps.ts";
 import type { Ask } from "./team.ts";
 
 Deno.test("a folder's readers follow its old name, but not a file's private one", () =>
@@ -146,4 +146,15 @@ Deno.test("a new file is not shown as shared by the link of a deleted file with 
     await bob("DELETE /api/files/bob/a");
     await put(bob, { "bob/a": "private" });
     assert.ok(!await isShared());
+  }));
+
+Deno.test("a subfolder that was merged back into its parent is restored from the folder above", () =>
+  withOffice(async ({ admin, order }) => {
+    await put(admin, { "t/a/b/x": "x", "t/a/y": "y" });
+    const at = await moment();
+    await move(admin, "t/a/b/", "c/");
+    await order("POST /api/moves", { from: "c/", to: "t/a/", replace: true });
+    assert.deepEqual(await names(admin, `files?prefix=t/a/&at=${at}`), ["t/a/x", "t/a/y"]);
+    await restore(admin, { folder: "t/", at });
+    assert.deepEqual(await names(admin, "files?prefix=t/"), ["t/a/b/x", "t/a/y"]);
   }));

@@ -151,13 +151,16 @@ function rowsOfPastViews(model: Model, { files, renames }: Point) {
     const currentName = renames.reduce(follow, oldName);
     const entry = model.files.get(currentName);
     const isStored = entry !== undefined && contentsOf(model, entry).some((one) => one.id === id);
-    return [...oldName.matchAll(/\//g)].map(({ index }) => {
+    const rows = [...oldName.matchAll(/\//g)].map(({ index }) => {
       const folder = renames.reduce(follow, oldName.slice(0, index + 1));
       // A folder that was renamed inside this one appears under its old name.
       const name = folder + oldName.slice(index + 1);
       const isKept = isStored && currentName.startsWith(folder);
       return { folder, name, id, isKept, isRenamed: currentName !== oldName };
     });
+    // A listing has each file once. If a subfolder moved out and was then merged into its former
+    // parent, its files appear under their new names, as in rename_story.ts.
+    return rows.filter((row) => rows.findLast(({ folder }) => folder === row.folder) === row);
   });
 }
 
