@@ -26,7 +26,7 @@ export type Provenance =
 export interface Relocation {
   readonly fileId: string;
   readonly name: string;
-  /** How the file got that name. Absent if it already had the name. */
+  /** Whether the file was renamed or restored. Absent when a link returns to its old name. */
   readonly provenance?: Provenance;
 }
 

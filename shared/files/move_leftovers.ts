@@ -14,7 +14,7 @@ export const undoKeptMs = 7 * 86_400_000;
 
 /** What an undo may purge at the destination of a move. */
 export interface Leftovers {
-  /** The contents to remove from the trash, where a removed kept version goes too. */
+  /** The CIDs to purge from the trash, after the kept version has been moved there. */
   readonly cids: readonly Cid[];
   /** The kept version that the move created in a versioned bucket. */
   readonly kept?: KeptFile | undefined;
