@@ -130,11 +130,27 @@ Deno.test("a folder's owner can only shorten a link, and nobody can revive one",
       await change(carl, 1e4),
       await change(bob, 1),
     ], [404, 403, 422, 200]);
+    const [{ expires }] = (await carl("GET /api/links")).json.items;
+    const { text: log } = await office.admin("GET /api/audit");
+    assert.ok(log.includes(`${link.id}, until ${new Date(expires).toISOString()}`), log);
     clock.aheadMs = 2 * hourMs;
     assert.equal(await visit(office, link), "expired");
     assert.equal(await change(carl, 48), 404);
   });
 });
+
+Deno.test("a folder move reports a link under its file's new name, if that is in the folder", () =>
+  withOffice(async (office) => {
+    const { bob } = office;
+    await put(bob, { "bob/a/draft": "1", "bob/a/note": "2" });
+    await office.link(bob, { names: ["bob/a/draft"], follow: true });
+    await office.link(bob, { names: ["bob/a/note"], follow: true });
+    await move(bob, "bob/a/draft", "bob/a/final");
+    await move(bob, "bob/a/note", "bob/private/secret");
+    const { text } = await bob("POST /api/moves", { body: { from: "bob/a/", to: "bob/b/" } });
+    assert.match(text, /shows final/);
+    assert.doesNotMatch(text, /draft|secret/);
+  }));
 
 Deno.test("deleting a file mentions its links, also after a rename", () =>
   withOffice((office) =>

@@ -19,8 +19,15 @@ export function linkPortsOf(services: Services): LinkPorts {
     const { caller, isSuspended = false } = await accounts.findMaker(maker) ?? {};
     return caller && { ...rightsWith(servicesOf(services, caller).pool, caller), isSuspended };
   };
-  const audited: LinkPorts["audited"] = ({ verb, id, kind, folder, name }, change) => {
-    const deed = { action: `link.${verb}`, subject: folder + name, detail: `${kind}, ${id}` };
+  const audited: LinkPorts["audited"] = ({ verb, id, kind, folder, name, expiresAt }, change) => {
+    const expiry = verb === "change" && expiresAt
+      ? `, until ${new Date(expiresAt).toISOString()}`
+      : "";
+    const deed = {
+      action: `link.${verb}`,
+      subject: folder + name,
+      detail: `${kind}, ${id}${expiry}`,
+    };
     return withAudit(services, { ...deed, cleanup: [id] }, change);
   };
   const keyOf: LinkPorts["keyOf"] = async (id) => {

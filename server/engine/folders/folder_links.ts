@@ -41,7 +41,13 @@ export class FolderLinks {
   /** Yields all links within a folder and its subfolders: first links to folders, then to files. */
   *within(folder: string): Generator<Attachment> {
     yield* this.toFoldersWithin(folder);
-    yield* this.#working(this.#index.below(linkKeys.files + folder));
+    for (const { value, ...record } of this.#index.below(linkKeys.files + folder)) {
+      // Readers of this folder may not be allowed to learn a new name outside it.
+      const name = value.location?.startsWith(folder)
+        ? value.location.slice(value.location.lastIndexOf("/") + 1)
+        : value.name;
+      yield* this.#working([{ ...record, value: { ...value, name } }]);
+    }
   }
 
   /** The links that were created for exactly this file or folder. */

@@ -149,7 +149,7 @@ export async function changeExpiry(
   }
   await ports.useFeature(liveLinksFeature, signal);
   const cids = await fixedContentsOf(ports, { id, record: old, signal });
-  await ports.audited({ ...old, verb: "change" }, async () => {
+  await ports.audited({ ...old, expiresAt, verb: "change" }, async () => {
     const edit = (record: LinkRecord) => ({ ...record, expiresAt });
     if (!await ports.own.changeIfThere(linkRecords, { id, edit })) throw unknownLink();
   });
