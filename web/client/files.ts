@@ -12,6 +12,7 @@ import {
   foldName,
 } from "../../shared/base/name.ts";
 import { dateOf, type FileAttributes, kindOf, modeOf } from "../../shared/files/file_attributes.ts";
+import { isRenameOverQuota } from "../../shared/files/quota.ts";
 import type { Ask, CallOptions, Connection } from "./connection.ts";
 import { changedDownload, type OldCopy } from "./changed_leaves.ts";
 import { checkedDownload, verifiedSize } from "./checked_download.ts";
@@ -310,14 +311,22 @@ export class Files {
     const rename = async (file: FileInfo, name: string) => {
       const { cid, mode } = file;
       if (name.normalize("NFC") === file.name) return;
-      await this.link(name, cid, {
-        ...call,
-        replicas: Math.max(1, file.replicas.wanted),
-        mtime: dateOf(file),
-        mode: file.name.endsWith("/") ? mode ?? modeOf("folder", 0o755) : mode,
-        formerly: file.name,
-        onlyIf: replace ? undefined : "absent",
-      });
+      try {
+        await this.link(name, cid, {
+          ...call,
+          replicas: Math.max(1, file.replicas.wanted),
+          mtime: dateOf(file),
+          mode: file.name.endsWith("/") ? mode ?? modeOf("folder", 0o755) : mode,
+          formerly: file.name,
+          onlyIf: replace ? undefined : "absent",
+        });
+      } catch (error) {
+        if (!isRenameOverQuota(error, { from: file.name, to: name })) throw error;
+        const from = await this.#hidden(file.name, checkOldName);
+        const to = await this.#hidden(name, checkName);
+        if (await moveAtNode(this.#connection, { ...call, from, to, replace })) return;
+        throw error;
+      }
       await this.delete(file.name, { ...call, cid, moved: name.normalize("NFC") });
     };
     if (!from.endsWith("/")) {

@@ -35,12 +35,12 @@ export interface Moved {
 }
 
 interface FolderMove extends MoveOptions {
-  /** Both end with a slash. */
+  /** Folder names end with a slash. */
   readonly from: string;
   readonly to: string;
 }
 
-/** Lets a node move the folder. @returns undefined if the node does not know how */
+/** Asks a node to move a folder or a file. @returns undefined if the node lacks the route */
 export async function moveAtNode(
   connection: Connection,
   { from, to, replace = false, confirm, onProgress, unlessRenamed, ...call }: FolderMove,

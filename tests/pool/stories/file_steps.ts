@@ -78,7 +78,9 @@ const move: Step = {
     const picked = pickActor(model, dice, { ways: ["api", "dav", "dashboard", "cli"], isAllowed });
     // To `sync`, a move onto another file is an edit and a delete.
     const isFree = !model.files.get(to)?.present;
-    const actor = isFree ? orSync(model, { dice, actor: picked, names: [from, to] }) : picked;
+    const actor = isFree
+      ? orSync(model, { dice, actor: picked, names: [from, to], needsQuota: false })
+      : picked;
     if (actor === undefined) return;
     const { who, way } = actor;
     const replace = way !== "dashboard" && dice.chance("replace", 0.8);
@@ -94,7 +96,7 @@ const move: Step = {
     // name and then deleting the old one, and the pool normally counts the file once. But if an
     // earlier rename of the same content skipped the deletion, the pool may count both names.
     // Otherwise, clients could bypass the quota by never finishing their renames.
-    const mayCountTwice = (isSplit || way === "sync") && outcome === "done" &&
+    const mayCountTwice = isSplit &&
       model.files.values().some(({ unfinishedRename }) => unfinishedRename === content.id);
     const fitsTwice = !mayCountTwice ||
       byQuota(model, (model) => putFile(model, to, content)) === "done";

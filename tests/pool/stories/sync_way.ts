@@ -15,12 +15,17 @@ type Change =
 /** Turns some acts of the command line into acts of `sync`, if the actor can sync all `names`. */
 export function orSync(
   model: Model,
-  { dice, actor, names }: { dice: Dice; actor: Actor | undefined; names: readonly string[] },
+  { dice, actor, names, needsQuota = true }: {
+    dice: Dice;
+    actor: Actor | undefined;
+    names: readonly string[];
+    needsQuota?: boolean;
+  },
 ): Actor | undefined {
   const root = commonFolder(names);
   // With a quota, a pass may do a part of its work.
   const canSync = actor?.way === "cli" && root !== "" && may(model, actor.who, "write", root) &&
-    model.buckets.get(topOf(root))?.quota === undefined;
+    (!needsQuota || model.buckets.get(topOf(root))?.quota === undefined);
   return canSync && dice.chance("sync", 0.6) ? { ...actor, way: "sync" } : actor;
 }
 

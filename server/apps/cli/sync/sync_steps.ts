@@ -6,6 +6,7 @@ import { basename, dirname } from "node:path";
 import { hasCode } from "../../../../shared/base/errors.ts";
 import { chunkBytesOf } from "../../../../shared/blocks/file_layout.ts";
 import { kindOf } from "../../../../shared/files/file_attributes.ts";
+import { isRenameOverQuota } from "../../../../shared/files/quota.ts";
 import { renameKeys } from "../../../../shared/sync/folder_renames.ts";
 import {
   bare,
@@ -425,9 +426,17 @@ async function moveThere(
     onlyIf: "absent",
     ...round.remote.condition,
   } as const;
-  const file = await client.files.link(`${folder}/${name}`, cid, options).catch((error) => {
+  const [to, report] = [`${folder}/${name}`, `renamed ${from} to ${name} in the pool`];
+  let file: KnownFile | undefined;
+  try {
+    file = await client.files.link(to, cid, options);
+  } catch (error) {
+    if (isRenameOverQuota(error, { from: old.name, to })) {
+      await moveDespiteQuota(round, { name, from });
+      return report;
+    }
     if (!hasCode(error, "unavailable")) throw error;
-  });
+  }
   if (file !== undefined) stored(round, file);
   // If the pool has lost blocks of the content, the file is sent again.
   if (file === undefined) await push(round, name);
@@ -435,7 +444,22 @@ async function moveThere(
   else note(round, { name, local, file, hash: base.hash ?? cid });
   await deleteInPool(round, { ...old, moved: file?.name ?? false });
   common.delete(from);
-  return `renamed ${from} to ${name} in the pool`;
+  return report;
+}
+
+/**
+ * Renames whatever content the old name has now. The last synced state moves along, so that the
+ * next round detects an edit on either side.
+ */
+async function moveDespiteQuota(round: Round, { name, from }: Move): Promise<void> {
+  const { command: { client }, survey, common, folder, remote } = round;
+  const [old, to] = [sideOf(survey.there, from), `${folder}/${name}`];
+  await client.files.move(old.name, to, remote.condition);
+  remote.record({ name: old.name, file: null });
+  const { cid, modifiedAt } = stored(round, await client.files.info(to));
+  const base = sideOf(common, from);
+  common.set(name, { ...base, ctime: undefined, ...cid === old.cid && { modifiedAt } });
+  common.delete(from);
 }
 
 function respell({ survey, common, pathOf }: Round, { name, from }: Move): string {
