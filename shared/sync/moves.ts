@@ -1,12 +1,13 @@
-// Finds renamed files by their content: a deletion and a new file with the same bytes are a move.
-// A move sends no bytes, keeps the file's versions, and does not count as a deletion. A local file
-// that was also edited is recognized by its inode and creation time.
+// Recognizes a deletion and a new file as a move. A move sends no bytes, keeps the file's versions
+// and links, and does not count as a deletion. Identity decides before content: pairing two equal
+// files crosswise would attach one file's links to the other.
 
 import { isPrivate, kindOf } from "../files/file_attributes.ts";
 import { isMass } from "./mass_deletion.ts";
 import {
   bare,
   type Deed,
+  type FileIdentity,
   foldersAbove,
   isFolder,
   isSameIdentity,
@@ -20,31 +21,39 @@ type SidesWithCids = Sides & { readonly cids: ReadonlyMap<string, readonly strin
 export function pairMoves(steps: readonly Step[], sides: SidesWithCids): Step[] {
   const { here, there, common, cids } = sides;
   const files = (deed: Deed) => steps.filter((step) => step.deed === deed && !isFolder(step.name));
-  const offer = (step: Step, cid: string | undefined): Offer[] => {
+  const offer = (step: Step, cid: string | undefined, id: string | undefined): Offer[] => {
     const file = here.get(step.name) ?? there.get(step.name);
-    return file ? [{ step, content: `${kindOf(file)} ${cid}`, isEmpty: file.size === 0 }] : [];
+    return file ? [{ step, id, content: `${kindOf(file)} ${cid}`, isEmpty: file.size === 0 }] : [];
   };
   // Moves come before deletions, so nothing that is deleted later may lie in their way.
   const isFree = (name: string) =>
     !here.has(name) && !here.has(`${name}/`) &&
     !foldersAbove(name).some((folder) => here.has(bare(folder)));
-  const pairs = [
-    ...paired("move there", {
-      gone: files("delete there").flatMap((step) => {
-        const base = common.get(step.name);
-        return offer(step, base?.hash ?? base?.cid);
-      }),
-      come: files("push").filter(({ name }) => !there.has(name))
-        .flatMap((step) => cids.get(step.name)?.flatMap((cid) => offer(step, cid)) ?? []),
+  const local: Candidates = {
+    deed: "move there",
+    gone: files("delete there").flatMap((step) => {
+      const base = common.get(step.name);
+      return offer(step, base?.hash ?? base?.cid, diskIdOf(base));
     }),
-    ...paired("move here", {
-      gone: files("delete here").flatMap((step) => offer(step, common.get(step.name)?.cid)),
-      come: files("pull").filter(({ name }) => isFree(name))
-        .flatMap((step) => offer(step, there.get(step.name)?.cid)),
-    }),
+    come: files("push").filter(({ name }) => !there.has(name)).flatMap((step) =>
+      cids.get(step.name)?.flatMap((cid) => offer(step, cid, diskIdOf(here.get(step.name)))) ?? []
+    ),
+  };
+  const remote: Candidates = {
+    deed: "move here",
+    gone: files("delete here")
+      .flatMap((step) => offer(step, common.get(step.name)?.cid, common.get(step.name)?.id)),
+    come: files("pull").filter(({ name }) => isFree(name))
+      .flatMap((step) => offer(step, there.get(step.name)?.cid, there.get(step.name)?.id)),
+  };
+  const certain = paired(local, byIdentity, steps);
+  const edited = editedMoves(withoutMoved(steps, certain), sides);
+  const moves = [
+    ...certain,
+    ...paired(local, byContent, withoutMoved(steps, [...certain, ...edited])),
+    ...paired(remote, [...byIdentity, ...byContent], steps),
   ];
-  pairs.push(...movedMarks(steps, { moves: pairs, sides }));
-  const all = pairs.concat(editedMoves(withoutMoved(steps, pairs), sides));
+  const all = [...moves, ...movedMarks(steps, { moves, sides }), ...edited];
   return [...withoutMoved(steps, all), ...all];
 }
 
@@ -124,28 +133,61 @@ function movedMarks(
   );
 }
 
+/** A deleted or new file that may be one end of a move. */
 interface Offer {
   readonly step: Step;
+  /** The file's identity on the side where it may have moved, if that is known. */
+  readonly id: string | undefined;
   readonly content: string;
   readonly isEmpty: boolean;
 }
 
-/** Files that kept their last name pair first. Empty files are all alike, and pair only so. */
+interface Candidates {
+  readonly deed: Deed;
+  readonly gone: readonly Offer[];
+  readonly come: readonly Offer[];
+}
+
+/** What two files must have in common besides their content; undefined if it does not apply. */
+type Criterion = (offer: Offer) => string | undefined;
+
+const baseNameOf: Criterion = ({ step: { name } }) => name.slice(name.lastIndexOf("/") + 1);
+
+/** Hard links share an identity, so their names break the tie. */
+const byIdentity: readonly Criterion[] = [
+  (offer) => offer.id && `${offer.id} ${baseNameOf(offer)}`,
+  ({ id }) => id,
+];
+
+/** All empty files have the same content, so they must also have the same base name. */
+const byContent: readonly Criterion[] = [baseNameOf, ({ isEmpty }) => isEmpty ? undefined : ""];
+
+/** Inodes are reused. Without a creation time, one is evidence only together with some content. */
+function diskIdOf(
+  file: FileIdentity & { readonly size: number } | undefined,
+): string | undefined {
+  return file?.inode && (file.born || file.size > 0)
+    ? `${file.inode} ${file.born ?? 0}`
+    : undefined;
+}
+
+/** Pairs files of equal content by each criterion in turn. Only those in `steps` are considered. */
 function paired(
-  deed: Deed,
-  { gone, come }: { readonly gone: readonly Offer[]; readonly come: readonly Offer[] },
+  { deed, gone, come }: Candidates,
+  criteria: readonly Criterion[],
+  steps: readonly Step[],
 ): Step[] {
-  const used = new Set<Step>();
+  const unpaired = new Set(steps);
   const moves: Step[] = [];
-  for (const needsName of [true, false]) {
-    const isOpen = ({ step, isEmpty }: Offer) => !used.has(step) && (needsName || !isEmpty);
-    const keyOf = ({ step: { name }, content }: Offer) =>
-      needsName ? `${content} ${name.slice(name.lastIndexOf("/") + 1)}` : content;
+  for (const criterion of criteria) {
+    const isOpen = (offer: Offer) => unpaired.has(offer.step) && criterion(offer) !== undefined;
+    const keyOf = (offer: Offer) => `${offer.content} ${criterion(offer)}`;
     const sources = Map.groupBy(gone.filter(isOpen).reverse(), keyOf);
     for (const target of come) {
       const source = isOpen(target) ? sources.get(keyOf(target))?.pop() : undefined;
       if (source === undefined) continue;
-      used.add(source.step).add(target.step);
+      unpaired.delete(source.step);
+      unpaired.delete(target.step);
       moves.push({ deed, name: target.step.name, from: source.step.name });
     }
   }

@@ -372,3 +372,26 @@ Deno.test("two folders swap names even if the temporary name is taken", () =>
     await sync();
     assert.deepEqual(await attached("team/private/"), [`team/private/ ${share}`]);
   }));
+
+const renamesOfEqualFiles = {
+  "in reverse order": { content: "template", to: ["z", "a"] },
+  "to each other's names": { content: "template", to: ["offers/secret", "offers/public"] },
+  "while empty": { content: "", to: ["offers/secret", "offers/public"] },
+  "and one is edited": { content: "template", to: ["z", "a"], edit: "edited" },
+};
+for (const [how, { content, to, edit }] of Object.entries(renamesOfEqualFiles)) {
+  Deno.test(`a link stays with its file when equal files are renamed ${how}`, () =>
+    withSyncedTeam(async (scene) => {
+      const { here, mv, sync, bob, link, stranger } = scene;
+      for (const name of ["public", "secret"]) change(here, name, content);
+      await sync();
+      const { url } = await link(bob, { names: ["team/public"], follow: true });
+      mv(["public", to[0]], ["secret", to[1]]);
+      if (edit) Deno.writeTextFileSync(join(here, to[0]), edit);
+      await sync();
+      change(here, to[1], "private");
+      await sync();
+      assert.equal((await stranger(`GET ${url}`)).text, edit ?? content);
+      await assertInSync(scene);
+    }));
+}
