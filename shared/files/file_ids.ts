@@ -22,12 +22,14 @@ export type Provenance =
     readonly movesWithFolder?: boolean | undefined;
   };
 
-/** A change after which a file's links may have to point to `name`. */
+/** A change after which a file's links may have to point to another name. */
 export interface Relocation {
   readonly fileId: string;
   readonly name: string;
-  /** Whether the file was renamed or restored. Absent when a link returns to its old name. */
-  readonly provenance?: Provenance;
+  /** Set if the file was moved to `name`: its previous name. */
+  readonly from?: string | undefined;
+  /** Set if `name` was deleted: the content that it had. */
+  readonly deletedCid?: Cid;
 }
 
 /** The details of a write or deletion that determine the file's ID. */

@@ -309,3 +309,32 @@ for (const [from, to, stray] of [["a/x", "c/z", "b/y"], ["a/", "c/", "b/y"], ["b
       assert.equal(await visit(office, link), "shared");
     }));
 }
+
+const endings = {
+  deleted: (bob) => bob("DELETE /api/files/bob/b/y"),
+  "renamed to a backup name": (bob) => move(bob, "bob/b/y", "bob/b/y.bak"),
+  replaced: (bob) =>
+    bob("POST /api/moves", { body: { from: "bob/other", to: "bob/b/y", replace: true } }),
+};
+for (const [ending, end] of Object.entries(endings)) {
+  for (const original of ["bob/a/x", "bob/private/z"]) {
+    Deno.test(`a link whose file is ${ending} never serves an edit of the original at ${original}`, () =>
+      withOffice(async (office) => {
+        const { bob } = office;
+        const { cid } = (await bob("PUT /api/files/bob/a/x", { body: "shared" })).json;
+        const link = await office.link(bob, { names: ["bob/a/x"], follow: true });
+        await bob(`PUT /api/files/bob/b/y?from=${cid}&formerly=bob/a/x`);
+        if (original !== "bob/a/x") await move(bob, "bob/a/x", original);
+        await put(bob, { [original]: "private", "bob/other": "other" });
+        await end(bob);
+        assert.equal(await visit(office, link), "deleted");
+        await put(bob, { [original]: "still private" });
+        await move(bob, original, "bob/last");
+        assert.equal(await visit(office, link), "deleted");
+        await bob("DELETE /api/files/bob/last");
+        await bob("POST /api/trash?prefix=bob/last");
+        assert.equal((await bob("GET /api/files/bob/last")).text, "still private");
+        assert.equal(await visit(office, link), "deleted");
+      }));
+  }
+}

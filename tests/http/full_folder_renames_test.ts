@@ -13,7 +13,7 @@ function withFullFolder(use, beforeMove = (_office) => Promise.resolve()) {
   return withOffice(async (office) => {
     const { bob, order } = office;
     await order("PUT /api/buckets/bob", { quota: content.length });
-    await put(bob, { "bob/a": content });
+    await put(bob, { "bob/a?mode=100644": content });
     const { cid } = await order("GET /api/files/bob/a?view=info");
     assert.equal((await bob(`PUT /api/files/bob/b?from=${cid}&formerly=bob/a`)).status, 201);
     const app = {
@@ -50,6 +50,16 @@ async function renameBySync({ run, folder }) {
 Deno.test("sync needs no quota after an interrupted rename", () =>
   withFullFolder(async (scene) => {
     assert.deepEqual(await renameBySync(scene), { a: content, c: content });
+  }));
+
+Deno.test("sync changes the permissions of a file that an interrupted rename left", () =>
+  withFullFolder(async ({ run, folder, bob }) => {
+    await run("sync", "--once", "here", "bob");
+    Deno.chmodSync(join(folder, "here/b"), 0o600);
+    await run("sync", "--once", "here", "bob");
+    await run("sync", "--once", "fresh", "bob");
+    assert.equal(Deno.statSync(join(folder, "fresh/b")).mode & 0o777, 0o600);
+    assert.equal((await bob("PUT /api/files/bob/b", { body: "new" })).status, 507);
   }));
 
 Deno.test("sync keeps an edit that arrives just before the node renames the file", () =>

@@ -19,13 +19,16 @@ export function linkPortsOf(services: Services): LinkPorts {
     const { caller, isSuspended = false } = await accounts.findMaker(maker) ?? {};
     return caller && { ...rightsWith(servicesOf(services, caller).pool, caller), isSuspended };
   };
-  const audited: LinkPorts["audited"] = ({ verb, id, kind, folder, name, expiresAt }, change) => {
+  const audited: LinkPorts["audited"] = (
+    { verb, id, kind, folder, name, location, expiresAt },
+    change,
+  ) => {
     const expiry = verb === "change" && expiresAt
       ? `, until ${new Date(expiresAt).toISOString()}`
       : "";
     const deed = {
       action: `link.${verb}`,
-      subject: folder + name,
+      subject: location ?? folder + name,
       detail: `${kind}, ${id}${expiry}`,
     };
     return withAudit(services, { ...deed, cleanup: [id] }, change);

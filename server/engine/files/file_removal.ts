@@ -15,7 +15,6 @@ import {
   withHistory,
 } from "../../../shared/files/file_entry.ts";
 import { idOf } from "../../../shared/files/file_history.ts";
-import { fileIdOf } from "../../../shared/files/file_ids.ts";
 import { type ExpiringVersion, fileKey } from "../../../shared/files/file_record.ts";
 import {
   type ChangeTime,
@@ -132,7 +131,7 @@ export function createFileRemoval(
       if (renamed?.skipsTrash && movedTo !== undefined && before !== undefined) {
         await trashIfLost(ports, { name, movedTo, before: decodeEntry(before) });
       }
-      await returnLinks(ports, decodeEntry(before), movedTo);
+      await returnLinks(ports, decodeEntry(before), { name, movedTo });
       if (known === undefined && before) await keepBucket(name, before);
       return hasVersions(value.body) ? { marker: idOf(marker) } : {};
     },
@@ -162,17 +161,14 @@ export async function predecessorsOf(
  */
 async function returnLinks(
   { catalog, relocateLinks }: RemovalPorts,
-  deleted: FileEntry,
-  movedTo: string | undefined,
+  { current, timeline }: FileEntry,
+  { name, movedTo }: { readonly name: string; readonly movedTo: string | undefined },
 ): Promise<void> {
-  const fileId = deleted.current?.fileId;
-  const origin = deleted.timeline?.find(({ other }) => other !== undefined)?.other;
-  if (origin === undefined || fileId === undefined || (movedTo ?? origin) !== origin) return;
-  const record = await catalog.whenCached(() => catalog.getAny(fileKey(origin)));
-  const { current, changedAt } = decodeEntry(record?.value);
-  if (current && fileIdOf(origin, current, changedAt) === fileId) {
-    await relocateLinks?.(catalog, { fileId, name: origin });
-  }
+  const origin = timeline?.find(({ other }) => other !== undefined)?.other;
+  if (origin === undefined || current?.fileId === undefined) return;
+  const { fileId, cid: deletedCid } = current;
+  if (movedTo === undefined) await relocateLinks?.(catalog, { fileId, name, deletedCid });
+  else if (movedTo === origin) await relocateLinks?.(catalog, { fileId, name: origin });
 }
 
 /** A client may say that a file has moved, but not where to. This node may have seen that. */

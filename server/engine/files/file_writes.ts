@@ -368,7 +368,9 @@ async function renamed(
     assertUnchanged(decided);
   };
   const confirmed = { ...same, prepare: isUnconfirmed ? confirm : undefined };
-  if (from.name === name) return confirmed;
+  const counted = { fields: { ...fields, isRenamed: true }, isCounted: true };
+  // Changing attributes must not charge the quota again for content that two names share.
+  if (from.name === name) return { ...confirmed, ...file.isRenamed && counted };
   const source = {
     ...confirmed,
     origin: { other: from.name },
@@ -385,7 +387,7 @@ async function renamed(
     assertUnchanged(written.ok ? written.before : written.value);
   };
   const prepare = file.isRenamed ? source.prepare : flag;
-  return { ...source, fields: { ...fields, isRenamed: true }, isCounted: true, prepare };
+  return { ...source, ...counted, prepare };
 }
 
 /** @returns false if a client has renamed this content before, and has not deleted the old name */
@@ -528,7 +530,8 @@ async function decideName(
   const written = await ports.histories.change(name, change);
   if (!written.ok) throw conditionFailed(name, written.value);
   const { fileId } = decodeEntry(written.value).current ?? {};
-  if (fileId) await ports.relocateLinks?.(ports.catalog, { fileId, name, provenance });
+  const from = provenance.kind === "renamed" ? provenance.from : undefined;
+  if (fileId) await ports.relocateLinks?.(ports.catalog, { fileId, name, from });
   const info = infoOf(name, {
     file: { ...file, fileId },
     value: written.value,

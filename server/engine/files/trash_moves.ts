@@ -106,6 +106,11 @@ export class TrashMoves {
           withMovedVersions(target, { source, versions: deleted, move, now: now() }),
         cause: () => ({ isRoutine: true }),
       });
+      // A link must move with its deleted file, so that it works again after a restore.
+      const { fileId } = source.gone ?? {};
+      if (fileId !== undefined && fileId === this.#entryOf(to).gone?.fileId) {
+        await this.#ports.relocateLinks?.(this.#ports.catalog, { fileId, name: to, from: name });
+      }
     }
     // Otherwise a member could take a folder home, and purge what others had deleted in it.
     const leavesTrace = await losesReaders?.(move.from.replace(/[^/]*\/$/, ""), to) === true ||

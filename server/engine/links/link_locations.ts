@@ -1,9 +1,12 @@
 // Keeps a link that serves a file's current version attached to that file. The file ID alone is not
 // enough: after an interrupted rename or a restore from backup, two files can have the same ID.
 //
-// Invariant: a link moves to a new name only through a recorded move, or a restore of its file.
+// Invariant: a link moves to a new name only through a recorded move. It returns to an old name
+// only if that has the content that the link was serving. Every such return is stored, so that the
+// dashboard marks the file as shared.
 
 import { isRefusal } from "../../../shared/base/errors.ts";
+import type { Cid } from "../../../shared/base/ids.ts";
 import { decodeEntry } from "../../../shared/files/file_entry.ts";
 import { lastFileIdOf, type Relocation } from "../../../shared/files/file_ids.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
@@ -18,48 +21,63 @@ type Names = Pick<Catalog, "getAny" | "whenCached">;
 /** A file's current name, or the name under which it was deleted. */
 interface Found {
   readonly name: string;
-  readonly isDeleted: boolean;
+  /** The current content. Undefined if the file was deleted. */
+  readonly cid: Cid | undefined;
 }
+
+type Place = Pick<LinkRecord, "location" | "formerLocation">;
 
 /** How many names a search visits. It normally ends at the first, because renames update links. */
 const namesMax = 256;
 
-/**
- * Finds a link's file. If a rename was interrupted and its new name has been deleted, this returns
- * the file that stayed under the old name.
- */
-export async function locateFile(catalog: Names, link: FollowedFile): Promise<Found | undefined> {
-  const found = await searchFrom(catalog, locationOf(link), link.fileId);
-  if (found?.isDeleted === false) return found;
-  const original = await searchFrom(catalog, link.formerLocation, link.fileId);
-  return original?.isDeleted === false ? original : found;
+/** Finds a link's file. */
+export function locateFile(catalog: Names, link: FollowedFile): Promise<Found | undefined> {
+  return searchFrom(catalog, locationOf(link), link.fileId);
 }
 
-/** Records a file's new name in the links that follow it. */
+/** Updates the links that follow a file, after it was written or deleted. */
 export async function relocateLinks(
   { own, catalog }: { readonly own: OwnRecords; readonly catalog: Names },
-  { fileId, name, provenance }: Relocation,
+  change: Relocation,
 ): Promise<void> {
-  const from = provenance?.kind === "renamed" ? provenance.from : name;
-  const links = [...own.localIndex(linkRecords).at(linkKeys.version + versionKey(fileId))];
+  const links = [...own.localIndex(linkRecords).at(linkKeys.version + versionKey(change.fileId))];
+  const placeAfter = change.deletedCid === undefined ? placeAfterWrite : placeAfterDeletion;
   for (const { id, value } of links) {
-    if (value.fileId !== fileId || locationOf(value) === name) continue;
-    const found = await locateFile(catalog, value);
-    const isLinkedFile = found
-      ? [name, from].includes(found.name)
-      : provenance?.kind === "restored";
-    if (!isLinkedFile) continue;
-    // If an earlier rename is still unfinished, keep its old name as the link's fallback.
-    const original = await searchFrom(catalog, value.formerLocation, fileId);
-    const formerLocation = original?.isDeleted === false && original.name !== name
-      ? original.name
-      : from;
-    const edit = (link: LinkRecord): LinkRecord => ({ ...link, location: name, formerLocation });
+    const place = value.fileId === change.fileId && await placeAfter(catalog, value, change);
+    if (!place) continue;
+    const edit = (link: LinkRecord): LinkRecord => ({ ...link, ...place });
     await own.changeIfThere(linkRecords, { id, edit }).catch((error) => {
-      // Do not fail the completed file write. The file's next write retries the link update.
+      // Do not fail the completed change. The link finds a moved file through its recorded moves,
+      // and stays inactive if the file was deleted.
       if (!isRefusal(error)) throw error;
     });
   }
+}
+
+async function placeAfterWrite(
+  catalog: Names,
+  link: LinkRecord,
+  { fileId, name, from = name }: Relocation,
+): Promise<Place | undefined> {
+  if (locationOf(link) === name) return undefined;
+  const found = await locateFile(catalog, link);
+  if (found?.name !== name && found?.name !== from) return undefined;
+  // If an earlier rename is still unfinished, keep its old name as the link's fallback.
+  const original = await searchFrom(catalog, link.formerLocation, fileId);
+  const isUnfinished = original?.cid !== undefined && original.name !== name;
+  return { location: name, formerLocation: isUnfinished ? original.name : from };
+}
+
+/** An interrupted rename leaves two equal files. Deleting the new one must not break the link. */
+async function placeAfterDeletion(
+  catalog: Names,
+  link: LinkRecord,
+  { fileId, name, deletedCid }: Relocation,
+): Promise<Place | undefined> {
+  if ((await locateFile(catalog, link))?.name !== name) return undefined;
+  const original = await searchFrom(catalog, link.formerLocation, fileId);
+  if (original === undefined || original.cid !== deletedCid) return undefined;
+  return { location: original.name, formerLocation: undefined };
 }
 
 async function searchFrom(
@@ -71,7 +89,7 @@ async function searchFrom(
   for await (const name of followMoves(catalog, [start], namesMax)) {
     const record = await catalog.whenCached(() => catalog.getAny(fileKey(name)));
     const entry = decodeEntry(record?.value);
-    if (lastFileIdOf(name, entry) === fileId) return { name, isDeleted: !entry.current };
+    if (lastFileIdOf(name, entry) === fileId) return { name, cid: entry.current?.cid };
   }
   return undefined;
 }

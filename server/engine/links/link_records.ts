@@ -46,7 +46,7 @@ const shape = v.object({
   fileId: v.optional(v.string()),
   /** The linked file's last known name, if it has moved. */
   location: v.optional(v.string()),
-  /** The file's name before its last rename. The link returns there if the rename is abandoned. */
+  /** The old name of a rename that may be unfinished. See link_locations.ts. */
   formerLocation: v.optional(v.string()),
   /** The versionKey() of each file version that the link is pinned to. Absent before 0.7.0. */
   versions: v.optional(v.array(v.string())),
@@ -198,5 +198,5 @@ export interface LinkPorts extends LinkEngine {
 /** The fields by which a link finds the file that it follows. */
 export type FollowedFile = Pick<
   LinkRecord,
-  "fileId" | "location" | "formerLocation" | "folder" | "name"
+  "fileId" | "location" | "folder" | "name"
 >;

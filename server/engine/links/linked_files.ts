@@ -47,7 +47,7 @@ export function createLinkedFiles(ports: PoolPorts): LinkedFiles {
     idOf,
     async nameOf(link) {
       const found = await locateFile(catalog, link);
-      return found?.isDeleted ? undefined : found?.name;
+      return found?.cid === undefined ? undefined : found.name;
     },
     async updateRetention(cids, expiry) {
       await ports.freshCatalog();
