@@ -17,7 +17,7 @@ export function topFolderOf(name: string): string | undefined {
 
 /**
  * Whether a quota rejected the first request of a rename that adds no bytes to its folder. A node
- * exempts only one unfinished rename of each content, or clients could make unlimited free copies.
+ * exempts only one unfinished rename of each content, and counts further ones as copies.
  * `POST /api/moves` is always exempt, because the node itself deletes the old name.
  */
 export function isRenameOverQuota(

@@ -1,6 +1,6 @@
 // Carries out the steps of one round of `sync`, and notes what both sides have in common then.
-// Every change has a condition, so a file that has changed meanwhile waits for the next round. A
-// local file is hashed just before it is replaced or deleted.
+// Every overwrite and deletion has a condition, so a file that has changed meanwhile waits for the
+// next round. A local file is hashed just before it is replaced or deleted.
 
 import { basename, dirname } from "node:path";
 import { hasCode } from "../../../../shared/base/errors.ts";
@@ -432,7 +432,7 @@ async function moveThere(
     file = await client.files.link(to, cid, options);
   } catch (error) {
     if (isRenameOverQuota(error, { from: old.name, to })) {
-      await moveDespiteQuota(round, { name, from });
+      await moveUnconditionally(round, { name, from });
       return report;
     }
     if (!hasCode(error, "unavailable")) throw error;
@@ -448,18 +448,17 @@ async function moveThere(
 }
 
 /**
- * Renames whatever content the old name has now. The last synced state moves along, so that the
- * next round detects an edit on either side.
+ * Renames the file even if its content in the pool has changed. Transfers its sync state, so that
+ * sync then detects an edit on either side.
  */
-async function moveDespiteQuota(round: Round, { name, from }: Move): Promise<void> {
+async function moveUnconditionally(round: Round, { name, from }: Move): Promise<void> {
   const { command: { client }, survey, common, folder, remote } = round;
   const [old, to] = [sideOf(survey.there, from), `${folder}/${name}`];
   await client.files.move(old.name, to, remote.condition);
-  remote.record({ name: old.name, file: null });
-  const { cid, modifiedAt } = stored(round, await client.files.info(to));
-  const base = sideOf(common, from);
-  common.set(name, { ...base, ctime: undefined, ...cid === old.cid && { modifiedAt } });
+  common.set(name, { ...sideOf(common, from), ctime: undefined });
   common.delete(from);
+  remote.record({ name: old.name, file: null });
+  stored(round, { ...old, name: to });
 }
 
 function respell({ survey, common, pathOf }: Round, { name, from }: Move): string {
