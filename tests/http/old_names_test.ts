@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import * as v from "valibot";
 import { renameFolder } from "../../shared/names/own_names.ts";
 import { MovedClock } from "../pool/stories/moved_clock.ts";
-import { withOffice } from "./office.ts";
+import { withCommandLine, withOffice } from "./office.ts";
 import { moment, move, names, put, restore, share } from "./past_steps.ts";
 import type { Ask } from "./team.ts";
 
@@ -136,6 +136,28 @@ Deno.test("the trash and sharing pages of a folder follow its rename", () =>
       );
     }
   }));
+
+Deno.test("a bookmarked past view follows a rename, but only for the folder's readers", () =>
+  withOffice(async ({ anna, bob, carl }) => {
+    await put(bob, { "bob/draft/plan.txt": "a" });
+    await share(bob, "bob/draft/", "anna");
+    const bookmark = `GET /ui/past?prefix=bob/draft/&name=bob/draft/plan.txt&at=${await moment()}`;
+    await move(bob, "bob/draft/", "bob/review/");
+    const { status, text } = await anna(`GET ${(await anna(bookmark)).headers.get("location")}`);
+    assert.equal(status, 200);
+    assert.match(text, /plan\.txt/);
+    assert.equal((await carl(bookmark)).status, 403);
+  }));
+
+Deno.test("ls reads FOLDER/@TIME as a time for a user who can read only a subfolder", () =>
+  withOffice((office) =>
+    withCommandLine({ ...office, person: office.anna }, async ({ run }) => {
+      await put(office.bob, { "team/secret": "s" });
+      const { said } = await run("ls", `team/@${new Date(await moment()).toISOString()}`);
+      assert.match(said, /offers/);
+      assert.doesNotMatch(said, /secret/);
+    })
+  ));
 
 Deno.test("a new file is not shown as shared by the link of a deleted file with its name", () =>
   withOffice(async ({ bob, link }) => {

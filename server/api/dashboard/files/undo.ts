@@ -21,6 +21,7 @@ import { previewKind } from "../../http/previews.ts";
 import { queryInteger } from "../../http/requests.ts";
 import { readAt } from "../../rest/undo.ts";
 import { page, part, routeLive, type Ui } from "../base/page_routes.ts";
+import { currentFolder } from "./file_pages.ts";
 import { findIncident, recoveryPage, routeRecoveryForms } from "./recovery.ts";
 import { planForForm } from "./restore_plan.ts";
 
@@ -30,6 +31,16 @@ export function routeUndoPages(app: App, ui: Ui): void {
   const undo = services.undoFor(services.caller);
   const members = openTo(app, "member");
   members.get("/ui/past", async ({ req }) => {
+    const query = new URL(req.url).searchParams;
+    const old = folderOf(query.get("prefix"));
+    // Permissions move with a renamed folder. Users who can still read the old name see its past.
+    const prefix = may(services.caller, "read", old) ? old : await currentFolder(ui, old);
+    if (prefix !== old) {
+      query.set("prefix", prefix);
+      const name = query.get("name");
+      if (name?.startsWith(old)) query.set("name", prefix + name.slice(old.length));
+      return seeOther(`/ui/past?${query}`);
+    }
     const view = await pastView(services, req.raw);
     return await page(ui, req.raw, (frame) => PastPage({ view, frame }));
   });

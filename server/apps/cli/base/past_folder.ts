@@ -1,5 +1,6 @@
 // Reads `FOLDER/@TIME`, which several verbs take for a folder as it was.
 
+import { undefinedIf } from "../../../../shared/base/errors.ts";
 import { checkOldName } from "../../../../shared/base/name.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import type { Command } from "./command.ts";
@@ -21,9 +22,10 @@ export async function pastFolderOf(
   const [, folder = "", text = ""] = /^(.+)\/@([^/]+)$/s.exec(operand) ?? [];
   const at = timeOf(text, Date.now());
   if (at === undefined || !checkOldName(operand).ok) return undefined;
-  const isName = (await files.find([operand])).length > 0 ||
+  const isName = async () =>
+    (await files.find([operand])).length > 0 ||
     !(await files.list(`${operand}/`, { copies: false }).next()).done;
-  if (isName) return undefined;
+  if (await undefinedIf("forbidden", isName())) return undefined;
   // Today's date means the end of today, where nothing is left to restore.
   if (at > Date.now()) {
     terminal.remark(
