@@ -23,7 +23,9 @@ export function pairMoves(steps: readonly Step[], sides: SidesWithCids): Step[] 
   const files = (deed: Deed) => steps.filter((step) => step.deed === deed && !isFolder(step.name));
   const offer = (step: Step, cid: string | undefined, id: string | undefined): Offer[] => {
     const file = here.get(step.name) ?? there.get(step.name);
-    return file ? [{ step, id, content: `${kindOf(file)} ${cid}`, isEmpty: file.size === 0 }] : [];
+    if (file === undefined) return [];
+    const { inode } = here.get(step.name) ?? common.get(step.name) ?? {};
+    return [{ step, id, inode, content: `${kindOf(file)} ${cid}`, isEmpty: file.size === 0 }];
   };
   // Moves come before deletions, so nothing that is deleted later may lie in their way.
   const isFree = (name: string) =>
@@ -138,6 +140,7 @@ interface Offer {
   readonly step: Step;
   /** The file's identity on the side where it may have moved, if that is known. */
   readonly id: string | undefined;
+  readonly inode: number | undefined;
   readonly content: string;
   readonly isEmpty: boolean;
 }
@@ -160,15 +163,15 @@ const byIdentity: readonly Criterion[] = [
 ];
 
 /** All empty files have the same content, so they must also have the same base name. */
-const byContent: readonly Criterion[] = [baseNameOf, ({ isEmpty }) => isEmpty ? undefined : ""];
+const byContent: readonly Criterion[] = [
+  baseNameOf,
+  ({ isEmpty, inode }) => isEmpty || !inode ? undefined : String(inode),
+  ({ isEmpty }) => isEmpty ? undefined : "",
+];
 
-/** Inodes are reused. Without a creation time, one is evidence only together with some content. */
-function diskIdOf(
-  file: FileIdentity & { readonly size: number } | undefined,
-): string | undefined {
-  return file?.inode && (file.born || file.size > 0)
-    ? `${file.inode} ${file.born ?? 0}`
-    : undefined;
+/** Inodes are reused, so one identifies a file only together with its creation time. */
+function diskIdOf({ inode, born }: FileIdentity = {}): string | undefined {
+  return inode && born ? `${inode} ${born}` : undefined;
 }
 
 /** Pairs files of equal content by each criterion in turn. Only those in `steps` are considered. */
