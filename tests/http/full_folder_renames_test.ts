@@ -24,7 +24,7 @@ function withFullFolder(use, beforeMove = (_office) => Promise.resolve()) {
         return await office.app.fetch(request);
       },
     };
-    await withCommandLine({ app, person: bob }, (bench) => use({ ...bench, bob }));
+    await withCommandLine({ app, person: bob }, (bench) => use({ ...bench, bob, order }));
   });
 }
 
@@ -68,4 +68,12 @@ Deno.test("sync keeps an edit that arrives just before the node renames the file
   }, async ({ bob, order }) => {
     await order("PUT /api/buckets/bob", { quota: 1_100 });
     await put(bob, { "bob/b": "edited" });
+  }));
+
+Deno.test("a change of permissions needs quota if it adds a kept version", () =>
+  withFullFolder(async ({ bob, order }) => {
+    await order("PATCH /api/buckets/bob", { versioning: "Enabled" });
+    const { cid } = await order("GET /api/files/bob/b?view=info");
+    const { status } = await bob(`PUT /api/files/bob/b?from=${cid}&formerly=bob/b&mode=100600`);
+    assert.equal(status, 507);
   }));

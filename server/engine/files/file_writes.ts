@@ -334,7 +334,7 @@ function knownEntry({ catalog }: WritePorts, name: string): FileEntry {
 async function renamed(
   ports: WritePorts,
   from: Parameters<Pool["rename"]>[0],
-  { name, isClaimed, isUnconfirmed, movesWithFolder }: Parameters<Pool["rename"]>[1],
+  { name, isClaimed, isUnconfirmed, movesWithFolder, signal }: Parameters<Pool["rename"]>[1],
 ): Promise<Source> {
   if (isOwnRecord(from.name)) throw ownNameRefused(from.name);
   // Avoid a quorum read of the source file if the local catalog has the version to be renamed. With
@@ -369,8 +369,11 @@ async function renamed(
   };
   const confirmed = { ...same, prepare: isUnconfirmed ? confirm : undefined };
   const counted = { fields: { ...fields, isRenamed: true }, isCounted: true };
-  // Changing attributes must not charge the quota again for content that two names share.
-  if (from.name === name) return { ...confirmed, ...file.isRenamed && counted };
+  if (from.name === name) {
+    // A change of attributes needs no quota for renamed content, unless it adds a kept version.
+    const isFree = file.isRenamed && !(await ports.buckets.settingsFor(name, signal)).versioning;
+    return { ...confirmed, ...isFree && counted };
+  }
   const source = {
     ...confirmed,
     origin: { other: from.name },
