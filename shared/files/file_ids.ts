@@ -28,7 +28,7 @@ export interface Relocation {
   readonly name: string;
   /** Set if the file was moved to `name`: its previous name. */
   readonly from?: string | undefined;
-  /** Set if `name` was deleted: the content that it had. */
+  /** Set instead of `from` if `name` was deleted: the content that it had. */
   readonly deletedCid?: Cid;
 }
 

@@ -338,3 +338,15 @@ for (const [ending, end] of Object.entries(endings)) {
       }));
   }
 }
+
+Deno.test("a link works again if only the old name of an unfinished rename is restored", () =>
+  withOffice(async (office) => {
+    const { bob } = office;
+    const { cid } = (await bob("PUT /api/files/bob/a/x", { body: "shared" })).json;
+    const link = await office.link(bob, { names: ["bob/a/x"], follow: true });
+    await bob(`PUT /api/files/bob/b/y?from=${cid}&formerly=bob/a/x`);
+    for (const name of ["a/x", "b/y"]) await bob(`DELETE /api/files/bob/${name}`);
+    assert.equal(await visit(office, link), "deleted");
+    await bob("POST /api/trash?prefix=bob/a/");
+    assert.equal(await visit(office, link), "shared");
+  }));

@@ -23,6 +23,7 @@ interface Found {
   readonly name: string;
   /** The current content. Undefined if the file was deleted. */
   readonly cid: Cid | undefined;
+  readonly deletedCid: Cid | undefined;
 }
 
 type Place = Pick<LinkRecord, "location" | "formerLocation">;
@@ -61,9 +62,12 @@ async function placeAfterWrite(
 ): Promise<Place | undefined> {
   if (locationOf(link) === name) return undefined;
   const found = await locateFile(catalog, link);
-  if (found?.name !== name && found?.name !== from) return undefined;
-  // If an earlier rename is still unfinished, keep its old name as the link's fallback.
   const original = await searchFrom(catalog, link.formerLocation, fileId);
+  if (found?.name !== name && found?.name !== from) {
+    // Both names of an interrupted rename may have been deleted, and the old one restored.
+    return original?.name === name ? returnTo(original, found?.deletedCid) : undefined;
+  }
+  // If an earlier rename is still unfinished, keep its old name as the link's fallback.
   const isUnfinished = original?.cid !== undefined && original.name !== name;
   return { location: name, formerLocation: isUnfinished ? original.name : from };
 }
@@ -75,8 +79,11 @@ async function placeAfterDeletion(
   { fileId, name, deletedCid }: Relocation,
 ): Promise<Place | undefined> {
   if ((await locateFile(catalog, link))?.name !== name) return undefined;
-  const original = await searchFrom(catalog, link.formerLocation, fileId);
-  if (original === undefined || original.cid !== deletedCid) return undefined;
+  return returnTo(await searchFrom(catalog, link.formerLocation, fileId), deletedCid);
+}
+
+function returnTo(original: Found | undefined, lastServed: Cid | undefined): Place | undefined {
+  if (lastServed === undefined || original?.cid !== lastServed) return undefined;
   return { location: original.name, formerLocation: undefined };
 }
 
@@ -89,7 +96,9 @@ async function searchFrom(
   for await (const name of followMoves(catalog, [start], namesMax)) {
     const record = await catalog.whenCached(() => catalog.getAny(fileKey(name)));
     const entry = decodeEntry(record?.value);
-    if (lastFileIdOf(name, entry) === fileId) return { name, cid: entry.current?.cid };
+    if (lastFileIdOf(name, entry) !== fileId) continue;
+    const { current, gone } = entry;
+    return { name, cid: current?.cid, deletedCid: current ? undefined : gone?.cid };
   }
   return undefined;
 }
