@@ -105,3 +105,25 @@ Deno.test({
     });
   },
 });
+
+Deno.test("a replacement that a quota refuses adds no kept version", inProcess, async () => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  const { send, run, read } = operate(pool);
+  const versions = async () => (await send("GET /api/versions?prefix=docs/a")).items;
+  const saved = "x".repeat(1_000);
+  await send("PUT /api/buckets/docs", { versioning: "Enabled" });
+  await send("PUT /api/files/docs/a", saved);
+  await run("backup saved");
+  const [{ id }] = await versions();
+  await send("PUT /api/files/docs/a", "later");
+  await send(`DELETE /api/versions?name=docs/a&id=${id}`);
+  await send("PATCH /api/buckets/docs", { quota: 1_000 });
+  const before = await versions();
+  assert.match(await run("backup --restore --replace saved docs", 4), /quota/);
+  assert.deepEqual(await versions(), before);
+
+  await send("PATCH /api/buckets/docs", { quota: 1_500 });
+  await run("backup --restore --replace saved docs");
+  assert.equal(await read("docs/a"), saved);
+  assert.deepEqual((await versions()).slice(1).map((one) => one.id), [before[0].id, id]);
+});

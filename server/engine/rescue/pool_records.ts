@@ -183,6 +183,7 @@ async function restore(ports: PoolRecordsPorts, order: Order): Promise<Restored>
   if (fault !== undefined) {
     throw new SkyringError("bad_request", `Cannot restore this item: ${fault}`);
   }
+  if (!dryRun) await prepare(ports, order);
   if (!dryRun && !replaces) return { outcome: await offer(ports, order) };
   const { last } = await ports.records.read(key);
   const isLater = offeredOver(value, last) !== undefined;
@@ -191,8 +192,10 @@ async function restore(ports: PoolRecordsPorts, order: Order): Promise<Restored>
   const lacksVersions = last !== undefined && key.kind === "file" && hasVersions(value.body) &&
     withHistoryOf(last, value) !== last;
   let outcome: Restored["outcome"] = isLater || lacksVersions ? "restored" : "present";
-  if (!dryRun) outcome = await offer(ports, order);
+  // Replace the file before adding its kept versions. They could use up the quota that it needs,
+  // and would remain after the refusal.
   if (!dryRun && isReplaced) await writeAgain(ports, order);
+  if (!dryRun) outcome = await offer(ports, order);
   return { outcome: isReplaced ? "restored" : outcome, ...state && { state } };
 }
 
@@ -231,16 +234,22 @@ async function writeAgain(ports: PoolRecordsPorts, { record, signal }: Order): P
   await announce(ports, { key, outcome: await ports.offers.operate(key, { kind: "edit", edit }) });
 }
 
+/** Confirms a record's blocks, and enables the pool features that it needs. */
+async function prepare(ports: PoolRecordsPorts, { record, signal }: Order): Promise<void> {
+  await linkAll(ports, { record, signal });
+  for (const name of featuresOfRecord(record.key, record.value)) {
+    await ports.useFeature(name, signal);
+  }
+}
+
 /** Writes a record unless the pool has a later one, and joins the kept versions of both. */
 async function offer(
   ports: PoolRecordsPorts,
-  { record, signal }: Order,
+  { record }: Order,
 ): Promise<"restored" | "present"> {
   const { key } = record;
   const value = offeredAt(record.value, ports.clock.now());
-  await linkAll(ports, { record, signal });
   const now = Math.floor(ports.clock.now());
-  for (const name of featuresOfRecord(key, value)) await ports.useFeature(name, signal);
   const outcome = await withPagesOf((page) => readPage(ports, page), async (open) => {
     const edit = (before: Value | undefined) => {
       const offered = offeredOver(value, before);
