@@ -370,7 +370,8 @@ async function renamed(
   const confirmed = { ...same, prepare: isUnconfirmed ? confirm : undefined };
   const counted = { fields: { ...fields, isRenamed: true }, isCounted: true };
   if (from.name === name) {
-    // A change of attributes needs no quota for renamed content, unless it adds a kept version.
+    // Clients change a file's mode by renaming it to its own name. The quota already counts a
+    // renamed file's content, so charge it again only if versioning keeps the previous state.
     const isFree = file.isRenamed && !(await ports.buckets.settingsFor(name, signal)).versioning;
     return { ...confirmed, ...isFree && counted };
   }

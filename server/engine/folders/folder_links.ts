@@ -42,7 +42,8 @@ export class FolderLinks {
   *within(folder: string): Generator<Attachment> {
     yield* this.toFoldersWithin(folder);
     for (const { value, ...record } of this.#index.below(linkKeys.files + folder)) {
-      // Readers of this folder may not be allowed to learn a new name outside it.
+      // Show a linked file's new name only while the file is still in this folder. A name in
+      // another folder may be private.
       const name = value.location?.startsWith(folder)
         ? value.location.slice(value.location.lastIndexOf("/") + 1)
         : value.name;

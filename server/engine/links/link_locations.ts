@@ -23,6 +23,7 @@ interface Found {
   readonly name: string;
   /** The current content. Undefined if the file was deleted. */
   readonly cid: Cid | undefined;
+  /** The last content of a deleted file. */
   readonly deletedCid: Cid | undefined;
 }
 
@@ -64,7 +65,8 @@ async function placeAfterWrite(
   const found = await locateFile(catalog, link);
   const original = await searchFrom(catalog, link.formerLocation, fileId);
   if (found?.name !== name && found?.name !== from) {
-    // Both names of an interrupted rename may have been deleted, and the old one restored.
+    // An interrupted rename leaves a file under two names. If both were deleted and the old one is
+    // now restored, point the link back to it.
     return original?.name === name ? returnTo(original, found?.deletedCid) : undefined;
   }
   // If an earlier rename is still unfinished, keep its old name as the link's fallback.

@@ -33,7 +33,8 @@ export function routeUndoPages(app: App, ui: Ui): void {
   members.get("/ui/past", async ({ req }) => {
     const query = new URL(req.url).searchParams;
     const old = folderOf(query.get("prefix"));
-    // Permissions move with a renamed folder. Users who can still read the old name see its past.
+    // Permissions move with a renamed folder, so a bookmark of its old name may be forbidden now.
+    // Redirect such requests to the new name.
     const prefix = may(services.caller, "read", old) ? old : await currentFolder(ui, old);
     if (prefix !== old) {
       query.set("prefix", prefix);
