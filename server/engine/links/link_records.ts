@@ -152,6 +152,8 @@ export interface MakerRights {
  * not check permissions. See linked_files.ts.
  */
 export interface LinkedFiles {
+  /** Fetches the other nodes' latest changes to files. Returns false if some may be missing. */
+  refresh(): Promise<boolean>;
   /** The name of a link's file in the local catalog; undefined if the file was deleted. */
   nameOf(link: FollowedFile): Promise<string | undefined>;
   /** The ID of the file at this path or, if there is none, of the file last deleted there. */

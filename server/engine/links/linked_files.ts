@@ -45,6 +45,7 @@ export function createLinkedFiles(ports: PoolPorts): LinkedFiles {
   const idOf = (name: string) => lastFileIdOf(name, entryOf(name));
   return {
     idOf,
+    refresh: () => ports.freshCatalog(),
     async nameOf(link) {
       const found = await locateFile(catalog, link);
       return found?.cid === undefined ? undefined : found.name;

@@ -100,8 +100,8 @@ async function openFollowed(
   const { fileId, rights } = link;
   let fault: LinkFault = "deleted";
   for (const isRetry of [false, true]) {
-    // Refresh the catalog before retrying, since another node may have just renamed the file.
-    if (isRetry) await ports.own.refresh();
+    // Refresh the catalog before retrying, since another node may have moved or restored the file.
+    if (isRetry) await ports.files.refresh();
     const name = await ports.files.nameOf(link);
     if (name === undefined) continue;
     if (!rights.may("read", name) || await isInForeignHome(ports, link, name)) {

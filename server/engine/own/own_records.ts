@@ -160,7 +160,8 @@ export class OwnRecords {
   }
 
   /**
-   * Fetches the other nodes' latest changes to all records. Returns false if some may be missing.
+   * Fetches the other nodes' latest changes to the pool's internal records. Changes to files may
+   * become visible later. Returns false if some may be missing.
    */
   async refresh(): Promise<boolean> {
     return !(await this.files.entries({ prefix: ownFolder, limit: 0, fresh: true })).stale;
