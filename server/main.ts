@@ -3,6 +3,6 @@
 
 import { startNode } from "./apps/node/node.ts";
 import { runNodeProcess } from "./apps/node/node_process.ts";
-import { ownArguments } from "./apps/launch/program.ts";
+import { ownArguments } from "./platform/program/program.ts";
 
 Deno.exit(await runNodeProcess(startNode, ownArguments()));

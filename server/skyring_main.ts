@@ -20,9 +20,9 @@ import {
   partFile,
   programFile,
   userDataFolder,
-} from "./apps/launch/program.ts";
+} from "./platform/program/program.ts";
 import { bypassProxy } from "./apps/launch/proxy_bypass.ts";
-import { variableValue } from "./apps/launch/typed_values.ts";
+import { variableValue } from "./platform/program/typed_values.ts";
 
 const isDeno = "Deno" in globalThis;
 const words = process.argv.slice(2);

@@ -5,8 +5,8 @@ import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import {
   deadFiles,
+  directoryCycles,
   importCycles,
-  roomCycles,
   staleEntries,
   upwardImports,
 } from "./gate/import_rules.ts";
@@ -32,7 +32,7 @@ const security = await Deno.readTextFile(new URL("../SECURITY.md", import.meta.u
 
 Deno.test("the tree imports only downwards", () => holds(upwardImports(sources)));
 Deno.test("the tree has no import cycles", () => holds(importCycles(sources)));
-Deno.test("no two rooms import each other", () => holds(roomCycles(sources)));
+Deno.test("no two directories import each other", () => holds(directoryCycles(sources)));
 Deno.test("the tree has no dead files", () => holds(deadFiles(sources, entryPoints)));
 Deno.test("the tree has no dead exports", () => holds(deadExports(sources, entryPoints)));
 Deno.test("the list of entry points is true", () => holds(staleEntries(sources, entryPoints)));
@@ -40,7 +40,7 @@ Deno.test("files and lines keep to their sizes", () => holds(oversizeFiles(sourc
 Deno.test("functions fit a screen", () => holds(longFunctions(sources)));
 Deno.test("no catch is empty", () => holds(emptyCatches(sources)));
 Deno.test("no object literal is spread", () => holds(spreadLiterals(sources)));
-Deno.test("the pure rooms of shared have neither clock, randomness nor I/O", () =>
+Deno.test("the pure modules of shared have neither clock, randomness nor I/O", () =>
   holds(impureCore(sources)));
 Deno.test("files have a header and a name of their own", () => holds(badFiles(sources)));
 Deno.test("exports say what they do", () => holds(undocumentedExports(sources)));

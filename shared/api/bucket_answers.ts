@@ -1,8 +1,8 @@
 // The answers about buckets and their settings, and the change of those.
 
 import * as v from "valibot";
-import { publicLevels } from "../buckets/policy.ts";
-import { defaultRetentionShape } from "../buckets/versioning.ts";
+import { publicLevels } from "../files/buckets/policy.ts";
+import { defaultRetentionShape } from "../files/buckets/versioning.ts";
 import { answer, bytes, count, listOf, type Shaped, text, time, whole } from "./fields.ts";
 
 const days = whole(1, 1_000_000);

@@ -1,8 +1,8 @@
 // The answers about folders: what is attached to one, and where one was moved.
 
 import * as v from "valibot";
-import { attachmentKinds } from "../folders/attachment.ts";
-import { accessLevels } from "../people/rights.ts";
+import { attachmentKinds } from "../jobs/folders/attachment.ts";
+import { accessLevels } from "../access/people/rights.ts";
 import { answer, bytes, count, type Shaped, text } from "./fields.ts";
 import { operationFields } from "./file_answers.ts";
 

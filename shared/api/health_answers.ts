@@ -1,7 +1,7 @@
 // The answer about the health of a pool. Later releases add codes, so a code is any text here.
 
 import * as v from "valibot";
-import { healthStatuses } from "../health/problem.ts";
+import { healthStatuses } from "../upkeep/health/problem.ts";
 import { answer, bytes, count, text, texts } from "./fields.ts";
 
 const nodes = v.array(v.object({ id: text, name: text }));

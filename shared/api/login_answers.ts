@@ -1,7 +1,7 @@
 // The requests and responses for second factors, password resets and the login policy.
 
 import * as v from "valibot";
-import { challengeShape, loginPolicyShape } from "../people/login_policy.ts";
+import { challengeShape, loginPolicyShape } from "../access/people/login_policy.ts";
 import { answer, type Shaped, text, texts } from "./fields.ts";
 
 /** The pool's rules for dashboard logins. */

@@ -1,8 +1,8 @@
 // The requests and answers about users, groups, their keys and the audit log.
 
 import * as v from "valibot";
-import { keyGrantShape } from "../people/key_grants.ts";
-import { accessLevels, actions, callerKinds, type Maker, roles } from "../people/rights.ts";
+import { keyGrantShape } from "../access/people/key_grants.ts";
+import { accessLevels, actions, callerKinds, type Maker, roles } from "../access/people/rights.ts";
 import { answer, bytes, link, listOf, type Shaped, text, texts, time } from "./fields.ts";
 import { revokeKeysField } from "./login_answers.ts";
 

@@ -2,7 +2,7 @@
 // user chooses the start time. Signs of ransomware are used to suggest that time, but never to
 // limit which files are restored.
 
-import type { MassChange } from "../undo/mass_change.ts";
+import type { MassChange } from "../jobs/undo/mass_change.ts";
 import type { UndoPlan } from "./undo_answers.ts";
 
 /** A period in which one author changed files without a long pause. */

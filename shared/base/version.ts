@@ -28,8 +28,8 @@ export const liveLinksFeature = "live-links";
 
 /**
  * Abilities that a node without them would damage or ignore, such as rights that it does not check.
- * A pool switches one on when a user first needs it (server/engine/membership/features.ts). A name
- * that was released stays here for ever.
+ * A pool switches one on when a user first needs it (server/engine/cluster/membership/features.ts).
+ * A name that was released stays here for ever.
  */
 export const knownFeatures: readonly string[] = [
   "versions",

@@ -10,7 +10,7 @@ import { encode } from "cborg";
 import { decodeCbor, isWhole } from "../base/cbor.ts";
 import { fileVersionsMax } from "../base/limits.ts";
 import { RecentMap } from "../base/recent_map.ts";
-import { hasVersions, type Written } from "../consensus/value.ts";
+import { hasVersions, type Written } from "../cluster/consensus/value.ts";
 import {
   expiringOfWire,
   type ExpiringVersion,

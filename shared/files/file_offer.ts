@@ -6,9 +6,9 @@
 import { fromString } from "uint8arrays/from-string";
 import type { Cid } from "../base/ids.ts";
 import { nameBytesMax } from "../base/limits.ts";
-import type { Change } from "../consensus/consensus_port.ts";
-import { offeredOver, type OfferedValue } from "../consensus/offer.ts";
-import { hasVersions, type Value } from "../consensus/value.ts";
+import type { Change } from "../cluster/consensus/consensus_port.ts";
+import { offeredOver, type OfferedValue } from "../cluster/consensus/offer.ts";
+import { hasVersions, type Value } from "../cluster/consensus/value.ts";
 import {
   decodeCurrent,
   decodeEntry,

@@ -8,7 +8,7 @@ import { needMax, needMin } from "../base/code_limits.ts";
 import { asCid, type Cid } from "../base/ids.ts";
 import { blockBytesMax, replicasMax } from "../base/limits.ts";
 import { isCid } from "../blocks/cid.ts";
-import type { RecordKey } from "../consensus/value.ts";
+import type { RecordKey } from "../cluster/consensus/value.ts";
 import { type FileAttributes, knownAttributes, modeMax, mtimeMax } from "./file_attributes.ts";
 
 /** What a version of a file consists of. Sizes in bytes. */

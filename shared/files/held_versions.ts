@@ -1,5 +1,5 @@
-// The one rule of a hold (shared/undo/hold.ts): no change of a record gives up a version that was
-// replaced or deleted since the hold's time. Where a record cannot list them all, the one from
+// The one rule of a hold (shared/jobs/undo/hold.ts): no change of a record gives up a version that
+// was replaced or deleted since the hold's time. Where a record cannot list them all, the one from
 // before that time stays.
 
 import type { Cid } from "../base/ids.ts";

@@ -5,7 +5,7 @@
 // two versions `null` do, one of them gets an id that is made of its CID.
 
 import { spareMax } from "../base/code_limits.ts";
-import { hasVersions, type Written } from "../consensus/value.ts";
+import { hasVersions, type Written } from "../cluster/consensus/value.ts";
 import { decodeEntry, encodeEntry, historyOf, withHistory } from "./file_entry.ts";
 import { idOf, nullVersion } from "./file_history.ts";
 import type { HistoryItem, KeptFile, OpenPage, Version } from "./kept_list.ts";

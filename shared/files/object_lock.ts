@@ -3,7 +3,7 @@
 // it binds all APIs and all loops. It reads the records alone: stale settings cannot weaken a lock.
 
 import { SkyringError } from "../base/errors.ts";
-import { hasVersions, type Written } from "../consensus/value.ts";
+import { hasVersions, type Written } from "../cluster/consensus/value.ts";
 import { decodeEntry, historyOf } from "./file_entry.ts";
 import { idOf } from "./file_history.ts";
 import type { VersionLock } from "./file_record.ts";

@@ -1,7 +1,7 @@
 // Only a folder's owner and admins may permanently delete from it. An access key belongs to no
 // user, and may purge whatever it may delete.
 
-import { type Caller, controls, may } from "../people/rights.ts";
+import { type Caller, controls, may } from "../access/people/rights.ts";
 import { contentAuthorOf } from "./file_record.ts";
 import type { HistoryItem } from "./kept_list.ts";
 

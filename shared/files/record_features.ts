@@ -1,11 +1,11 @@
 // Which features a pool must have switched on before it stores a record. It is one rule for every
 // way into a pool: a first write, the restore of a backup, and the offers of a pool that has ended.
 
-import { ssoFeature } from "../people/sso.ts";
-import { grantsFeature } from "../people/key_grants.ts";
+import { ssoFeature } from "../access/people/sso.ts";
+import { grantsFeature } from "../access/people/key_grants.ts";
 import * as v from "valibot";
 import { erasureFeature, liveLinksFeature } from "../base/version.ts";
-import { hasVersions, type RecordKey, type Value } from "../consensus/value.ts";
+import { hasVersions, type RecordKey, type Value } from "../cluster/consensus/value.ts";
 import { decodeCurrent, decodeEntry } from "./file_entry.ts";
 import type { FileLabels } from "./file_record.ts";
 import {
@@ -18,7 +18,7 @@ import {
   ssoFolder,
   valueHeader,
 } from "../names/own_names.ts";
-import { loginRulesFeature } from "../people/login_policy.ts";
+import { loginRulesFeature } from "../access/people/login_policy.ts";
 
 /** The only links that a node of 0.1.0 serves as they are meant. */
 const plainLink = v.pipe(

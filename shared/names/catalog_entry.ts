@@ -3,9 +3,9 @@
 
 import { encodePlain } from "../base/cbor.ts";
 import { sha256 } from "../base/hash.ts";
-import { compareBallots } from "../consensus/ballot.ts";
-import type { RecordKey, Value } from "../consensus/value.ts";
-import { digestOfKey } from "../ring/slot.ts";
+import { compareBallots } from "../cluster/consensus/ballot.ts";
+import type { RecordKey, Value } from "../cluster/consensus/value.ts";
+import { digestOfKey } from "../cluster/ring/slot.ts";
 
 /** A key with its decided value. */
 export interface CatalogEntry {

@@ -29,12 +29,12 @@ import {
 import type { CatalogEntry, EntryMark } from "./catalog_entry.ts";
 import { type Fingerprint, treeDepth, treeFanout, type TreeRange } from "./fingerprint_tree.ts";
 import type { RangeAnswer, RangeClaim } from "./reconcile.ts";
-import type { OfferedValue } from "../consensus/offer.ts";
-import type { RecordKey, RecordKind } from "../consensus/value.ts";
-import { nodeIdText } from "../consensus/register_value.ts";
+import type { OfferedValue } from "../cluster/consensus/offer.ts";
+import type { RecordKey, RecordKind } from "../cluster/consensus/value.ts";
+import { nodeIdText } from "../cluster/consensus/register_value.ts";
 import { ByteReader } from "../base/byte_reader.ts";
 import { ByteWriter } from "../base/byte_writer.ts";
-import { readValue, writeValue } from "../consensus/value_codec.ts";
+import { readValue, writeValue } from "../cluster/consensus/value_codec.ts";
 
 /** Claims in one message: they limit an answer to about 100 KB. */
 export const claimsMax = 256;

@@ -4,7 +4,7 @@
 //   state:  live entries of each kind (8 bytes each), the fingerprint tree
 //   change: point (6 bytes), id (16), added or removed (1), kind of a live entry or 255 (1)
 
-import type { RecordKind } from "../consensus/value.ts";
+import type { RecordKind } from "../cluster/consensus/value.ts";
 import type { EntryMark } from "./catalog_entry.ts";
 import { entryIdBytes, FingerprintTree, treeBytes } from "./fingerprint_tree.ts";
 

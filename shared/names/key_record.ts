@@ -8,7 +8,7 @@ import { asCid, type Cid } from "../base/ids.ts";
 import { keyBytesMax, replicasMax, valueBytesMax } from "../base/limits.ts";
 import { controlCharacter } from "../base/visible.ts";
 import { isCid } from "../blocks/cid.ts";
-import type { RecordKey } from "../consensus/value.ts";
+import type { RecordKey } from "../cluster/consensus/value.ts";
 
 /** The blocks of a large value. */
 export interface KeyBlocks {

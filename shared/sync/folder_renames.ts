@@ -2,7 +2,7 @@
 // because its shares and links would not follow single files. A wrong guess would open other files
 // to those people, so the folder's inode and creation time decide wherever the disk has them.
 
-import { renamed } from "../folders/attachment.ts";
+import { renamed } from "../jobs/folders/attachment.ts";
 import {
   bare,
   type CommonFile,

@@ -1,7 +1,7 @@
 // Lines for a terminal, with which common programs use a new access key.
 
-import { folderOfGrant } from "../people/key_grants.ts";
-import type { Grant } from "../people/rights.ts";
+import { folderOfGrant } from "../access/people/key_grants.ts";
+import type { Grant } from "../access/people/rights.ts";
 import { shellWord } from "../base/shell.ts";
 
 /** A key that was made just now. */

@@ -2,8 +2,8 @@
 
 import type { NewKey } from "../api/people_answers.ts";
 import { SkyringError } from "../base/errors.ts";
-import { appendOnly, type KeyGrant } from "../people/key_grants.ts";
-import { type Action, actions, actionsOf, type Grant } from "../people/rights.ts";
+import { appendOnly, type KeyGrant } from "../access/people/key_grants.ts";
+import { type Action, actions, actionsOf, type Grant } from "../access/people/rights.ts";
 
 const namedSets: Readonly<Record<string, readonly Action[]>> = {
   "read only": ["list", "read"],

@@ -3,8 +3,8 @@
 import type { UserRow } from "../api/people_answers.ts";
 import { formatCount, formatDuration, formatSize } from "../base/units.ts";
 import { sizeOf } from "../base/words.ts";
-import type { Grant } from "../people/rights.ts";
-import type { LoginPolicy } from "../people/login_policy.ts";
+import type { Grant } from "../access/people/rights.ts";
+import type { LoginPolicy } from "../access/people/login_policy.ts";
 
 /** An access level in words. */
 export const accessWords = { read: "read only", write: "read and write" } as const;

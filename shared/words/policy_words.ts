@@ -2,9 +2,9 @@
 
 import { formatSize } from "../base/units.ts";
 import { counted, listed, percent } from "../base/words.ts";
-import { formWords } from "../policies/form.ts";
-import type { Outlook, PolicyPlan } from "../policies/plan.ts";
-import type { VotersState, Writing } from "../policies/writing.ts";
+import { formWords } from "../upkeep/policies/form.ts";
+import type { Outlook, PolicyPlan } from "../upkeep/policies/plan.ts";
+import type { VotersState, Writing } from "../upkeep/policies/writing.ts";
 
 /** More zones than this are not named one by one. */
 const zonesNamed = 4;

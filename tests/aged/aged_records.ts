@@ -8,9 +8,9 @@
 
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { newLinkId } from "../../server/engine/links/link_grant.ts";
-import type { LinkRecord } from "../../server/engine/links/link_records.ts";
-import type { RenameRecord } from "../../server/engine/folders/rename_records.ts";
+import { newLinkId } from "../../server/engine/access/links/link_grant.ts";
+import type { LinkRecord } from "../../server/engine/access/links/link_records.ts";
+import type { RenameRecord } from "../../server/engine/jobs/folders/rename_records.ts";
 import { utf8Of } from "../../shared/base/bytes.ts";
 import type { Cid } from "../../shared/base/ids.ts";
 import { chunkBytesDefault } from "../../shared/base/limits.ts";

@@ -1,17 +1,17 @@
 // Checks costs that RowCounter cannot see: reads inside the full-text index, and permission checks.
 
 import assert from "node:assert/strict";
-import { IndexTables, searchTextOf } from "../../server/engine/file_index/index_tables.ts";
-import { nameQueries } from "../../server/engine/file_index/name_queries.ts";
-import type { IndexCall } from "../../server/engine/file_index/index_build.ts";
-import { searchWords } from "../../server/engine/file_index/word_search.ts";
+import { IndexTables, searchTextOf } from "../../server/engine/names/index/index_tables.ts";
+import { nameQueries } from "../../server/engine/names/index/name_queries.ts";
+import type { IndexCall } from "../../server/engine/names/index/index_build.ts";
+import { searchWords } from "../../server/engine/names/index/word_search.ts";
 import {
   actions,
   allowedBelow,
   type Caller,
   type Grant,
   sees,
-} from "../../shared/people/rights.ts";
+} from "../../shared/access/people/rights.ts";
 import { agedName } from "./aged_records.ts";
 
 function memberWith(grants: readonly Grant[], mayWrite = true): Caller {

@@ -3,7 +3,7 @@
 
 import { DatabaseSync } from "node:sqlite";
 import { Catalog } from "../../server/engine/names/catalog.ts";
-import { RecordIndex } from "../../server/engine/own/record_index.ts";
+import { RecordIndex } from "../../server/engine/files/own/record_index.ts";
 
 /** Counts row reads until disposed. Create the counter before any SQL statement is prepared. */
 export class RowCounter {

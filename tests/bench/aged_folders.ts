@@ -7,26 +7,29 @@ import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { addBlock, markIndexed } from "../../server/engine/blocks/store/block_index.ts";
 import { headerOf, placeAt } from "../../server/engine/blocks/store/segment_format.ts";
-import { ballotOf } from "../../server/engine/consensus/ballot_bytes.ts";
-import { registerStatements } from "../../server/engine/consensus/register_rows.ts";
-import { ringPlacement } from "../../server/engine/consensus/ring_placement.ts";
+import { ballotOf } from "../../server/engine/cluster/consensus/ballot_bytes.ts";
+import { registerStatements } from "../../server/engine/cluster/consensus/register_rows.ts";
+import { ringPlacement } from "../../server/engine/cluster/consensus/ring_placement.ts";
 import { putEntry } from "../../server/engine/names/catalog_table.ts";
 import {
   contentsByHash,
   recordHashOf,
-} from "../../server/engine/replication/references/reference_feed.ts";
-import { referenceFileName } from "../../server/engine/replication/references/reference_file.ts";
-import { addUse, putRoot } from "../../server/engine/replication/references/reference_rows.ts";
+} from "../../server/engine/upkeep/replication/references/reference_feed.ts";
+import { referenceFileName } from "../../server/engine/upkeep/replication/references/reference_file.ts";
+import {
+  addUse,
+  putRoot,
+} from "../../server/engine/upkeep/replication/references/reference_rows.ts";
 import type { Statement } from "../../server/platform/disk/database.ts";
 import { blocksFolder } from "../../server/platform/disk/disk_space.ts";
 import { databaseFile } from "../../server/platform/disk/renewal.ts";
 import { bindable, cacheStatements } from "../../server/platform/disk/sqlite_statement.ts";
 import { segmentBytesMax } from "../../shared/base/disk_limits.ts";
-import { registerKey } from "../../shared/consensus/register_key.ts";
-import type { Ballot } from "../../shared/consensus/value.ts";
+import { registerKey } from "../../shared/cluster/consensus/register_key.ts";
+import type { Ballot } from "../../shared/cluster/consensus/value.ts";
 import { fileKey } from "../../shared/files/file_record.ts";
 import { markOf } from "../../shared/names/catalog_entry.ts";
-import { contentsOf, pastContentsOf } from "../../shared/replication/contents.ts";
+import { contentsOf, pastContentsOf } from "../../shared/upkeep/replication/contents.ts";
 import type { AgedRecord } from "../aged/aged_records.ts";
 
 /**

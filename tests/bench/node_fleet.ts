@@ -5,7 +5,7 @@
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { nodeRights } from "../../server/apps/launch/permissions.ts";
-import { quickestOf } from "../../server/apps/launch/program.ts";
+import { quickestOf } from "../../server/platform/program/program.ts";
 import type { Program } from "../e2e/node_child.ts";
 import { freePort } from "../e2e/free_port.ts";
 import { fetchWithToken as fetch, testToken } from "../http/token_fetch.ts";

@@ -8,14 +8,14 @@ import { openBlockFiles } from "../../server/engine/blocks/store/block_files.ts"
 import { blockMigrations } from "../../server/engine/blocks/store/block_index.ts";
 import type { PullPorts } from "../../server/engine/blocks/pull.ts";
 import { createTransferShares } from "../../server/engine/blocks/transfer_shares.ts";
-import { smallMember } from "../../server/engine/sets/member_store.ts";
-import { SetReader } from "../../server/engine/sets/set_reader.ts";
+import { smallMember } from "../../server/engine/files/sets/member_store.ts";
+import { SetReader } from "../../server/engine/files/sets/set_reader.ts";
 import { openDatabase } from "../../server/platform/disk/database.ts";
 import { systemClock } from "../../server/platform/work/clock.ts";
 import { asNodeId, type Cid } from "../../shared/base/ids.ts";
-import { provesMember } from "../../shared/merkle/proof.ts";
-import { placement } from "../../shared/ring/placement.ts";
-import { listBlocks } from "../../shared/sets/set_list.ts";
+import { provesMember } from "../../shared/files/merkle/proof.ts";
+import { placement } from "../../shared/cluster/ring/placement.ts";
+import { listBlocks } from "../../shared/files/sets/set_list.ts";
 
 const count = Number(Deno.args[0] ?? 1_000_000);
 const proofs = 1_000;

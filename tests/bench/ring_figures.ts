@@ -12,9 +12,9 @@ import {
   lookUp,
   memoryOf,
   playRound,
-} from "../../shared/chord/local_ring.ts";
-import type { Member } from "../../shared/chord/member.ts";
-import { fingerStart, noFingers } from "../../shared/chord/route.ts";
+} from "../../shared/cluster/chord/local_ring.ts";
+import type { Member } from "../../shared/cluster/chord/member.ts";
+import { fingerStart, noFingers } from "../../shared/cluster/chord/route.ts";
 
 const circle = 2n ** 64n;
 const lookups = 2_000;

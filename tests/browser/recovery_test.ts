@@ -10,7 +10,12 @@ import { names, put, share } from "../http/past_steps.ts";
 import { teamAt } from "../http/team.ts";
 import { inProcess, LocalPool } from "../pool/local_pool.ts";
 import { runVerb } from "../pool/local_verbs.ts";
-import { damaged, documentOf, extensions, layouts } from "../unit/shared/undo/damaged_files.ts";
+import {
+  damaged,
+  documentOf,
+  extensions,
+  layouts,
+} from "../unit/shared/jobs/undo/damaged_files.ts";
 import { shoot, withBrowser, withPage } from "./chromium.ts";
 import { faults, follow } from "./journey.ts";
 

@@ -6,8 +6,8 @@ import { problemResponse } from "../../server/api/http/problems.ts";
 import { createHttpServer } from "../../server/api/http/server.ts";
 import { createFixture, now } from "../http/app_fixture.ts";
 import { createFixturePool } from "../http/fixture_pool.ts";
-import { createKeyPool } from "../unit/server/engine/keys/key_pool.ts";
-import { openSetNodes } from "../unit/server/engine/sets/set_nodes.ts";
+import { createKeyPool } from "../unit/server/engine/files/keys/key_pool.ts";
+import { openSetNodes } from "../unit/server/engine/files/sets/set_nodes.ts";
 import { unreadLog } from "../http/test_logs.ts";
 
 /** Bytes that a node under /breaks sends before it breaks off. */

@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { quickestOf } from "../../server/apps/launch/program.ts";
+import { quickestOf } from "../../server/platform/program/program.ts";
 import { protocolVersion } from "../../shared/base/version.ts";
 import { rawSocket } from "../http/socket.ts";
 import { get, put, store } from "./content.ts";

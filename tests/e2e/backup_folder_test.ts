@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { allowedPath } from "../../server/apps/backup/target_probe.ts";
+import { allowedPath } from "../../server/backup/scheduled/target_probe.ts";
 import { asking } from "../http/team.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { inFolder } from "../temp_folder.ts";

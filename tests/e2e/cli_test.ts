@@ -6,7 +6,7 @@ import { assertSameBytes } from "./content.ts";
 import { fileURLToPath } from "node:url";
 import { join } from "node:path";
 import { SkyringError } from "../../shared/base/errors.ts";
-import { partName } from "../../server/apps/cli/local/local_name.ts";
+import { partName } from "../../server/transfer/local/local_name.ts";
 import type { Pool } from "../../server/engine/files/pool.ts";
 import { createHttpServer } from "../../server/api/http/server.ts";
 import { createFixture } from "../http/app_fixture.ts";

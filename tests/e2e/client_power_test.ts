@@ -10,7 +10,7 @@ import { testToken } from "../http/token_fetch.ts";
 import { Drive, driveNeeds } from "../lab/drive.ts";
 import { inProcess, LocalPool } from "../pool/local_pool.ts";
 import { runVerb } from "../pool/local_verbs.ts";
-import { change, contentsOf } from "../unit/server/apps/cli/sync/synced_folders.ts";
+import { change, contentsOf } from "../unit/server/sync/synced_folders.ts";
 
 /**
  * Returns the number of the next disk flush at which to cut the power. Only a sample of the flushes

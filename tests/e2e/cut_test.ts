@@ -6,7 +6,7 @@ import { GetObjectCommand } from "@aws-sdk/client-s3";
 import { getSignedUrl } from "@aws-sdk/s3-request-presigner";
 import assert from "node:assert/strict";
 import { fileKey } from "../../shared/files/file_record.ts";
-import { slotOfKey } from "../../shared/ring/slot.ts";
+import { slotOfKey } from "../../shared/cluster/ring/slot.ts";
 import { needing } from "../gate/needs.ts";
 import { Lab } from "../lab/lab.ts";
 import type { Lan } from "../lab/lan.ts";

@@ -4,8 +4,8 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { join } from "node:path";
-import { timeText } from "../../server/apps/cli/base/terminal.ts";
-import { recordFilesIn } from "../../server/engine/rescue/record_file.ts";
+import { timeText } from "../../server/command/terminal.ts";
+import { recordFilesIn } from "../../server/engine/upkeep/rescue/record_file.ts";
 import { assertSameBytes, bytesOf, store } from "./content.ts";
 import {
   assertFilled,

@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { nodeRights } from "../../server/apps/launch/permissions.ts";
-import { quickestOf } from "../../server/apps/launch/program.ts";
+import { quickestOf } from "../../server/platform/program/program.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { fetchWithToken, testToken } from "../http/token_fetch.ts";
 import { until, untilMsMax } from "./until.ts";

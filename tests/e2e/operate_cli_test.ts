@@ -3,17 +3,17 @@
 
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import type { NodeActions } from "../../server/engine/admin/node_actions.ts";
+import type { NodeActions } from "../../server/engine/upkeep/admin/node_actions.ts";
 import { createHttpServer } from "../../server/api/http/server.ts";
 import type { Services } from "../../server/api/app/services.ts";
-import type { JobSnapshot } from "../../shared/admin/job.ts";
+import type { JobSnapshot } from "../../shared/upkeep/admin/job.ts";
 import { createFixture } from "../http/app_fixture.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { createFakeActions, healReport, job } from "../http/fake_actions.ts";
 import { unreadLog } from "../http/test_logs.ts";
 import { freePort } from "./free_port.ts";
-import { healthOf } from "../../shared/health/health.ts";
-import { type Changes, poolOf } from "../unit/shared/health/sample_pool.ts";
+import { healthOf } from "../../shared/upkeep/health/health.ts";
+import { type Changes, poolOf } from "../unit/shared/upkeep/health/sample_pool.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 const flags = ["run", "--quiet", "--no-prompt", "--no-check", "--allow-net"];

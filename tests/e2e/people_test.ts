@@ -12,7 +12,7 @@ import { needing } from "../gate/needs.ts";
 import { type Ask, asking } from "../http/team.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { decodeTicket } from "../../shared/peer/ticket_text.ts";
-import { connectTab } from "../unit/server/engine/tabs/raw_tab.ts";
+import { connectTab } from "../unit/server/engine/blocks/tabs/raw_tab.ts";
 import { withEdge } from "./edge_child.ts";
 import { withGateway } from "./gateway_child.ts";
 import { checkout } from "./node_child.ts";

@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { MiB } from "../../shared/base/limits.ts";
-import type { HealthReport } from "../../shared/health/problem.ts";
+import type { HealthReport } from "../../shared/upkeep/health/problem.ts";
 import { filePath, type NodeChild } from "./node_child.ts";
 import { until } from "./until.ts";
 import { needing } from "../gate/needs.ts";

@@ -2,8 +2,8 @@
 // refused, and proofs from every node.
 
 import assert from "node:assert/strict";
-import { provesMember } from "../../shared/merkle/proof.ts";
-import { leafHash } from "../../shared/merkle/tree.ts";
+import { provesMember } from "../../shared/files/merkle/proof.ts";
+import { leafHash } from "../../shared/files/merkle/tree.ts";
 import { bytesOfHex, hexOf } from "../../server/api/http/hex.ts";
 import { fetchWithToken as fetch } from "../http/token_fetch.ts";
 import type { NodePool } from "./node_pool.ts";

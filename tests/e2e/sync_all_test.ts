@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { writeLogin } from "../../server/apps/cli/base/login_file.ts";
+import { writeLogin } from "../../server/command/login_file.ts";
 import { needing } from "../gate/needs.ts";
 import { textOn, waitingSync } from "../http/computer_bench.ts";
 import { type Ask, asking } from "../http/team.ts";

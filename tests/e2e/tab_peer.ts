@@ -8,7 +8,11 @@ import { cidOfDigest } from "../../shared/blocks/cid.ts";
 import { createDagBuilder } from "../../shared/blocks/dag_builder.ts";
 import type { BlockStore } from "../../shared/blocks/block_store.ts";
 import { decodeTicket } from "../../shared/peer/ticket_text.ts";
-import { connectTab, type RawTab, type RawTabOptions } from "../unit/server/engine/tabs/raw_tab.ts";
+import {
+  connectTab,
+  type RawTab,
+  type RawTabOptions,
+} from "../unit/server/engine/blocks/tabs/raw_tab.ts";
 import type { NodeChild } from "./node_child.ts";
 import { until } from "./until.ts";
 

@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { decodeTicket } from "../../shared/peer/ticket_text.ts";
 import { fetchWithToken as fetch } from "../http/token_fetch.ts";
-import { connectTab } from "../unit/server/engine/tabs/raw_tab.ts";
+import { connectTab } from "../unit/server/engine/blocks/tabs/raw_tab.ts";
 import { bytesOf, digestOfBody, digestOfSeed } from "./content.ts";
 import { withGateway } from "./gateway_child.ts";
 import { type NodeChild } from "./node_child.ts";

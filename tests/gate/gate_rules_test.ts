@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import {
   deadFiles,
+  directoryCycles,
   importCycles,
-  roomCycles,
   staleEntries,
   upwardImports,
 } from "./import_rules.ts";
@@ -68,25 +68,25 @@ Deno.test("upwardImports() finds a pure room that needs shared/peer", () => {
   assert.deepEqual(found(upwardImports(sources)), ["shared/ring/s.ts:1"]);
 });
 
-Deno.test("roomCycles() finds rooms that import each other, also through a third", () => {
+Deno.test("directoryCycles() finds rooms that import each other, also through a third", () => {
   const sources = tree({
     "shared/ring/a.ts": 'import { b } from "../names/b.ts";',
     "shared/names/c.ts": 'import { d } from "../peer/d.ts";',
     "shared/peer/d.ts": 'import type { e } from "../ring/e.ts";',
     "server/engine/files/f.ts": 'import { g } from "./push/g.ts"; import "../../main.ts";',
   });
-  assert.equal(roomCycles(sources).length, 1);
-  assert.deepEqual(roomCycles(sources.filter(({ path }) => path !== "shared/peer/d.ts")), []);
+  assert.equal(directoryCycles(sources).length, 1);
+  assert.deepEqual(directoryCycles(sources.filter(({ path }) => path !== "shared/peer/d.ts")), []);
 });
 
-Deno.test("roomCycles() finds folders of one room that import each other", () => {
+Deno.test("directoryCycles() finds folders of one room that import each other", () => {
   const sources = tree({
     "server/apps/cli/main.ts": 'import { a } from "./verbs/a.ts";',
     "server/apps/cli/verbs/a.ts": 'import { b } from "../sync/b.ts";',
     "server/apps/cli/sync/c.ts": 'import { d } from "../verbs/d.ts";',
   });
-  assert.deepEqual(found(roomCycles(sources)), ["server/apps/cli/sync/c.ts:1"]);
-  assert.deepEqual(roomCycles(sources.filter(({ path }) => !path.endsWith("/c.ts"))), []);
+  assert.deepEqual(found(directoryCycles(sources)), ["server/apps/cli/sync/c.ts:1"]);
+  assert.deepEqual(directoryCycles(sources.filter(({ path }) => !path.endsWith("/c.ts"))), []);
 });
 
 Deno.test("importCycles() finds a cycle through types and a file that imports itself", () => {

@@ -1,66 +1,63 @@
-// Which file may import which. The layers are shared < web < server < tests; inside server/ the
-// floors are platform < engine < api < apps. Below them lie the rooms, one folder for each concept:
-// no two rooms import each other, not even through others. No cycles of files, and no dead files.
+// Which file may import which. Layers, the parts of server/ and the subjects of the engine each
+// have an order, and code imports only from its own or an earlier one. No two directories import
+// each other, even through others. There are no cycles of files, and no unused files.
 
 import { dirname } from "node:path/posix";
 import { localImports, type Source, type Violation } from "./source_tree.ts";
 
-const layers = ["shared", "web", "server", "tests"];
-const floors = ["platform", "engine", "api", "apps"];
+/** The subdirectories of each ordered directory, lowest first. ARCHITECTURE.md shows the tree. */
+const orders: Record<string, readonly string[]> = {
+  "": ["shared", "web", "server", "tests"],
+  "server/": ["platform", "engine", "api", "command", "transfer", "sync", "backup", "apps"],
+  "server/engine/": ["blocks", "cluster", "names", "files", "access", "upkeep", "jobs", "team"],
+};
 
-/** Imports that go up: against the layers, against the floors, or from a pure room to peer/. */
+/** Imports that go against an order, or from a pure module to shared/peer/. */
 export function upwardImports(sources: readonly Source[]): Violation[] {
   const violations: Violation[] = [];
   for (const source of sources) {
     for (const { target, line } of localImports(source)) {
-      const reason = layerBreach(source.path, target) ?? floorBreach(source.path, target) ??
-        pureBreach(source.path, target);
+      const reason = orderBreach(source.path, target) ?? pureBreach(source.path, target);
       if (reason) violations.push({ path: source.path, line, message: reason });
     }
   }
   return violations;
 }
 
-function layerBreach(from: string, to: string): string | undefined {
-  const [fromRank, toRank] = [from, to].map((path) => layers.indexOf(path.split("/")[0] ?? ""));
-  if (toRank === -1) return `imports ${to}, which lies in no layer`;
-  return (toRank ?? 0) > (fromRank ?? 0) ? `imports ${to}, a layer above its own` : undefined;
+function orderBreach(from: string, to: string): string | undefined {
+  for (const [parent, order] of Object.entries(orders)) {
+    if (!from.startsWith(parent) || !to.startsWith(parent)) continue;
+    // Files directly in server/ start a process, and may import all of it.
+    if (parent === "server/" && dirname(from) === "server") continue;
+    const rankOf = (path: string) => order.indexOf(path.slice(parent.length).split("/")[0] ?? "");
+    if (rankOf(from) === -1) return "is in no layer";
+    if (rankOf(to) === -1) return `imports ${to}, which is in no layer`;
+    if (rankOf(to) > rankOf(from)) return `imports ${to}, a layer above its own`;
+  }
+  return undefined;
 }
 
-function floorBreach(from: string, to: string): string | undefined {
-  if (!from.startsWith("server/") || !to.startsWith("server/")) return undefined;
-  // Files directly in server/ start a process: they stand above all floors.
-  if (from.split("/").length === 2) return undefined;
-  const [fromRank, toRank] = [from, to].map((path) => floors.indexOf(path.split("/")[1] ?? ""));
-  if (fromRank === -1) return "lies on no floor of server/";
-  if (toRank === -1) return `imports ${to}, which lies on no floor of server/`;
-  return (toRank ?? 0) > (fromRank ?? 0) ? `imports ${to}, a floor above its own` : undefined;
-}
-
-/** shared/peer/ has timers and the browser's types: the pure rooms beside it may not need it. */
+/** shared/peer/ has timers and the browser's types: the pure modules beside it may not need it. */
 function pureBreach(from: string, to: string): string | undefined {
   const isPure = from.startsWith("shared/") && !from.startsWith("shared/peer/");
   return isPure && to.startsWith("shared/peer/") ? `is pure, and imports ${to}` : undefined;
 }
 
-/** The room of a product file: two folders deep in server/, else one; undefined outside of all. */
-function roomOf(path: string): string | undefined {
-  const folders = path.split("/").slice(0, -1);
-  if (folders[0] === "tests") return undefined;
-  const depth = folders[0] === "server" ? 3 : 2;
-  return folders.length < depth ? undefined : folders.slice(0, depth).join("/");
+/** A product file's directory. The block engine and its subdirectories count as one. */
+function moduleOf(path: string): string | undefined {
+  if (path.startsWith("tests/") || path.split("/").length < 3) return undefined;
+  return path.startsWith("server/engine/blocks/") ? "server/engine/blocks" : dirname(path);
 }
 
-/** The folders inside a room are rooms, too. Only those of blocks/ may import each other. */
-function innerRoomOf(path: string): string | undefined {
-  const room = roomOf(path);
-  return room === undefined || room === "server/engine/blocks" ? room : dirname(path);
+/** The API, program or part of web/ that contains a file, including its subdirectories. */
+function componentOf(path: string): string | undefined {
+  return /^(server\/(api|apps|platform)|web)\/[^/]+(?=\/)/.exec(path)?.[0];
 }
 
-/** One violation for each import that closes a cycle of rooms, or else of the rooms inside them. */
-export function roomCycles(sources: readonly Source[]): Violation[] {
-  const outer = cyclesBetween(sources, roomOf);
-  return outer.length > 0 ? outer : cyclesBetween(sources, innerRoomOf);
+/** One violation for each import that closes a cycle of components, or else of directories. */
+export function directoryCycles(sources: readonly Source[]): Violation[] {
+  const outer = cyclesBetween(sources, componentOf);
+  return outer.length > 0 ? outer : cyclesBetween(sources, moduleOf);
 }
 
 function cyclesBetween(
@@ -78,7 +75,7 @@ function cyclesBetween(
       graph.set(from, edges);
     }
   }
-  return cyclesOf(new Map([...graph].map(([room, edges]) => [room, [...edges.values()]])));
+  return cyclesOf(new Map([...graph].map(([group, edges]) => [group, [...edges.values()]])));
 }
 
 /** One violation for each file that closes a cycle of imports. */

@@ -23,7 +23,7 @@ const simulator: Job = {
  * itself if there is none.
  */
 const groups = [
-  "tests/unit/server/engine/consensus",
+  "tests/unit/server/engine/cluster/consensus",
   "tests/unit/server/engine/blocks",
   "tests/unit/server/engine",
   "tests/unit/server/platform",
@@ -39,7 +39,7 @@ const groups = [
 const quickPaths = ["tests/unit", "tests/gate", "tests/manual", "tests/http/rights_table_test.ts"];
 const tooSlowForQuick = [
   "tests/unit/server/apps",
-  "tests/unit/server/engine/consensus",
+  "tests/unit/server/engine/cluster/consensus",
   "tests/unit/server/platform",
 ];
 const root = fileURLToPath(new URL("../..", import.meta.url));

@@ -1,7 +1,7 @@
 // The small resources of the API: health, metrics, nodes, ring, workers, events, description.
 
 import assert from "node:assert/strict";
-import type { Walk } from "../../server/engine/chord/ring_walk.ts";
+import type { Walk } from "../../server/engine/cluster/chord/ring_walk.ts";
 import { asNodeId } from "../../shared/base/ids.ts";
 import { createApp } from "../../server/apps/node/app.ts";
 import { createEventHub } from "../../server/api/app/event_hub.ts";

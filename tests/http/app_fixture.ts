@@ -1,7 +1,7 @@
 // An app over a memory pool and fixed snapshots, for tests of routes without sockets.
 
-import { createLinkedFiles } from "../../server/engine/links/linked_files.ts";
-import type { NodeSnapshot, StatusSnapshot } from "../../shared/membership/status.ts";
+import { createLinkedFiles } from "../../server/engine/access/links/linked_files.ts";
+import type { NodeSnapshot, StatusSnapshot } from "../../shared/cluster/membership/status.ts";
 import { createApp } from "../../server/apps/node/app.ts";
 import { createEventHub } from "../../server/api/app/event_hub.ts";
 import { LoginCodes } from "../../server/api/http/login_codes.ts";
@@ -9,29 +9,29 @@ import { createProver } from "../../server/api/http/token_proof.ts";
 import type { App } from "../../server/api/app/routes.ts";
 import type { HttpConfig } from "../../server/api/http/auth.ts";
 import type { Services, TabService } from "../../server/api/app/services.ts";
-import { OwnRecords } from "../../server/engine/own/own_records.ts";
-import { unknownSet } from "../../server/engine/sets/set_refusals.ts";
-import type { Sets } from "../../server/engine/sets/sets.ts";
-import { PoolHistory } from "../../shared/membership/pool_history.ts";
+import { OwnRecords } from "../../server/engine/files/own/own_records.ts";
+import { unknownSet } from "../../server/engine/files/sets/set_refusals.ts";
+import type { Sets } from "../../server/engine/files/sets/sets.ts";
+import { PoolHistory } from "../../shared/cluster/membership/pool_history.ts";
 import { asCid, asNodeId } from "../../shared/base/ids.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { createRequestEnd } from "../../server/api/http/request_end.ts";
-import { createKeyPool } from "../unit/server/engine/keys/key_pool.ts";
+import { createKeyPool } from "../unit/server/engine/files/keys/key_pool.ts";
 import { createFakePolicies, createFakeVoters } from "./fake_policies.ts";
 import { createFakeActions, healLines } from "./fake_actions.ts";
 import { createPool } from "../../server/engine/files/pool_service.ts";
-import { Crowds } from "../../server/engine/links/crowds.ts";
-import { createFindContents } from "../../server/engine/links/kept_contents.ts";
+import { Crowds } from "../../server/engine/access/links/crowds.ts";
+import { createFindContents } from "../../server/engine/access/links/kept_contents.ts";
 import { createFixturePool, type FixturePool } from "./fixture_pool.ts";
 import { testToken } from "./token_fetch.ts";
 import { logInto } from "./test_logs.ts";
 import { fixtureHealth } from "./fixture_health.ts";
-import { Accounts, type AccountsOptions } from "../../server/engine/people/accounts.ts";
-import { tokenHolder } from "../../shared/people/rights.ts";
+import { Accounts, type AccountsOptions } from "../../server/engine/access/people/accounts.ts";
+import { tokenHolder } from "../../shared/access/people/rights.ts";
 import { servicesOf } from "../../server/api/app/caller_services.ts";
 import { fixtureJobs, withRealJobs } from "./fixture_undo.ts";
-import { ChangeFeed } from "../../server/engine/changes/change_feed.ts";
-import { Presence } from "../../server/engine/computers/presence.ts";
+import { ChangeFeed } from "../../server/engine/team/changes/change_feed.ts";
+import { Presence } from "../../server/engine/team/computers/presence.ts";
 
 export const fixturePort = 7_000;
 /** Shared by all tests, because its key is slow to compute. */

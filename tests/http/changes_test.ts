@@ -1,13 +1,13 @@
 // The change feed and permissions. tests/pool/changes_test.ts covers several nodes.
 
 import assert from "node:assert/strict";
-import { ChangeFeed } from "../../server/engine/changes/change_feed.ts";
+import { ChangeFeed } from "../../server/engine/team/changes/change_feed.ts";
 import type { ChangePage } from "../../web/client/changes.ts";
 import { rename, withOffice } from "./office.ts";
 import type { Ask } from "./team.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { asNodeId } from "../../shared/base/ids.ts";
-import { tokenHolder } from "../../shared/people/rights.ts";
+import { tokenHolder } from "../../shared/access/people/rights.ts";
 import { createPoolPorts } from "../unit/server/engine/files/real_pool.ts";
 
 /** Returns a function that reads the changes since its previous call. */

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { type IncomingMessage, request } from "node:http";
 import { gunzipSync } from "node:zlib";
-import { signedHeaders } from "../../server/apps/cli/s3/signed_headers.ts";
+import { signedHeaders } from "../../server/transfer/s3/signed_headers.ts";
 import { rootKey } from "./s3_server.ts";
 import { withTeam } from "./team.ts";
 import { testToken } from "./token_fetch.ts";

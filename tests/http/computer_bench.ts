@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { shareKey } from "../../shared/computers/shares.ts";
-import { contentsOf } from "../unit/server/apps/cli/sync/synced_folders.ts";
+import { shareKey } from "../../shared/team/computers/shares.ts";
+import { contentsOf } from "../unit/server/sync/synced_folders.ts";
 import type { VerbBench } from "../unit/server/apps/cli/verb_bench.ts";
 import { type Office, withCommandLine, withOffice } from "./office.ts";
 import { type Ask, asking, type Person } from "./team.ts";

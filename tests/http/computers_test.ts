@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { mock } from "node:test";
-import { shareKey } from "../../shared/computers/shares.ts";
+import { shareKey } from "../../shared/team/computers/shares.ts";
 import { computersOf, submit, textOn, waitingSync, withComputer } from "./computer_bench.ts";
 
 const reportWith = (details: object) => ({

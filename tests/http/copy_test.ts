@@ -1,7 +1,7 @@
 // Copies of files and folders through the API and the command line.
 
 import assert from "node:assert/strict";
-import { jobEnded, type JobSnapshot } from "../../shared/admin/job.ts";
+import { jobEnded, type JobSnapshot } from "../../shared/upkeep/admin/job.ts";
 import { SkyringClient } from "../../web/client/skyring_client.ts";
 import { until } from "../e2e/until.ts";
 import { createFixture } from "./app_fixture.ts";

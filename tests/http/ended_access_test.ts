@@ -2,7 +2,7 @@
 
 import * as sdk from "@aws-sdk/client-s3";
 import assert from "node:assert/strict";
-import { expires } from "../../shared/consensus/value.ts";
+import { expires } from "../../shared/cluster/consensus/value.ts";
 import { withVerbs } from "../unit/server/apps/cli/verb_bench.ts";
 import { visitorAddress } from "../../server/api/app/gateway_word.ts";
 import { createPool } from "../../server/engine/files/pool_service.ts";

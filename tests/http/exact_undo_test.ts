@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { revertingOperation } from "../../server/api/dashboard/files/undo_offers.ts";
-import type { Caller } from "../../shared/people/rights.ts";
+import type { Caller } from "../../shared/access/people/rights.ts";
 import { until } from "../e2e/until.ts";
 import { MovedClock } from "../pool/stories/moved_clock.ts";
 import { fieldsOfForm, submit } from "./html_forms.ts";

@@ -1,9 +1,9 @@
 // Node actions that record their orders, for tests of the routes.
 
-import type { NodeActions, OrderOptions } from "../../server/engine/admin/node_actions.ts";
-import type { HealLine, HealReport } from "../../server/engine/replication/heal.ts";
+import type { NodeActions, OrderOptions } from "../../server/engine/upkeep/admin/node_actions.ts";
+import type { HealLine, HealReport } from "../../server/engine/upkeep/replication/heal.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
-import type { JobSnapshot, MovePlan } from "../../shared/admin/job.ts";
+import type { JobSnapshot, MovePlan } from "../../shared/upkeep/admin/job.ts";
 
 export const job: JobSnapshot = {
   id: "0123456789abcdef",

@@ -1,14 +1,14 @@
 // Policies and voters of a pool of six equal nodes in three zones, for tests of routes and pages.
 
-import type { Policies } from "../../server/engine/policies/policy_service.ts";
-import { createVoters, type Voters } from "../../server/engine/membership/voters.ts";
+import type { Policies } from "../../server/engine/upkeep/policies/policy_service.ts";
+import { createVoters, type Voters } from "../../server/engine/cluster/membership/voters.ts";
 import { systemClock } from "../../server/platform/work/clock.ts";
 import { asNodeId } from "../../shared/base/ids.ts";
-import { foundingRoster } from "../../shared/consensus/roster_change.ts";
-import type { Roster } from "../../shared/ring/roster.ts";
-import { formOf } from "../../shared/policies/form.ts";
-import { outlookOf, planOf } from "../../shared/policies/plan.ts";
-import { type Policy, policyFolderOf } from "../../shared/policies/policy.ts";
+import { foundingRoster } from "../../shared/cluster/consensus/roster_change.ts";
+import type { Roster } from "../../shared/cluster/ring/roster.ts";
+import { formOf } from "../../shared/upkeep/policies/form.ts";
+import { outlookOf, planOf } from "../../shared/upkeep/policies/plan.ts";
+import { type Policy, policyFolderOf } from "../../shared/upkeep/policies/policy.ts";
 import { job } from "./fake_actions.ts";
 
 const members = Array.from({ length: 6 }, (_, at) => {

@@ -1,10 +1,10 @@
 // Links that follow a file, links that keep their version, and changing a link's expiry.
 
 import assert from "node:assert/strict";
-import { OwnRecords } from "../../server/engine/own/own_records.ts";
+import { OwnRecords } from "../../server/engine/files/own/own_records.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { fileKey } from "../../shared/files/file_record.ts";
-import { pastContentsOf } from "../../shared/replication/contents.ts";
+import { pastContentsOf } from "../../shared/upkeep/replication/contents.ts";
 import { MovedClock } from "../pool/stories/moved_clock.ts";
 import { type Office, withCommandLine, withOffice } from "./office.ts";
 import { move, names, put, share } from "./past_steps.ts";

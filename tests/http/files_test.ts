@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { assertSameBytes } from "../e2e/content.ts";
 import { createHash } from "node:crypto";
 import { encodeCursor } from "../../server/api/http/requests.ts";
-import type { StatusSnapshot } from "../../shared/membership/status.ts";
+import type { StatusSnapshot } from "../../shared/cluster/membership/status.ts";
 import { createFixture, type Fixture, status } from "./app_fixture.ts";
 import type { ChangeCaller } from "../../server/engine/files/pool.ts";
 import { createFixturePool } from "./fixture_pool.ts";

@@ -4,11 +4,11 @@ import { isSettled } from "../../server/api/rest/copies_known.ts";
 import type { Services } from "../../server/api/app/services.ts";
 import { asLineage, asNodeId } from "../../shared/base/ids.ts";
 import { replicasDefault } from "../../shared/base/limits.ts";
-import { layoutOf } from "../../shared/health/layout.ts";
-import type { StatusSnapshot } from "../../shared/membership/status.ts";
-import { nextAcceptance } from "../../shared/health/acceptance.ts";
-import type { PoolFacts } from "../../shared/health/facts.ts";
-import { healthOf } from "../../shared/health/health.ts";
+import { layoutOf } from "../../shared/upkeep/health/layout.ts";
+import type { StatusSnapshot } from "../../shared/cluster/membership/status.ts";
+import { nextAcceptance } from "../../shared/upkeep/health/acceptance.ts";
+import type { PoolFacts } from "../../shared/upkeep/health/facts.ts";
+import { healthOf } from "../../shared/upkeep/health/health.ts";
 
 /** Follows the status and the nodes of these services. */
 export function fixtureHealth(

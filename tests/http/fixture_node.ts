@@ -1,10 +1,10 @@
 // The jobs and folder operations of one node over a pool in memory, without an HTTP app.
 
-import type { Caller } from "../../shared/people/rights.ts";
+import type { Caller } from "../../shared/access/people/rights.ts";
 import type { Pool } from "../../server/engine/files/pool.ts";
 import { createPool } from "../../server/engine/files/pool_service.ts";
-import { OwnRecords } from "../../server/engine/own/own_records.ts";
-import { guardedPool } from "../../server/engine/people/guarded_pool.ts";
+import { OwnRecords } from "../../server/engine/files/own/own_records.ts";
+import { guardedPool } from "../../server/engine/access/people/guarded_pool.ts";
 import { testAccounts } from "./app_fixture.ts";
 import { fixtureJobs } from "./fixture_undo.ts";
 

@@ -2,14 +2,14 @@
 
 import type { Cid } from "../../shared/base/ids.ts";
 import { codecOf } from "../../shared/blocks/cid.ts";
-import type { RecordKey, Written } from "../../shared/consensus/value.ts";
+import type { RecordKey, Written } from "../../shared/cluster/consensus/value.ts";
 import { fileKey } from "../../shared/files/file_record.ts";
 import { isOwnRecord } from "../../shared/names/own_names.ts";
 import { fileOf, infoOf, ownersUsable } from "../../server/engine/files/file_info.ts";
 import { isImpliedRecord } from "../../server/engine/files/folder_marks.ts";
 import type { FileInfo, Pool } from "../../server/engine/files/pool.ts";
 import { createPool, type PoolPorts } from "../../server/engine/files/pool_service.ts";
-import { accessRules } from "../../server/engine/people/directory.ts";
+import { accessRules } from "../../server/engine/access/people/directory.ts";
 import { createPoolPorts } from "../unit/server/engine/files/real_pool.ts";
 
 export interface FixturePool extends Pool {

@@ -2,16 +2,16 @@
 
 import { SkyringError } from "../../shared/base/errors.ts";
 import { asNodeId } from "../../shared/base/ids.ts";
-import type { Control } from "../../server/engine/admin/control.ts";
-import { knownJobs } from "../../server/engine/admin/known_jobs.ts";
-import type { NodeActions } from "../../server/engine/admin/node_actions.ts";
-import { followJobs } from "../../server/engine/bulk/job_records.ts";
-import { jobMigrations, Jobs } from "../../server/engine/admin/jobs.ts";
-import { BulkJobs, type BulkPorts } from "../../server/engine/bulk/bulk_jobs.ts";
+import type { Control } from "../../server/engine/upkeep/admin/control.ts";
+import { knownJobs } from "../../server/engine/upkeep/admin/known_jobs.ts";
+import type { NodeActions } from "../../server/engine/upkeep/admin/node_actions.ts";
+import { followJobs } from "../../server/engine/jobs/bulk/job_records.ts";
+import { jobMigrations, Jobs } from "../../server/engine/upkeep/admin/jobs.ts";
+import { BulkJobs, type BulkPorts } from "../../server/engine/jobs/bulk/bulk_jobs.ts";
 import { unlocksWith } from "../../server/api/dav/locks.ts";
 import { createPool } from "../../server/engine/files/pool_service.ts";
-import { type OperationPorts, Operations } from "../../server/engine/folders/operations.ts";
-import { createUndo, type UndoOptions } from "../../server/engine/undo/undo.ts";
+import { type OperationPorts, Operations } from "../../server/engine/jobs/folders/operations.ts";
+import { createUndo, type UndoOptions } from "../../server/engine/jobs/undo/undo.ts";
 import { type createPoolPorts, memoryDatabase } from "../unit/server/engine/files/real_pool.ts";
 
 /**

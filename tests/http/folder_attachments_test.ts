@@ -1,7 +1,7 @@
 // What people learn about the attachments of a folder, and what a deletion does with them.
 
 import assert from "node:assert/strict";
-import { CliFailure } from "../../server/apps/cli/base/cli_failure.ts";
+import { CliFailure } from "../../server/command/cli_failure.ts";
 import { statusFor, withCommandLine, withOffice } from "./office.ts";
 import type { Ask } from "./team.ts";
 

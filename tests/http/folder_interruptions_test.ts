@@ -1,7 +1,7 @@
 // Renames of folders that break off, or meet other changes.
 
 import assert from "node:assert/strict";
-import { policyRecords } from "../../shared/policies/policy.ts";
+import { policyRecords } from "../../shared/upkeep/policies/policy.ts";
 import { rename, setPolicy, statusFor, withOffice } from "./office.ts";
 
 const offers = { from: "team/offers/", to: "team/2026/" };

@@ -1,7 +1,7 @@
 // Unfinished operations on folders: who sees them, and what people can do meanwhile.
 
 import assert from "node:assert/strict";
-import { followUnfinishedRenames } from "../../server/engine/folders/unfinished_renames.ts";
+import { followUnfinishedRenames } from "../../server/engine/jobs/folders/unfinished_renames.ts";
 import { until } from "../e2e/until.ts";
 import { type Office, rename, statusFor, withCommandLine, withOffice } from "./office.ts";
 import type { Ask } from "./team.ts";

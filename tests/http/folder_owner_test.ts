@@ -1,7 +1,7 @@
 // The owner of a shared folder controls its trash, its versions and its links. So does an heir.
 
 import assert from "node:assert/strict";
-import { expireIn } from "../../server/engine/buckets/expiry.ts";
+import { expireIn } from "../../server/engine/upkeep/lifecycle/expiry.ts";
 import { submit } from "./html_forms.ts";
 import { type Office, withOffice } from "./office.ts";
 import { move, put, textOf } from "./past_steps.ts";

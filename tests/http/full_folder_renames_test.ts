@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { textsOf } from "../unit/server/apps/cli/sync/synced_folders.ts";
+import { textsOf } from "../unit/server/sync/synced_folders.ts";
 import { withCommandLine, withOffice } from "./office.ts";
 import { names, put } from "./past_steps.ts";
 

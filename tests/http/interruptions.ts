@@ -1,7 +1,7 @@
 // Interrupts a command at each of its writes, for tests of commands that change access.
 
 import assert from "node:assert/strict";
-import { finishInterruptedCommands } from "../../server/engine/folders/interrupted_commands.ts";
+import { finishInterruptedCommands } from "../../server/engine/team/shares/interrupted_commands.ts";
 import type { FixturePool } from "./fixture_pool.ts";
 import { type Office, withOffice } from "./office.ts";
 import type { Ask } from "./team.ts";

@@ -3,7 +3,7 @@
 import * as sdk from "@aws-sdk/client-s3";
 import assert from "node:assert/strict";
 import { featuresOfOwnRecord } from "../../shared/files/record_features.ts";
-import { actions } from "../../shared/people/rights.ts";
+import { actions } from "../../shared/access/people/rights.ts";
 import { withVerbs } from "../unit/server/apps/cli/verb_bench.ts";
 import { rename, withOffice } from "./office.ts";
 import { codeOf } from "./s3_server.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { valueBytesMax } from "../../shared/base/limits.ts";
-import { createKeyPool } from "../unit/server/engine/keys/key_pool.ts";
+import { createKeyPool } from "../unit/server/engine/files/keys/key_pool.ts";
 import { createFixture, type Fixture } from "./app_fixture.ts";
 
 function fixture() {

@@ -2,8 +2,8 @@
 
 import * as sdk from "@aws-sdk/client-s3";
 import assert from "node:assert/strict";
-import { GuessLimits } from "../../server/engine/auth/guess_limits.ts";
-import { IdleSessions } from "../../server/engine/people/idle_sessions.ts";
+import { GuessLimits } from "../../server/engine/access/auth/guess_limits.ts";
+import { IdleSessions } from "../../server/engine/access/people/idle_sessions.ts";
 import { until } from "../e2e/until.ts";
 import { recoveryCodePattern, totpCode } from "./authenticator.ts";
 import { codeOf } from "./s3_server.ts";

@@ -1,7 +1,7 @@
 // What a member's pages show: their files, what is shared with them, and what has changed.
 
 import assert from "node:assert/strict";
-import { activityRecords } from "../../server/engine/people/account_records.ts";
+import { activityRecords } from "../../server/engine/access/people/account_records.ts";
 import { withOffice } from "./office.ts";
 import { move, put } from "./past_steps.ts";
 import type { Ask } from "./team.ts";

@@ -5,7 +5,7 @@
 //   carl           has only his own folder
 
 import assert from "node:assert/strict";
-import { PolicyStore } from "../../server/engine/policies/policy_store.ts";
+import { PolicyStore } from "../../server/engine/upkeep/policies/policy_store.ts";
 import { type VerbBench, withVerbs } from "../unit/server/apps/cli/verb_bench.ts";
 import { type Ask, type Person, type Team, withTeam } from "./team.ts";
 

@@ -4,8 +4,8 @@ import assert from "node:assert/strict";
 import * as v from "valibot";
 import { pathsOf } from "../../server/api/rest/openapi.ts";
 import type { Operation } from "../../server/api/app/routes.ts";
-import { openSetNodes } from "../unit/server/engine/sets/set_nodes.ts";
-import { ssoId, ssoRecords } from "../../server/engine/people/account_records.ts";
+import { openSetNodes } from "../unit/server/engine/files/sets/set_nodes.ts";
+import { ssoId, ssoRecords } from "../../server/engine/access/people/account_records.ts";
 import { createFixture, type Fixture, now } from "./app_fixture.ts";
 import { totpCode } from "./authenticator.ts";
 

@@ -7,8 +7,8 @@ import {
   UploadPartCommand,
 } from "@aws-sdk/client-s3";
 import { MiB } from "../../shared/base/limits.ts";
-import { PartUploads, yieldsAfterMs } from "../../server/engine/buckets/part_uploads.ts";
-import { dropIdleUploads } from "../../server/engine/buckets/uploads.ts";
+import { PartUploads, yieldsAfterMs } from "../../server/engine/files/buckets/part_uploads.ts";
+import { dropIdleUploads } from "../../server/engine/files/buckets/uploads.ts";
 import { type Office, withOffice } from "./office.ts";
 import { type Ask, asking } from "./team.ts";
 

@@ -3,7 +3,7 @@
 import * as sdk from "@aws-sdk/client-s3";
 import assert from "node:assert/strict";
 import { auditRoster } from "../../server/apps/node/node_accounts.ts";
-import { resealUserKeys } from "../../server/engine/people/user_keys.ts";
+import { resealUserKeys } from "../../server/engine/access/people/user_keys.ts";
 import { createFixture } from "./app_fixture.ts";
 import { withRealFixture } from "./real_fixture.ts";
 import { codeOf } from "./s3_server.ts";

@@ -9,10 +9,10 @@ import { asCid, type Cid } from "../../shared/base/ids.ts";
 import { encodeCarHeader, encodeCarSection } from "../../shared/blocks/car.ts";
 import { storedIdOf } from "../../shared/blocks/shard_id.ts";
 import { createPool } from "../../server/engine/files/pool_service.ts";
-import { guardedPool } from "../../server/engine/people/guarded_pool.ts";
+import { guardedPool } from "../../server/engine/access/people/guarded_pool.ts";
 import { bytesOf } from "../e2e/content.ts";
 import { createTestPool, pieces } from "../unit/server/engine/blocks/test_pool.ts";
-import { MiB, withPolicyPool } from "../unit/server/engine/policies/policy_pool.ts";
+import { MiB, withPolicyPool } from "../unit/server/engine/upkeep/policies/policy_pool.ts";
 import { createFixture, now } from "./app_fixture.ts";
 import { s3Client } from "./s3_client.ts";
 

@@ -1,8 +1,8 @@
 // The app over a pool whose clock the test moves, with a short way to send requests.
 
-import { createFindContents } from "../../server/engine/links/kept_contents.ts";
+import { createFindContents } from "../../server/engine/access/links/kept_contents.ts";
 import type { Services } from "../../server/api/app/services.ts";
-import { createLinkedFiles } from "../../server/engine/links/linked_files.ts";
+import { createLinkedFiles } from "../../server/engine/access/links/linked_files.ts";
 import { createFixture, type Fixture, now } from "./app_fixture.ts";
 import { createFixturePool } from "./fixture_pool.ts";
 

@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { join } from "node:path";
-import { holdProblems } from "../../shared/health/hold_problems.ts";
-import { isFault } from "../../shared/health/problem.ts";
+import { holdProblems } from "../../shared/upkeep/health/hold_problems.ts";
+import { isFault } from "../../shared/upkeep/health/problem.ts";
 import { until } from "../e2e/until.ts";
 import {
   damaged,
@@ -12,7 +12,7 @@ import {
   extensions,
   layouts,
   noise,
-} from "../unit/shared/undo/damaged_files.ts";
+} from "../unit/shared/jobs/undo/damaged_files.ts";
 import { submit } from "./html_forms.ts";
 import { type Office, withCommandLine, withOffice } from "./office.ts";
 import { moment, put, share, textOf } from "./past_steps.ts";

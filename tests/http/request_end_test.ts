@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { createHttpServer } from "../../server/api/http/server.ts";
 import { createS3Face } from "../../server/api/s3/s3_face.ts";
-import { OwnRecords } from "../../server/engine/own/own_records.ts";
+import { OwnRecords } from "../../server/engine/files/own/own_records.ts";
 import { createFixture, now } from "./app_fixture.ts";
 import { logInto } from "./test_logs.ts";
 import { fetchWithToken } from "./token_fetch.ts";

@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import * as sdk from "@aws-sdk/client-s3";
-import { editUser } from "../../server/engine/people/user_changes.ts";
+import { editUser } from "../../server/engine/access/people/user_changes.ts";
 import { withProvider } from "./fake_provider.ts";
 import { audited, forEachWrite, removals, rome, share, shareTrip, trip } from "./interruptions.ts";
 import { type Office, rename, statusFor, withOffice } from "./office.ts";

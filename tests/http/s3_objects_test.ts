@@ -8,10 +8,10 @@ import { createHash, createHmac } from "node:crypto";
 import { createSum, joinedCrc } from "../../server/api/s3/checksums.ts";
 import { xmlAnswer } from "../../server/api/s3/s3_answers.ts";
 import { keptAlive } from "../../server/api/s3/slow_answer.ts";
-import { keysOfOldSecrets, resealSecrets } from "../../server/engine/auth/stored_keys.ts";
-import { expireIn } from "../../server/engine/buckets/expiry.ts";
-import { wantedBuckets } from "../../server/engine/buckets/wanted_buckets.ts";
-import { dayMs } from "../../shared/buckets/lifecycle.ts";
+import { keysOfOldSecrets, resealSecrets } from "../../server/engine/access/auth/stored_keys.ts";
+import { expireIn } from "../../server/engine/upkeep/lifecycle/expiry.ts";
+import { wantedBuckets } from "../../server/engine/files/buckets/wanted_buckets.ts";
+import { dayMs } from "../../shared/files/buckets/lifecycle.ts";
 import { codeOf, rootKey, withS3Server } from "./s3_server.ts";
 
 const Bucket = "media";

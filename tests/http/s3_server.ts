@@ -5,15 +5,18 @@ import { Buffer } from "node:buffer";
 import { request } from "node:http";
 import { createHttpServer } from "../../server/api/http/server.ts";
 import { createS3Face } from "../../server/api/s3/s3_face.ts";
-import type { AccessKey } from "../../server/engine/auth/derived_keys.ts";
-import type { ExpiryPorts } from "../../server/engine/buckets/expiry.ts";
+import type { AccessKey } from "../../server/engine/access/auth/derived_keys.ts";
+import type { ExpiryPorts } from "../../server/engine/upkeep/lifecycle/expiry.ts";
 import { createPool } from "../../server/engine/files/pool_service.ts";
-import { OwnRecords } from "../../server/engine/own/own_records.ts";
+import { OwnRecords } from "../../server/engine/files/own/own_records.ts";
 import { createFixturePool } from "./fixture_pool.ts";
 import { createFixture, type Fixture, testAccounts } from "./app_fixture.ts";
-import { type AuditedChange, withAudit } from "../../server/engine/people/pending_commands.ts";
-import { releaseBucket } from "../../server/engine/folders/reused_names.ts";
-import type { Caller } from "../../shared/people/rights.ts";
+import {
+  type AuditedChange,
+  withAudit,
+} from "../../server/engine/access/people/pending_commands.ts";
+import { releaseBucket } from "../../server/engine/jobs/folders/reused_names.ts";
+import type { Caller } from "../../shared/access/people/rights.ts";
 import { logInto } from "./test_logs.ts";
 import { createEventHub, type EventHub } from "../../server/api/app/event_hub.ts";
 

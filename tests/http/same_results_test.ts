@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { dateOf } from "../../shared/files/file_attributes.ts";
 import { problemResponse } from "../../server/api/http/problems.ts";
-import { CliFailure } from "../../server/apps/cli/base/cli_failure.ts";
+import { CliFailure } from "../../server/command/cli_failure.ts";
 import { withVerbs } from "../unit/server/apps/cli/verb_bench.ts";
 import { now } from "./app_fixture.ts";
 import { statusFor, withOffice } from "./office.ts";

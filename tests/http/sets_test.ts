@@ -2,11 +2,11 @@
 
 import assert from "node:assert/strict";
 import { assertSameBytes } from "../e2e/content.ts";
-import { provesMember } from "../../shared/merkle/proof.ts";
-import { leafHash } from "../../shared/merkle/tree.ts";
+import { provesMember } from "../../shared/files/merkle/proof.ts";
+import { leafHash } from "../../shared/files/merkle/tree.ts";
 import { bytesOfHex, hexOf } from "../../server/api/http/hex.ts";
 import { testBytes } from "../unit/server/engine/blocks/test_pool.ts";
-import { openSetNodes } from "../unit/server/engine/sets/set_nodes.ts";
+import { openSetNodes } from "../unit/server/engine/files/sets/set_nodes.ts";
 import { createFixture, type Fixture } from "./app_fixture.ts";
 
 async function withSets(body: (ask: Fixture["ask"]) => Promise<void>): Promise<void> {

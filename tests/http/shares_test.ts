@@ -3,10 +3,10 @@
 import assert from "node:assert/strict";
 import { timesScript } from "../../server/api/app/static_files.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
-import { sharedFilesMax } from "../../server/engine/links/picked_files.ts";
+import { sharedFilesMax } from "../../server/engine/access/links/picked_files.ts";
 import { createFixture, now } from "./app_fixture.ts";
 import { createPool } from "../../server/engine/files/pool_service.ts";
-import { OwnRecords } from "../../server/engine/own/own_records.ts";
+import { OwnRecords } from "../../server/engine/files/own/own_records.ts";
 import { testSession } from "./token_fetch.ts";
 
 async function share(fixture: ReturnType<typeof createFixture>, body: unknown): Promise<Response> {

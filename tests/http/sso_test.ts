@@ -1,11 +1,11 @@
 // The login by OpenID Connect: who is admitted as which user, and each way in which it must fail.
 
 import assert from "node:assert/strict";
-import { ssoId, ssoRecords } from "../../server/engine/people/account_records.ts";
-import { editUser } from "../../server/engine/people/user_changes.ts";
+import { ssoId, ssoRecords } from "../../server/engine/access/people/account_records.ts";
+import { editUser } from "../../server/engine/access/people/user_changes.ts";
 import { featuresOfOwnRecord } from "../../shared/files/record_features.ts";
-import { accountNameFor, isAccountName } from "../../shared/people/account_forms.ts";
-import { namesFor, verdictOf } from "../../shared/people/sso.ts";
+import { accountNameFor, isAccountName } from "../../shared/access/people/account_forms.ts";
+import { namesFor, verdictOf } from "../../shared/access/people/sso.ts";
 import { withVerbs } from "../unit/server/apps/cli/verb_bench.ts";
 import { withProvider } from "./fake_provider.ts";
 import { statusFor, withOffice } from "./office.ts";

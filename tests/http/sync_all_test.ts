@@ -4,9 +4,9 @@ import assert from "node:assert/strict";
 import { cpSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import { mock } from "node:test";
-import { noteRename } from "../../server/engine/folders/rename_records.ts";
+import { noteRename } from "../../server/engine/jobs/folders/rename_records.ts";
 import { until } from "../e2e/until.ts";
-import { change, failureOf } from "../unit/server/apps/cli/sync/synced_folders.ts";
+import { change, failureOf } from "../unit/server/sync/synced_folders.ts";
 import {
   type ComputerBench,
   computersOf,

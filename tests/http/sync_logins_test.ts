@@ -2,11 +2,11 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { writeLogin } from "../../server/apps/cli/base/login_file.ts";
+import { writeLogin } from "../../server/command/login_file.ts";
 import { checkout } from "../e2e/node_child.ts";
 import { until } from "../e2e/until.ts";
 import { tempFolder } from "../temp_folder.ts";
-import { change, legacyStateOf } from "../unit/server/apps/cli/sync/synced_folders.ts";
+import { change, legacyStateOf } from "../unit/server/sync/synced_folders.ts";
 import { type Office, withCommandLine, withOffice } from "./office.ts";
 
 const folder = "team/offers";

@@ -10,7 +10,7 @@ import {
   legacyStateOf,
   textsOf,
   withDeno,
-} from "../unit/server/apps/cli/sync/synced_folders.ts";
+} from "../unit/server/sync/synced_folders.ts";
 import type { VerbBench } from "../unit/server/apps/cli/verb_bench.ts";
 import { type Office, statusFor, withCommandLine, withOffice } from "./office.ts";
 

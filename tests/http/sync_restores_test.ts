@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { until } from "../e2e/until.ts";
-import { change, failureOf, textsOf } from "../unit/server/apps/cli/sync/synced_folders.ts";
+import { change, failureOf, textsOf } from "../unit/server/sync/synced_folders.ts";
 import type { VerbBench } from "../unit/server/apps/cli/verb_bench.ts";
 import { type Office, withCommandLine, withOffice } from "./office.ts";
 

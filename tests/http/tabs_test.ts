@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { asNodeId } from "../../shared/base/ids.ts";
 import { decodeTicket } from "../../shared/peer/ticket_text.ts";
-import { sketchTabs, tabMark } from "../../shared/membership/tab_count.ts";
+import { sketchTabs, tabMark } from "../../shared/cluster/membership/tab_count.ts";
 import { createFixture, keptOutPeer, node, now } from "./app_fixture.ts";
 
 const peer = "12D3KooWD3bfmNbuuuVCYwkjnFt3ukm3qaB3hDED3peHHXawvRAi";

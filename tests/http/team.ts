@@ -1,7 +1,7 @@
 // A pool with users, over real HTTP in this process.
 
 import assert from "node:assert/strict";
-import type { AccessKey } from "../../server/engine/auth/derived_keys.ts";
+import type { AccessKey } from "../../server/engine/access/auth/derived_keys.ts";
 import { type S3Server, withS3Server } from "./s3_server.ts";
 import { testToken } from "./token_fetch.ts";
 

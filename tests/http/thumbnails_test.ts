@@ -2,12 +2,12 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { Thumbnails } from "../../server/engine/thumbnails/thumbnails.ts";
-import { ThumbnailCache } from "../../server/engine/thumbnails/thumbnail_cache.ts";
+import { Thumbnails } from "../../server/engine/files/thumbnails/thumbnails.ts";
+import { ThumbnailCache } from "../../server/engine/files/thumbnails/thumbnail_cache.ts";
 import { asCid } from "../../shared/base/ids.ts";
-import { readPictureHeader } from "../../shared/thumbnails/picture_header.ts";
-import { reducedJpeg } from "../../shared/thumbnails/reduced_jpeg.ts";
-import { thumbnailWidth, versionMarkOf } from "../../shared/thumbnails/thumbnail_rules.ts";
+import { readPictureHeader } from "../../shared/files/thumbnails/picture_header.ts";
+import { reducedJpeg } from "../../shared/files/thumbnails/reduced_jpeg.ts";
+import { thumbnailWidth, versionMarkOf } from "../../shared/files/thumbnails/thumbnail_rules.ts";
 import { needing } from "../gate/needs.ts";
 import { looksOf, oriented, pictureOf } from "./pictures.ts";
 import { withRealFixture } from "./real_fixture.ts";

@@ -1,6 +1,6 @@
 // Forms a pool of the lab's nodes.
 
-import type { NodeSnapshot } from "../../shared/membership/status.ts";
+import type { NodeSnapshot } from "../../shared/cluster/membership/status.ts";
 import type { NodeChild } from "../e2e/node_child.ts";
 import { until } from "../e2e/until.ts";
 

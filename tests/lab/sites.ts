@@ -2,7 +2,7 @@
 // a host's own site: its requests do not cross the emulated connections.
 
 import assert from "node:assert/strict";
-import { signedHeaders } from "../../server/apps/cli/s3/signed_headers.ts";
+import { signedHeaders } from "../../server/transfer/s3/signed_headers.ts";
 import type { NodeChild, Program } from "../e2e/node_child.ts";
 import { until } from "../e2e/until.ts";
 import { Lab } from "./lab.ts";

@@ -4,10 +4,10 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { commonFlags } from "../../server/apps/cli/base/cli_arguments.ts";
+import { commonFlags } from "../../server/command/cli_arguments.ts";
 import { verbs } from "../../server/apps/cli/verb_table.ts";
 import { settingFlags } from "../../server/apps/launch/config.ts";
-import { isProgramName } from "../../server/apps/launch/program.ts";
+import { isProgramName } from "../../server/platform/program/program.ts";
 import { anchorsOf, codeSpansOf, commandsOf, linksOf, readPages, root } from "./pages.ts";
 import { makeReferencePages } from "./reference_pages.ts";
 

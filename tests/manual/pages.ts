@@ -16,7 +16,7 @@ const fence = /^ *```(\w*)\n(.*?)^ *```$/gms;
 
 /** The pages of the manual by name, and then the other documents. */
 export function readPages(): Page[] {
-  return ["docs", ".", "docs/internals", "shared/consensus"].flatMap((folder) =>
+  return ["docs", ".", "docs/internals", "shared/cluster/consensus"].flatMap((folder) =>
     [...Deno.readDirSync(join(root, folder))]
       .filter(({ name }) => name.endsWith(".md"))
       .map(({ name }) => join(folder, name))

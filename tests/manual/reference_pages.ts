@@ -4,10 +4,10 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { commonFlagHelp, type VerbUsage } from "../../server/apps/cli/base/cli_arguments.ts";
-import { exitCodes } from "../../server/apps/cli/base/cli_failure.ts";
+import { commonFlagHelp, type VerbUsage } from "../../server/command/cli_arguments.ts";
+import { exitCodes } from "../../server/command/cli_failure.ts";
 import { withoutAliases } from "../../server/apps/cli/base/cli_help.ts";
-import { verbGroups } from "../../server/apps/cli/base/command.ts";
+import { verbGroups } from "../../server/command/command.ts";
 import { verbs } from "../../server/apps/cli/verb_table.ts";
 import { type Setting, settingTable } from "../../server/apps/launch/setting_table.ts";
 import { type Page, root } from "./pages.ts";

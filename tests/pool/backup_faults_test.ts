@@ -3,12 +3,12 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
-import { BackupKey } from "../../server/apps/cli/packs/backup_key.ts";
-import { lockBucket } from "../../server/apps/cli/packs/bucket_lock.ts";
-import { folderStore } from "../../server/apps/cli/packs/folder_store.ts";
-import { PackBackup } from "../../server/apps/cli/packs/pack_backup.ts";
-import { PackRun } from "../../server/apps/cli/packs/pack_run.ts";
-import { recordOfJson } from "../../server/engine/rescue/saved_record.ts";
+import { BackupKey } from "../../server/backup/packs/backup_key.ts";
+import { lockBucket } from "../../server/backup/packs/bucket_lock.ts";
+import { folderStore } from "../../server/backup/packs/folder_store.ts";
+import { PackBackup } from "../../server/backup/packs/pack_backup.ts";
+import { PackRun } from "../../server/backup/packs/pack_run.ts";
+import { recordOfJson } from "../../server/engine/upkeep/rescue/saved_record.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { until } from "../e2e/until.ts";
 import { testToken } from "../http/token_fetch.ts";

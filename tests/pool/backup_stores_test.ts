@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import * as v from "valibot";
-import { BackupKey } from "../../server/apps/cli/packs/backup_key.ts";
+import { BackupKey } from "../../server/backup/packs/backup_key.ts";
 import { until } from "../e2e/until.ts";
 import { freePort } from "../e2e/free_port.ts";
 import { openLine } from "../e2e/cut_line.ts";

@@ -2,7 +2,7 @@
 // and their users' reports; none of this was recorded from a real provider.
 
 import { Buffer } from "node:buffer";
-import { signedHeaders } from "../../server/apps/cli/s3/signed_headers.ts";
+import { signedHeaders } from "../../server/transfer/s3/signed_headers.ts";
 import type { TestedBucket } from "./backup_conformance.ts";
 
 export type Provider =

@@ -3,11 +3,11 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
-import { pruneBackup } from "../../server/apps/cli/backup/backup_prune.ts";
-import { lockBackup } from "../../server/apps/cli/backup/backup_target.ts";
-import type { Command } from "../../server/apps/cli/base/command.ts";
-import { createTerminal } from "../../server/apps/cli/base/terminal.ts";
-import { folderStore } from "../../server/apps/cli/packs/folder_store.ts";
+import { pruneBackup } from "../../server/backup/backup_prune.ts";
+import { lockBackup } from "../../server/backup/backup_target.ts";
+import type { Command } from "../../server/command/command.ts";
+import { createTerminal } from "../../server/command/terminal.ts";
+import { folderStore } from "../../server/backup/packs/folder_store.ts";
 import { retentionDelayMs } from "../../shared/backup/backup_plan.ts";
 import { SkyringClient } from "../../web/client/skyring_client.ts";
 import { until } from "../e2e/until.ts";

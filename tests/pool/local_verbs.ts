@@ -2,9 +2,9 @@
 // process needs to start. There is no terminal, so nobody answers a question.
 
 import assert from "node:assert/strict";
-import { parseCliArguments } from "../../server/apps/cli/base/cli_arguments.ts";
-import { failureOf } from "../../server/apps/cli/base/cli_failure.ts";
-import { tableLines, type Terminal } from "../../server/apps/cli/base/terminal.ts";
+import { parseCliArguments } from "../../server/command/cli_arguments.ts";
+import { failureOf } from "../../server/command/cli_failure.ts";
+import { tableLines, type Terminal } from "../../server/command/terminal.ts";
 import { verbs } from "../../server/apps/cli/verb_table.ts";
 import { SkyringClient } from "../../web/client/skyring_client.ts";
 

@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { startGateway } from "../../server/apps/gateway/gateway.ts";
 import { createLog } from "../../server/platform/work/log.ts";
-import { loginRefused, withLoginLog } from "../../server/engine/auth/login_log.ts";
+import { loginRefused, withLoginLog } from "../../server/engine/access/auth/login_log.ts";
 import { freePort } from "../e2e/free_port.ts";
 import { until } from "../e2e/until.ts";
 import { needing } from "../gate/needs.ts";

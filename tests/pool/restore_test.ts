@@ -8,7 +8,7 @@ import { until } from "../e2e/until.ts";
 import { withProvider } from "../http/fake_provider.ts";
 import { asking } from "../http/team.ts";
 import { testToken } from "../http/token_fetch.ts";
-import { timeText } from "../../server/apps/cli/base/terminal.ts";
+import { timeText } from "../../server/command/terminal.ts";
 
 Deno.test({
   ...inProcess,

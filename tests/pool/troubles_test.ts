@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import type { HealthReport } from "../../shared/health/problem.ts";
+import type { HealthReport } from "../../shared/upkeep/health/problem.ts";
 import { command, takeAll } from "../e2e/loop_disk.ts";
 import { until } from "../e2e/until.ts";
 import { needing } from "../gate/needs.ts";

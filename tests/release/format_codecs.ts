@@ -4,17 +4,20 @@ import { Buffer } from "node:buffer";
 import { decodeLeaf, encodeShards } from "../../server/engine/blocks/shards/coder.ts";
 import { pointOfShard } from "../../server/engine/blocks/shards/shard_format.ts";
 import { headerOf, parseHeader } from "../../server/engine/blocks/store/segment_format.ts";
-import { jsonOfRecord, recordOfJson } from "../../server/engine/rescue/saved_record.ts";
-import * as control from "../../shared/admin/control_message.ts";
+import { jsonOfRecord, recordOfJson } from "../../server/engine/upkeep/rescue/saved_record.ts";
+import * as control from "../../shared/upkeep/admin/control_message.ts";
 import type { Cid } from "../../shared/base/ids.ts";
 import { storedIdOf } from "../../shared/blocks/shard_id.ts";
-import * as chord from "../../shared/chord/chord_message.ts";
-import { decodeRecordMessages, RecordBatch } from "../../shared/consensus/record_message.ts";
-import * as roster from "../../shared/consensus/roster_codec.ts";
-import { decodeValue, encodeValue } from "../../shared/consensus/value_codec.ts";
+import * as chord from "../../shared/cluster/chord/chord_message.ts";
+import {
+  decodeRecordMessages,
+  RecordBatch,
+} from "../../shared/cluster/consensus/record_message.ts";
+import * as roster from "../../shared/cluster/consensus/roster_codec.ts";
+import { decodeValue, encodeValue } from "../../shared/cluster/consensus/value_codec.ts";
 import { decodeEntry, encodeEntry } from "../../shared/files/file_entry.ts";
 import { decodeList, encodeList } from "../../shared/files/kept_list.ts";
-import * as swim from "../../shared/membership/swim_codec.ts";
+import * as swim from "../../shared/cluster/membership/swim_codec.ts";
 import * as catalog from "../../shared/names/catalog_message.ts";
 import { decodeKeyRecord, encodeKeyRecord } from "../../shared/names/key_record.ts";
 import { decodeAdmission, encodeAdmission } from "../../shared/peer/admission.ts";
@@ -22,9 +25,9 @@ import * as block from "../../shared/peer/block_message.ts";
 import * as frames from "../../shared/peer/frame.ts";
 import { decodeInvite, encodeInvite } from "../../shared/peer/invite.ts";
 import { decodeTicket, encodeTicket } from "../../shared/peer/ticket_text.ts";
-import * as repair from "../../shared/replication/repair_message.ts";
-import { decodeSetRequest, encodeSetRequest } from "../../shared/sets/set_message.ts";
-import { decodeSetRecord, encodeSetRecord } from "../../shared/sets/set_record.ts";
+import * as repair from "../../shared/upkeep/replication/repair_message.ts";
+import { decodeSetRequest, encodeSetRequest } from "../../shared/files/sets/set_message.ts";
+import { decodeSetRecord, encodeSetRecord } from "../../shared/files/sets/set_record.ts";
 import { samples } from "./format_samples.ts";
 
 /** `read` also gets the sample, for what a real reader knows from elsewhere, such as a count. */

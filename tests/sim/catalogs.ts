@@ -5,9 +5,9 @@
 // read from here (H5). A catalog is too old at half the age of tombstones, as in the product.
 
 import type { Lineage } from "../../shared/base/ids.ts";
-import type { ConsensusOutput } from "../../shared/consensus/consensus_port.ts";
-import { isOf } from "../../shared/consensus/chain.ts";
-import type { Value } from "../../shared/consensus/value.ts";
+import type { ConsensusOutput } from "../../shared/cluster/consensus/consensus_port.ts";
+import { isOf } from "../../shared/cluster/consensus/chain.ts";
+import type { Value } from "../../shared/cluster/consensus/value.ts";
 import { simKeys } from "./clients.ts";
 import { compareVersions } from "./history.ts";
 import { noteUnseen } from "./operator.ts";

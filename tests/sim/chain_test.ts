@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { asNodeId } from "../../shared/base/ids.ts";
-import type { Ballot } from "../../shared/consensus/value.ts";
+import type { Ballot } from "../../shared/cluster/consensus/value.ts";
 import { checkKey } from "./chain.ts";
 import { type Attempt, type KeyHistory, type Operation, versionText } from "./history.ts";
 

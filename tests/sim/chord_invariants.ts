@@ -1,9 +1,9 @@
 // The inductive invariant of Chord, and what follows from it. Source: Zave, IEEE TSE 43(12), 2017.
 // A circle here has at most 32 positions, so a set of positions is one integer.
 
-import type { Member } from "../../shared/chord/member.ts";
-import { isBetween } from "../../shared/chord/position.ts";
-import type { LocalRing } from "../../shared/chord/local_ring.ts";
+import type { Member } from "../../shared/cluster/chord/member.ts";
+import { isBetween } from "../../shared/cluster/chord/position.ts";
+import type { LocalRing } from "../../shared/cluster/chord/local_ring.ts";
 
 type Positions = number;
 

@@ -40,8 +40,8 @@ export async function chordWith(
 ): Promise<typeof import("./chord_run.ts")> {
   const [run] = await loadBroken({
     name: "chord",
-    folders: ["shared/base", "shared/chord", "tests/sim"],
-    patched: "shared/chord",
+    folders: ["shared/base", "shared/cluster/chord", "tests/sim"],
+    patched: "shared/cluster/chord",
     patches: [{ file: "member.ts", ...variants[variant] }],
     files: ["tests/sim/chord_run.ts"],
   });

@@ -2,8 +2,8 @@
 // order. After every event the invariant is checked.
 
 import { createPrng, type Prng } from "../../shared/base/prng.ts";
-import type { Member } from "../../shared/chord/member.ts";
-import { isBetween } from "../../shared/chord/position.ts";
+import type { Member } from "../../shared/cluster/chord/member.ts";
+import { isBetween } from "../../shared/cluster/chord/position.ts";
 import { bestSuccessor, principals, violation } from "./chord_invariants.ts";
 import {
   deliver,
@@ -14,7 +14,7 @@ import {
   type LocalRing,
   playRound,
   stabiliseOnce,
-} from "../../shared/chord/local_ring.ts";
+} from "../../shared/cluster/chord/local_ring.ts";
 
 export interface ChordRun {
   readonly seed: number;

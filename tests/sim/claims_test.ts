@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { asLineage } from "../../shared/base/ids.ts";
-import type { Roster } from "../../shared/ring/roster.ts";
-import type { RosterBody } from "../../shared/consensus/roster_message.ts";
+import type { Roster } from "../../shared/cluster/ring/roster.ts";
+import type { RosterBody } from "../../shared/cluster/consensus/roster_message.ts";
 import { launch } from "./nemesis.ts";
 import { feed } from "./sim_node.ts";
 import { createStage, type Stage } from "./stage.ts";

@@ -3,8 +3,8 @@
 // and some do not. The stamp's counter and the body carry the operation's number. So each version
 // leads back to its operation.
 
-import type { Change, Outcome } from "../../shared/consensus/consensus_port.ts";
-import type { Ballot, Value } from "../../shared/consensus/value.ts";
+import type { Change, Outcome } from "../../shared/cluster/consensus/consensus_port.ts";
+import type { Ballot, Value } from "../../shared/cluster/consensus/value.ts";
 import { type Condition, historyOf, type Operation, versionText } from "./history.ts";
 import { simDeadlineMs } from "./sim_settings.ts";
 import { feed, type SimNode, steadyOf } from "./sim_node.ts";

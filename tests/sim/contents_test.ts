@@ -2,7 +2,7 @@
 // lost, the other one still has the contents.
 
 import assert from "node:assert/strict";
-import type { Outcome } from "../../shared/consensus/consensus_port.ts";
+import type { Outcome } from "../../shared/cluster/consensus/consensus_port.ts";
 import { ask } from "./clients.ts";
 import { launch } from "./nemesis.ts";
 import { feed, type SimNode } from "./sim_node.ts";

@@ -3,7 +3,7 @@
 // other some time after both have started, as with mDNS. So some know only part of the others when
 // they decide. Clients write all the time.
 
-import { foundingRoster } from "../../shared/consensus/roster_change.ts";
+import { foundingRoster } from "../../shared/cluster/consensus/roster_change.ts";
 import { startClients } from "./clients.ts";
 import { historyOf } from "./history.ts";
 import { launch, startNemesis } from "./nemesis.ts";

@@ -2,7 +2,7 @@
 // during the run, and chain.ts judges it afterwards. A version is kept as text
 // ("epoch.round.node.boot"), since it is only compared and looked up.
 
-import type { Ballot } from "../../shared/consensus/value.ts";
+import type { Ballot } from "../../shared/cluster/consensus/value.ts";
 
 /** A ballot as text, the key of attempts and positions. @throws never */
 export function versionText(ballot: Ballot): string {

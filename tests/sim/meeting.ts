@@ -4,7 +4,7 @@
 // acknowledged value of any side, or a newer one of unknown outcome.
 
 import type { NodeId } from "../../shared/base/ids.ts";
-import { consensusSettings } from "../../shared/consensus/consensus.ts";
+import { consensusSettings } from "../../shared/cluster/consensus/consensus.ts";
 import { ask, type Request, simKeys } from "./clients.ts";
 import { historyOf, type Operation } from "./history.ts";
 import { checkLatest, gather, grow, start } from "./gathering.ts";

@@ -7,7 +7,7 @@ const acceptor = "acceptor.ts";
 const proposer = "proposer.ts";
 const council = "council_proposer.ts";
 
-/** By the rule's name in shared/consensus/CONSENSUS.md, from M1 to F3. */
+/** By the rule's name in shared/cluster/consensus/CONSENSUS.md, from M1 to F3. */
 const patches = {
   // M1: an acceptor still serves requests of an older epoch.
   "serve-older-epoch": [{
@@ -399,8 +399,8 @@ export type Simulator =
 export async function simulatorWith(mutant: Mutant): Promise<Simulator> {
   const [run, meeting, stage] = await loadBroken({
     name: mutant,
-    folders: ["shared", "tests/sim", "server/engine/consensus", "server/platform/disk"],
-    patched: "shared/consensus",
+    folders: ["shared", "tests/sim", "server/engine/cluster/consensus", "server/platform/disk"],
+    patched: "shared/cluster/consensus",
     patches: patches[mutant],
     files: ["tests/sim/run.ts", "tests/sim/meeting.ts", "tests/sim/stage.ts"],
   });

@@ -1,7 +1,7 @@
 // Each simulated machine brings over the records of an ended chain, as
 // server/engine/names/offers.ts does.
 
-import { latestOf, offerOf } from "../../shared/consensus/offer.ts";
+import { latestOf, offerOf } from "../../shared/cluster/consensus/offer.ts";
 import { feed, type SimNode, steadyOf } from "./sim_node.ts";
 import { simDeadlineMs } from "./sim_settings.ts";
 import type { World } from "./world.ts";

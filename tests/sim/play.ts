@@ -1,7 +1,7 @@
 // Common steps of the simulator's plays: to let time pass, to wait until a group of nodes is whole,
 // and to read a key in a calm world.
 
-import type { Value } from "../../shared/consensus/value.ts";
+import type { Value } from "../../shared/cluster/consensus/value.ts";
 import { ask } from "./clients.ts";
 import { historyOf } from "./history.ts";
 import type { SimNode } from "./sim_node.ts";

@@ -4,8 +4,8 @@
 import { sha256Text } from "../../shared/base/hash.ts";
 import type { NodeId } from "../../shared/base/ids.ts";
 import { erasureFeature } from "../../shared/base/version.ts";
-import { isOf } from "../../shared/consensus/chain.ts";
-import type { Roster } from "../../shared/ring/roster.ts";
+import { isOf } from "../../shared/cluster/consensus/chain.ts";
+import type { Roster } from "../../shared/cluster/ring/roster.ts";
 import { feed, type NodeWorld, type SimNode } from "./sim_node.ts";
 
 /** `name` with a suffix, so that all nodes want one of the last two points and most must go on. */

@@ -1,7 +1,7 @@
 // A member that was expelled asks for its old point, so that its shards count again (R10).
 
 import assert from "node:assert/strict";
-import { pointOf } from "../../shared/ring/points.ts";
+import { pointOf } from "../../shared/cluster/ring/points.ts";
 import { calm, launch, populate } from "./nemesis.ts";
 import { runFor } from "./play.ts";
 import { askForErasure } from "./points.ts";

@@ -3,7 +3,7 @@
 // declares lost disks that slots or the council still wait for. Only changes that rule H5 allows to
 // be lost may be missing.
 
-import type { ConsensusSettings } from "../../shared/consensus/consensus_port.ts";
+import type { ConsensusSettings } from "../../shared/cluster/consensus/consensus_port.ts";
 import type { NodeId } from "../../shared/base/ids.ts";
 import { councilMax } from "../../shared/base/limits.ts";
 import { checkKey } from "./chain.ts";

@@ -1,11 +1,11 @@
-// Checks the promise that the collector of blocks uses (server/engine/replication/settlement.ts).
-// Each member looks through its registers twice, and each time finds only decided values. Then no
-// write from long before can be decided any more. Here a member looks at all rows at once, and the
-// time between two looks covers messages under way. Tombstones do not count, since they need no
-// blocks.
+// Checks the promise that the collector of blocks uses
+// (server/engine/upkeep/replication/settlement.ts). Each member looks through its registers twice,
+// and each time finds only decided values. Then no write from long before can be decided any more.
+// Here a member looks at all rows at once, and the time between two looks covers messages under
+// way. Tombstones do not count, since they need no blocks.
 
-import type { Roster } from "../../shared/ring/roster.ts";
-import type { Ballot } from "../../shared/consensus/value.ts";
+import type { Roster } from "../../shared/cluster/ring/roster.ts";
+import type { Ballot } from "../../shared/cluster/consensus/value.ts";
 import { simKeys } from "./clients.ts";
 import { compareVersions, type KeyHistory, type Settlement } from "./history.ts";
 import type { SimNode } from "./sim_node.ts";

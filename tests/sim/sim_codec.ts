@@ -2,9 +2,15 @@
 // real peers would refuse a message with an unknown field.
 
 import { isDeepStrictEqual } from "node:util";
-import type { ConsensusMessage } from "../../shared/consensus/consensus_port.ts";
-import { decodeRecordMessages, RecordBatch } from "../../shared/consensus/record_message.ts";
-import { decodeRosterMessage, encodeRosterMessage } from "../../shared/consensus/roster_codec.ts";
+import type { ConsensusMessage } from "../../shared/cluster/consensus/consensus_port.ts";
+import {
+  decodeRecordMessages,
+  RecordBatch,
+} from "../../shared/cluster/consensus/record_message.ts";
+import {
+  decodeRosterMessage,
+  encodeRosterMessage,
+} from "../../shared/cluster/consensus/roster_codec.ts";
 
 const rosterKinds: ReadonlySet<string> = new Set(["hello", "rosters", "want", "meet"]);
 

@@ -11,11 +11,11 @@ import type {
   RegisterRows,
   SavedConsensus,
   SlotState,
-} from "../../shared/consensus/consensus_port.ts";
-import type { AcceptedRow } from "../../shared/consensus/register_message.ts";
-import type { Ballot, Value } from "../../shared/consensus/value.ts";
-import type { Roster } from "../../shared/ring/roster.ts";
-import type { CouncilState } from "../../shared/consensus/roster_message.ts";
+} from "../../shared/cluster/consensus/consensus_port.ts";
+import type { AcceptedRow } from "../../shared/cluster/consensus/register_message.ts";
+import type { Ballot, Value } from "../../shared/cluster/consensus/value.ts";
+import type { Roster } from "../../shared/cluster/ring/roster.ts";
+import type { CouncilState } from "../../shared/cluster/consensus/roster_message.ts";
 import { compareVersions } from "./history.ts";
 
 /** The catalog of a node: decided values by key. */

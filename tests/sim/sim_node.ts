@@ -6,7 +6,7 @@
 import { assert } from "../../shared/base/assert.ts";
 import type { NodeId } from "../../shared/base/ids.ts";
 import type { Prng } from "../../shared/base/prng.ts";
-import { createConsensus } from "../../shared/consensus/consensus.ts";
+import { createConsensus } from "../../shared/cluster/consensus/consensus.ts";
 import type {
   Consensus,
   ConsensusInput,
@@ -14,9 +14,9 @@ import type {
   ConsensusSettings,
   SlotPlacement,
   VoterPaths,
-} from "../../shared/consensus/consensus_port.ts";
+} from "../../shared/cluster/consensus/consensus_port.ts";
 import type { Action, EventQueue } from "./event_queue.ts";
-import type { Outbox } from "../../server/engine/consensus/consensus_outbox.ts";
+import type { Outbox } from "../../server/engine/cluster/consensus/consensus_outbox.ts";
 import { createSimDisk, type SimDisk } from "./sim_disk.ts";
 import { createSimOutbox } from "./sim_outbox.ts";
 

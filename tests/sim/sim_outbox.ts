@@ -6,7 +6,7 @@ import {
   createOutbox,
   type Outbox,
   type Released,
-} from "../../server/engine/consensus/consensus_outbox.ts";
+} from "../../server/engine/cluster/consensus/consensus_outbox.ts";
 import type { SimDisk } from "./sim_disk.ts";
 
 export interface SimOutboxOptions {

@@ -3,9 +3,9 @@
 // Mappings to Increase Hit Rates (1998).
 
 import { asSlot, type NodeId, type Slot } from "../../shared/base/ids.ts";
-import type { SlotPlacement } from "../../shared/consensus/consensus_port.ts";
-import type { Roster } from "../../shared/ring/roster.ts";
-import { voterChooser, voterCount } from "../../shared/ring/voters.ts";
+import type { SlotPlacement } from "../../shared/cluster/consensus/consensus_port.ts";
+import type { Roster } from "../../shared/cluster/ring/roster.ts";
+import { voterChooser, voterCount } from "../../shared/cluster/ring/voters.ts";
 
 const slots = 3;
 

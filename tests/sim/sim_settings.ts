@@ -3,8 +3,8 @@
 // has paged reads, trimmed rosters and jumps.
 
 import type { Prng } from "../../shared/base/prng.ts";
-import { consensusSettings } from "../../shared/consensus/consensus.ts";
-import type { ConsensusSettings } from "../../shared/consensus/consensus_port.ts";
+import { consensusSettings } from "../../shared/cluster/consensus/consensus.ts";
+import type { ConsensusSettings } from "../../shared/cluster/consensus/consensus_port.ts";
 import type { Profile } from "./profiles.ts";
 
 /** Deadline of an operation in the simulator: short, to test the rules about deadlines. */

@@ -4,7 +4,7 @@
 // second.
 
 import { asNodeId, asSlot, type NodeId } from "../../shared/base/ids.ts";
-import type { Roster } from "../../shared/ring/roster.ts";
+import type { Roster } from "../../shared/cluster/ring/roster.ts";
 import { checkKey } from "./chain.ts";
 import { ask, type Request } from "./clients.ts";
 import type { Operation } from "./history.ts";

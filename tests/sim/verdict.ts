@@ -5,14 +5,14 @@
 // member counts none, on the basis of its own roster.
 
 import { asSlot, idEnding } from "../../shared/base/ids.ts";
-import { majority } from "../../shared/consensus/roster_change.ts";
-import { expelledIn } from "../../shared/health/expelled.ts";
-import type { MemberFacts } from "../../shared/health/facts.ts";
-import { healthOf } from "../../shared/health/health.ts";
-import { type HealthReport, isAcceptable } from "../../shared/health/problem.ts";
-import { refusalOf } from "../../shared/health/readiness.ts";
-import { copyBasis } from "../../shared/replication/copy_count.ts";
-import type { Member } from "../../shared/ring/roster.ts";
+import { majority } from "../../shared/cluster/consensus/roster_change.ts";
+import { expelledIn } from "../../shared/upkeep/health/expelled.ts";
+import type { MemberFacts } from "../../shared/upkeep/health/facts.ts";
+import { healthOf } from "../../shared/upkeep/health/health.ts";
+import { type HealthReport, isAcceptable } from "../../shared/upkeep/health/problem.ts";
+import { refusalOf } from "../../shared/upkeep/health/readiness.ts";
+import { copyBasis } from "../../shared/upkeep/replication/copy_count.ts";
+import type { Member } from "../../shared/cluster/ring/roster.ts";
 import type { SimNode } from "./sim_node.ts";
 import { complain, upNodes, type World } from "./world.ts";
 

@@ -3,8 +3,8 @@
 
 import { asSlot } from "../../shared/base/ids.ts";
 import { votersFeature } from "../../shared/base/version.ts";
-import { isOf } from "../../shared/consensus/chain.ts";
-import type { Roster } from "../../shared/ring/roster.ts";
+import { isOf } from "../../shared/cluster/consensus/chain.ts";
+import type { Roster } from "../../shared/cluster/ring/roster.ts";
 import type { Profile } from "./profiles.ts";
 import { feed, type NodeWorld, type SimNode } from "./sim_node.ts";
 

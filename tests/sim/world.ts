@@ -11,11 +11,11 @@ import type {
   ConsensusWrite,
   SlotPlacement,
   VoterPaths,
-} from "../../shared/consensus/consensus_port.ts";
-import { createdBallot } from "../../shared/consensus/ballot.ts";
-import type { Ballot, Value } from "../../shared/consensus/value.ts";
-import { isElder } from "../../shared/consensus/roster_change.ts";
-import type { Roster } from "../../shared/ring/roster.ts";
+} from "../../shared/cluster/consensus/consensus_port.ts";
+import { createdBallot } from "../../shared/cluster/consensus/ballot.ts";
+import type { Ballot, Value } from "../../shared/cluster/consensus/value.ts";
+import { isElder } from "../../shared/cluster/consensus/roster_change.ts";
+import type { Roster } from "../../shared/cluster/ring/roster.ts";
 import { createEventQueue } from "./event_queue.ts";
 import { type History, historyOf, type Settlement, versionText } from "./history.ts";
 import { pointFaults, withCrowdedHash } from "./points.ts";

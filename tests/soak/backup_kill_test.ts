@@ -8,7 +8,7 @@ import { randomBytes } from "node:crypto";
 import { readdirSync } from "node:fs";
 import { createServer, request } from "node:http";
 import { join, relative } from "node:path";
-import { timeText } from "../../server/apps/cli/base/terminal.ts";
+import { timeText } from "../../server/command/terminal.ts";
 import { freePort } from "../e2e/free_port.ts";
 import { checkout } from "../e2e/node_child.ts";
 import { sdkClient } from "../e2e/s3_sdk.ts";

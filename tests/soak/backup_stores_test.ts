@@ -4,7 +4,7 @@ import * as sdk from "@aws-sdk/client-s3";
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { join } from "node:path";
-import { BackupKey } from "../../server/apps/cli/packs/backup_key.ts";
+import { BackupKey } from "../../server/backup/packs/backup_key.ts";
 import { startRival } from "../bench/rival_process.ts";
 import { freePort } from "../e2e/free_port.ts";
 import { checkout } from "../e2e/node_child.ts";

@@ -2,7 +2,7 @@
 // warns of something that has not happened, blames a sound node, or omits a fault that still lasts.
 
 import assert from "node:assert/strict";
-import type { HealthReport, Problem } from "../../shared/health/problem.ts";
+import type { HealthReport, Problem } from "../../shared/upkeep/health/problem.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import type { NodeChild } from "../e2e/node_child.ts";
 import { until } from "../e2e/until.ts";

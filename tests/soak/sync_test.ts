@@ -13,7 +13,7 @@ import { until } from "../e2e/until.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { cliOf, lastRelease, presentProgram, programOf } from "../release/releases.ts";
 import { simulateSync } from "../sim/sync/run.ts";
-import { change, contentsOf } from "../unit/server/apps/cli/sync/synced_folders.ts";
+import { change, contentsOf } from "../unit/server/sync/synced_folders.ts";
 
 const options = { seconds: { type: "string", default: "300" } } as const;
 const runMs = 1_000 * Number(parseArgs({ args: Deno.args, options, strict: false }).values.seconds);

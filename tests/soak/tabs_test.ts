@@ -15,7 +15,7 @@ import { NodePool } from "../e2e/node_pool.ts";
 import { cutInto, openTab } from "../e2e/tab_peer.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { until } from "../e2e/until.ts";
-import type { RawTab } from "../unit/server/engine/tabs/raw_tab.ts";
+import type { RawTab } from "../unit/server/engine/blocks/tabs/raw_tab.ts";
 
 const minutes = Number(Deno.env.get("SKYRING_SOAK_MINUTES") ?? 10);
 const atOnce = 24;

@@ -1,8 +1,8 @@
 // One shape for each state of a node, so that colour is never the only sign, and the colour class
 // (tone) that belongs to it.
 
-import type { Liveness } from "../../shared/membership/status.ts";
-import type { Phase } from "../../shared/membership/phase.ts";
+import type { Liveness } from "../../shared/cluster/membership/status.ts";
+import type { Phase } from "../../shared/cluster/membership/phase.ts";
 
 /** Colours by meaning: the class is-<tone> of the style sheet. */
 export type Tone = "held" | "wanted" | "risk" | "surplus" | "tab" | "off";

@@ -1,7 +1,7 @@
 // The last hour as a ribbon: a column a minute, as high as the copies of the weakest block, with
 // marks where nodes came and went.
 
-import type { PoolMinute } from "../../shared/membership/pool_history.ts";
+import type { PoolMinute } from "../../shared/cluster/membership/pool_history.ts";
 import { boxPath, escapeMarkup, fillPaths } from "./svg.ts";
 
 const minuteMs = 60_000;

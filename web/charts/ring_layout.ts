@@ -2,7 +2,7 @@
 // ring_layers.ts draws it.
 
 import type { Sign } from "./glyph.ts";
-import { allot, ringTicks } from "../../shared/ring/ring_ticks.ts";
+import { allot, ringTicks } from "../../shared/cluster/ring/ring_ticks.ts";
 import { polar, short } from "./svg.ts";
 
 /** One node of the ring, in ring order. */

@@ -5,8 +5,8 @@ import { startedJobAnswer } from "../../shared/api/job_answers.ts";
 import { policyListAnswer, policyPlanShape } from "../../shared/api/policy_answers.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { allowed, checkName, encodeName } from "../../shared/base/name.ts";
-import { type Form, parseForm } from "../../shared/policies/form.ts";
-import type { PolicyPlan } from "../../shared/policies/plan.ts";
+import { type Form, parseForm } from "../../shared/upkeep/policies/form.ts";
+import type { PolicyPlan } from "../../shared/upkeep/policies/plan.ts";
 import { readShape } from "./answer_shape.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 

@@ -5,8 +5,8 @@
 import * as v from "valibot";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { toHex } from "../../shared/base/hash.ts";
-import { provesMember } from "../../shared/merkle/proof.ts";
-import { leafHash, RootBuilder } from "../../shared/merkle/tree.ts";
+import { provesMember } from "../../shared/files/merkle/proof.ts";
+import { leafHash, RootBuilder } from "../../shared/files/merkle/tree.ts";
 import { addedAnswer, memberAnswer, setAnswer } from "../../shared/api/set_answers.ts";
 import { fieldsOf } from "../../shared/api/fields.ts";
 import { readShape } from "./answer_shape.ts";

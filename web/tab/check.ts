@@ -6,8 +6,8 @@ import { sha256 } from "@noble/hashes/sha2.js";
 import { fromString } from "uint8arrays/from-string";
 import * as v from "valibot";
 import { MiB } from "../../shared/base/limits.ts";
-import { provesMember } from "../../shared/merkle/proof.ts";
-import { leafPrefix } from "../../shared/merkle/tree.ts";
+import { provesMember } from "../../shared/files/merkle/proof.ts";
+import { leafPrefix } from "../../shared/files/merkle/tree.ts";
 import { memberAnswer } from "../../shared/api/set_answers.ts";
 
 /** A larger member is loaded only when the user wants it. */

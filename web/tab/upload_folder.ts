@@ -1,7 +1,7 @@
 // Makes dashboard uploads follow their destination folder when it is renamed. Otherwise, after `a/`
 // is renamed to `b/`, the remaining uploads would recreate `a/`.
 
-import type { TrackedFolder } from "../../shared/folders/tracked_folder.ts";
+import type { TrackedFolder } from "../../shared/jobs/folders/tracked_folder.ts";
 
 /**
  * The timeout for looking up the destination folder's current name. If the lookup times out,

@@ -1,23 +1,23 @@
 // The services as one caller has them. Routes are built over these, so a member's routes hold
 // nothing that reaches a foreign file, and the orders of an admin go into the audit log.
 
-import { isFileJob } from "../../../shared/admin/pool_job.ts";
+import { isFileJob } from "../../../shared/upkeep/admin/pool_job.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { formatSize } from "../../../shared/base/units.ts";
-import { PoolHistory } from "../../../shared/membership/pool_history.ts";
-import { type Caller, may, sees } from "../../../shared/people/rights.ts";
-import { redactJob } from "../../engine/bulk/job_ids.ts";
+import { PoolHistory } from "../../../shared/cluster/membership/pool_history.ts";
+import { type Caller, may, sees } from "../../../shared/access/people/rights.ts";
+import { redactJob } from "../../engine/jobs/bulk/job_ids.ts";
 import { formOfFile } from "../../engine/files/file_info.ts";
 import type { FileInfo, Pool } from "../../engine/files/pool.ts";
-import { formOf, formWords } from "../../../shared/policies/form.ts";
-import type { NodeActions, OrderOptions } from "../../engine/admin/node_actions.ts";
-import { assertMay, forAdmins, guardedPool } from "../../engine/people/guarded_pool.ts";
-import { withAudit } from "../../engine/people/pending_commands.ts";
+import { formOf, formWords } from "../../../shared/upkeep/policies/form.ts";
+import type { NodeActions, OrderOptions } from "../../engine/upkeep/admin/node_actions.ts";
+import { assertMay, forAdmins, guardedPool } from "../../engine/access/people/guarded_pool.ts";
+import { withAudit } from "../../engine/access/people/pending_commands.ts";
 import { inEitherForm } from "../http/name_forms.ts";
 import type { EventHub, SentEvent } from "./event_hub.ts";
 import type { Services } from "./services.ts";
-import type { Buckets } from "../../engine/buckets/bucket_rules.ts";
+import type { Buckets } from "../../engine/files/buckets/bucket_rules.ts";
 
 /** The services of a node for a user, or for the admin token. */
 export function servicesOf(node: Services, caller: Caller): Services {

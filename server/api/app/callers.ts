@@ -9,15 +9,15 @@ import {
   visitorQuestionShape,
 } from "../../../shared/api/people_answers.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { changePassword } from "../../engine/people/invitations.ts";
-import { changeUser } from "../../engine/people/users.ts";
+import { changePassword } from "../../engine/access/people/invitations.ts";
+import { changeUser } from "../../engine/access/people/users.ts";
 import { readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import { type App, route } from "./routes.ts";
 import type { Services } from "./services.ts";
 import { codeField, revokeKeysField } from "../../../shared/api/login_answers.ts";
 import { addressOf } from "./gateway_word.ts";
-import { logInWithPassword } from "../../engine/people/password_login.ts";
+import { logInWithPassword } from "../../engine/access/people/password_login.ts";
 
 const nameBody = v.strictObject({ displayName: text });
 const passwordBody = v.strictObject({

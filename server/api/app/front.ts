@@ -3,7 +3,7 @@
 //
 // It is no middleware of the router, which would cost more than finding the route.
 
-import { type Caller, tokenHolder } from "../../../shared/people/rights.ts";
+import { type Caller, tokenHolder } from "../../../shared/access/people/rights.ts";
 import {
   type AccessQuestion,
   assertOnlyReads,

@@ -7,7 +7,7 @@ import { Buffer } from "node:buffer";
 import * as v from "valibot";
 import { isInRanges } from "../../platform/net/address_ranges.ts";
 import { isLoopback, isProxied } from "../../platform/net/loopback.ts";
-import { isSame } from "../../engine/auth/signing.ts";
+import { isSame } from "../../engine/access/auth/signing.ts";
 import { sealOf } from "../http/token_seal.ts";
 import { adminTokens, type HttpConfig, originOf, placeOf } from "../http/auth.ts";
 import { urlOf } from "../http/plain_request.ts";

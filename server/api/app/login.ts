@@ -4,7 +4,7 @@
 
 import * as v from "valibot";
 import { browserText } from "../../../shared/words/people_words.ts";
-import { isSame } from "../../engine/auth/signing.ts";
+import { isSame } from "../../engine/access/auth/signing.ts";
 import { isRefusal, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { networkOf } from "../../../shared/base/places.ts";
 import { LoginPage, type LoginRefusal } from "../../../web/pages/access/login.tsx";
@@ -28,14 +28,14 @@ import {
   userSessionsIn,
 } from "../http/session.ts";
 import { styleSheet } from "./static_files.ts";
-import type { Login, LoginWish, Sessions, Visitors } from "../../engine/people/accounts.ts";
+import type { Login, LoginWish, Sessions, Visitors } from "../../engine/access/people/accounts.ts";
 import { statusOf } from "../http/problems.ts";
 import { addressOf, visitedOrigin } from "./gateway_word.ts";
 import { logoutCookie } from "./sso_state.ts";
 import type { Log } from "../../platform/work/log.ts";
-import { loginRefused, logLogin } from "../../engine/auth/login_log.ts";
-import { nameIn } from "../../engine/auth/credentials.ts";
-import { type Challenge, challengeShape } from "../../../shared/people/login_policy.ts";
+import { loginRefused, logLogin } from "../../engine/access/auth/login_log.ts";
+import { nameIn } from "../../engine/access/auth/credentials.ts";
+import { type Challenge, challengeShape } from "../../../shared/access/people/login_policy.ts";
 import { ChallengePage, RecoveryCodesPage } from "../../../web/pages/access/second_factor.tsx";
 
 const loginBytesMax = 4_096;

@@ -1,7 +1,7 @@
 // The app to which every resource adds its routes. A route of the API is added together with its
 // description, from which openapi.ts makes the document.
 
-import type { Caller } from "../../../shared/people/rights.ts";
+import type { Caller } from "../../../shared/access/people/rights.ts";
 import { type Context, type Handler, Hono } from "hono";
 import type * as v from "valibot";
 import { type AnswerShape, type Shaped, text, whole } from "../../../shared/api/fields.ts";
@@ -21,9 +21,9 @@ export type App = Hono<{ Bindings: Connection }> & {
 
 /**
  * Who may use a route. A route is for members if all that it reads or changes goes through
- * `services.pool`, engine/people/ or engine/folders/, which apply the caller's rights, or if it
- * tells nothing about any file. A tab that seeds can read every block, so that is a right of its
- * own. Gateways have no routes, so isOpen() in auth.ts knows the public paths too.
+ * `services.pool`, engine/access/people/ or engine/jobs/folders/, which apply the caller's rights,
+ * or if it tells nothing about any file. A tab that seeds can read every block, so that is a right
+ * of its own. Gateways have no routes, so isOpen() in auth.ts knows the public paths too.
  */
 export type RouteAccess = "public" | "member" | "seeder" | "admin";
 

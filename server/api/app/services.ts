@@ -5,28 +5,28 @@ import type {
   NodeSnapshot,
   StatusSnapshot,
   WorkerSnapshot,
-} from "../../../shared/membership/status.ts";
-import type { PoolHistory } from "../../../shared/membership/pool_history.ts";
+} from "../../../shared/cluster/membership/status.ts";
+import type { PoolHistory } from "../../../shared/cluster/membership/pool_history.ts";
 import type { Ticket } from "../../../shared/peer/admission.ts";
-import type { HealLine } from "../../engine/replication/heal.ts";
-import type { Walk } from "../../engine/chord/ring_walk.ts";
+import type { HealLine } from "../../engine/upkeep/replication/heal.ts";
+import type { Walk } from "../../engine/cluster/chord/ring_walk.ts";
 import type { Lookup } from "../../engine/files/lookup.ts";
-import type { NodeActions } from "../../engine/admin/node_actions.ts";
-import type { Keys } from "../../engine/keys/keys.ts";
+import type { NodeActions } from "../../engine/upkeep/admin/node_actions.ts";
+import type { Keys } from "../../engine/files/keys/keys.ts";
 import type { Pool } from "../../engine/files/pool.ts";
-import type { Voters } from "../../engine/membership/voters.ts";
-import type { Policies } from "../../engine/policies/policy_service.ts";
-import type { PoolRecords } from "../../engine/rescue/pool_records.ts";
-import type { AccessKey } from "../../engine/auth/derived_keys.ts";
-import type { Operations } from "../../engine/folders/operations.ts";
-import type { Crowds } from "../../engine/links/crowds.ts";
-import type { LinkEngine } from "../../engine/links/link_records.ts";
-import type { OwnRecords } from "../../engine/own/own_records.ts";
-import type { Sets } from "../../engine/sets/sets.ts";
-import type { RareBlock } from "../../engine/tabs/rare_blocks.ts";
-import type { TabNews } from "../../engine/tabs/tab_names.ts";
-import type { NamedTab } from "../../../shared/membership/node_report.ts";
-import type { Thumbnails } from "../../engine/thumbnails/thumbnails.ts";
+import type { Voters } from "../../engine/cluster/membership/voters.ts";
+import type { Policies } from "../../engine/upkeep/policies/policy_service.ts";
+import type { PoolRecords } from "../../engine/upkeep/rescue/pool_records.ts";
+import type { AccessKey } from "../../engine/access/auth/derived_keys.ts";
+import type { Operations } from "../../engine/jobs/folders/operations.ts";
+import type { Crowds } from "../../engine/access/links/crowds.ts";
+import type { LinkEngine } from "../../engine/access/links/link_records.ts";
+import type { OwnRecords } from "../../engine/files/own/own_records.ts";
+import type { Sets } from "../../engine/files/sets/sets.ts";
+import type { RareBlock } from "../../engine/blocks/tabs/rare_blocks.ts";
+import type { TabNews } from "../../engine/blocks/tabs/tab_names.ts";
+import type { NamedTab } from "../../../shared/cluster/membership/node_report.ts";
+import type { Thumbnails } from "../../engine/files/thumbnails/thumbnails.ts";
 import type { PeerInfo } from "../../platform/net/network.ts";
 import type { Log } from "../../platform/work/log.ts";
 import type { EventHub } from "./event_hub.ts";
@@ -35,16 +35,16 @@ import type { LoginCodes } from "../http/login_codes.ts";
 import type { MetricFamily } from "./metrics_text.ts";
 import type { Challenge } from "../http/token_proof.ts";
 import type { AnswerCount } from "../http/request_end.ts";
-import type { PoolHealth } from "../../engine/health/pool_health.ts";
-import { Accounts } from "../../engine/people/accounts.ts";
-import type { Caller } from "../../../shared/people/rights.ts";
-import type { Buckets } from "../../engine/buckets/bucket_rules.ts";
-import type { UndoFor } from "../../engine/undo/undo.ts";
-import type { ChangeFeed } from "../../engine/changes/change_feed.ts";
-import type { FileIndex } from "../../engine/file_index/file_index.ts";
-import type { PoolCertificates } from "../../engine/https/pool_certificates.ts";
-import type { CallNode } from "../../../shared/admin/node_calls.ts";
-import type { Presence } from "../../engine/computers/presence.ts";
+import type { PoolHealth } from "../../engine/upkeep/health/pool_health.ts";
+import { Accounts } from "../../engine/access/people/accounts.ts";
+import type { Caller } from "../../../shared/access/people/rights.ts";
+import type { Buckets } from "../../engine/files/buckets/bucket_rules.ts";
+import type { UndoFor } from "../../engine/jobs/undo/undo.ts";
+import type { ChangeFeed } from "../../engine/team/changes/change_feed.ts";
+import type { FileIndex } from "../../engine/names/index/file_index.ts";
+import type { PoolCertificates } from "../../engine/access/https/pool_certificates.ts";
+import type { CallNode } from "../../../shared/upkeep/admin/node_calls.ts";
+import type { Presence } from "../../engine/team/computers/presence.ts";
 
 /** One page of a list whose cursor is the last item's own key. */
 export interface Page<Item> {

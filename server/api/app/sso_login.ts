@@ -1,7 +1,7 @@
 // The two halves of a login by OpenID Connect: to the provider, and back. Gateways and edge nodes
 // pass both on, and each half may reach another node.
 
-import { findUser } from "../../engine/people/users.ts";
+import { findUser } from "../../engine/access/people/users.ts";
 import { type App, openTo } from "./routes.ts";
 import { userCookies, userSessionsIn } from "../http/session.ts";
 import {
@@ -9,8 +9,8 @@ import {
   randomId,
   sessionIdIn,
   sessionMs,
-} from "../../engine/auth/credentials.ts";
-import type { StoredSso } from "../../engine/people/account_records.ts";
+} from "../../engine/access/auth/credentials.ts";
+import type { StoredSso } from "../../engine/access/people/account_records.ts";
 import {
   namesFor,
   poolGroupsOf,
@@ -18,13 +18,13 @@ import {
   ssoPath,
   type Verdict,
   verdictOf,
-} from "../../../shared/people/sso.ts";
+} from "../../../shared/access/people/sso.ts";
 import { browserText } from "../../../shared/words/people_words.ts";
 import { hasCode, isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import { SsoFailure, SsoOnward, SsoTest } from "../../../web/pages/access/sso_login.tsx";
-import { loginAddress, type Person, personOf } from "../../engine/sso/provider.ts";
-import { providerOf, requireSso } from "../../engine/sso/sso_setting.ts";
-import { admit, linkedUser, linkUser, notAdmitted } from "../../engine/sso/sso_users.ts";
+import { loginAddress, type Person, personOf } from "../../engine/team/sso/provider.ts";
+import { providerOf, requireSso } from "../../engine/team/sso/sso_setting.ts";
+import { admit, linkedUser, linkUser, notAdmitted } from "../../engine/team/sso/sso_users.ts";
 import type { Connection } from "../http/http_sockets.ts";
 import { statusOf } from "../http/problems.ts";
 import { addressOf, visitedOrigin } from "./gateway_word.ts";
@@ -41,7 +41,7 @@ import {
   logoutCookie,
 } from "./sso_state.ts";
 import { styleSheet } from "./static_files.ts";
-import { logLogin } from "../../engine/auth/login_log.ts";
+import { logLogin } from "../../engine/access/auth/login_log.ts";
 
 /** Adds the routes. */
 export function routeSsoLogin(app: App, services: Services): void {

@@ -6,11 +6,11 @@
 
 import { Buffer } from "node:buffer";
 import * as v from "valibot";
-import { isSame, sign } from "../../engine/auth/signing.ts";
-import type { StoredSso } from "../../engine/people/account_records.ts";
-import { ssoPath } from "../../../shared/people/sso.ts";
+import { isSame, sign } from "../../engine/access/auth/signing.ts";
+import type { StoredSso } from "../../engine/access/people/account_records.ts";
+import { ssoPath } from "../../../shared/access/people/sso.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import type { Checks } from "../../engine/sso/provider.ts";
+import type { Checks } from "../../engine/team/sso/provider.ts";
 import { cookiesIn } from "../http/session.ts";
 
 const shape = v.object({

@@ -3,13 +3,13 @@
 // refused cross-site requests before, and GET changes nothing.
 
 import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
-import { newOperationId } from "../../engine/bulk/job_ids.ts";
+import { newOperationId } from "../../engine/jobs/bulk/job_ids.ts";
 import { type Cid } from "../../../shared/base/ids.ts";
-import { parseForm } from "../../../shared/policies/form.ts";
+import { parseForm } from "../../../shared/upkeep/policies/form.ts";
 import { FilePage } from "../../../web/pages/files/file.tsx";
 import { fileHref, folderOf } from "../../../web/pages/base/words.ts";
 import { ShareBox } from "../../../web/pages/files/share_box.tsx";
-import { transferFile } from "../../engine/bulk/file_transfer.ts";
+import { transferFile } from "../../engine/jobs/bulk/file_transfer.ts";
 import { parseCid } from "../http/requests.ts";
 import { type App, openTo } from "../app/routes.ts";
 import { isSecure } from "../http/auth.ts";

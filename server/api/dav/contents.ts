@@ -11,7 +11,7 @@ import {
 } from "../../../shared/files/file_labels.ts";
 import { dateOf } from "../../../shared/files/file_attributes.ts";
 import { folderMode } from "../../engine/files/folder_marks.ts";
-import { guarded } from "../../engine/bulk/work.ts";
+import { guarded } from "../../engine/jobs/bulk/work.ts";
 import { etagOf, writeCondition } from "../http/conditions.ts";
 import { requestDigests } from "../http/digests.ts";
 import { contentHeaders } from "../http/media_types.ts";

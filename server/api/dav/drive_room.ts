@@ -2,7 +2,7 @@
 // member never sees the bytes of the whole pool. Source: RFC 4331
 
 import { topFolderOf } from "../../../shared/files/quota.ts";
-import { may } from "../../../shared/people/rights.ts";
+import { may } from "../../../shared/access/people/rights.ts";
 import type { Services } from "../app/services.ts";
 
 /** In bytes. */

@@ -1,12 +1,12 @@
 // DELETE of a file, or of a folder with all below it. Source: RFC 4918, 9.6
 
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { may } from "../../../shared/people/rights.ts";
+import { may } from "../../../shared/access/people/rights.ts";
 import { isBucketName } from "../../../shared/names/bucket_name.ts";
 import { dateOf } from "../../../shared/files/file_attributes.ts";
 import { keepFolder } from "../../engine/files/folder_marks.ts";
-import { guarded } from "../../engine/bulk/work.ts";
-import type { Operation } from "../../engine/folders/operations.ts";
+import { guarded } from "../../engine/jobs/bulk/work.ts";
+import type { Operation } from "../../engine/jobs/folders/operations.ts";
 import { writeCondition } from "../http/conditions.ts";
 import { failureOf, type Outcome } from "./dav_answers.ts";
 import { type DavPorts, type DavRequest, hrefOf, lastingCaller, parentOf } from "./dav_request.ts";

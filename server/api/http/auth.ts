@@ -10,17 +10,17 @@
 // logged. A path is judged as it came: an escape can only hide that no token is needed.
 
 import { Buffer } from "node:buffer";
-import { ssoCallbackPath, ssoPath } from "../../../shared/people/sso.ts";
+import { ssoCallbackPath, ssoPath } from "../../../shared/access/people/sso.ts";
 import {
   type Caller,
   readTokenHolder,
   stranger,
   tokenHolder,
-} from "../../../shared/people/rights.ts";
-import { isSame } from "../../engine/auth/signing.ts";
+} from "../../../shared/access/people/rights.ts";
+import { isSame } from "../../engine/access/auth/signing.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { keyIdIn } from "../../../shared/people/account_forms.ts";
-import type { Credential, Sessions } from "../../engine/people/accounts.ts";
+import { keyIdIn } from "../../../shared/access/people/account_forms.ts";
+import type { Credential, Sessions } from "../../engine/access/people/accounts.ts";
 import { tokenSessionsIn, userSessionsIn } from "./session.ts";
 import { isHost, type RequestUrl } from "./target.ts";
 

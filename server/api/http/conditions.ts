@@ -5,7 +5,7 @@
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { asCid } from "../../../shared/base/ids.ts";
 import type { KnownFile, WriteCondition } from "../../engine/files/pool.ts";
-import type { KeyCondition } from "../../engine/keys/keys.ts";
+import type { KeyCondition } from "../../engine/files/keys/keys.ts";
 
 /** A CID as an entity tag. @throws never */
 export function etagOf(cid: string): string {

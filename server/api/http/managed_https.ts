@@ -5,7 +5,7 @@
 // drop their credentials when they do, so they are still served over plain HTTP.
 
 import type { IncomingMessage, ServerResponse } from "node:http";
-import type { ManagedCertificate } from "../../engine/https/managed_certificate.ts";
+import type { ManagedCertificate } from "../../engine/access/https/managed_certificate.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import { hostName } from "./auth.ts";
 import { isHost } from "./target.ts";

@@ -5,7 +5,7 @@
 //   all others                                if the path begins with the name of a bucket
 
 import type { IncomingMessage } from "node:http";
-import { ownSegments } from "../../../shared/buckets/public_access.ts";
+import { ownSegments } from "../../../shared/files/buckets/public_access.ts";
 import { isBucketName } from "../../../shared/names/bucket_name.ts";
 import { acceptsHost, hostName, type HttpConfig } from "./auth.ts";
 import type { RawRequest } from "./raw_request.ts";

@@ -5,8 +5,8 @@ import { createPrivateKey, type X509Certificate } from "node:crypto";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { every } from "../../platform/work/clock.ts";
 import type { Log } from "../../platform/work/log.ts";
-import { parseChain, pemBlocks, type TlsPair, validityOf } from "../../engine/https/pem.ts";
-import { nearExpiry } from "../../../shared/https/renewal.ts";
+import { parseChain, pemBlocks, type TlsPair, validityOf } from "../../engine/access/https/pem.ts";
+import { nearExpiry } from "../../../shared/access/https/renewal.ts";
 
 const lookMsDefault = 5_000;
 

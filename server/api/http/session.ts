@@ -2,12 +2,12 @@
 // holds a signed id that begins with its expiry. So every node and gateway with the same token
 // accepts it until its logout, on any port: browsers send cookies to all ports of a host.
 //
-// The session of a user lies in the same cookie. It has a `~` (engine/auth/credentials.ts).
+// The session of a user lies in the same cookie. It has a `~` (engine/access/auth/credentials.ts).
 
 import { randomBytes } from "node:crypto";
-import { isSame } from "../../engine/auth/signing.ts";
-import type { Login } from "../../engine/people/accounts.ts";
-import { expiryOfSession, nameIn, sessionMs } from "../../engine/auth/credentials.ts";
+import { isSame } from "../../engine/access/auth/signing.ts";
+import type { Login } from "../../engine/access/people/accounts.ts";
+import { expiryOfSession, nameIn, sessionMs } from "../../engine/access/auth/credentials.ts";
 import { sealOf } from "./token_seal.ts";
 
 const cookiesMax = 50;

@@ -1,7 +1,7 @@
 // Who may open a WebSocket to a node. Browsers let every page try, so its origin decides.
 
 import type { IncomingHttpHeaders } from "node:http";
-import type { NodeSnapshot } from "../../../shared/membership/status.ts";
+import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import { isHttpHost } from "../../platform/net/http_address.ts";
 import { isLoopback, isProxied } from "../../platform/net/loopback.ts";
 

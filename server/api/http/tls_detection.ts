@@ -6,7 +6,7 @@ import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import { nextTick } from "node:process";
 import { createServer } from "node:tls";
-import type { TlsPair } from "../../engine/https/pem.ts";
+import type { TlsPair } from "../../engine/access/https/pem.ts";
 import { endpointsOf } from "./http_sockets.ts";
 
 /** The first byte of a TLS handshake. No HTTP method begins with it. Source: RFC 8446, 5.1 */

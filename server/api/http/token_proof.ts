@@ -7,7 +7,7 @@
 
 import { toHex } from "../../../shared/base/hash.ts";
 import { stretch } from "../../platform/net/group_keys.ts";
-import { isSame, sign } from "../../engine/auth/signing.ts";
+import { isSame, sign } from "../../engine/access/auth/signing.ts";
 
 /** Header of a request: random text. */
 export const challengeHeader = "skyring-challenge";

@@ -1,7 +1,7 @@
 // Seals made with the admin token: everyone who has the token can make and check them. Each seal is
 // valid for one purpose only.
 
-import { sign } from "../../engine/auth/signing.ts";
+import { sign } from "../../engine/access/auth/signing.ts";
 
 /** What a seal proves. */
 export type SealPurpose = "session" | "gateway" | "host";

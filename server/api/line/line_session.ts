@@ -5,7 +5,7 @@
 // bytes are taken, whatever becomes of them; what broke off in the middle of a download or list
 // ends by a reset, never by a clean end; nothing runs before AUTH where it is demanded.
 
-import { isSame } from "../../engine/auth/signing.ts";
+import { isSame } from "../../engine/access/auth/signing.ts";
 import { hasCode, messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { lineAuthMs, lineIdleMs } from "../../../shared/base/limits.ts";
 import { type LineCommand, LineReader, parseLine } from "./line_command.ts";

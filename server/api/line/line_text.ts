@@ -1,6 +1,6 @@
 // The answers of the line protocol as text.
 
-import type { Liveness } from "../../../shared/membership/status.ts";
+import type { Liveness } from "../../../shared/cluster/membership/status.ts";
 import type { LineFile, LineStat, LineView, LineWalk } from "./line_service.ts";
 
 const unset = "<unset>";

@@ -8,8 +8,8 @@ import {
   partsWish,
   partUploadAnswer,
 } from "../../../shared/api/part_answers.ts";
-import type { LinkUploads } from "../../engine/links/link_uploads.ts";
-import type { OpenLink } from "../../engine/links/open_link.ts";
+import type { LinkUploads } from "../../engine/access/links/link_uploads.ts";
+import type { OpenLink } from "../../engine/access/links/open_link.ts";
 import { type App, bytesType, route } from "../app/routes.ts";
 import type { Connection } from "../http/http_sockets.ts";
 import { readJson } from "../http/requests.ts";

@@ -2,12 +2,12 @@
 
 import { Buffer } from "node:buffer";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { type Caller, makerOf, may } from "../../../shared/people/rights.ts";
-import { restoredSecrets } from "../../engine/auth/restored_secrets.ts";
-import type { LinkOwner } from "../../engine/links/link_list.ts";
-import type { LinkPorts, MakerRights } from "../../engine/links/link_records.ts";
-import type { LinkMaker } from "../../engine/links/new_links.ts";
-import { withAudit } from "../../engine/people/pending_commands.ts";
+import { type Caller, makerOf, may } from "../../../shared/access/people/rights.ts";
+import { restoredSecrets } from "../../engine/access/auth/restored_secrets.ts";
+import type { LinkOwner } from "../../engine/access/links/link_list.ts";
+import type { LinkPorts, MakerRights } from "../../engine/access/links/link_records.ts";
+import type { LinkMaker } from "../../engine/access/links/new_links.ts";
+import { withAudit } from "../../engine/access/people/pending_commands.ts";
 import { servicesOf } from "../app/caller_services.ts";
 import type { Services } from "../app/services.ts";
 

@@ -8,14 +8,14 @@ import { isAlbum } from "../../../shared/files/file_kind.ts";
 import { lookOf } from "../../../web/pages/files/file_list.tsx";
 import { SharedListPage, type SharedRow, SharePage } from "../../../web/pages/files/share_page.tsx";
 import type { OpenFile } from "../../engine/files/pool.ts";
-import { linkPath } from "../../engine/links/link_grant.ts";
-import { fileOfLink, filesOfLink } from "../../engine/links/open_link.ts";
+import { linkPath } from "../../engine/access/links/link_grant.ts";
+import { fileOfLink, filesOfLink } from "../../engine/access/links/open_link.ts";
 import {
   archiveFilesMax,
   filesUnder,
   lastPart,
   type PickedFile,
-} from "../../engine/links/picked_files.ts";
+} from "../../engine/access/links/picked_files.ts";
 import { contentHeaders } from "../http/media_types.ts";
 import { previewKind } from "../http/previews.ts";
 import { encodeCursor, pageLimitMax, pageOf, queryInteger } from "../http/requests.ts";

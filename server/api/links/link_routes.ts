@@ -12,9 +12,9 @@ import {
   linksToFiles,
   type ListedLink,
   listLinks,
-} from "../../engine/links/link_list.ts";
-import { createLink } from "../../engine/links/new_links.ts";
-import { sharedFilesMax } from "../../engine/links/picked_files.ts";
+} from "../../engine/access/links/link_list.ts";
+import { createLink } from "../../engine/access/links/new_links.ts";
+import { sharedFilesMax } from "../../engine/access/links/picked_files.ts";
 import { shareableUrl } from "../app/gateway_word.ts";
 import { encodeCursor, pageOf, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";

@@ -2,10 +2,10 @@
 // browser. Programs send it with each request, as `curl -u :PASSWORD` does.
 
 import { Buffer } from "node:buffer";
-import { isSame } from "../../engine/auth/signing.ts";
+import { isSame } from "../../engine/access/auth/signing.ts";
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { LinkPasswordPage } from "../../../web/pages/access/link_gate.tsx";
-import { type LinkPasswords, passOf } from "../../engine/links/link_passwords.ts";
+import { type LinkPasswords, passOf } from "../../engine/access/links/link_passwords.ts";
 import { typeOf } from "../http/requests.ts";
 import { wantsPage } from "./link_request.ts";
 import { visitedOrigin } from "../app/gateway_word.ts";
@@ -13,7 +13,7 @@ import { type LinkVisit, visitorPage } from "./link_visit.ts";
 import { styleSheet } from "../app/static_files.ts";
 import { seeOther } from "../app/page_answer.ts";
 import { readForm } from "../app/form_fields.ts";
-import { logLogin } from "../../engine/auth/login_log.ts";
+import { logLogin } from "../../engine/access/auth/login_log.ts";
 
 /**
  * The answer to a visitor who has not shown the password yet, or shows it by the form. undefined

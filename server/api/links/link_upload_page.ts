@@ -3,9 +3,9 @@
 import page from "../../../web/static/link_upload.js" with { type: "text" };
 import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import { LinkUploadPage } from "../../../web/pages/access/link_upload.tsx";
-import type { LinkUploads } from "../../engine/links/link_uploads.ts";
-import { openLink } from "../../engine/links/open_link.ts";
-import { lastPart } from "../../engine/links/picked_files.ts";
+import type { LinkUploads } from "../../engine/access/links/link_uploads.ts";
+import { openLink } from "../../engine/access/links/open_link.ts";
+import { lastPart } from "../../engine/access/links/picked_files.ts";
 import { formParts } from "../http/form_parts.ts";
 import { chunksOf } from "../http/plain_request.ts";
 import { statusOf } from "../http/problems.ts";

@@ -1,8 +1,8 @@
 // A request for a link that works, and the frame of the pages that its visitors get.
 
 import { createHash } from "node:crypto";
-import type { LinkPorts } from "../../engine/links/link_records.ts";
-import type { OpenLink } from "../../engine/links/open_link.ts";
+import type { LinkPorts } from "../../engine/access/links/link_records.ts";
+import type { OpenLink } from "../../engine/access/links/open_link.ts";
 import { bytesResponse } from "../http/responses.ts";
 import type { Services } from "../app/services.ts";
 import { styleSheet, timesScript } from "../app/static_files.ts";

@@ -1,7 +1,7 @@
 // /api/access: makes, lists and revokes access keys for S3.
 
 import * as v from "valibot";
-import { allowsChanges } from "../../../shared/people/key_grants.ts";
+import { allowsChanges } from "../../../shared/access/people/key_grants.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { accessKeyAnswer, accessKeyListAnswer } from "../../../shared/api/access_answers.ts";
 import { keyGrantsField, madeByOf } from "../../../shared/api/people_answers.ts";
@@ -13,12 +13,12 @@ import {
   listKeys,
   makeKey,
   revokeKey,
-} from "../../engine/auth/access_keys.ts";
+} from "../../engine/access/auth/access_keys.ts";
 import { staleHeader } from "./file_pull.ts";
 import { visitedOrigin } from "../app/gateway_word.ts";
 import { type App, pageQuery, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
-import { withKeyAudit } from "../../engine/people/access_key_audit.ts";
+import { withKeyAudit } from "../../engine/access/people/access_key_audit.ts";
 
 /**
  * A wish for a key: `expires` in ms since the epoch; without a bucket it opens all. With `id` and

@@ -1,7 +1,7 @@
 // Several files as one download.
 
 import type { Pool } from "../../engine/files/pool.ts";
-import type { PickedFile } from "../../engine/links/picked_files.ts";
+import type { PickedFile } from "../../engine/access/links/picked_files.ts";
 import { dispositionOf } from "../http/media_types.ts";
 import { streamOf } from "../http/responses.ts";
 import { zipLength, zipOf } from "./zip.ts";

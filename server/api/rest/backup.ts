@@ -12,10 +12,10 @@ import {
 } from "../../../shared/api/backup_answers.ts";
 import { checkedCid, isOn } from "../../../shared/api/fields.ts";
 import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
-import { recordKeyOf, registerKey } from "../../../shared/consensus/register_key.ts";
+import { recordKeyOf, registerKey } from "../../../shared/cluster/consensus/register_key.ts";
 import { recordJsonSchema, restoredAtOnceMax } from "../../../shared/names/record_json.ts";
-import { audit } from "../../engine/people/audit.ts";
-import { jsonOfRecord, recordOfJson } from "../../engine/rescue/saved_record.ts";
+import { audit } from "../../engine/access/people/audit.ts";
+import { jsonOfRecord, recordOfJson } from "../../engine/upkeep/rescue/saved_record.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import { encodeCursor, pageOf, parseCid, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";

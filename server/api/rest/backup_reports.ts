@@ -2,7 +2,11 @@
 
 import { backupListAnswer } from "../../../shared/api/backup_answers.ts";
 import { backupNewsShape, conditionOf, runsAt } from "../../../shared/backup/backup_report.ts";
-import { listBackups, noteBackup, removeBackupReport } from "../../engine/own/backup_reports.ts";
+import {
+  listBackups,
+  noteBackup,
+  removeBackupReport,
+} from "../../engine/files/own/backup_reports.ts";
 import { type App, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import { readJson } from "../http/requests.ts";

@@ -1,6 +1,6 @@
 // The metrics of a node's damaged blocks, and of its last check of all blocks.
 
-import type { NodeReport } from "../../../shared/membership/node_report.ts";
+import type { NodeReport } from "../../../shared/cluster/membership/node_report.ts";
 import type { MetricFamily } from "../app/metrics_text.ts";
 
 /** The families for /metrics. */

@@ -6,13 +6,17 @@ import {
   bucketListAnswer,
 } from "../../../shared/api/bucket_answers.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { bucketView, bucketViews, changeBucket } from "../../engine/buckets/bucket_changes.ts";
+import {
+  bucketView,
+  bucketViews,
+  changeBucket,
+} from "../../engine/files/buckets/bucket_changes.ts";
 import { formerAccessField, formerAccessIn } from "../../../shared/api/people_answers.ts";
 import {
   claimBucket,
   deleteEmptyBucket,
   releaseBucket,
-} from "../../engine/folders/reused_names.ts";
+} from "../../engine/jobs/folders/reused_names.ts";
 import { readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import { type App, route } from "../app/routes.ts";

@@ -11,7 +11,7 @@ import { staleHeader } from "./file_pull.ts";
 import { encodeCursor, pageOf } from "../http/requests.ts";
 import { type JsonResponse, jsonResponse } from "../http/responses.ts";
 import { versionsResponse } from "./trash.ts";
-import type { PastPool } from "../../engine/undo/undo.ts";
+import type { PastPool } from "../../engine/jobs/undo/undo.ts";
 
 /** Most words in one search. */
 const wordsMax = 8;

@@ -9,7 +9,7 @@ import {
 } from "../../../shared/api/folder_answers.ts";
 import { allowed, checkMark, checkOldName } from "../../../shared/base/name.ts";
 import { isOwnName, ownNameRefused } from "../../../shared/names/own_names.ts";
-import { attachmentRow, viewFolder } from "../../engine/folders/folder_view.ts";
+import { attachmentRow, viewFolder } from "../../engine/jobs/folders/folder_view.ts";
 import { jsonResponse } from "../http/responses.ts";
 import { queryInteger } from "../http/requests.ts";
 import { progressFields, runOrFollow, waitQuery } from "./operation_answers.ts";

@@ -6,7 +6,7 @@ import * as v from "valibot";
 import { importedHeader, importedShape } from "../../../shared/api/version_answers.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { allowed, checkOldName } from "../../../shared/base/name.ts";
-import { tagsHeader } from "../../../shared/buckets/tags.ts";
+import { tagsHeader } from "../../../shared/files/buckets/tags.ts";
 import { sumHeader } from "../../../shared/files/file_labels.ts";
 import { folderMode } from "../../engine/files/folder_marks.ts";
 import { chunksOf } from "../http/plain_request.ts";

@@ -11,7 +11,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { allowed, checkOldName } from "../../../shared/base/name.ts";
 import { nullVersion } from "../../../shared/files/file_history.ts";
 import type { Pool, VersionInfo, VersionQuery } from "../../engine/files/pool.ts";
-import { withAudit } from "../../engine/people/pending_commands.ts";
+import { withAudit } from "../../engine/access/people/pending_commands.ts";
 import { callerOf, encodeCursor, pageOf, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import { staleHeader } from "./file_pull.ts";

@@ -6,7 +6,7 @@ import { httpJsonBytesMax, keyBytesMax, valueBytesMax } from "../../../shared/ba
 import { keyTypeCharactersMax } from "../../../shared/names/key_record.ts";
 import { keyAnswer, keyListAnswer } from "../../../shared/api/key_answers.ts";
 import { isOn, type Shaped, text } from "../../../shared/api/fields.ts";
-import type { KeyInfo, Keys } from "../../engine/keys/keys.ts";
+import type { KeyInfo, Keys } from "../../engine/files/keys/keys.ts";
 import { etagOf, judgeRead, keyCondition } from "../http/conditions.ts";
 import { contentHeaders } from "../http/media_types.ts";
 import { callerOf, encodeCursor, pageOf, readJson, readSmall } from "../http/requests.ts";

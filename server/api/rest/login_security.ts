@@ -10,8 +10,8 @@ import {
   recoveryCodesAnswer,
 } from "../../../shared/api/login_answers.ts";
 import { invitationAnswer } from "../../../shared/api/people_answers.ts";
-import { inviteUser } from "../../engine/people/invitations.ts";
-import { changeLoginPolicy, viewLoginPolicy } from "../../engine/people/login_policy.ts";
+import { inviteUser } from "../../engine/access/people/invitations.ts";
+import { changeLoginPolicy, viewLoginPolicy } from "../../engine/access/people/login_policy.ts";
 import {
   beginSetup,
   type Confirmation,
@@ -19,7 +19,7 @@ import {
   finishSetup,
   renewRecoveryCodes,
   resetSecondFactor,
-} from "../../engine/people/second_factor.ts";
+} from "../../engine/access/people/second_factor.ts";
 import { addressOf, shareableUrl } from "../app/gateway_word.ts";
 import { type App, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";

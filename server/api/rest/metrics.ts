@@ -1,7 +1,7 @@
 // /metrics: the node's status, the netmap and HTTP answers for Prometheus, with the metrics of the
 // engines.
 
-import type { Liveness, StatusSnapshot } from "../../../shared/membership/status.ts";
+import type { Liveness, StatusSnapshot } from "../../../shared/cluster/membership/status.ts";
 import { type App, route } from "../app/routes.ts";
 import { type MetricFamily, metricsText } from "../app/metrics_text.ts";
 import { textResponse } from "../http/responses.ts";
@@ -11,7 +11,7 @@ import {
   healthStatuses,
   problemCodes,
   problemKinds,
-} from "../../../shared/health/problem.ts";
+} from "../../../shared/upkeep/health/problem.ts";
 import { idEnding } from "../../../shared/base/ids.ts";
 
 const states: readonly Liveness[] = ["alive", "suspect", "dead", "left"];

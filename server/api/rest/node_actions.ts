@@ -15,7 +15,7 @@ import {
   startedJobAnswer,
 } from "../../../shared/api/job_answers.ts";
 import { isOn, type Shaped } from "../../../shared/api/fields.ts";
-import type { NodeActions, Ordered, OrderOptions } from "../../engine/admin/node_actions.ts";
+import type { NodeActions, Ordered, OrderOptions } from "../../engine/upkeep/admin/node_actions.ts";
 import { decodeSegments, readJson } from "../http/requests.ts";
 import { type JsonResponse, jsonResponse, streamOf } from "../http/responses.ts";
 import { type App, pageQuery, route } from "../app/routes.ts";

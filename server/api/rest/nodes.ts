@@ -3,12 +3,12 @@
 import * as v from "valibot";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { endsAs, lineageBeginning } from "../../../shared/base/ids.ts";
-import { jobEnded } from "../../../shared/admin/job.ts";
+import { jobEnded } from "../../../shared/upkeep/admin/job.ts";
 import { type App, pageQuery, route } from "../app/routes.ts";
 import type { Connection } from "../http/http_sockets.ts";
 import { decodeSegments, encodeCursor, pageOf } from "../http/requests.ts";
 import { type JsonResponse, jsonResponse } from "../http/responses.ts";
-import type { NodeSnapshot, StatusSnapshot } from "../../../shared/membership/status.ts";
+import type { NodeSnapshot, StatusSnapshot } from "../../../shared/cluster/membership/status.ts";
 import {
   inviteAnswer,
   nodeAnswer,

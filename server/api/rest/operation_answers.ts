@@ -1,10 +1,10 @@
 // What routes have in common that start a job and answer within seconds. The client repeats its
 // request until the answer says that the job is done.
 
-import { jobId } from "../../../shared/admin/job.ts";
+import { jobId } from "../../../shared/upkeep/admin/job.ts";
 import { count } from "../../../shared/api/fields.ts";
 import * as v from "valibot";
-import type { Operation, Outcome } from "../../engine/folders/operations.ts";
+import type { Operation, Outcome } from "../../engine/jobs/folders/operations.ts";
 import type { Services } from "../app/services.ts";
 import { queryInteger } from "../http/requests.ts";
 

@@ -2,8 +2,8 @@
 
 import { restoredRecordAnswer, savedRecordListAnswer } from "../../../shared/api/access_answers.ts";
 import { MiB } from "../../../shared/base/limits.ts";
-import { saveRecords } from "../../engine/own/own_backup.ts";
-import { givenRecordShape, restoreRecord } from "../../engine/rescue/own_restore.ts";
+import { saveRecords } from "../../engine/files/own/own_backup.ts";
+import { givenRecordShape, restoreRecord } from "../../engine/upkeep/rescue/own_restore.ts";
 import { encodeCursor, pageOf, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import { keyPortsOf } from "./access.ts";

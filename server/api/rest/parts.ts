@@ -13,7 +13,11 @@ import {
   partUploadAnswer,
 } from "../../../shared/api/part_answers.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { type PartSlice, PartUploads, type SentPart } from "../../engine/buckets/part_uploads.ts";
+import {
+  type PartSlice,
+  PartUploads,
+  type SentPart,
+} from "../../engine/files/buckets/part_uploads.ts";
 import { type App, bytesType, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import { writeCondition } from "../http/conditions.ts";

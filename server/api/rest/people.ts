@@ -1,5 +1,5 @@
 // /api/users, /api/groups, /api/rights, /api/sharing and /api/audit. The engine checks who may do
-// what (engine/people/).
+// what (engine/access/people/).
 
 import * as v from "valibot";
 import { isOn, text } from "../../../shared/api/fields.ts";
@@ -26,21 +26,21 @@ import {
   endLogin,
   listLogins,
   logOutEveryone,
-} from "../../engine/people/user_logins.ts";
+} from "../../engine/access/people/user_logins.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { auditPage } from "../../engine/people/audit.ts";
-import { changeGroup, listGroups, removeGroup } from "../../engine/people/groups.ts";
+import { auditPage } from "../../engine/access/people/audit.ts";
+import { changeGroup, listGroups, removeGroup } from "../../engine/access/people/groups.ts";
 import {
   changeRight,
   switchSharing,
   viewSharing,
   withOtherNames,
-} from "../../engine/folders/sharing.ts";
-import { inviteUser } from "../../engine/people/invitations.ts";
-import { listUserKeys, makeUserKey, revokeUserKey } from "../../engine/people/user_keys.ts";
-import { changeUser, findUser, listUsers } from "../../engine/people/users.ts";
-import { removeUser } from "../../engine/folders/user_removal.ts";
-import { addUser } from "../../engine/folders/reused_names.ts";
+} from "../../engine/team/shares/sharing.ts";
+import { inviteUser } from "../../engine/access/people/invitations.ts";
+import { listUserKeys, makeUserKey, revokeUserKey } from "../../engine/access/people/user_keys.ts";
+import { changeUser, findUser, listUsers } from "../../engine/access/people/users.ts";
+import { removeUser } from "../../engine/team/shares/user_removal.ts";
+import { addUser } from "../../engine/jobs/folders/reused_names.ts";
 import { shareableUrl } from "../app/gateway_word.ts";
 import { encodeCursor, pageOf, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";

@@ -8,7 +8,7 @@ import {
   policyChangeAnswer,
   policyListAnswer,
 } from "../../../shared/api/policy_answers.ts";
-import type { Policy } from "../../../shared/policies/policy.ts";
+import type { Policy } from "../../../shared/upkeep/policies/policy.ts";
 import { readJson, textFromPath } from "../http/requests.ts";
 import { type JsonResponse, jsonResponse } from "../http/responses.ts";
 import { optionsOf } from "./node_actions.ts";

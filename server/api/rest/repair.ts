@@ -2,8 +2,8 @@
 
 import { repairLimitAnswer, repairLimitBody } from "../../../shared/api/health_answers.ts";
 import { formatRate } from "../../../shared/base/units.ts";
-import { withAudit } from "../../engine/people/pending_commands.ts";
-import { readRepairLimit, writeRepairLimit } from "../../engine/replication/repair_limit.ts";
+import { withAudit } from "../../engine/access/people/pending_commands.ts";
+import { readRepairLimit, writeRepairLimit } from "../../engine/upkeep/replication/repair_limit.ts";
 import { type App, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import { readJson } from "../http/requests.ts";

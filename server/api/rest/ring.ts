@@ -8,7 +8,7 @@ import { allowed, checkOldName } from "../../../shared/base/name.ts";
 import { lookupAnswer, ringAnswer, type walkShape } from "../../../shared/api/ring_answers.ts";
 import { isOn, type Shaped, text } from "../../../shared/api/fields.ts";
 import { parseCid } from "../http/requests.ts";
-import type { Walk } from "../../engine/chord/ring_walk.ts";
+import type { Walk } from "../../engine/cluster/chord/ring_walk.ts";
 import { type App, route } from "../app/routes.ts";
 import { inOtherForm, jsonResponse, textResponse } from "../http/responses.ts";
 import type { RingSnapshot, Services } from "../app/services.ts";

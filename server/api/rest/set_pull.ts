@@ -8,7 +8,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { counted } from "../../../shared/base/words.ts";
 import type { memberAnswer } from "../../../shared/api/set_answers.ts";
 import type { Shaped } from "../../../shared/api/fields.ts";
-import type { OpenMember, Sets } from "../../engine/sets/sets.ts";
+import type { OpenMember, Sets } from "../../engine/files/sets/sets.ts";
 import { etagOf, judgeRead, rangeApplies } from "../http/conditions.ts";
 import { hexOf, plainHexOf } from "../http/hex.ts";
 import { contentHeaders } from "../http/media_types.ts";

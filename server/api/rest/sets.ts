@@ -9,7 +9,7 @@ import {
 } from "../../../shared/api/set_answers.ts";
 import { text, whole } from "../../../shared/api/fields.ts";
 import { setMembersMax } from "../../../shared/base/limits.ts";
-import type { SetInfo, SetState } from "../../engine/sets/sets.ts";
+import type { SetInfo, SetState } from "../../engine/files/sets/sets.ts";
 import { hexOf } from "../http/hex.ts";
 import { callerOf, decodeSegments, encodeCursor, pageOf } from "../http/requests.ts";
 import { inOtherForm, jsonResponse } from "../http/responses.ts";

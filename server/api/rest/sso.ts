@@ -1,8 +1,8 @@
 // /api/sso: the setting for the login by OpenID Connect, and which user is which person there.
 
 import { ssoAnswer, ssoChangeShape, ssoLinkShape } from "../../../shared/api/sso_answers.ts";
-import { changeSso, removeSso, requireSso, ssoView } from "../../engine/sso/sso_setting.ts";
-import { linkUser } from "../../engine/sso/sso_users.ts";
+import { changeSso, removeSso, requireSso, ssoView } from "../../engine/team/sso/sso_setting.ts";
+import { linkUser } from "../../engine/team/sso/sso_users.ts";
 import { type App, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import { readJson } from "../http/requests.ts";

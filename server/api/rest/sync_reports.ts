@@ -3,8 +3,8 @@
 import { changeWaitSecondsMax } from "../../../shared/api/change_answers.ts";
 import { isOn, text, whole } from "../../../shared/api/fields.ts";
 import { syncUpdateAnswer } from "../../../shared/api/sync_answers.ts";
-import { syncReportShape } from "../../../shared/computers/sync_report.ts";
-import { pollUpdate, receiveReport } from "../../engine/computers/computer_requests.ts";
+import { syncReportShape } from "../../../shared/team/computers/sync_report.ts";
+import { pollUpdate, receiveReport } from "../../engine/team/computers/computer_requests.ts";
 import { type App, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import { queryInteger, readJson } from "../http/requests.ts";

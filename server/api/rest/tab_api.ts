@@ -4,10 +4,10 @@
 
 import { peerIdFromString } from "@libp2p/peer-id";
 import * as v from "valibot";
-import { noteSeeder } from "../../engine/people/seeders.ts";
+import { noteSeeder } from "../../engine/access/people/seeders.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { encodeTicket } from "../../../shared/peer/ticket_text.ts";
-import type { NodeSnapshot } from "../../../shared/membership/status.ts";
+import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import { rareBlocksAnswer, tabListAnswer, ticketAnswer } from "../../../shared/api/tab_answers.ts";
 import { text, whole } from "../../../shared/api/fields.ts";
 import type { PeerInfo } from "../../platform/net/network.ts";

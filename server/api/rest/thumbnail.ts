@@ -1,9 +1,9 @@
 // Answers with the thumbnail of a picture, for a file's address and for links.
 
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { versionMarkOf } from "../../../shared/thumbnails/thumbnail_rules.ts";
+import { versionMarkOf } from "../../../shared/files/thumbnails/thumbnail_rules.ts";
 import type { OpenFile } from "../../engine/files/pool.ts";
-import type { Thumbnails } from "../../engine/thumbnails/thumbnails.ts";
+import type { Thumbnails } from "../../engine/files/thumbnails/thumbnails.ts";
 import { lasting } from "../http/caching.ts";
 import { etagOf, judgeRead } from "../http/conditions.ts";
 import { urlOf } from "../http/plain_request.ts";

@@ -11,9 +11,13 @@ import { isOn, type Shaped, text, time } from "../../../shared/api/fields.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { mtimeMax } from "../../../shared/files/file_attributes.ts";
 import type { DeletedFile, Pool, TrashCursor } from "../../engine/files/pool.ts";
-import { changeOnePage, parseTrashCursor, trashCursorText } from "../../engine/bulk/trash_pages.ts";
-import { RestoreAccess } from "../../engine/folders/restore_access.ts";
-import { assertMay } from "../../engine/people/guarded_pool.ts";
+import {
+  changeOnePage,
+  parseTrashCursor,
+  trashCursorText,
+} from "../../engine/jobs/bulk/trash_pages.ts";
+import { RestoreAccess } from "../../engine/jobs/folders/restore_access.ts";
+import { assertMay } from "../../engine/access/people/guarded_pool.ts";
 import { urlOf } from "../http/plain_request.ts";
 import { encodeCursor, pageOf, queryInteger } from "../http/requests.ts";
 import { type JsonResponse, jsonResponse } from "../http/responses.ts";

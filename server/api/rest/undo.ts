@@ -11,7 +11,7 @@ import {
 } from "../../../shared/api/undo_answers.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { mtimeMax } from "../../../shared/files/file_attributes.ts";
-import { culpritOf, keyIdsOf } from "../../../shared/undo/hold.ts";
+import { culpritOf, keyIdsOf } from "../../../shared/jobs/undo/hold.ts";
 import type { Pool } from "../../engine/files/pool.ts";
 import { type App, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";

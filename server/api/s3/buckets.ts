@@ -1,11 +1,11 @@
 // The operations of S3 on buckets: list, create, head and delete.
 
-import type { BucketSettings } from "../../../shared/buckets/bucket_settings.ts";
+import type { BucketSettings } from "../../../shared/files/buckets/bucket_settings.ts";
 import { isBucketName, isNewBucketName, newBucketRule } from "../../../shared/names/bucket_name.ts";
-import { managesBuckets, sees } from "../../../shared/people/rights.ts";
-import { allBuckets, hasBucket, makeBucket } from "../../engine/buckets/buckets.ts";
-import { deleteEmptyBucket } from "../../engine/folders/reused_names.ts";
-import type { SettingsEdit } from "../../engine/buckets/settings.ts";
+import { managesBuckets, sees } from "../../../shared/access/people/rights.ts";
+import { allBuckets, hasBucket, makeBucket } from "../../engine/files/buckets/buckets.ts";
+import { deleteEmptyBucket } from "../../engine/jobs/folders/reused_names.ts";
+import type { SettingsEdit } from "../../engine/files/buckets/settings.ts";
 import { smallBody } from "./request_body.ts";
 import { headerOf } from "./signature.ts";
 import { aclRefusal } from "./object_acls.ts";

@@ -10,7 +10,7 @@
 
 import { createHash } from "node:crypto";
 import { trailersMax } from "../../../shared/base/request_limits.ts";
-import { isSame } from "../../engine/auth/signing.ts";
+import { isSame } from "../../engine/access/auth/signing.ts";
 import { S3Error } from "./s3_error.ts";
 import { type Seal, sign } from "./signature.ts";
 

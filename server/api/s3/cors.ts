@@ -1,8 +1,8 @@
 // CORS: the rules of a bucket as XML, and the headers that follow from them. Without rules, every
 // origin may ask, since no cookie counts here.
 
-import type { BucketSettings } from "../../../shared/buckets/bucket_settings.ts";
-import { type CorsRule, corsRuleFor } from "../../../shared/buckets/cors.ts";
+import type { BucketSettings } from "../../../shared/files/buckets/bucket_settings.ts";
+import { type CorsRule, corsRuleFor } from "../../../shared/files/buckets/cors.ts";
 import { type Element, element, text, textOf } from "../http/xml.ts";
 import type { Operation } from "./operation.ts";
 import { childrenNamed, documentNamed, wholeIn } from "./request_body.ts";

@@ -3,8 +3,8 @@
 
 import { Buffer } from "node:buffer";
 import * as v from "valibot";
-import type { Caller } from "../../../shared/people/rights.ts";
-import { isSame } from "../../engine/auth/signing.ts";
+import type { Caller } from "../../../shared/access/people/rights.ts";
+import { isSame } from "../../engine/access/auth/signing.ts";
 import { S3Error } from "./s3_error.ts";
 import { credentialOf, sign, signingKey } from "./signature.ts";
 import { hasOldSignature } from "./signature_v2.ts";

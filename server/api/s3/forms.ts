@@ -3,7 +3,7 @@
 
 import { Buffer } from "node:buffer";
 import { counted } from "../../../shared/base/words.ts";
-import { tagsText } from "../../../shared/buckets/tags.ts";
+import { tagsText } from "../../../shared/files/buckets/tags.ts";
 import { type FormPart, formParts } from "../http/form_parts.ts";
 import { requestKeyHeader } from "../http/requests.ts";
 import { bytesResponse, streamOf } from "../http/responses.ts";

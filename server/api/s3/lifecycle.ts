@@ -2,7 +2,7 @@
 // filter that was ignored would delete too much.
 
 import { createHash } from "node:crypto";
-import { dayMs, type LifecycleRule } from "../../../shared/buckets/lifecycle.ts";
+import { dayMs, type LifecycleRule } from "../../../shared/files/buckets/lifecycle.ts";
 import { type Element, element, text, textOf } from "../http/xml.ts";
 import type { Operation } from "./operation.ts";
 import { childrenNamed, documentNamed, wholeIn } from "./request_body.ts";

@@ -1,11 +1,11 @@
 // The operations of object lock: on a bucket, and on the retention and legal hold of a version.
 // What they may change is decided by the pool (shared/files/object_lock.ts).
 
-import { managesBuckets } from "../../../shared/people/rights.ts";
-import type { DefaultRetention } from "../../../shared/buckets/versioning.ts";
+import { managesBuckets } from "../../../shared/access/people/rights.ts";
+import type { DefaultRetention } from "../../../shared/files/buckets/versioning.ts";
 import { requireCurrent } from "../../engine/files/pool_reads.ts";
 import { retentionModes, type VersionLock } from "../../../shared/files/file_record.ts";
-import { knownSettings } from "../../engine/buckets/settings.ts";
+import { knownSettings } from "../../engine/files/buckets/settings.ts";
 import type { FileInfo } from "../../engine/files/pool.ts";
 import { type Element, element, text, textOf } from "../http/xml.ts";
 import { requireBucket } from "./buckets.ts";

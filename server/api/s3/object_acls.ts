@@ -1,8 +1,8 @@
 // Objects have no ACL: the policy of their bucket decides. A grant that asks for what holds already
 // is accepted. Any other gets NotImplemented, which programs expect of a store without ACLs.
 
-import { allows } from "../../../shared/buckets/policy.ts";
-import { grantsOf } from "../../../shared/buckets/public_access.ts";
+import { allows } from "../../../shared/files/buckets/policy.ts";
+import { grantsOf } from "../../../shared/files/buckets/public_access.ts";
 import { type S3Code, S3Error } from "./s3_error.ts";
 import type { UncheckedRequest } from "./s3_request.ts";
 

@@ -2,7 +2,7 @@
 // delete the key, which in a bucket with versioning only puts a marker on top.
 
 import { undefinedIf } from "../../../shared/base/errors.ts";
-import { knownSettings } from "../../engine/buckets/settings.ts";
+import { knownSettings } from "../../engine/files/buckets/settings.ts";
 import { writtenAtOf } from "../../engine/files/file_info.ts";
 import type { ChangeCaller, KnownFile } from "../../engine/files/pool.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";

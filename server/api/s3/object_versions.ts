@@ -1,7 +1,7 @@
 // What the operations on objects share about versions: how a request names one, and the headers
 // that tell of it and of its lock.
 
-import { managesBuckets } from "../../../shared/people/rights.ts";
+import { managesBuckets } from "../../../shared/access/people/rights.ts";
 import { hasCode } from "../../../shared/base/errors.ts";
 import { isVersionId } from "../../../shared/files/file_history.ts";
 import { retentionModes, type VersionLock } from "../../../shared/files/file_record.ts";

@@ -1,7 +1,7 @@
 // PutObject and CopyObject.
 
 import { isBucketName } from "../../../shared/names/bucket_name.ts";
-import { tagsOf } from "../../../shared/buckets/tags.ts";
+import { tagsOf } from "../../../shared/files/buckets/tags.ts";
 import { writtenAtOf } from "../../engine/files/file_info.ts";
 import { requireCurrent } from "../../engine/files/pool_reads.ts";
 import { folderMode } from "../../engine/files/folder_marks.ts";

@@ -2,7 +2,7 @@
 // A request that has a name which its operation does not know gets 501. Otherwise an operation that
 // S3 adds later would run as a plain PUT or DELETE, and destroy the object.
 
-import type { PolicyAction } from "../../../shared/buckets/policy.ts";
+import type { PolicyAction } from "../../../shared/files/buckets/policy.ts";
 import type { S3Ports, S3Request } from "./s3_request.ts";
 
 export interface Operation {

@@ -1,12 +1,13 @@
 // Whether a request may run its operation: by the rights of its key, or else by what the bucket
 // opens to everybody. Every operation passes here, also those of forms. Every operation then
-// runs on a guarded pool (engine/people/guarded_pool.ts), including those that a policy allows.
+// runs on a guarded pool (engine/access/people/guarded_pool.ts), including those that a policy
+// allows.
 //
 // Invariant: without a key for the bucket, only an operation with an `action` runs, and only if a
 // grant names that action. A refusal is the same whether the bucket exists or not.
 
-import { allows } from "../../../shared/buckets/policy.ts";
-import { grantsOf } from "../../../shared/buckets/public_access.ts";
+import { allows } from "../../../shared/files/buckets/policy.ts";
+import { grantsOf } from "../../../shared/files/buckets/public_access.ts";
 import { isBucketName } from "../../../shared/names/bucket_name.ts";
 import {
   type Action,
@@ -16,9 +17,9 @@ import {
   may,
   sees,
   stranger,
-} from "../../../shared/people/rights.ts";
+} from "../../../shared/access/people/rights.ts";
 import { openIfThere } from "../../engine/files/pool_reads.ts";
-import { guardedPool } from "../../engine/people/guarded_pool.ts";
+import { guardedPool } from "../../engine/access/people/guarded_pool.ts";
 import type { Operation } from "./operation.ts";
 import { operationOf, operations } from "./operations.ts";
 import { denied, noBucket, noKey, S3Error } from "./s3_error.ts";
@@ -31,7 +32,7 @@ import {
 } from "./s3_request.ts";
 import { headerOf } from "./signature.ts";
 import { keptAlive } from "./slow_answer.ts";
-import { knownSettings } from "../../engine/buckets/settings.ts";
+import { knownSettings } from "../../engine/files/buckets/settings.ts";
 
 /** Clients need these also for one folder of a bucket. The pool judges each name in them. */
 const forAnyFolder: ReadonlySet<string> = new Set([

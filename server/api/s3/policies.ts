@@ -1,10 +1,10 @@
 // The operations that open a bucket to everybody: its policy, its ACL, and the block on both.
 
-import { managesBuckets } from "../../../shared/people/rights.ts";
+import { managesBuckets } from "../../../shared/access/people/rights.ts";
 import { hasCode } from "../../../shared/base/errors.ts";
-import type { BucketSettings } from "../../../shared/buckets/bucket_settings.ts";
-import { readPolicy } from "../../../shared/buckets/policy.ts";
-import { grantsOf } from "../../../shared/buckets/public_access.ts";
+import type { BucketSettings } from "../../../shared/files/buckets/bucket_settings.ts";
+import { readPolicy } from "../../../shared/files/buckets/policy.ts";
+import { grantsOf } from "../../../shared/files/buckets/public_access.ts";
 import { bytesResponse } from "../http/responses.ts";
 import { element, parseXml, text, textOf } from "../http/xml.ts";
 import { aclAskedBy, checkedOwnership, ownerXml, requireBucket } from "./buckets.ts";

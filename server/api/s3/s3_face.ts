@@ -2,15 +2,15 @@
 // allowed, and turns every failure into an error of S3. Only a signature or the bucket's policy
 // gives a right: cookies and tokens count for nothing here.
 
-import { isSame } from "../../engine/auth/signing.ts";
+import { isSame } from "../../engine/access/auth/signing.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { RecentMap } from "../../../shared/base/recent_map.ts";
-import type { BucketSettings } from "../../../shared/buckets/bucket_settings.ts";
+import type { BucketSettings } from "../../../shared/files/buckets/bucket_settings.ts";
 import { isBucketName } from "../../../shared/names/bucket_name.ts";
-import { guardedPool } from "../../engine/people/guarded_pool.ts";
-import { perCaller } from "../../engine/people/per_caller.ts";
-import { knownSettings } from "../../engine/buckets/settings.ts";
-import type { WantedBuckets } from "../../engine/buckets/wanted_buckets.ts";
+import { guardedPool } from "../../engine/access/people/guarded_pool.ts";
+import { perCaller } from "../../engine/access/people/per_caller.ts";
+import { knownSettings } from "../../engine/files/buckets/settings.ts";
+import type { WantedBuckets } from "../../engine/files/buckets/wanted_buckets.ts";
 import type { RawRequest, S3Handler } from "../http/raw_request.ts";
 import { causedBy } from "../http/request_end.ts";
 import { hostCheckedHeader, hostCheckedSeal, isServedHost, isSigned } from "../http/s3_routing.ts";

@@ -2,7 +2,7 @@
 // presigned URL has in its query.
 
 import { isBucketName } from "../../../shared/names/bucket_name.ts";
-import { hasBucket } from "../../engine/buckets/buckets.ts";
+import { hasBucket } from "../../engine/files/buckets/buckets.ts";
 import type { RawRequest } from "../http/raw_request.ts";
 import { type HostedBucket, hostedBucket, isSigned } from "../http/s3_routing.ts";
 import { headerPair } from "./object_headers.ts";

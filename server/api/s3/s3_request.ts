@@ -1,11 +1,11 @@
 // A request to S3: what it names, and who asks.
 
 import { Buffer } from "node:buffer";
-import type { BucketSettings } from "../../../shared/buckets/bucket_settings.ts";
+import type { BucketSettings } from "../../../shared/files/buckets/bucket_settings.ts";
 import { isOwnName } from "../../../shared/names/own_names.ts";
-import type { Caller } from "../../../shared/people/rights.ts";
-import type { AuditedChange } from "../../engine/people/pending_commands.ts";
-import type { OwnRecords } from "../../engine/own/own_records.ts";
+import type { Caller } from "../../../shared/access/people/rights.ts";
+import type { AuditedChange } from "../../engine/access/people/pending_commands.ts";
+import type { OwnRecords } from "../../engine/files/own/own_records.ts";
 import type { Pool } from "../../engine/files/pool.ts";
 import type { RawRequest } from "../http/raw_request.ts";
 import type { S3Hosts } from "../http/s3_routing.ts";
@@ -13,9 +13,9 @@ import type { HeldChunks } from "./chunk_frames.ts";
 import { S3Error } from "./s3_error.ts";
 import { type Claim, headerOf, queryOf, type Seal } from "./signature.ts";
 import type { SumThreads } from "./sum_threads.ts";
-import type { KeyPorts } from "../../engine/auth/access_keys.ts";
-import { Accounts } from "../../engine/people/accounts.ts";
-import type { Buckets } from "../../engine/buckets/bucket_rules.ts";
+import type { KeyPorts } from "../../engine/access/auth/access_keys.ts";
+import { Accounts } from "../../engine/access/people/accounts.ts";
+import type { Buckets } from "../../engine/files/buckets/bucket_rules.ts";
 
 /** A request before anybody has asked whether it is allowed. */
 export interface UncheckedRequest extends RawRequest {

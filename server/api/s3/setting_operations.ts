@@ -1,7 +1,7 @@
 // The three operations that most settings of a bucket have: get, put and delete.
 
-import type { BucketSettings } from "../../../shared/buckets/bucket_settings.ts";
-import { changeSettings, type SettingsEdit } from "../../engine/buckets/settings.ts";
+import type { BucketSettings } from "../../../shared/files/buckets/bucket_settings.ts";
+import { changeSettings, type SettingsEdit } from "../../engine/files/buckets/settings.ts";
 import { requireBucket } from "./buckets.ts";
 import type { Operation } from "./operation.ts";
 import { emptyAnswer } from "./s3_answers.ts";

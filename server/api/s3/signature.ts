@@ -9,7 +9,7 @@
 import { Buffer } from "node:buffer";
 import { createHmac, hash } from "node:crypto";
 import type { RecentMap } from "../../../shared/base/recent_map.ts";
-import { isSame } from "../../engine/auth/signing.ts";
+import { isSame } from "../../engine/access/auth/signing.ts";
 import { S3Error } from "./s3_error.ts";
 
 /** A request as it came: header names in lower case, values as Latin-1. */

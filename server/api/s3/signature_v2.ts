@@ -3,7 +3,7 @@
 
 import { Buffer } from "node:buffer";
 import { createHmac } from "node:crypto";
-import { isSame } from "../../engine/auth/signing.ts";
+import { isSame } from "../../engine/access/auth/signing.ts";
 import { S3Error } from "./s3_error.ts";
 import { checkSkew, headerOf, queryOf, type WireRequest } from "./signature.ts";
 

@@ -1,15 +1,15 @@
 // Who has signed a request: the key is looked up, and the signature is checked with its secret.
 
-import { openSecret } from "../../engine/auth/stored_keys.ts";
+import { openSecret } from "../../engine/access/auth/stored_keys.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { type LiveKey, liveKey } from "../../engine/auth/access_keys.ts";
+import { type LiveKey, liveKey } from "../../engine/access/auth/access_keys.ts";
 import type { RawRequest } from "../http/raw_request.ts";
 import { S3Error } from "./s3_error.ts";
 import type { Place } from "./s3_place.ts";
 import type { Signer, SignerPorts } from "./s3_request.ts";
 import { checkSignature, checkTime, readClaim, type SigningKeys } from "./signature.ts";
 import { checkOldSignature, readOldClaim } from "./signature_v2.ts";
-import { isUserKeyId } from "../../../shared/people/account_forms.ts";
+import { isUserKeyId } from "../../../shared/access/people/account_forms.ts";
 
 /** The verified signer of a request. @throws {S3Error} when the signature is not right */
 export async function signerOf(

@@ -1,7 +1,7 @@
 // Tags as S3 clients send and get them: as XML, or in the header `x-amz-tagging`.
 
 import { Buffer } from "node:buffer";
-import { readTags, type Tags, tagsHeader, tagsText } from "../../../shared/buckets/tags.ts";
+import { readTags, type Tags, tagsHeader, tagsText } from "../../../shared/files/buckets/tags.ts";
 import { type Element, element, text } from "../http/xml.ts";
 import { childrenNamed } from "./request_body.ts";
 import { S3Error } from "./s3_error.ts";

@@ -1,6 +1,6 @@
 // The operations on the tags of objects and buckets. A change of tags makes no version.
 
-import { tagsHeader, tagsOf } from "../../../shared/buckets/tags.ts";
+import { tagsHeader, tagsOf } from "../../../shared/files/buckets/tags.ts";
 import { openObject } from "./object_reads.ts";
 import { orNoVersion, versionHeader, versionPlaceOf } from "./object_versions.ts";
 import type { Operation } from "./operation.ts";

@@ -1,7 +1,7 @@
 // Lists of unfinished uploads, and of the parts of one.
 
 import { Buffer } from "node:buffer";
-import { partName, uploadsTo } from "../../engine/buckets/uploads.ts";
+import { partName, uploadsTo } from "../../engine/files/buckets/uploads.ts";
 import { requireWhole } from "../../engine/files/pool_reads.ts";
 import { ownerXml, requireBucket } from "./buckets.ts";
 import { versionXml } from "./object_writes.ts";

@@ -11,7 +11,7 @@ import {
   findUpload,
   partName,
   type Upload,
-} from "../../engine/buckets/uploads.ts";
+} from "../../engine/files/buckets/uploads.ts";
 import { openIfThere } from "../../engine/files/pool_reads.ts";
 import type { FileInfo } from "../../engine/files/pool.ts";
 import { allInOrder } from "../../platform/work/all_in_order.ts";

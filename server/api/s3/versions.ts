@@ -1,6 +1,6 @@
 // The operations on the versions of a bucket.
 
-import { changeSettings, knownSettings } from "../../engine/buckets/settings.ts";
+import { changeSettings, knownSettings } from "../../engine/files/buckets/settings.ts";
 import { text, textOf } from "../http/xml.ts";
 import { requireBucket } from "./buckets.ts";
 import { listVersions } from "./lists.ts";
@@ -9,7 +9,7 @@ import { documentIn } from "./request_body.ts";
 import { emptyAnswer, xmlAnswer } from "./s3_answers.ts";
 import { missing, S3Error } from "./s3_error.ts";
 import type { S3Ports, S3Request } from "./s3_request.ts";
-import type { VersioningChange } from "../../engine/buckets/bucket_rules.ts";
+import type { VersioningChange } from "../../engine/files/buckets/bucket_rules.ts";
 
 /** The operations on the versions of a bucket. */
 export const versionOperations: readonly Operation[] = [

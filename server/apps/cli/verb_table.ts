@@ -1,10 +1,10 @@
 // The list of verbs. Each has its usage, help, examples and flags beside its function.
 
-import type { Verb } from "./base/command.ts";
+import type { Verb } from "../../command/command.ts";
 import { accessVerb } from "./verbs/access_verb.ts";
 import { bucketVerb } from "./verbs/bucket_verb.ts";
-import { backupVerb } from "./backup/backup_verb.ts";
-import { rescueVerb } from "./backup/rescue_verb.ts";
+import { backupVerb } from "./verbs/backup_verb.ts";
+import { rescueVerb } from "./verbs/rescue_verb.ts";
 import { exportVerb, importVerb } from "./verbs/car_verbs.ts";
 import { clusterVerb } from "./verbs/cluster_verb.ts";
 import { completionVerb } from "./verbs/completion_verb.ts";
@@ -33,10 +33,10 @@ import {
 import { forgetVerb, leaveVerb, resizeVerb, stopVerb } from "./verbs/operate_verbs.ts";
 import { policyVerb } from "./verbs/policy_verb.ts";
 import { votersVerb } from "./verbs/voters_verb.ts";
-import { pullVerb } from "./transfer/pull_verb.ts";
-import { pushVerb } from "./transfer/push_verb.ts";
+import { pullVerb } from "./verbs/pull_verb.ts";
+import { pushVerb } from "./verbs/push_verb.ts";
 import { setVerb } from "./verbs/set_verb.ts";
-import { syncVerb } from "./computer/sync_verb.ts";
+import { syncVerb } from "./verbs/sync_verb.ts";
 import { tokenVerb } from "./verbs/token_verb.ts";
 import { restoreVerb, trashVerb, versionsVerb } from "./verbs/version_verbs.ts";
 import { holdsVerb } from "./verbs/undo_verbs.ts";

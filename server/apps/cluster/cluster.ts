@@ -13,7 +13,7 @@ import { holderOf, holdersIn, isHeld } from "../../platform/disk/folder_lock.ts"
 import { localUrl } from "../../platform/net/http_address.ts";
 import type { Config } from "../launch/config.ts";
 import { nodeRights } from "../launch/permissions.ts";
-import { homeFolder, partArguments, programFolder } from "../launch/program.ts";
+import { homeFolder, partArguments, programFolder } from "../../platform/program/program.ts";
 import { founderVariable } from "../launch/supervisor.ts";
 import {
   clusterNodesMax,

@@ -6,8 +6,8 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { unquoted } from "../../../shared/base/pasted.ts";
 import { holdsDatabase } from "../../platform/disk/renewal.ts";
 import { takeFlags } from "../launch/config.ts";
-import type { Flags } from "../launch/flags.ts";
-import { readWhole } from "../launch/typed_values.ts";
+import type { Flags } from "../../platform/program/flags.ts";
+import { readWhole } from "../../platform/program/typed_values.ts";
 import { openPort } from "../node/seat.ts";
 
 export const clusterNodesMax = 50;

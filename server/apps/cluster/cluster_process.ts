@@ -11,7 +11,7 @@ import { untilAborted } from "../../platform/work/until_aborted.ts";
 import { logUncaught } from "../../platform/work/uncaught.ts";
 import { sayFailure } from "../launch/plain_or_json.ts";
 import { readProcessConfig } from "../launch/process_config.ts";
-import { userFolder } from "../launch/program.ts";
+import { userFolder } from "../../platform/program/program.ts";
 import { type Cluster, type ClusterNode, nodeUrl, startCluster } from "./cluster.ts";
 import { type ClusterPlan, planCluster, plannedNode, requireFreePorts } from "./cluster_plan.ts";
 import { startClusterOutput } from "./cluster_output.ts";

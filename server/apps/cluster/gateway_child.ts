@@ -5,7 +5,7 @@
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { gatewayFolder } from "../gateway/gateway_folder.ts";
 import { gatewayRights } from "../launch/permissions.ts";
-import { partArguments, partFile, programFolder } from "../launch/program.ts";
+import { partArguments, partFile, programFolder } from "../../platform/program/program.ts";
 import type { ClusterNode, ClusterOrders } from "./cluster.ts";
 import type { ClusterOutput } from "./cluster_output.ts";
 import { carryOut, readFromGateway, type ToGateway } from "./order_line.ts";

@@ -8,7 +8,7 @@
 //
 // It decides nothing and stores nothing, so it may end at any time.
 
-import type { Caller } from "../../../shared/people/rights.ts";
+import type { Caller } from "../../../shared/access/people/rights.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { parseCid } from "../../../shared/blocks/cid.ts";
 import type { LoginDesk } from "../../api/app/login.ts";

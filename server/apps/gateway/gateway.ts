@@ -3,7 +3,7 @@
 // the node, and forward.ts sends the request.
 
 import * as v from "valibot";
-import { isMember } from "../../../shared/people/rights.ts";
+import { isMember } from "../../../shared/access/people/rights.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { checkAccess } from "../../api/http/auth.ts";
 import type { ClusterWord } from "../../api/app/gateway_word.ts";

@@ -17,7 +17,7 @@ import { banner, createProcessLog, isForPerson } from "../launch/process_output.
 import { sayFailure } from "../launch/plain_or_json.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { publishWithChain, readProcessConfig, tlsOf } from "../launch/process_config.ts";
-import { itemsOf, readOrigin } from "../launch/typed_values.ts";
+import { itemsOf, readOrigin } from "../../platform/program/typed_values.ts";
 import { logUncaught } from "../../platform/work/uncaught.ts";
 import { gatewayFolder } from "./gateway_folder.ts";
 import { type Gateway, type GatewayOptions, startGateway } from "./gateway.ts";

@@ -6,7 +6,7 @@ import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import type {
   CertificateRequest,
   CertificateStatus,
-} from "../../engine/https/pool_certificates.ts";
+} from "../../engine/access/https/pool_certificates.ts";
 import type { KnownNode, NodeSet } from "./node_set.ts";
 
 const requestMsMax = 30_000;

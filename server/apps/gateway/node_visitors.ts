@@ -7,10 +7,10 @@ import type { Shaped } from "../../../shared/api/fields.ts";
 import { visitorAnswer, type visitorQuestionShape } from "../../../shared/api/people_answers.ts";
 import { isRefusal, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { RecentMap } from "../../../shared/base/recent_map.ts";
-import type { Login, LoginWish, Visitors } from "../../engine/people/accounts.ts";
+import type { Login, LoginWish, Visitors } from "../../engine/access/people/accounts.ts";
 import type { KnownNode, NodeSet } from "./node_set.ts";
 import type { Log } from "../../platform/work/log.ts";
-import { withLoginLog } from "../../engine/auth/login_log.ts";
+import { withLoginLog } from "../../engine/access/auth/login_log.ts";
 
 type Question = Shaped<typeof visitorQuestionShape>;
 type Answer = Shaped<typeof visitorAnswer>;

@@ -6,18 +6,26 @@
 // folder of the program: see program.ts.
 
 import { join, resolve } from "node:path";
-import { type NodeSetting, settingCharactersMax } from "../../../shared/admin/control_message.ts";
+import {
+  type NodeSetting,
+  settingCharactersMax,
+} from "../../../shared/upkeep/admin/control_message.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { groupDefault } from "../../../shared/base/limits.ts";
 import { escaped, withoutSecrets } from "../../../shared/base/visible.ts";
 import { trimmed, unquoted } from "../../../shared/base/pasted.ts";
 import { decodeInvite, isInvite } from "../../../shared/peer/invite.ts";
-import { type Flags, hint, readArguments } from "./flags.ts";
+import { type Flags, hint, readArguments } from "../../platform/program/flags.ts";
 import { helpRows } from "./help_layout.ts";
 import { environmentName, type Setting, type SettingKey, settingTable } from "./setting_table.ts";
 import { settingsIn } from "./settings_file.ts";
-import { type PathPlaces, readBoolean, readPath, variableValue } from "./typed_values.ts";
-import { isPrivateName } from "../../engine/https/private_names.ts";
+import {
+  type PathPlaces,
+  readBoolean,
+  readPath,
+  variableValue,
+} from "../../platform/program/typed_values.ts";
+import { isPrivateName } from "../../engine/access/https/private_names.ts";
 
 /** The value of each setting, as its `read` function returns it. */
 type Values = {

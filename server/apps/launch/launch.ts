@@ -11,7 +11,7 @@ import { readTextFile } from "../../platform/disk/text_file.ts";
 import { type Config, resolveConfig, takeFlags } from "./config.ts";
 import { denoPath } from "./deno_program.ts";
 import { gatewayRights, nodeRights } from "./permissions.ts";
-import { homeFolder, pathPlaces, programFolder } from "./program.ts";
+import { homeFolder, pathPlaces, programFolder } from "../../platform/program/program.ts";
 import { askToStop, onStopSignals } from "../../platform/work/system.ts";
 
 /** A second signal within this time is the same Ctrl-C, which `deno task` has forwarded. */

@@ -15,7 +15,7 @@ import { type DenoChild, readSettings, rightsOfNode, startDeno } from "./launch.
 import { machineZone, machineZoneVariable } from "./machine.ts";
 import { memoryVariable, nodeMemory } from "./machine_memory.ts";
 import { namedLine } from "./plain_or_json.ts";
-import { partArguments, programFile } from "./program.ts";
+import { partArguments, programFile } from "../../platform/program/program.ts";
 
 const refusedCode = 2;
 const lookMs = 100;

@@ -7,7 +7,7 @@ import type { FolderInfo, FolderLock } from "../../platform/disk/folder_lock.ts"
 import { readTextFile } from "../../platform/disk/text_file.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { type Config, minioNames, resolveConfig } from "./config.ts";
-import { homeFolder, pathPlaces } from "./program.ts";
+import { homeFolder, pathPlaces } from "../../platform/program/program.ts";
 import { environmentName, settingTable } from "./setting_table.ts";
 
 /** Resolves `args` with this process's environment and files. @throws {SkyringError} bad_setting */

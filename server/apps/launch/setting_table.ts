@@ -20,10 +20,17 @@ import {
   chosenSecretRule,
   isChosenId,
   isChosenSecret,
-} from "../../../shared/buckets/key_forms.ts";
-import { publicLevels } from "../../../shared/buckets/policy.ts";
+} from "../../../shared/files/buckets/key_forms.ts";
+import { publicLevels } from "../../../shared/files/buckets/policy.ts";
 import { isNewBucketName, newBucketRule } from "../../../shared/names/bucket_name.ts";
-import { itemsOf, readBoolean, readHost, readOrigin, readPort, readWhole } from "./typed_values.ts";
+import {
+  itemsOf,
+  readBoolean,
+  readHost,
+  readOrigin,
+  readPort,
+  readWhole,
+} from "../../platform/program/typed_values.ts";
 
 /** One setting. `read` returns undefined for a value that is not allowed. */
 export interface Setting<T> {

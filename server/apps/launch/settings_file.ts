@@ -3,7 +3,7 @@
 
 import stripJsonComments from "strip-json-comments";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
-import { variableValue } from "./typed_values.ts";
+import { variableValue } from "../../platform/program/typed_values.ts";
 
 /**
  * The settings of a file as texts, by their flags: `p2pPort` and `P2P_PORT` mean `p2p-port`. A

@@ -12,7 +12,7 @@ import { routeIpfs } from "../../api/rest/ipfs.ts";
 import { routeKeys } from "../../api/rest/keys.ts";
 import { routeLinkVisits } from "../../api/links/link_visits.ts";
 import { routeLogin } from "../../api/app/login.ts";
-import { logInWithPassword } from "../../engine/people/password_login.ts";
+import { logInWithPassword } from "../../engine/access/people/password_login.ts";
 import { routeJobs, routeNodeActions } from "../../api/rest/node_actions.ts";
 import { routeMetrics } from "../../api/rest/metrics.ts";
 import { routeNodes } from "../../api/rest/nodes.ts";

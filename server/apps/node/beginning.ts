@@ -1,7 +1,7 @@
 // How a node without a pool begins: it looks for one, and may found its own.
 
 import { toHex } from "../../../shared/base/hash.ts";
-import type { ConsensusBeginning } from "../../engine/consensus/consensus_driver.ts";
+import type { ConsensusBeginning } from "../../engine/cluster/consensus/consensus_driver.ts";
 import type { Log } from "../../platform/work/log.ts";
 import type { Config } from "../launch/config.ts";
 import type { NodeDisk } from "./node_disk.ts";

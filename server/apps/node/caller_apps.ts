@@ -3,7 +3,7 @@
 
 import type { Handler } from "hono";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { type Caller, homeOf, sees } from "../../../shared/people/rights.ts";
+import { type Caller, homeOf, sees } from "../../../shared/access/people/rights.ts";
 import { homeHref } from "../../../web/pages/base/frame.tsx";
 import { answerAtFront, type Authentication } from "../../api/app/front.ts";
 import { seeOther } from "../../api/app/page_answer.ts";
@@ -11,7 +11,7 @@ import type { Connection } from "../../api/http/http_sockets.ts";
 import { servicesOf } from "../../api/app/caller_services.ts";
 import { type App, emptyApp, mayUse } from "../../api/app/routes.ts";
 import type { Services } from "../../api/app/services.ts";
-import { perCaller } from "../../engine/people/per_caller.ts";
+import { perCaller } from "../../engine/access/people/per_caller.ts";
 import { waitedHeader } from "../../api/rest/changes.ts";
 
 /** All routes over some services, and the answer where none fits. */

@@ -1,8 +1,8 @@
-// The orders that object lock takes away from the admin token (engine/buckets/lock_guard.ts).
+// The orders that object lock takes away from the admin token (engine/files/buckets/lock_guard.ts).
 
 import type { Services } from "../../api/app/services.ts";
-import type { OrderOptions } from "../../engine/admin/node_actions.ts";
-import { assertNoLock } from "../../engine/buckets/lock_guard.ts";
+import type { OrderOptions } from "../../engine/upkeep/admin/node_actions.ts";
+import { assertNoLock } from "../../engine/files/buckets/lock_guard.ts";
 
 type Orders = Pick<Services, "invite" | "nodeActions">;
 

@@ -7,31 +7,34 @@
 import { join } from "node:path";
 import { dhtReplication } from "../../../shared/base/connection_limits.ts";
 import { createPrng } from "../../../shared/base/prng.ts";
-import type { ConsensusStatus } from "../../../shared/consensus/consensus_port.ts";
-import type { Roster } from "../../../shared/ring/roster.ts";
+import type { ConsensusStatus } from "../../../shared/cluster/consensus/consensus_port.ts";
+import type { Roster } from "../../../shared/cluster/ring/roster.ts";
 import { beginningOf, foundsOf, yieldToOtherPool } from "./beginning.ts";
 import { publicUrlOf } from "../launch/config.ts";
 import { nodeMemory } from "../launch/machine_memory.ts";
 import { afterCheck } from "../../platform/disk/database_check.ts";
 import { disownDatabase } from "../../platform/disk/identity.ts";
-import { isConversion } from "../../../shared/policies/conversion.ts";
+import { isConversion } from "../../../shared/upkeep/policies/conversion.ts";
 import { isSecretName } from "../../../shared/names/own_names.ts";
 import { decodeEntry, lastAuthor } from "../../../shared/files/file_entry.ts";
 import { arrivalOf, wasMovedAway } from "../../../shared/files/file_moves.ts";
 import { isImpliedRecord } from "../../engine/files/folder_marks.ts";
-import { startProviding } from "../../engine/replication/provide.ts";
-import { type RestoredDisk, watchRestoredDisk } from "../../engine/consensus/restored_disk.ts";
+import { startProviding } from "../../engine/upkeep/replication/provide.ts";
+import {
+  type RestoredDisk,
+  watchRestoredDisk,
+} from "../../engine/cluster/consensus/restored_disk.ts";
 import { type RecordSweep, startRecordSweep } from "../../engine/names/record_sweep.ts";
 import { type SecondContents, startSecondContents } from "../../engine/names/second_contents.ts";
 import { openSweepFile } from "../../engine/names/sweep_file.ts";
-import { startSnapshots } from "../../engine/rescue/snapshots.ts";
+import { startSnapshots } from "../../engine/upkeep/rescue/snapshots.ts";
 import { copiesKnown } from "../../api/rest/copies_known.ts";
-import type { Features } from "../../engine/membership/features.ts";
-import { startHistory } from "../../engine/membership/history_loop.ts";
-import { withSingles } from "../../../shared/replication/copy_count.ts";
-import { PoolHistory } from "../../../shared/membership/pool_history.ts";
+import type { Features } from "../../engine/cluster/membership/features.ts";
+import { startHistory } from "../../engine/cluster/membership/history_loop.ts";
+import { withSingles } from "../../../shared/upkeep/replication/copy_count.ts";
+import { PoolHistory } from "../../../shared/cluster/membership/pool_history.ts";
 import { createSetBackCheck, every } from "../../platform/work/clock.ts";
-import { linkRecords } from "../../engine/links/link_records.ts";
+import { linkRecords } from "../../engine/access/links/link_records.ts";
 import { withDiskAdvice } from "../../platform/disk/disk_failure.ts";
 import { Workers } from "../../platform/work/workers.ts";
 import { createEventHub } from "../../api/app/event_hub.ts";
@@ -45,7 +48,7 @@ import type { CommonParts } from "./engine_parts.ts";
 import { makeEngines } from "./node_engines.ts";
 import { makeControl } from "./node_control.ts";
 import { createTimings } from "./node_timings.ts";
-import { Thumbnails } from "../../engine/thumbnails/thumbnails.ts";
+import { Thumbnails } from "../../engine/files/thumbnails/thumbnails.ts";
 import { inviteOf, makeApp, makeLine, makeS3Face, type NodeFacesOptions } from "./node_faces.ts";
 import { makeNetwork, type NodeNetworkOptions } from "./node_network.ts";
 import { makeHealth } from "./node_health.ts";
@@ -58,7 +61,7 @@ import { makeCertificates, startHttps } from "./node_https.ts";
 import { makeAdmin } from "./node_admin.ts";
 import { SavedSettings } from "./saved_settings.ts";
 import { RecentLog } from "../../platform/work/recent_log.ts";
-import type { NodeBackups } from "../backup/node_backups.ts";
+import type { NodeBackups } from "../../backup/scheduled/node_backups.ts";
 
 type NodeOptions = Pick<NodeNetworkOptions, "config" | "seat" | "log" | "speaks">;
 

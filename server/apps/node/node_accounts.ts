@@ -1,11 +1,11 @@
 // Makes the accounts of a node, and tells their audit log which nodes come and go.
 
-import type { OwnRecords } from "../../engine/own/own_records.ts";
-import { Accounts } from "../../engine/people/accounts.ts";
+import type { OwnRecords } from "../../engine/files/own/own_records.ts";
+import { Accounts } from "../../engine/access/people/accounts.ts";
 import type { EngineParts } from "./engine_parts.ts";
 import type { NodeCatalog } from "./node_catalog.ts";
-import { audit } from "../../engine/people/audit.ts";
-import type { Roster } from "../../../shared/ring/roster.ts";
+import { audit } from "../../engine/access/people/audit.ts";
+import type { Roster } from "../../../shared/cluster/ring/roster.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 
 /** How long after startup account lookups may wait for the catalog's first synchronization. */

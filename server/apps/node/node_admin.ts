@@ -1,15 +1,15 @@
 // Connects the dashboard's calls for logs, settings, restarts and backups to the parts of a node.
 
-import type { CallNode } from "../../../shared/admin/node_calls.ts";
+import type { CallNode } from "../../../shared/upkeep/admin/node_calls.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { routeCalls } from "../../engine/admin/call_router.ts";
-import { runRestart } from "../../engine/admin/restart_job.ts";
-import { assertNoLock } from "../../engine/buckets/lock_guard.ts";
-import { poolNotifyUrl } from "../../engine/health/notify_address.ts";
+import { routeCalls } from "../../engine/upkeep/admin/call_router.ts";
+import { runRestart } from "../../engine/upkeep/admin/restart_job.ts";
+import { assertNoLock } from "../../engine/files/buckets/lock_guard.ts";
+import { poolNotifyUrl } from "../../engine/upkeep/health/notify_address.ts";
 import { systemClock } from "../../platform/work/clock.ts";
 import type { RecentLog } from "../../platform/work/recent_log.ts";
-import { BackupSetup } from "../backup/backup_setup.ts";
-import { NodeBackups } from "../backup/node_backups.ts";
+import { BackupSetup } from "../../backup/scheduled/backup_setup.ts";
+import { NodeBackups } from "../../backup/scheduled/node_backups.ts";
 import type { NodeFacesOptions } from "./node_faces.ts";
 import type { SavedSettings } from "./saved_settings.ts";
 

@@ -3,7 +3,7 @@
 import { dhtReplication } from "../../../shared/base/connection_limits.ts";
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { wholeCidOf } from "../../../shared/blocks/shard_id.ts";
-import { pointOf } from "../../../shared/ring/points.ts";
+import { pointOf } from "../../../shared/cluster/ring/points.ts";
 import { atOwnPoint } from "../../engine/blocks/store/own_point.ts";
 import { createVerifiedStore } from "../../engine/blocks/store/verified_store.ts";
 import { systemClock } from "../../platform/work/clock.ts";
@@ -14,7 +14,7 @@ import {
   quarantineUnreadable,
   type RepairService,
   watchLosses,
-} from "../../engine/replication/repair_service.ts";
+} from "../../engine/upkeep/replication/repair_service.ts";
 import { createBlockHasher } from "../../engine/blocks/block_hash.ts";
 import { HaveBatches } from "../../engine/blocks/have_batches.ts";
 import { LeafParts } from "../../engine/blocks/leaf_parts.ts";

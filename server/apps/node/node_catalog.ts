@@ -23,13 +23,13 @@ import { type Operate, Records } from "../../engine/names/records.ts";
 import { createSecondCatalog } from "../../engine/names/second_catalog.ts";
 import { SummaryFile } from "../../engine/names/summary_file.ts";
 import type { Channel } from "../../platform/net/network.ts";
-import { isOnlyMember } from "../../../shared/ring/roster.ts";
+import { isOnlyMember } from "../../../shared/cluster/ring/roster.ts";
 import { timed } from "./node_timings.ts";
 import type { EngineParts } from "./engine_parts.ts";
 import { CatalogRecovery } from "../../engine/names/catalog_recovery.ts";
-import type { RecordKey } from "../../../shared/consensus/value.ts";
+import type { RecordKey } from "../../../shared/cluster/consensus/value.ts";
 import { unlessStalled } from "../../platform/net/timing_driver.ts";
-import { type IndexFile, indexFileName } from "../../engine/file_index/file_index.ts";
+import { type IndexFile, indexFileName } from "../../engine/names/index/file_index.ts";
 import { cutoffsOf } from "../../engine/files/past_files.ts";
 import { openSweepFile } from "../../engine/names/sweep_file.ts";
 

@@ -8,10 +8,13 @@ import { chunkBytesDefault, chunkBytesLarge } from "../../../shared/base/limits.
 import { listed } from "../../../shared/base/words.ts";
 import { type BufferPool, createBufferPool } from "../../engine/blocks/buffer_pool.ts";
 import { storedSizesOf } from "../../engine/blocks/shards/shard_format.ts";
-import { addressMigrations } from "../../engine/membership/mesh.ts";
-import { consensusMigrations } from "../../engine/consensus/consensus_tables.ts";
+import { addressMigrations } from "../../engine/cluster/membership/mesh.ts";
+import { consensusMigrations } from "../../engine/cluster/consensus/consensus_tables.ts";
 import { type BlockFiles, openBlockFiles } from "../../engine/blocks/store/block_files.ts";
-import { capacityAtStart, capacityMigrations } from "../../engine/membership/capacity_row.ts";
+import {
+  capacityAtStart,
+  capacityMigrations,
+} from "../../engine/cluster/membership/capacity_row.ts";
 import { blockMigrations } from "../../engine/blocks/store/block_index.ts";
 import { catalogMigrations } from "../../engine/names/catalog_table.ts";
 import { type Database, openDatabase } from "../../platform/disk/database.ts";
@@ -23,7 +26,7 @@ import {
   runFactsOf,
   runName,
 } from "../../platform/disk/last_run.ts";
-import { emptyIfDeparted } from "../../engine/membership/departed.ts";
+import { emptyIfDeparted } from "../../engine/cluster/membership/departed.ts";
 import { blocksFolder, freeBytes } from "../../platform/disk/disk_space.ts";
 import { rewriteDurably } from "../../platform/disk/durable_file.ts";
 import { type Identity, readStarts } from "../../platform/disk/identity.ts";
@@ -42,11 +45,11 @@ import {
   requireWayOn,
   saveBeforeForgetting,
   type Told,
-} from "../../engine/rescue/renewed_start.ts";
-import { type Brake, openBrake } from "../../engine/replication/brake.ts";
-import { beginStart, startMarkMigrations } from "../../engine/consensus/start_marks.ts";
-import { goodbyeMigrations } from "../../engine/membership/goodbyes.ts";
-import { jobMigrations } from "../../engine/admin/jobs.ts";
+} from "../../engine/upkeep/rescue/renewed_start.ts";
+import { type Brake, openBrake } from "../../engine/upkeep/replication/brake.ts";
+import { beginStart, startMarkMigrations } from "../../engine/cluster/consensus/start_marks.ts";
+import { goodbyeMigrations } from "../../engine/cluster/membership/goodbyes.ts";
+import { jobMigrations } from "../../engine/upkeep/admin/jobs.ts";
 import { clockMigrations } from "../../engine/names/records.ts";
 import { type AwakeClock, createAwakeClock } from "../../platform/work/clock.ts";
 import type { Log } from "../../platform/work/log.ts";

@@ -1,13 +1,13 @@
 // Makes the engines of a node over its disk and network, and the pool that the API uses.
 
-import { jobStartTimes } from "../../engine/bulk/job_records.ts";
-import { createLinkedFiles, linkHooksOf } from "../../engine/links/linked_files.ts";
-import { watchMissedRenames } from "../../engine/folders/missed_renames.ts";
+import { jobStartTimes } from "../../engine/jobs/bulk/job_records.ts";
+import { createLinkedFiles, linkHooksOf } from "../../engine/access/links/linked_files.ts";
+import { watchMissedRenames } from "../../engine/jobs/folders/missed_renames.ts";
 import { dialAddressesOf } from "../../platform/net/http_address.ts";
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import type { BlockStore } from "../../../shared/blocks/block_store.ts";
-import { contentKinds } from "../../../shared/replication/contents.ts";
-import { createPoolRecords, type PoolRecords } from "../../engine/rescue/pool_records.ts";
+import { contentKinds } from "../../../shared/upkeep/replication/contents.ts";
+import { createPoolRecords, type PoolRecords } from "../../engine/upkeep/rescue/pool_records.ts";
 import { Activity } from "../../engine/files/activity.ts";
 import { Imports } from "../../engine/files/imports.ts";
 import { assertRoom, assertRoster } from "../../engine/files/readiness.ts";
@@ -16,50 +16,53 @@ import { systemClock } from "../../platform/work/clock.ts";
 import { afterCheck } from "../../platform/disk/database_check.ts";
 import { blocksFolder } from "../../platform/disk/disk_space.ts";
 import { openTimeFile } from "../../platform/disk/time_file.ts";
-import { startCompactor } from "../../engine/replication/compactor.ts";
-import { createKeys, type Keys } from "../../engine/keys/keys.ts";
-import { Mesh } from "../../engine/membership/mesh.ts";
+import { startCompactor } from "../../engine/upkeep/replication/compactor.ts";
+import { createKeys, type Keys } from "../../engine/files/keys/keys.ts";
+import { Mesh } from "../../engine/cluster/membership/mesh.ts";
 import type { Pool } from "../../engine/files/pool.ts";
-import { findAuthor } from "../../engine/people/authors.ts";
-import { sampleFile } from "../../engine/undo/change_grading.ts";
-import { Holds, type HoldsPorts } from "../../engine/undo/holds.ts";
+import { findAuthor } from "../../engine/access/people/authors.ts";
+import { sampleFile } from "../../engine/jobs/undo/change_grading.ts";
+import { Holds, type HoldsPorts } from "../../engine/jobs/undo/holds.ts";
 import { createPool, type PoolPorts } from "../../engine/files/pool_service.ts";
-import { createFindContents } from "../../engine/links/kept_contents.ts";
-import type { LinkEngine } from "../../engine/links/link_records.ts";
-import { accessRules } from "../../engine/people/directory.ts";
-import { KnownRenames } from "../../engine/folders/rename_records.ts";
-import { OwnRecords } from "../../engine/own/own_records.ts";
-import { Converter } from "../../engine/policies/converter.ts";
-import { type KnownPolicies, knownPolicies } from "../../engine/policies/policy_table.ts";
+import { createFindContents } from "../../engine/access/links/kept_contents.ts";
+import type { LinkEngine } from "../../engine/access/links/link_records.ts";
+import { accessRules } from "../../engine/access/people/directory.ts";
+import { KnownRenames } from "../../engine/jobs/folders/rename_records.ts";
+import { OwnRecords } from "../../engine/files/own/own_records.ts";
+import { Converter } from "../../engine/upkeep/policies/converter.ts";
+import { type KnownPolicies, knownPolicies } from "../../engine/upkeep/policies/policy_table.ts";
 import { fetchBlock } from "../../engine/blocks/pull.ts";
 import {
   referenceFileAt,
   referenceFileName,
-} from "../../engine/replication/references/reference_file.ts";
-import { repairChannelLimits } from "../../engine/replication/repair_talk.ts";
+} from "../../engine/upkeep/replication/references/reference_file.ts";
+import { repairChannelLimits } from "../../engine/upkeep/replication/repair_talk.ts";
 import {
   createRepairService,
   type RepairService,
-} from "../../engine/replication/repair_service.ts";
-import { type Buckets, createBucketRules } from "../../engine/buckets/bucket_rules.ts";
-import { type WantedBuckets, wantedBuckets } from "../../engine/buckets/wanted_buckets.ts";
-import { createSets, type SetService } from "../../engine/sets/set_service.ts";
-import { setChannelLimits } from "../../engine/sets/set_talk.ts";
-import type { TabBlocks } from "../../engine/tabs/tab_blocks.ts";
+} from "../../engine/upkeep/replication/repair_service.ts";
+import { type Buckets, createBucketRules } from "../../engine/files/buckets/bucket_rules.ts";
+import { type WantedBuckets, wantedBuckets } from "../../engine/files/buckets/wanted_buckets.ts";
+import { createSets, type SetService } from "../../engine/files/sets/set_service.ts";
+import { setChannelLimits } from "../../engine/files/sets/set_talk.ts";
+import type { TabBlocks } from "../../engine/blocks/tabs/tab_blocks.ts";
 import { makeRing } from "./node_ring.ts";
-import type { ChordNode } from "../../engine/chord/chord_node.ts";
+import type { ChordNode } from "../../engine/cluster/chord/chord_node.ts";
 import { makeCatalog, type NodeCatalog } from "./node_catalog.ts";
 import { makeBlocks, type NodeBlocks } from "./node_blocks.ts";
-import { followRepairLimit } from "../../engine/replication/repair_limit.ts";
+import { followRepairLimit } from "../../engine/upkeep/replication/repair_limit.ts";
 import type { EngineParts } from "./engine_parts.ts";
-import type { Accounts } from "../../engine/people/accounts.ts";
+import type { Accounts } from "../../engine/access/people/accounts.ts";
 import { makeAccounts } from "./node_accounts.ts";
-import { changeChannelLimits, connectChangeChannel } from "../../engine/changes/change_channel.ts";
-import { ChangeFeed, type ChangeFeedPorts } from "../../engine/changes/change_feed.ts";
+import {
+  changeChannelLimits,
+  connectChangeChannel,
+} from "../../engine/team/changes/change_channel.ts";
+import { ChangeFeed, type ChangeFeedPorts } from "../../engine/team/changes/change_feed.ts";
 import { ChangeLog } from "../../engine/names/change_log.ts";
-import { isGone } from "../../../shared/membership/status.ts";
-import { waitUntilResumed } from "../../engine/membership/netmap.ts";
-import { Presence, presenceChannelLimits } from "../../engine/computers/presence.ts";
+import { isGone } from "../../../shared/cluster/membership/status.ts";
+import { waitUntilResumed } from "../../engine/cluster/membership/netmap.ts";
+import { Presence, presenceChannelLimits } from "../../engine/team/computers/presence.ts";
 
 export interface NodeEngines extends NodeCatalog {
   readonly store: BlockStore;

@@ -1,6 +1,6 @@
 // Makes the HTTP app and the line protocol of a node over its parts.
 
-import type { PoolHistory } from "../../../shared/membership/pool_history.ts";
+import type { PoolHistory } from "../../../shared/cluster/membership/pool_history.ts";
 import { isRefusal } from "../../../shared/base/errors.ts";
 import { asNodeId } from "../../../shared/base/ids.ts";
 import {
@@ -14,7 +14,7 @@ import { createApp } from "./app.ts";
 import { guardedOrders } from "./guarded_orders.ts";
 import type { EventHub } from "../../api/app/event_hub.ts";
 import type { S3Handler } from "../../api/http/raw_request.ts";
-import { hearsCouncil } from "../../engine/membership/opinions.ts";
+import { hearsCouncil } from "../../engine/cluster/membership/opinions.ts";
 import { blockFamilies } from "../../api/rest/block_metrics.ts";
 import { createS3Face } from "../../api/s3/s3_face.ts";
 import type { LoginCodes } from "../../api/http/login_codes.ts";
@@ -31,20 +31,20 @@ import { timingFamilies } from "./node_timings.ts";
 import { version } from "../../../shared/base/version.ts";
 import type { NodeTokens } from "./node_tokens.ts";
 import { SumThreads } from "../../api/s3/sum_threads.ts";
-import type { Thumbnails } from "../../engine/thumbnails/thumbnails.ts";
+import type { Thumbnails } from "../../engine/files/thumbnails/thumbnails.ts";
 import type { NodeView } from "./node_view.ts";
 import { isHttpHost } from "../../platform/net/http_address.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import type { NodeHealth } from "./node_health.ts";
-import { withAudit } from "../../engine/people/pending_commands.ts";
-import { releaseBucket } from "../../engine/folders/reused_names.ts";
-import { createUndo } from "../../engine/undo/undo.ts";
-import { type Caller, tokenHolder } from "../../../shared/people/rights.ts";
-import { finishInterruptedCommands } from "../../engine/folders/interrupted_commands.ts";
-import { Operations } from "../../engine/folders/operations.ts";
+import { withAudit } from "../../engine/access/people/pending_commands.ts";
+import { releaseBucket } from "../../engine/jobs/folders/reused_names.ts";
+import { createUndo } from "../../engine/jobs/undo/undo.ts";
+import { type Caller, tokenHolder } from "../../../shared/access/people/rights.ts";
+import { finishInterruptedCommands } from "../../engine/team/shares/interrupted_commands.ts";
+import { Operations } from "../../engine/jobs/folders/operations.ts";
 import { unlocksWith } from "../../api/dav/locks.ts";
 import { servicesOf } from "../../api/app/caller_services.ts";
-import type { PoolCertificates } from "../../engine/https/pool_certificates.ts";
+import type { PoolCertificates } from "../../engine/access/https/pool_certificates.ts";
 
 export interface NodeFacesOptions extends CommonParts, NodeTokens {
   readonly engines: NodeEngines;

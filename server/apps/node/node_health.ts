@@ -2,15 +2,18 @@
 
 import { backupRecords } from "../../../shared/backup/backup_report.ts";
 import { idEnding } from "../../../shared/base/ids.ts";
-import { type NodeReport, reportedNodesMax } from "../../../shared/membership/node_report.ts";
+import {
+  type NodeReport,
+  reportedNodesMax,
+} from "../../../shared/cluster/membership/node_report.ts";
 import type { PeerInfo } from "../../platform/net/network.ts";
-import { Notifier } from "../../engine/health/notifier.ts";
-import { poolNotifyUrl } from "../../engine/health/notify_address.ts";
-import { followJobs } from "../../engine/bulk/job_records.ts";
-import { followUnfinishedRenames } from "../../engine/folders/unfinished_renames.ts";
-import { sortedById } from "../../engine/own/record_index.ts";
-import { HealthWatch, type PoolHealth } from "../../engine/health/pool_health.ts";
-import { postNotice } from "../../engine/health/webhook.ts";
+import { Notifier } from "../../engine/upkeep/health/notifier.ts";
+import { poolNotifyUrl } from "../../engine/upkeep/health/notify_address.ts";
+import { followJobs } from "../../engine/jobs/bulk/job_records.ts";
+import { followUnfinishedRenames } from "../../engine/jobs/folders/unfinished_renames.ts";
+import { sortedById } from "../../engine/files/own/record_index.ts";
+import { HealthWatch, type PoolHealth } from "../../engine/upkeep/health/pool_health.ts";
+import { postNotice } from "../../engine/upkeep/health/webhook.ts";
 import { copiesKnown } from "../../api/rest/copies_known.ts";
 import type { CommonParts } from "./engine_parts.ts";
 import type { NodeEngines } from "./node_engines.ts";

@@ -1,9 +1,9 @@
 // Connects a node's HTTPS certificate with the pool's records and the health report.
 
-import { reportedFailureCharactersMax } from "../../../shared/membership/node_report.ts";
+import { reportedFailureCharactersMax } from "../../../shared/cluster/membership/node_report.ts";
 import { httpsFolder } from "../../../shared/names/own_names.ts";
-import { issueInWorker } from "../../engine/https/issuer.ts";
-import { PoolCertificates } from "../../engine/https/pool_certificates.ts";
+import { issueInWorker } from "../../engine/access/https/issuer.ts";
+import { PoolCertificates } from "../../engine/access/https/pool_certificates.ts";
 import type { CommonParts } from "./engine_parts.ts";
 import type { NodeEngines } from "./node_engines.ts";
 

@@ -8,22 +8,22 @@ import type { Prng } from "../../../shared/base/prng.ts";
 import { needing, ownSpeech, type Speaks } from "../../../shared/peer/speech.ts";
 import { type Config, publicUrlOf } from "../launch/config.ts";
 import { tlsOf } from "../launch/process_config.ts";
-import { createStartMarks } from "../../engine/consensus/start_marks.ts";
+import { createStartMarks } from "../../engine/cluster/consensus/start_marks.ts";
 import {
   type ConsensusDriver,
   createConsensusDriver,
-} from "../../engine/consensus/consensus_driver.ts";
+} from "../../engine/cluster/consensus/consensus_driver.ts";
 import { createSteadyClock, systemClock } from "../../platform/work/clock.ts";
-import { type Goodbyes, openGoodbyes } from "../../engine/membership/goodbyes.ts";
-import { createNetmap, type Netmap } from "../../engine/membership/netmap.ts";
-import { handoverReport } from "../../engine/consensus/handover_report.ts";
-import { Features } from "../../engine/membership/features.ts";
-import { createVoters } from "../../engine/membership/voters.ts";
-import { RefusedMembers } from "../../engine/membership/refused_members.ts";
+import { type Goodbyes, openGoodbyes } from "../../engine/cluster/membership/goodbyes.ts";
+import { createNetmap, type Netmap } from "../../engine/cluster/membership/netmap.ts";
+import { handoverReport } from "../../engine/cluster/consensus/handover_report.ts";
+import { Features } from "../../engine/cluster/membership/features.ts";
+import { createVoters } from "../../engine/cluster/membership/voters.ts";
+import { RefusedMembers } from "../../engine/cluster/membership/refused_members.ts";
 import { markedFeatures } from "../../platform/disk/feature_marks.ts";
-import { createReach, type Reach } from "../../engine/membership/reach.ts";
-import { createOwnReport, type OwnReport } from "../../engine/membership/own_report.ts";
-import { opinionsOf, othersVote } from "../../engine/membership/opinions.ts";
+import { createReach, type Reach } from "../../engine/cluster/membership/reach.ts";
+import { createOwnReport, type OwnReport } from "../../engine/cluster/membership/own_report.ts";
+import { opinionsOf, othersVote } from "../../engine/cluster/membership/opinions.ts";
 import { VotedChanges } from "../../engine/names/voted_changes.ts";
 import { problemResponse } from "../../api/http/problems.ts";
 import type { App } from "../../api/app/routes.ts";
@@ -38,13 +38,13 @@ import {
   shareKeyOf,
 } from "../../platform/net/group_keys.ts";
 import { createHost, type Host } from "../../platform/net/host.ts";
-import { swimChannelLimits, SwimDriver } from "../../engine/membership/swim_driver.ts";
+import { swimChannelLimits, SwimDriver } from "../../engine/cluster/membership/swim_driver.ts";
 import type { NodeDisk } from "./node_disk.ts";
 import { type Seat } from "./seat.ts";
 import { maySocketOpen } from "../../api/http/socket_origins.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
-import { type HealthFile, openHealthFile } from "../../engine/health/health_file.ts";
-import { voterPathsOf } from "../../engine/membership/voter_paths.ts";
+import { type HealthFile, openHealthFile } from "../../engine/upkeep/health/health_file.ts";
+import { voterPathsOf } from "../../engine/cluster/membership/voter_paths.ts";
 import { isPrimaryNode, managedHttpsOf } from "../launch/https_setup.ts";
 
 const startingAnswer = (resource: string) =>

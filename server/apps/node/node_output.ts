@@ -3,8 +3,8 @@
 import { join } from "node:path";
 import { version } from "../../../shared/base/version.ts";
 import { printable } from "../../../shared/base/visible.ts";
-import { type PoolLook, PoolNews } from "../../../shared/health/pool_news.ts";
-import type { NodeSnapshot } from "../../../shared/membership/status.ts";
+import { type PoolLook, PoolNews } from "../../../shared/upkeep/health/pool_news.ts";
+import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import type { Log } from "../../platform/work/log.ts";
 import type { Config } from "../launch/config.ts";

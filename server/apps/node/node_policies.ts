@@ -2,22 +2,22 @@
 
 import { asNodeId } from "../../../shared/base/ids.ts";
 import { erasureFeature } from "../../../shared/base/version.ts";
-import { capacityOf } from "../../../shared/health/room.ts";
-import type { NodeSnapshot } from "../../../shared/membership/status.ts";
-import type { Form } from "../../../shared/policies/form.ts";
-import { fillingOf, whyFull } from "../../../shared/policies/room.ts";
-import type { Jobs } from "../../engine/admin/jobs.ts";
-import type { NodeActions } from "../../engine/admin/node_actions.ts";
-import { isGone } from "../../../shared/membership/status.ts";
-import { Batches } from "../../engine/policies/batches.ts";
-import { registerConversions } from "../../engine/policies/conversion_job.ts";
-import { ConversionLoop } from "../../engine/policies/conversion_loop.ts";
+import { capacityOf } from "../../../shared/upkeep/health/room.ts";
+import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
+import type { Form } from "../../../shared/upkeep/policies/form.ts";
+import { fillingOf, whyFull } from "../../../shared/upkeep/policies/room.ts";
+import type { Jobs } from "../../engine/upkeep/admin/jobs.ts";
+import type { NodeActions } from "../../engine/upkeep/admin/node_actions.ts";
+import { isGone } from "../../../shared/cluster/membership/status.ts";
+import { Batches } from "../../engine/upkeep/policies/batches.ts";
+import { registerConversions } from "../../engine/upkeep/policies/conversion_job.ts";
+import { ConversionLoop } from "../../engine/upkeep/policies/conversion_loop.ts";
 import {
   createPolicies,
   type Policies,
   takeOverConversions,
-} from "../../engine/policies/policy_service.ts";
-import { PolicyStore } from "../../engine/policies/policy_store.ts";
+} from "../../engine/upkeep/policies/policy_service.ts";
+import { PolicyStore } from "../../engine/upkeep/policies/policy_store.ts";
 import { systemClock } from "../../platform/work/clock.ts";
 import type { CommonParts } from "./engine_parts.ts";
 import type { NodeEngines } from "./node_engines.ts";

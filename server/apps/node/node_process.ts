@@ -21,7 +21,7 @@ import { logUncaught } from "../../platform/work/uncaught.ts";
 import { within } from "../../platform/work/until_aborted.ts";
 import { onStopSignals } from "../../platform/work/system.ts";
 import { isSupervised, supervisorGone } from "../launch/supervisor.ts";
-import { hasDeparted } from "../../engine/membership/departed.ts";
+import { hasDeparted } from "../../engine/cluster/membership/departed.ts";
 import { RecentLog } from "../../platform/work/recent_log.ts";
 
 /** A node that runs. */

@@ -1,16 +1,16 @@
 // Why a node takes no changes now, or cannot go on at all.
 
 import { SkyringError } from "../../../shared/base/errors.ts";
-import type { RestoredDisk } from "../../engine/consensus/restored_disk.ts";
+import type { RestoredDisk } from "../../engine/cluster/consensus/restored_disk.ts";
 import type { DatabaseCheck } from "../../platform/disk/database_check.ts";
 import { disownDatabase } from "../../platform/disk/identity.ts";
-import { othersVote } from "../../engine/membership/opinions.ts";
+import { othersVote } from "../../engine/cluster/membership/opinions.ts";
 import type { Catalog } from "../../engine/names/catalog.ts";
 import type { NodeControl } from "./node_control.ts";
 import type { NodeNetwork } from "./node_network.ts";
 import type { NodeView } from "./node_view.ts";
 import type { Seat } from "./seat.ts";
-import type { Refusal } from "../../../shared/health/readiness.ts";
+import type { Refusal } from "../../../shared/upkeep/health/readiness.ts";
 
 /** @throws {SkyringError} metadata_full, read_only, not_ready, or as the clock says */
 export function assertWritable({ view, network: { consensus, netmap }, control, restored }: {

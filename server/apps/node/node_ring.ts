@@ -1,12 +1,12 @@
 // Makes this node's place on the Chord ring. The netmap helps it to join and to notice failures.
 
 import { replicasMax } from "../../../shared/base/limits.ts";
-import { fingerStart } from "../../../shared/chord/route.ts";
-import { slotOfPosition } from "../../../shared/ring/slot.ts";
+import { fingerStart } from "../../../shared/cluster/chord/route.ts";
+import { slotOfPosition } from "../../../shared/cluster/ring/slot.ts";
 import type { MetricFamily } from "../../api/app/metrics_text.ts";
 import type { ChordPointers } from "../../api/app/services.ts";
-import { chordChannelLimits } from "../../engine/chord/chord_calls.ts";
-import { ChordNode } from "../../engine/chord/chord_node.ts";
+import { chordChannelLimits } from "../../engine/cluster/chord/chord_calls.ts";
+import { ChordNode } from "../../engine/cluster/chord/chord_node.ts";
 import type { CommonParts } from "./engine_parts.ts";
 
 /** A node on the ring, not started. @throws never */

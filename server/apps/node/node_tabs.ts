@@ -3,10 +3,10 @@
 
 import { tabsMax } from "../../../shared/base/tab_limits.ts";
 import { systemClock } from "../../platform/work/clock.ts";
-import { Crowds } from "../../engine/links/crowds.ts";
-import { RareBlocks, type RarePorts } from "../../engine/tabs/rare_blocks.ts";
-import { TabBlocks } from "../../engine/tabs/tab_blocks.ts";
-import { TabNames } from "../../engine/tabs/tab_names.ts";
+import { Crowds } from "../../engine/access/links/crowds.ts";
+import { RareBlocks, type RarePorts } from "../../engine/blocks/tabs/rare_blocks.ts";
+import { TabBlocks } from "../../engine/blocks/tabs/tab_blocks.ts";
+import { TabNames } from "../../engine/blocks/tabs/tab_names.ts";
 import type { NodeNetwork } from "./node_network.ts";
 import type { TabService } from "../../api/app/services.ts";
 import type { BlockDriver } from "../../engine/blocks/block_driver.ts";

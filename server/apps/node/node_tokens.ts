@@ -1,7 +1,7 @@
 // Connects a node's admin tokens with the other members.
 
-import { AdminTokens } from "../../engine/admin/admin_tokens.ts";
-import { tokenChannelLimits, TokenTalk } from "../../engine/admin/token_talk.ts";
+import { AdminTokens } from "../../engine/upkeep/admin/admin_tokens.ts";
+import { tokenChannelLimits, TokenTalk } from "../../engine/upkeep/admin/token_talk.ts";
 import { readSecret } from "../../platform/disk/secret_file.ts";
 import type { CommonParts } from "./engine_parts.ts";
 

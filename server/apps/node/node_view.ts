@@ -3,19 +3,23 @@
 import { asSlot, type NodeId } from "../../../shared/base/ids.ts";
 import { replicasDefault, slotCount } from "../../../shared/base/limits.ts";
 import type { BlockStore } from "../../../shared/blocks/block_store.ts";
-import { balanceOf } from "../../../shared/ring/balance.ts";
-import { inRingOrder } from "../../../shared/ring/token.ts";
-import type { Profile } from "../../../shared/membership/profile.ts";
-import type { NodeSnapshot, StatusSnapshot, TabSketch } from "../../../shared/membership/status.ts";
-import { voterCount } from "../../../shared/ring/voters.ts";
-import type { ConsensusDriver } from "../../engine/consensus/consensus_driver.ts";
+import { balanceOf } from "../../../shared/cluster/ring/balance.ts";
+import { inRingOrder } from "../../../shared/cluster/ring/token.ts";
+import type { Profile } from "../../../shared/cluster/membership/profile.ts";
+import type {
+  NodeSnapshot,
+  StatusSnapshot,
+  TabSketch,
+} from "../../../shared/cluster/membership/status.ts";
+import { voterCount } from "../../../shared/cluster/ring/voters.ts";
+import type { ConsensusDriver } from "../../engine/cluster/consensus/consensus_driver.ts";
 import type { Catalog } from "../../engine/names/catalog.ts";
 import type { CatalogSync } from "../../engine/names/catalog_sync.ts";
 import { knownFeatures, version } from "../../../shared/base/version.ts";
-import type { Netmap } from "../../engine/membership/netmap.ts";
-import { createPhaseHolder, type PhaseFacts } from "../../engine/membership/phases.ts";
-import type { CopyCount } from "../../../shared/replication/copy_count.ts";
-import type { WantedView } from "../../engine/replication/references/wanted.ts";
+import type { Netmap } from "../../engine/cluster/membership/netmap.ts";
+import { createPhaseHolder, type PhaseFacts } from "../../engine/cluster/membership/phases.ts";
+import type { CopyCount } from "../../../shared/upkeep/replication/copy_count.ts";
+import type { WantedView } from "../../engine/upkeep/replication/references/wanted.ts";
 import type { Workers } from "../../platform/work/workers.ts";
 import type { Ready, RingSnapshot } from "../../api/app/services.ts";
 import { createTrafficLog, type TrafficLog } from "../../api/rest/traffic_log.ts";
@@ -26,7 +30,7 @@ import {
   type Refusal,
   refusalOf,
   writeRefusalOf,
-} from "../../../shared/health/readiness.ts";
+} from "../../../shared/upkeep/health/readiness.ts";
 
 export interface NodeViewOptions {
   readonly name: string;

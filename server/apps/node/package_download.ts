@@ -9,8 +9,8 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { type App, route } from "../../api/app/routes.ts";
 import type { Services } from "../../api/app/services.ts";
 import { packagePath } from "../../api/dashboard/access/devices.ts";
-import { isSame } from "../../engine/auth/signing.ts";
-import { isCheckout, programFolder } from "../launch/program.ts";
+import { isSame } from "../../engine/access/auth/signing.ts";
+import { isCheckout, programFolder } from "../../platform/program/program.ts";
 
 /** The files of the program. Its folder may also contain data, settings and secrets. */
 const programPaths = isCheckout

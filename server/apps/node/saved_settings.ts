@@ -3,14 +3,14 @@
 // can always pin a value.
 
 import { join } from "node:path";
-import type { CallInput, CallOutput } from "../../../shared/admin/node_calls.ts";
+import type { CallInput, CallOutput } from "../../../shared/upkeep/admin/node_calls.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { writeDurably } from "../../platform/disk/durable_file.ts";
 import { readTextFile } from "../../platform/disk/text_file.ts";
 import type { RecentLog } from "../../platform/work/recent_log.ts";
 import { Semaphore } from "../../platform/work/semaphore.ts";
 import { type Config, isPinned, readValue } from "../launch/config.ts";
-import { pathPlaces } from "../launch/program.ts";
+import { pathPlaces } from "../../platform/program/program.ts";
 import { settingTable } from "../launch/setting_table.ts";
 import { settingsIn } from "../launch/settings_file.ts";
 

@@ -6,8 +6,8 @@
 
 import { dirname } from "node:path";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { hasDeparted } from "../../engine/membership/departed.ts";
-import { remainsIn } from "../../engine/rescue/renewed_start.ts";
+import { hasDeparted } from "../../engine/cluster/membership/departed.ts";
+import { remainsIn } from "../../engine/upkeep/rescue/renewed_start.ts";
 import {
   readIfThere,
   removeIfThere,

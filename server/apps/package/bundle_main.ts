@@ -18,7 +18,7 @@ import {
   readBundleFile,
 } from "../../api/app/tab_bundle.ts";
 import { parseArguments } from "../launch/deno_program.ts";
-import { builtNodeOf, stampOf } from "../launch/built_node.ts";
+import { builtNodeOf, stampOf } from "../../platform/program/built_node.ts";
 
 const root = fileURLToPath(new URL("../../..", import.meta.url));
 /** The other scripts share one document, so each gets a scope of its own. */

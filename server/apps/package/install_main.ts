@@ -5,9 +5,9 @@
 import { existsSync, readdirSync } from "node:fs";
 import { homedir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
-import { readArguments } from "../launch/flags.ts";
+import { readArguments } from "../../platform/program/flags.ts";
 import { sayFailure } from "../launch/plain_or_json.ts";
-import { userFolder } from "../launch/program.ts";
+import { userFolder } from "../../platform/program/program.ts";
 import { checkout } from "./bundled_folder.ts";
 import { removeIfThere } from "../../platform/disk/durable_file.ts";
 import { flushFiles } from "../../platform/disk/flush.ts";

@@ -1,9 +1,9 @@
 // The ring as a lesson: a small ring in this process, changed one event at a time, with a sentence
-// about each event. The members are those of real nodes (shared/chord).
+// about each event. The members are those of real nodes (shared/cluster/chord).
 
 import { counted } from "../../../shared/base/words.ts";
-import type { Contact, Member } from "../../../shared/chord/member.ts";
-import { nodeToRead } from "../../../shared/chord/member.ts";
+import type { Contact, Member } from "../../../shared/cluster/chord/member.ts";
+import { nodeToRead } from "../../../shared/cluster/chord/member.ts";
 import {
   deliver,
   fingersOf,
@@ -15,8 +15,8 @@ import {
   lookUp,
   playRound,
   stabiliseOnce,
-} from "../../../shared/chord/local_ring.ts";
-import { fingerStart } from "../../../shared/chord/route.ts";
+} from "../../../shared/cluster/chord/local_ring.ts";
+import { fingerStart } from "../../../shared/cluster/chord/route.ts";
 import type { LessonNode, LessonView } from "../../../web/pages/pool/playground_page.tsx";
 
 /** What the page orders; `at` is a position on the ring. */

@@ -1,8 +1,8 @@
 // Entry of `skyring service`: see service_command.ts.
 
 import { printable } from "../../../shared/base/visible.ts";
-import { failureOf } from "../cli/base/cli_failure.ts";
-import { ownArguments } from "../launch/program.ts";
+import { failureOf } from "../../command/cli_failure.ts";
+import { ownArguments } from "../../platform/program/program.ts";
 import { runService } from "./service_command.ts";
 
 try {

@@ -7,10 +7,10 @@ import { messageOf } from "../../../shared/base/errors.ts";
 import { holderOf } from "../../platform/disk/folder_lock.ts";
 import { isLink } from "../launch/launch.ts";
 import { readTextFile } from "../../platform/disk/text_file.ts";
-import { placeOf } from "../cli/backup/backup_target.ts";
-import { CliFailure, type ExitCode, exitCodes, misuse } from "../cli/base/cli_failure.ts";
-import { createTerminal, type Terminal } from "../cli/base/terminal.ts";
-import { type Flags, hint, readArguments } from "../launch/flags.ts";
+import { placeOf } from "../../backup/backup_target.ts";
+import { CliFailure, type ExitCode, exitCodes, misuse } from "../../command/cli_failure.ts";
+import { createTerminal, type Terminal } from "../../command/terminal.ts";
+import { type Flags, hint, readArguments } from "../../platform/program/flags.ts";
 import {
   homeFolder,
   isPackage,
@@ -20,7 +20,7 @@ import {
   pathPlaces,
   userDataFolder,
   userFolder,
-} from "../launch/program.ts";
+} from "../../platform/program/program.ts";
 import { installedIn, removeFiles, writeFiles } from "./service_files.ts";
 import type { Service, ServiceManager } from "./service_manager.ts";
 import { nodeServiceName, planService, serviceNameOf } from "./service_plan.ts";

@@ -5,7 +5,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { removeIfThere, writeDurably } from "../../platform/disk/durable_file.ts";
 import { readTextFile } from "../../platform/disk/text_file.ts";
-import { misuse } from "../cli/base/cli_failure.ts";
+import { misuse } from "../../command/cli_failure.ts";
 import { madeMark, type ServiceFile, type ServiceManager } from "./service_manager.ts";
 import { flushNames } from "../../platform/disk/flush.ts";
 

@@ -7,16 +7,16 @@ import { sha256Text, toHex } from "../../../shared/base/hash.ts";
 import { controlCharacter } from "../../../shared/base/visible.ts";
 import { trimmed } from "../../../shared/base/pasted.ts";
 import { blocksFolder } from "../../platform/disk/disk_space.ts";
-import { readBackupWish } from "../cli/backup/backup_flags.ts";
-import { loadKey, targetOf } from "../cli/backup/backup_target.ts";
-import { backupVerb } from "../cli/backup/backup_verb.ts";
-import { commonFlags, parseCliArguments } from "../cli/base/cli_arguments.ts";
-import { misuse } from "../cli/base/cli_failure.ts";
-import { keyPathOf } from "../cli/s3/store_login.ts";
-import { checkSyncArguments, syncVerb } from "../cli/computer/sync_verb.ts";
+import { readBackupWish } from "../../backup/backup_flags.ts";
+import { loadKey, targetOf } from "../../backup/backup_target.ts";
+import { backupVerb } from "../cli/verbs/backup_verb.ts";
+import { commonFlags, parseCliArguments } from "../../command/cli_arguments.ts";
+import { misuse } from "../../command/cli_failure.ts";
+import { keyPathOf } from "../../transfer/s3/store_login.ts";
+import { checkSyncArguments, syncVerb } from "../cli/verbs/sync_verb.ts";
 import { type ConfigSources, minioNames, resolveConfig, takeFlags } from "../launch/config.ts";
 import { environmentName, type Setting, settingTable } from "../launch/setting_table.ts";
-import { readPath, variableValue } from "../launch/typed_values.ts";
+import { readPath, variableValue } from "../../platform/program/typed_values.ts";
 import type { Service } from "./service_manager.ts";
 
 /** What a service depends on, beside its words. */

@@ -35,7 +35,7 @@ import type { ByteStream, Link } from "../../../shared/peer/link.ts";
 import { PeerRating } from "../../../shared/peer/peer_rating.ts";
 import type { TabCopies } from "../../../shared/peer/tab_copies.ts";
 import { channelProtocol } from "../../../shared/peer/protocol.ts";
-import { partBytesMin } from "../../../shared/replication/repair_window.ts";
+import { partBytesMin } from "../../../shared/upkeep/replication/repair_window.ts";
 import { Semaphore } from "../../platform/work/semaphore.ts";
 import { createPeerLinks, type PeerLinks } from "../../platform/net/peer_links.ts";
 import type { BufferPool } from "./buffer_pool.ts";

@@ -37,7 +37,7 @@ import {
 } from "../../../shared/blocks/shard_id.ts";
 import type { ExchangeOptions } from "../../../shared/peer/block_exchange.ts";
 import { workIsOver } from "../../../shared/peer/wait.ts";
-import { slotOfCid } from "../../../shared/ring/slot.ts";
+import { slotOfCid } from "../../../shared/cluster/ring/slot.ts";
 import { hashBlock } from "./block_hash.ts";
 import type { FindHolders } from "./dht_holders.ts";
 import type { ExtraCopies, ExtraSearch } from "./extra_copies.ts";

@@ -10,7 +10,7 @@ import { needOf, shardIdsOf } from "../../../shared/blocks/shard_id.ts";
 import { livePeerTimeouts } from "../../../shared/peer/block_deadline.ts";
 import type { BlockExchange } from "../../../shared/peer/block_exchange.ts";
 import { heldIn } from "../../../shared/peer/held_blocks.ts";
-import { copiesOf } from "../../../shared/replication/shard_rule.ts";
+import { copiesOf } from "../../../shared/upkeep/replication/shard_rule.ts";
 import type { Clock } from "../../platform/work/clock.ts";
 import { untilAborted } from "../../platform/work/until_aborted.ts";
 import type { BlockHasher } from "./block_hash.ts";

@@ -6,7 +6,7 @@
 
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { chunkBytesDefault, chunkBytesLarge } from "../../../shared/base/limits.ts";
-import { needPossible } from "../../../shared/replication/push_rule.ts";
+import { needPossible } from "../../../shared/upkeep/replication/push_rule.ts";
 import { isShardId, needForSize, storedIdOf, wholeCidOf } from "../../../shared/blocks/shard_id.ts";
 import { orAborted } from "../../platform/work/until_aborted.ts";
 import { BlockFetcher } from "./block_fetcher.ts";

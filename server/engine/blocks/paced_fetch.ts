@@ -4,7 +4,7 @@
 import type { Cid } from "../../../shared/base/ids.ts";
 import type { Answer } from "../../../shared/peer/block_asker.ts";
 import type { BlockPart } from "../../../shared/peer/block_message.ts";
-import { RepairWindow } from "../../../shared/replication/repair_window.ts";
+import { RepairWindow } from "../../../shared/upkeep/replication/repair_window.ts";
 import { Semaphore } from "../../platform/work/semaphore.ts";
 import { matches } from "./store/verified_store.ts";
 

@@ -11,7 +11,7 @@ import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { ownersMax, replicasDefault } from "../../../shared/base/limits.ts";
 import { holdersWanted, storedIdOf } from "../../../shared/blocks/shard_id.ts";
 import type { BlockPart } from "../../../shared/peer/block_message.ts";
-import { slotOfCid } from "../../../shared/ring/slot.ts";
+import { slotOfCid } from "../../../shared/cluster/ring/slot.ts";
 import type { FetchOptions } from "./block_fetcher.ts";
 import type { HoldersPorts } from "./holders.ts";
 import { pointOf } from "./place.ts";

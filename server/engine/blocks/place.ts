@@ -3,9 +3,9 @@
 
 import type { Cid, NodeId, Slot } from "../../../shared/base/ids.ts";
 import { copiesWorth, holdersWanted } from "../../../shared/blocks/shard_id.ts";
-import type { Placement } from "../../../shared/ring/placement.ts";
-import { pointOf as pointIn } from "../../../shared/ring/points.ts";
-import { slotOfCid } from "../../../shared/ring/slot.ts";
+import type { Placement } from "../../../shared/cluster/ring/placement.ts";
+import { pointOf as pointIn } from "../../../shared/cluster/ring/points.ts";
+import { slotOfCid } from "../../../shared/cluster/ring/slot.ts";
 
 /** What the block engines need to know of the ring; the netmap's driver gives it. */
 export interface RingView {

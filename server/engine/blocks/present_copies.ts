@@ -9,8 +9,8 @@
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { haveCidsMax, pushBehindMs } from "../../../shared/base/limits.ts";
 import { holdersWanted, needOf } from "../../../shared/blocks/shard_id.ts";
-import { holdersQuorum } from "../../../shared/replication/push_rule.ts";
-import { slotOfCid } from "../../../shared/ring/slot.ts";
+import { holdersQuorum } from "../../../shared/upkeep/replication/push_rule.ts";
+import { slotOfCid } from "../../../shared/cluster/ring/slot.ts";
 import { heldBy, type Holders, type HoldersPorts } from "./holders.ts";
 import type { Stragglers } from "./stragglers.ts";
 

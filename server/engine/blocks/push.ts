@@ -26,7 +26,7 @@ import { createChunker } from "../../../shared/blocks/chunker.ts";
 import { cidOfDigest } from "../../../shared/blocks/cid.ts";
 import { chunkBytesOf, linksMaxOf } from "../../../shared/blocks/file_layout.ts";
 import { createDagBuilder, type DagBuilder } from "../../../shared/blocks/dag_builder.ts";
-import { needPossible } from "../../../shared/replication/push_rule.ts";
+import { needPossible } from "../../../shared/upkeep/replication/push_rule.ts";
 import { needForSize } from "../../../shared/blocks/shard_id.ts";
 import { hashBlock } from "./block_hash.ts";
 import type { HoldersPorts } from "./holders.ts";

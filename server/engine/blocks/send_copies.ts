@@ -19,9 +19,9 @@ import {
   holdersAwaited,
   holdersMinimum,
   holdersQuorum,
-} from "../../../shared/replication/push_rule.ts";
+} from "../../../shared/upkeep/replication/push_rule.ts";
 import { holdersWanted, isShardId, needOf, storedIdOf } from "../../../shared/blocks/shard_id.ts";
-import { slotOfCid } from "../../../shared/ring/slot.ts";
+import { slotOfCid } from "../../../shared/cluster/ring/slot.ts";
 import { workIsOver } from "../../../shared/peer/wait.ts";
 import { forEachConcurrent, Semaphore } from "../../platform/work/semaphore.ts";
 import { untilAborted } from "../../platform/work/until_aborted.ts";

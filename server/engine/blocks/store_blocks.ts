@@ -5,7 +5,7 @@ import { Buffer } from "node:buffer";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { digestOf } from "../../../shared/blocks/cid.ts";
-import { needPossible } from "../../../shared/replication/push_rule.ts";
+import { needPossible } from "../../../shared/upkeep/replication/push_rule.ts";
 import { orAborted } from "../../platform/work/until_aborted.ts";
 import { hashBlock } from "./block_hash.ts";
 import { shardTakers } from "./place.ts";

@@ -3,7 +3,7 @@
 import type { Cid } from "../../../shared/base/ids.ts";
 import { holdersWanted, storedIdOf } from "../../../shared/blocks/shard_id.ts";
 import type { FileRecord } from "../../../shared/files/file_record.ts";
-import { slotOfCid } from "../../../shared/ring/slot.ts";
+import { slotOfCid } from "../../../shared/cluster/ring/slot.ts";
 import { type DagBlock, piecesOf } from "../blocks/dag_blocks.ts";
 import { holdersOf, type HoldersPorts } from "../blocks/holders.ts";
 import type { BlockRow } from "./pool.ts";

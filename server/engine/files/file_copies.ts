@@ -5,7 +5,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { haveCidsMax } from "../../../shared/base/limits.ts";
 import { needOf, storedIdOf } from "../../../shared/blocks/shard_id.ts";
-import { copiesOf } from "../../../shared/replication/shard_rule.ts";
+import { copiesOf } from "../../../shared/upkeep/replication/shard_rule.ts";
 import { piecesOf } from "../blocks/dag_blocks.ts";
 import type { FileRecord } from "../../../shared/files/file_record.ts";
 import { type CopyCount, holdersOf, type HoldersPorts, weakest } from "../blocks/holders.ts";

@@ -1,10 +1,10 @@
 // Whether a file is stored as copies or in a code. All writes of the pool ask here, so the rule of
-// shared/policies/policy.ts holds through every API.
+// shared/upkeep/policies/policy.ts holds through every API.
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
-import type { Value } from "../../../shared/consensus/value.ts";
-import { owns } from "../../../shared/people/rights.ts";
+import type { Value } from "../../../shared/cluster/consensus/value.ts";
+import { owns } from "../../../shared/access/people/rights.ts";
 import {
   decodeEntry,
   encodeEntry,
@@ -13,7 +13,7 @@ import {
   pinDates,
 } from "../../../shared/files/file_entry.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
-import { isFormWhole } from "../../../shared/policies/conversion.ts";
+import { isFormWhole } from "../../../shared/upkeep/policies/conversion.ts";
 import {
   assertMembersFor,
   type Form,
@@ -21,7 +21,7 @@ import {
   formForSize,
   formText,
   formWords,
-} from "../../../shared/policies/form.ts";
+} from "../../../shared/upkeep/policies/form.ts";
 import {
   type Chosen,
   formOfWrite,
@@ -29,7 +29,7 @@ import {
   storedForm,
   type WantedForm,
   type WriteFacts,
-} from "../../../shared/policies/policy.ts";
+} from "../../../shared/upkeep/policies/policy.ts";
 import { linkContent } from "../blocks/link.ts";
 import { hasShards } from "../blocks/place.ts";
 import type { PullPorts } from "../blocks/pull.ts";

@@ -2,7 +2,7 @@
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { codecOf } from "../../../shared/blocks/cid.ts";
-import type { Value } from "../../../shared/consensus/value.ts";
+import type { Value } from "../../../shared/cluster/consensus/value.ts";
 import { notFound } from "../../../shared/files/entry_changes.ts";
 import { decodeCurrent, type FileEntry } from "../../../shared/files/file_entry.ts";
 import { fileIdOf } from "../../../shared/files/file_ids.ts";
@@ -10,8 +10,8 @@ import { isImplied } from "../../../shared/files/file_labels.ts";
 import { knownAttributes } from "../../../shared/files/file_attributes.ts";
 import { contentAuthorOf, type FileRecord } from "../../../shared/files/file_record.ts";
 import { isOwnName } from "../../../shared/names/own_names.ts";
-import { type Formed, nodesOfForm } from "../../../shared/policies/form.ts";
-import { slotOfCid } from "../../../shared/ring/slot.ts";
+import { type Formed, nodesOfForm } from "../../../shared/upkeep/policies/form.ts";
+import { slotOfCid } from "../../../shared/cluster/ring/slot.ts";
 import { type CopyCount, type HoldersPorts, weakest } from "../blocks/holders.ts";
 import type { FileInfo, KnownFile, WriteCondition } from "./pool.ts";
 

@@ -4,7 +4,7 @@
 import { isRefusal } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import type { RecentMap } from "../../../shared/base/recent_map.ts";
-import { hasVersions, type Value } from "../../../shared/consensus/value.ts";
+import { hasVersions, type Value } from "../../../shared/cluster/consensus/value.ts";
 import { deleteFile, notFound, type Renamed } from "../../../shared/files/entry_changes.ts";
 import { kindOf } from "../../../shared/files/file_attributes.ts";
 import {
@@ -32,8 +32,8 @@ import {
 } from "../../../shared/files/renames.ts";
 import { lastStateTime } from "../../../shared/files/timeline_changes.ts";
 import { bucketOf } from "../../../shared/names/bucket_name.ts";
-import { owns } from "../../../shared/people/rights.ts";
-import { isPiledUp } from "../../../shared/undo/mass_change.ts";
+import { owns } from "../../../shared/access/people/rights.ts";
+import { isPiledUp } from "../../../shared/jobs/undo/mass_change.ts";
 import type { Catalog } from "../names/catalog.ts";
 import { changeOf } from "../names/request_mark.ts";
 import { conditionFailed, holdsFor } from "./file_info.ts";

@@ -10,8 +10,8 @@ import { assert } from "../../../shared/base/assert.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { toHex } from "../../../shared/base/hash.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
-import { sameBallot } from "../../../shared/consensus/ballot.ts";
-import type { Value } from "../../../shared/consensus/value.ts";
+import { sameBallot } from "../../../shared/cluster/consensus/ballot.ts";
+import type { Value } from "../../../shared/cluster/consensus/value.ts";
 import { flagAsRenamed, notFound, putVersion } from "../../../shared/files/entry_changes.ts";
 import {
   attributesOfVersion,
@@ -30,12 +30,12 @@ import {
 import { moveAfter } from "../../../shared/files/moved_trash.ts";
 import { lastStateTime } from "../../../shared/files/timeline_changes.ts";
 import { arrivingVersions } from "../../../shared/files/version_fates.ts";
-import { parentOf } from "../../../shared/folders/attachment.ts";
+import { parentOf } from "../../../shared/jobs/folders/attachment.ts";
 import { topFolderOf } from "../../../shared/files/quota.ts";
 import type { Cause } from "../../../shared/files/timeline.ts";
 import { isOwnRecord, ownNameRefused } from "../../../shared/names/own_names.ts";
-import type { Formed } from "../../../shared/policies/form.ts";
-import { heldWords } from "../../../shared/undo/hold.ts";
+import type { Formed } from "../../../shared/upkeep/policies/form.ts";
+import { heldWords } from "../../../shared/jobs/undo/hold.ts";
 import { allInOrder } from "../../platform/work/all_in_order.ts";
 import { joinContent } from "../blocks/join.ts";
 import { linkContent } from "../blocks/link.ts";

@@ -10,7 +10,7 @@ import { joined } from "../../../shared/base/bytes.ts";
 import { isRefusal, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { RecentMap } from "../../../shared/base/recent_map.ts";
-import { hasVersions } from "../../../shared/consensus/value.ts";
+import { hasVersions } from "../../../shared/cluster/consensus/value.ts";
 import {
   decodeEntry,
   encodeEntry,
@@ -55,7 +55,7 @@ import type { ChangeOptions, RecordWrite } from "../names/records.ts";
 import type { Activity } from "./activity.ts";
 import { changeRecord, type FileRecordsPorts } from "./file_records.ts";
 
-/** What holds ask of the pool (engine/undo/holds.ts). Times in ms since the epoch. */
+/** What holds ask of the pool (engine/jobs/undo/holds.ts). Times in ms since the epoch. */
 export interface HoldRules {
   /** From when on the replaced versions of a name must stay; undefined without a hold. */
   since(name: string): number | undefined;

@@ -5,11 +5,11 @@ import { decodeCurrent } from "../../../shared/files/file_entry.ts";
 import type { FileRecord } from "../../../shared/files/file_record.ts";
 import type { FolderRow, LevelPage, LevelQuery } from "../../../shared/names/folder_level.ts";
 import type { RecentChange } from "../../../shared/names/recent_changes.ts";
-import { compareAsListed } from "../../../shared/people/rights.ts";
-import type { FileIndex } from "../file_index/file_index.ts";
-import { folderPart, trees } from "../file_index/index_tables.ts";
-import { deepFilesKey, type IndexedRecord } from "../file_index/record_facts.ts";
-import { searchWords } from "../file_index/word_search.ts";
+import { compareAsListed } from "../../../shared/access/people/rights.ts";
+import type { FileIndex } from "../names/index/file_index.ts";
+import { folderPart, trees } from "../names/index/index_tables.ts";
+import { deepFilesKey, type IndexedRecord } from "../names/index/record_facts.ts";
+import { searchWords } from "../names/index/word_search.ts";
 import { isOwnName } from "../../../shared/names/own_names.ts";
 
 /** The results of an index query. `isWhole` is false if some may be missing, as during a build. */

@@ -10,9 +10,9 @@ import { fileKey } from "../../../shared/files/file_record.ts";
 import { isSecretName } from "../../../shared/names/own_names.ts";
 import { digestOf } from "../../../shared/blocks/cid.ts";
 import { holdersWanted, needOf, shardIdsOf, storedIdOf } from "../../../shared/blocks/shard_id.ts";
-import type { Formed } from "../../../shared/policies/form.ts";
-import type { Found, Hop } from "../../../shared/chord/find_owner.ts";
-import { digestOfKey, slotOfPosition } from "../../../shared/ring/slot.ts";
+import type { Formed } from "../../../shared/upkeep/policies/form.ts";
+import type { Found, Hop } from "../../../shared/cluster/chord/find_owner.ts";
+import { digestOfKey, slotOfPosition } from "../../../shared/cluster/ring/slot.ts";
 import type { Catalog } from "../names/catalog.ts";
 import { type HoldersPorts, sourcesOf } from "../blocks/holders.ts";
 

@@ -6,7 +6,7 @@ import {
   assertRetainable,
   retentionFrom,
   type VersioningSettings,
-} from "../../../shared/buckets/versioning.ts";
+} from "../../../shared/files/buckets/versioning.ts";
 import { nullVersion } from "../../../shared/files/file_history.ts";
 import type { FileRecord, VersionLock } from "../../../shared/files/file_record.ts";
 import type { ChangeCaller, ImportedVersion, NameOptions } from "./pool.ts";

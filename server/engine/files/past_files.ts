@@ -19,11 +19,11 @@ import { type FileRecordsPorts, readRecord } from "./file_records.ts";
 import type { Clock } from "../../platform/work/clock.ts";
 import type { DeletedFile, PastVersions, Pool, TrashPage } from "./pool.ts";
 import { deletedVersionOf } from "../../../shared/files/file_versions.ts";
-import type { Cutoffs } from "../file_index/index_writer.ts";
-import type { FoundRecord } from "../file_index/trash_queries.ts";
+import type { Cutoffs } from "../names/index/index_writer.ts";
+import type { FoundRecord } from "../names/index/trash_queries.ts";
 import type { DeletedPage } from "../names/catalog_table.ts";
 
-/** What the pool knows about the renames of folders (engine/folders/rename_records.ts). */
+/** What the pool knows about the renames of folders (engine/jobs/folders/rename_records.ts). */
 export interface RenameRules {
   /** The renames that are recent enough to have a past. */
   lineage(): Promise<Lineage>;

@@ -1,7 +1,7 @@
 // The interface of the pool for all APIs: store and read files by name or by CID. There is one
 // implementation (pool_service.ts); HTTP and the line protocol add no logic.
 
-import type { Action } from "../../../shared/people/rights.ts";
+import type { Action } from "../../../shared/access/people/rights.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import type { ContentOptions } from "../blocks/push.ts";
 import type { GivenBlock } from "../blocks/store_blocks.ts";

@@ -3,15 +3,15 @@
 
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { formatSize } from "../../../shared/base/units.ts";
-import { heldWords } from "../../../shared/undo/hold.ts";
+import { heldWords } from "../../../shared/jobs/undo/hold.ts";
 import { RecentMap } from "../../../shared/base/recent_map.ts";
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { requireVersion } from "../../../shared/files/entry_changes.ts";
 import { decodeEntry } from "../../../shared/files/file_entry.ts";
 import { fileKey, type FileRecord } from "../../../shared/files/file_record.ts";
 import { needOf, storedIdOf } from "../../../shared/blocks/shard_id.ts";
-import { checkedForm } from "../../../shared/policies/form.ts";
-import { hasVersions, type Value } from "../../../shared/consensus/value.ts";
+import { checkedForm } from "../../../shared/upkeep/policies/form.ts";
+import { hasVersions, type Value } from "../../../shared/cluster/consensus/value.ts";
 import type { Catalog } from "../names/catalog.ts";
 import { holdersOf, weakest } from "../blocks/holders.ts";
 import { batchesOf, blocksOf } from "../blocks/dag_blocks.ts";

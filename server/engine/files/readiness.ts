@@ -2,9 +2,9 @@
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { StoreUse } from "../../../shared/blocks/block_store.ts";
-import { isGone } from "../../../shared/membership/status.ts";
-import type { Netmap } from "../membership/netmap.ts";
-import { othersVote } from "../membership/opinions.ts";
+import { isGone } from "../../../shared/cluster/membership/status.ts";
+import type { Netmap } from "../cluster/membership/netmap.ts";
+import { othersVote } from "../cluster/membership/opinions.ts";
 
 /**
  * A new node finds or founds a pool within seconds. Requests wait for that until a time of

@@ -15,9 +15,9 @@ import {
   trashRows,
 } from "../../../shared/files/trash_level.ts";
 import { newestFirst, RecentChanges } from "../../../shared/names/recent_changes.ts";
-import type { IndexCall } from "../file_index/index_build.ts";
-import { folderPart, trees } from "../file_index/index_tables.ts";
-import { searchWords } from "../file_index/word_search.ts";
+import type { IndexCall } from "../names/index/index_build.ts";
+import { folderPart, trees } from "../names/index/index_tables.ts";
+import { searchWords } from "../names/index/word_search.ts";
 import { cutoffsOf, deletedFileOf, listTrash, type PastFilesPorts } from "./past_files.ts";
 import type {
   DeletedFile,

@@ -19,7 +19,7 @@ import {
 } from "../../../shared/files/version_ages.ts";
 import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
 import { formatSize } from "../../../shared/base/units.ts";
-import { costOfForm } from "../../../shared/policies/form.ts";
+import { costOfForm } from "../../../shared/upkeep/policies/form.ts";
 import type { Catalog } from "../names/catalog.ts";
 import type { Clock } from "../../platform/work/clock.ts";
 import type { StepReport, Workers } from "../../platform/work/workers.ts";

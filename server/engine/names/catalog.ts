@@ -31,14 +31,18 @@ import { ByteCache } from "../../../shared/base/byte_cache.ts";
 import { ByteWriter } from "../../../shared/base/byte_writer.ts";
 import { type JournalMark, withinPage } from "../../../shared/names/catalog_message.ts";
 import type { CatalogView } from "../../../shared/names/reconcile.ts";
-import { registerKey } from "../../../shared/consensus/register_key.ts";
+import { registerKey } from "../../../shared/cluster/consensus/register_key.ts";
 import {
   type Ballot,
   expires,
   type RecordKey,
   type RecordKind,
-} from "../../../shared/consensus/value.ts";
-import { readBallot, readValue, writeValue } from "../../../shared/consensus/value_codec.ts";
+} from "../../../shared/cluster/consensus/value.ts";
+import {
+  readBallot,
+  readValue,
+  writeValue,
+} from "../../../shared/cluster/consensus/value_codec.ts";
 import { CatalogRows } from "./catalog_rows.ts";
 import {
   clearCatalog,
@@ -63,7 +67,7 @@ import { CatalogJournal, type JournalPage } from "./catalog_journal.ts";
 import { type Merge, MergeQueue } from "./merge_queue.ts";
 import type { SummaryFile } from "./summary_file.ts";
 import { isOwnName, ownFolder } from "../../../shared/names/own_names.ts";
-import { FileIndex, type IndexFile } from "../file_index/file_index.ts";
+import { FileIndex, type IndexFile } from "./index/file_index.ts";
 import { indexedRecord, indexSourceOf } from "./index_source.ts";
 
 /** An entry that became part of the catalog, with its mark. */

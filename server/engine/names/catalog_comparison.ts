@@ -15,9 +15,9 @@ import {
   type RangeAnswer,
   type RangeClaim,
 } from "../../../shared/names/reconcile.ts";
-import { compareBallots } from "../../../shared/consensus/ballot.ts";
-import type { OfferedValue } from "../../../shared/consensus/offer.ts";
-import type { RecordKey } from "../../../shared/consensus/value.ts";
+import { compareBallots } from "../../../shared/cluster/consensus/ballot.ts";
+import type { OfferedValue } from "../../../shared/cluster/consensus/offer.ts";
+import type { RecordKey } from "../../../shared/cluster/consensus/value.ts";
 import {
   type CatalogReply,
   type CatalogRequest,

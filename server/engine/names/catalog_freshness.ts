@@ -10,7 +10,7 @@
 // because the current round may have missed newer changes.
 
 import type { NodeId } from "../../../shared/base/ids.ts";
-import type { ListingPlan } from "../../../shared/membership/listing_plan.ts";
+import type { ListingPlan } from "../../../shared/cluster/membership/listing_plan.ts";
 
 /** The minimum time that a catalog refresh waits for a slow peer before also trying other peers. */
 const hedgeMsMin = 250;

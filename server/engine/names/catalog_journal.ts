@@ -5,8 +5,8 @@
 import { catalogJournalMax, catalogPageEntriesMax } from "../../../shared/base/limits.ts";
 import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
 import { type JournalMark, withinPage } from "../../../shared/names/catalog_message.ts";
-import { registerKey } from "../../../shared/consensus/register_key.ts";
-import type { RecordKey } from "../../../shared/consensus/value.ts";
+import { registerKey } from "../../../shared/cluster/consensus/register_key.ts";
+import type { RecordKey } from "../../../shared/cluster/consensus/value.ts";
 
 /** Changed entries, as many as one message has room for, and the mark after them. */
 export interface JournalPage {

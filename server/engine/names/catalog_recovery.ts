@@ -10,17 +10,17 @@
 import { setImmediate as turn } from "node:timers/promises";
 import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { counted } from "../../../shared/base/words.ts";
-import { compareBallots } from "../../../shared/consensus/ballot.ts";
-import { recordKeyOf } from "../../../shared/consensus/register_key.ts";
-import type { Ballot, RecordKey } from "../../../shared/consensus/value.ts";
+import { compareBallots } from "../../../shared/cluster/consensus/ballot.ts";
+import { recordKeyOf } from "../../../shared/cluster/consensus/register_key.ts";
+import type { Ballot, RecordKey } from "../../../shared/cluster/consensus/value.ts";
 import type { Database } from "../../platform/disk/database.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import { orAborted, within } from "../../platform/work/until_aborted.ts";
 import type { StepReport, Workers } from "../../platform/work/workers.ts";
-import { readRegisterPage } from "../consensus/committed_rows.ts";
+import { readRegisterPage } from "../cluster/consensus/committed_rows.ts";
 import type { Catalog } from "./catalog.ts";
 import { claimVoteLog, readVoteLogRun, readVotePage } from "./vote_log.ts";
-import type { RegisterHead } from "../consensus/written_rows.ts";
+import type { RegisterHead } from "../cluster/consensus/written_rows.ts";
 
 export interface CatalogRecoveryOptions {
   readonly database: Database;

@@ -7,7 +7,7 @@
 
 import { Buffer } from "node:buffer";
 import { hasCode } from "../../../shared/base/errors.ts";
-import type { RecordKey, RecordKind } from "../../../shared/consensus/value.ts";
+import type { RecordKey, RecordKind } from "../../../shared/cluster/consensus/value.ts";
 import { type CatalogEntry, type EntryMark, markOf } from "../../../shared/names/catalog_entry.ts";
 import type { Database } from "../../platform/disk/database.ts";
 import { type Tables, tablesInMemory } from "../../platform/disk/memory_tables.ts";

@@ -2,7 +2,7 @@
 // and lets other work run in between. Entries that change meanwhile may be seen in either state.
 
 import { SkyringError } from "../../../shared/base/errors.ts";
-import type { RecordKey, RecordKind } from "../../../shared/consensus/value.ts";
+import type { RecordKey, RecordKind } from "../../../shared/cluster/consensus/value.ts";
 import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
 import type { Clock } from "../../platform/work/clock.ts";
 import type { Catalog } from "./catalog.ts";

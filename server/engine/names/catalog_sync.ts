@@ -17,9 +17,9 @@ import { undefinedIf } from "../../../shared/base/errors.ts";
 import type { Prng } from "../../../shared/base/prng.ts";
 import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
 import { sameFingerprint } from "../../../shared/names/fingerprint_tree.ts";
-import type { OfferedValue } from "../../../shared/consensus/offer.ts";
-import type { RecordKey } from "../../../shared/consensus/value.ts";
-import type { Roster } from "../../../shared/ring/roster.ts";
+import type { OfferedValue } from "../../../shared/cluster/consensus/offer.ts";
+import type { RecordKey } from "../../../shared/cluster/consensus/value.ts";
+import type { Roster } from "../../../shared/cluster/ring/roster.ts";
 import { answerClaims } from "../../../shared/names/reconcile.ts";
 import {
   type CatalogReply,
@@ -77,7 +77,7 @@ const distantEveryMs = 30_000;
 const comparedNoteMs = catalogStaleMsMax / 15;
 /**
  * How often a busy node saves the time of its last catalog sync. After an outage, that time shows
- * whether the catalog is outdated (rule T4 in shared/consensus/CONSENSUS.md).
+ * whether the catalog is outdated (rule T4 in shared/cluster/consensus/CONSENSUS.md).
  */
 const busyNoteMs = 600_000;
 /**

@@ -12,14 +12,14 @@ import { nameBytesMax, slotCount } from "../../../shared/base/limits.ts";
 import type { CatalogEntry, EntryMark } from "../../../shared/names/catalog_entry.ts";
 import { CatalogSummary } from "../../../shared/names/catalog_summary.ts";
 import { entryIdBytes, pointsOfRange, treeFanout } from "../../../shared/names/fingerprint_tree.ts";
-import { registerKey } from "../../../shared/consensus/register_key.ts";
+import { registerKey } from "../../../shared/cluster/consensus/register_key.ts";
 import { toHex } from "../../../shared/base/hash.ts";
 import {
   type Ballot,
   type RecordKey,
   type RecordKind,
   versionsFlag,
-} from "../../../shared/consensus/value.ts";
+} from "../../../shared/cluster/consensus/value.ts";
 import { readInBackground } from "../../platform/disk/background_read.ts";
 import type { Database, Migrations, SqlValue, Statement } from "../../platform/disk/database.ts";
 import type { Tables } from "../../platform/disk/memory_tables.ts";

@@ -7,12 +7,12 @@
 // compared for 15 days is used only if nobody has a newer one (T4).
 
 import type { NodeId } from "../../../shared/base/ids.ts";
-import { sameBallot } from "../../../shared/consensus/ballot.ts";
-import { registerKey } from "../../../shared/consensus/register_key.ts";
-import type { SlotAnswer } from "../../../shared/consensus/register_message.ts";
-import type { Roster } from "../../../shared/ring/roster.ts";
-import type { CatalogWitness } from "../consensus/consensus_driver.ts";
-import { readRegister } from "../consensus/committed_rows.ts";
+import { sameBallot } from "../../../shared/cluster/consensus/ballot.ts";
+import { registerKey } from "../../../shared/cluster/consensus/register_key.ts";
+import type { SlotAnswer } from "../../../shared/cluster/consensus/register_message.ts";
+import type { Roster } from "../../../shared/cluster/ring/roster.ts";
+import type { CatalogWitness } from "../cluster/consensus/consensus_driver.ts";
+import { readRegister } from "../cluster/consensus/committed_rows.ts";
 import { readSlot } from "./catalog_table.ts";
 import type { Database } from "../../platform/disk/database.ts";
 import type { Catalog } from "./catalog.ts";

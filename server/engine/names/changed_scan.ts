@@ -5,7 +5,7 @@ import { decodeCurrent } from "../../../shared/files/file_entry.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
 import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
 import { isOwnName } from "../../../shared/names/own_names.ts";
-import type { ChangeQuery } from "../file_index/time_queries.ts";
+import type { ChangeQuery } from "./index/time_queries.ts";
 import { assertNotCleared, scanCatalog, type ScanPorts } from "./catalog_scan.ts";
 import type { Catalog } from "./catalog.ts";
 

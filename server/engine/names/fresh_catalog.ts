@@ -4,13 +4,13 @@
 import { hasCode } from "../../../shared/base/errors.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
 import { listingStallMs } from "../../../shared/base/limits.ts";
-import { type ListingPlan, planListing } from "../../../shared/membership/listing_plan.ts";
-import { voterCount } from "../../../shared/ring/voters.ts";
+import { type ListingPlan, planListing } from "../../../shared/cluster/membership/listing_plan.ts";
+import { voterCount } from "../../../shared/cluster/ring/voters.ts";
 import type { StreamPort } from "../../platform/net/stream_port.ts";
 import { unlessStalled } from "../../platform/net/timing_driver.ts";
 import type { Log } from "../../platform/work/log.ts";
-import type { Netmap } from "../membership/netmap.ts";
-import type { Reach } from "../membership/reach.ts";
+import type { Netmap } from "../cluster/membership/netmap.ts";
+import type { Reach } from "../cluster/membership/reach.ts";
 import type { Catalog } from "./catalog.ts";
 import { createFreshness, type QueryResult } from "./catalog_freshness.ts";
 import type { CatalogSync, CatalogSyncOptions } from "./catalog_sync.ts";

@@ -5,7 +5,7 @@
 
 import { Buffer } from "node:buffer";
 import { setImmediate as turn } from "node:timers/promises";
-import type { RecordKey, RecordKind } from "../../../shared/consensus/value.ts";
+import type { RecordKey, RecordKind } from "../../../shared/cluster/consensus/value.ts";
 import type { Catalog } from "./catalog.ts";
 
 /**

@@ -5,8 +5,8 @@ import { fileKey } from "../../../shared/files/file_record.ts";
 import { type CatalogEntry, type EntryMark, markOf } from "../../../shared/names/catalog_entry.ts";
 import { isSecretName } from "../../../shared/names/own_names.ts";
 import type { Database } from "../../platform/disk/database.ts";
-import type { IndexSource } from "../file_index/index_build.ts";
-import type { IndexedRecord } from "../file_index/record_facts.ts";
+import type { IndexSource } from "./index/index_build.ts";
+import type { IndexedRecord } from "./index/record_facts.ts";
 import type { CatalogRows } from "./catalog_rows.ts";
 import type { Fingerprint } from "../../../shared/names/fingerprint_tree.ts";
 

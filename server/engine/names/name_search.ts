@@ -7,11 +7,11 @@ import { searchNamesAtOnce, searchNamesMax } from "../../../shared/base/limits.t
 import { foldName } from "../../../shared/base/name.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
-import { compareAsListed } from "../../../shared/people/rights.ts";
+import { compareAsListed } from "../../../shared/access/people/rights.ts";
 import type { Catalog } from "./catalog.ts";
 import type { LevelRow, NamePage } from "./catalog_table.ts";
-import { trees } from "../file_index/index_tables.ts";
-import { searchWords } from "../file_index/word_search.ts";
+import { trees } from "./index/index_tables.ts";
+import { searchWords } from "./index/word_search.ts";
 
 /** Records that a list reads or decodes in one turn: a thousand would delay all else by 10 ms. */
 export const namesInTurn = 200;

@@ -10,18 +10,18 @@
 import { counted } from "../../../shared/base/words.ts";
 import { asLineage, type Lineage, type NodeId } from "../../../shared/base/ids.ts";
 import { operationDeadlineMs } from "../../../shared/base/limits.ts";
-import type { Change, Outcome } from "../../../shared/consensus/consensus_port.ts";
+import type { Change, Outcome } from "../../../shared/cluster/consensus/consensus_port.ts";
 import {
   latestOf,
   offeredAt,
   type OfferedValue,
   offerOf,
-} from "../../../shared/consensus/offer.ts";
+} from "../../../shared/cluster/consensus/offer.ts";
 import { areStrangers, offerOfFile, secondName } from "../../../shared/files/file_offer.ts";
 import { featuresOfRecord } from "../../../shared/files/record_features.ts";
-import { compareStamps } from "../../../shared/consensus/clock.ts";
-import { recordKeyOf, registerKey } from "../../../shared/consensus/register_key.ts";
-import { hasVersions, type RecordKey } from "../../../shared/consensus/value.ts";
+import { compareStamps } from "../../../shared/cluster/consensus/clock.ts";
+import { recordKeyOf, registerKey } from "../../../shared/cluster/consensus/register_key.ts";
+import { hasVersions, type RecordKey } from "../../../shared/cluster/consensus/value.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { readCatalogLineage } from "./catalog_table.ts";
 import type { Database } from "../../platform/disk/database.ts";
@@ -31,7 +31,7 @@ import {
   readOffer,
   readOffers,
   someOffer,
-} from "../consensus/offer_table.ts";
+} from "../cluster/consensus/offer_table.ts";
 import type { Catalog } from "./catalog.ts";
 import type { Operate } from "./records.ts";
 import { orAborted } from "../../platform/work/until_aborted.ts";

@@ -19,16 +19,16 @@ import { counted } from "../../../shared/base/words.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { operationDeadlineMs } from "../../../shared/base/limits.ts";
-import { compareBallots } from "../../../shared/consensus/ballot.ts";
-import { recordKeyOf } from "../../../shared/consensus/register_key.ts";
-import { type Ballot, expires, type RecordKey } from "../../../shared/consensus/value.ts";
+import { compareBallots } from "../../../shared/cluster/consensus/ballot.ts";
+import { recordKeyOf } from "../../../shared/cluster/consensus/register_key.ts";
+import { type Ballot, expires, type RecordKey } from "../../../shared/cluster/consensus/value.ts";
 import type { Database } from "../../platform/disk/database.ts";
 import {
   readLastRegisterNumber,
   readRegister,
   readRegisterPage,
-} from "../consensus/committed_rows.ts";
-import type { RegisterHead } from "../consensus/written_rows.ts";
+} from "../cluster/consensus/committed_rows.ts";
+import type { RegisterHead } from "../cluster/consensus/written_rows.ts";
 import type { Catalog } from "./catalog.ts";
 import type { SweepFile } from "./sweep_file.ts";
 import { orAborted } from "../../platform/work/until_aborted.ts";

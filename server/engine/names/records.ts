@@ -9,9 +9,9 @@ import { BusyMap } from "../../../shared/base/busy_map.ts";
 import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
 import { changeDeadlineMs, operationDeadlineMs } from "../../../shared/base/limits.ts";
-import type { Change, Edit, Outcome } from "../../../shared/consensus/consensus_port.ts";
-import { compareBallots, sameBallot } from "../../../shared/consensus/ballot.ts";
-import { registerKey } from "../../../shared/consensus/register_key.ts";
+import type { Change, Edit, Outcome } from "../../../shared/cluster/consensus/consensus_port.ts";
+import { compareBallots, sameBallot } from "../../../shared/cluster/consensus/ballot.ts";
+import { registerKey } from "../../../shared/cluster/consensus/register_key.ts";
 import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
 import {
   type ClockState,
@@ -19,8 +19,14 @@ import {
   isFarAhead,
   nextStamp,
   observeStamp,
-} from "../../../shared/consensus/clock.ts";
-import type { Ballot, RecordKey, Stamp, Value, Written } from "../../../shared/consensus/value.ts";
+} from "../../../shared/cluster/consensus/clock.ts";
+import type {
+  Ballot,
+  RecordKey,
+  Stamp,
+  Value,
+  Written,
+} from "../../../shared/cluster/consensus/value.ts";
 import { assertLocksKept, type LockRights } from "../../../shared/files/object_lock.ts";
 import type { Database, Migrations } from "../../platform/disk/database.ts";
 import type { Catalog } from "./catalog.ts";

@@ -7,7 +7,7 @@ import * as v from "valibot";
 import { asNodeId } from "../../../shared/base/ids.ts";
 import { readIfThere, writeDurably } from "../../platform/disk/durable_file.ts";
 import type { LastRun } from "../../platform/disk/last_run.ts";
-import type { RegisterHead } from "../consensus/written_rows.ts";
+import type { RegisterHead } from "../cluster/consensus/written_rows.ts";
 
 const ballot = v.tuple([
   v.number(),

@@ -13,9 +13,9 @@
 import { undefinedIf } from "../../../shared/base/errors.ts";
 import { toHex } from "../../../shared/base/hash.ts";
 import type { Database, Migrations, Statement } from "../../platform/disk/database.ts";
-import { readRegister } from "../consensus/committed_rows.ts";
-import { keyBytes, keyText } from "../consensus/register_rows.ts";
-import { headOf, type RegisterHead } from "../consensus/written_rows.ts";
+import { readRegister } from "../cluster/consensus/committed_rows.ts";
+import { keyBytes, keyText } from "../cluster/consensus/register_rows.ts";
+import { headOf, type RegisterHead } from "../cluster/consensus/written_rows.ts";
 
 const append = "WHEN new.value IS NOT NULL BEGIN INSERT INTO vote_log (key) VALUES (new.key); END";
 

@@ -8,9 +8,9 @@
 import type { NodeId } from "../../../shared/base/ids.ts";
 import { votedChangesMax, votedChangesMs } from "../../../shared/base/limits.ts";
 import { RecentMap } from "../../../shared/base/recent_map.ts";
-import { compareBallots } from "../../../shared/consensus/ballot.ts";
-import { recordKeyOf, registerKey } from "../../../shared/consensus/register_key.ts";
-import type { Ballot, RecordKey } from "../../../shared/consensus/value.ts";
+import { compareBallots } from "../../../shared/cluster/consensus/ballot.ts";
+import { recordKeyOf, registerKey } from "../../../shared/cluster/consensus/register_key.ts";
+import type { Ballot, RecordKey } from "../../../shared/cluster/consensus/value.ts";
 import type { Catalog } from "./catalog.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";

@@ -1,7 +1,7 @@
 // The identity of a node: an Ed25519 key in the data folder, mode 0600, and a count of its starts.
-// The count is on disk before the first message of a start (shared/consensus/CONSENSUS.md). If the
-// database has counted fewer starts, it was restored from a backup, and the node must take a new
-// identity.
+// The count is on disk before the first message of a start (shared/cluster/consensus/CONSENSUS.md).
+// If the database has counted fewer starts, it was restored from a backup, and the node must take a
+// new identity.
 
 import { generateKeyPair, privateKeyFromProtobuf, privateKeyToProtobuf } from "@libp2p/crypto/keys";
 import type { PrivateKey } from "@libp2p/interface";

@@ -1,7 +1,7 @@
 // Keeps a node's latest log lines in memory for the dashboard. Secrets are removed before a line is
 // stored, so a search cannot reveal them either.
 
-import type { CallInput, CallOutput } from "../../../shared/admin/node_calls.ts";
+import type { CallInput, CallOutput } from "../../../shared/upkeep/admin/node_calls.ts";
 import { createLog, type Log, type LogFields, type LogLevel, logLevels } from "./log.ts";
 
 type Line = CallOutput<"log.read">["lines"][number];

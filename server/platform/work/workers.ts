@@ -6,7 +6,7 @@
 
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { MaintenanceWindow } from "../../../shared/base/maintenance_window.ts";
-import type { WorkerSnapshot } from "../../../shared/membership/status.ts";
+import type { WorkerSnapshot } from "../../../shared/cluster/membership/status.ts";
 import { toBeat } from "./clock.ts";
 
 /** The result of one step. With `more`, the next step runs at once. */

@@ -2,7 +2,7 @@
 // they can read, and no other content.
 
 import { join } from "node:path";
-import { contentsOf } from "../../unit/server/apps/cli/sync/synced_folders.ts";
+import { contentsOf } from "../../unit/server/sync/synced_folders.ts";
 import { isAdmin, may } from "./model.ts";
 import { filesBelow } from "./model_files.ts";
 import { pickActor, type Step, Violation } from "./step.ts";

@@ -4,12 +4,12 @@
 // The node then closes its files and connections properly. tests/e2e/ has `kill -9` for the rest.
 
 import { SkyringError } from "../../../shared/base/errors.ts";
-import type { Value } from "../../../shared/consensus/value.ts";
+import type { Value } from "../../../shared/cluster/consensus/value.ts";
 import { decodeCurrent } from "../../../shared/files/file_entry.ts";
 import { commandFolder, jobFolder, valueHeader } from "../../../shared/names/own_names.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
-import { Jobs } from "../../../server/engine/admin/jobs.ts";
-import { BulkJobs } from "../../../server/engine/bulk/bulk_jobs.ts";
+import { Jobs } from "../../../server/engine/upkeep/admin/jobs.ts";
+import { BulkJobs } from "../../../server/engine/jobs/bulk/bulk_jobs.ts";
 import { Records } from "../../../server/engine/names/records.ts";
 import type { LocalNode } from "../local_pool.ts";
 

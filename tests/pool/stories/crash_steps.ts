@@ -5,7 +5,7 @@
 
 import { until } from "../../e2e/until.ts";
 import { isOwnName, jobFolder } from "../../../shared/names/own_names.ts";
-import { takeOverAfterMs } from "../../../server/engine/bulk/bulk_jobs.ts";
+import { takeOverAfterMs } from "../../../server/engine/jobs/bulk/bulk_jobs.ts";
 import { Crash } from "./crash.ts";
 import type { Dice } from "./dice.ts";
 import { fileSteps } from "./file_steps.ts";

@@ -5,13 +5,13 @@ import { loadBroken, type Patch } from "../broken_copy.ts";
 import type { runErasure } from "./run.ts";
 
 const limits = "shared/base/limits.ts";
-const slots = "shared/ring/slot.ts";
+const slots = "shared/cluster/ring/slot.ts";
 const smallSizes: readonly Patch[] = [
   { file: limits, from: "chunkBytesDefault = 256 * KiB;", to: "chunkBytesDefault = 32 * KiB;" },
   { file: limits, from: "chunkBytesLarge = 1 * MiB;", to: "chunkBytesLarge = 128 * KiB;" },
   { file: "shared/base/code_limits.ts", from: "1024 * 1024;", to: "128 * 1024;" },
   { file: limits, from: "slotCount = 16_384;", to: "slotCount = 512;" },
-  { file: "shared/ring/token.ts", from: "slot * arcLength", to: "slot * 2 ** 30" },
+  { file: "shared/cluster/ring/token.ts", from: "slot * arcLength", to: "slot * 2 ** 30" },
   { file: slots, from: "slotBits = 14;", to: "slotBits = 9;" },
   { file: slots, from: "offsetBits = 30;", to: "offsetBits = 35;" },
   { file: slots, from: "(high << 6) | (low >> 2)", to: "(high << 1) | (low >> 7)" },

@@ -3,35 +3,35 @@
 
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { tombstoneAgeMs } from "../../../shared/base/limits.ts";
-import { has } from "../../../shared/consensus/roster_change.ts";
+import { has } from "../../../shared/cluster/consensus/roster_change.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
-import { pointOf } from "../../../shared/ring/points.ts";
+import { pointOf } from "../../../shared/cluster/ring/points.ts";
 import { createTimings } from "../../../server/apps/node/node_timings.ts";
-import { jobMigrations } from "../../../server/engine/admin/jobs.ts";
+import { jobMigrations } from "../../../server/engine/upkeep/admin/jobs.ts";
 import { BlockDriver } from "../../../server/engine/blocks/block_driver.ts";
 import { fetchBlock } from "../../../server/engine/blocks/pull.ts";
 import { LaggingPeers } from "../../../shared/blocks/lagging_peers.ts";
 import { atOwnPoint } from "../../../server/engine/blocks/store/own_point.ts";
 import { createVerifiedStore } from "../../../server/engine/blocks/store/verified_store.ts";
 import { createTransferShares } from "../../../server/engine/blocks/transfer_shares.ts";
-import { createBucketRules } from "../../../server/engine/buckets/bucket_rules.ts";
+import { createBucketRules } from "../../../server/engine/files/buckets/bucket_rules.ts";
 import { Activity } from "../../../server/engine/files/activity.ts";
 import { createPool } from "../../../server/engine/files/pool_service.ts";
 import { Catalog } from "../../../server/engine/names/catalog.ts";
 import { catalogMigrations } from "../../../server/engine/names/catalog_table.ts";
-import { KnownRenames } from "../../../server/engine/folders/rename_records.ts";
-import { OwnRecords } from "../../../server/engine/own/own_records.ts";
-import { Converter } from "../../../server/engine/policies/converter.ts";
-import { knownPolicies } from "../../../server/engine/policies/policy_table.ts";
-import type { Brake } from "../../../server/engine/replication/brake.ts";
+import { KnownRenames } from "../../../server/engine/jobs/folders/rename_records.ts";
+import { OwnRecords } from "../../../server/engine/files/own/own_records.ts";
+import { Converter } from "../../../server/engine/upkeep/policies/converter.ts";
+import { knownPolicies } from "../../../server/engine/upkeep/policies/policy_table.ts";
+import type { Brake } from "../../../server/engine/upkeep/replication/brake.ts";
 import {
   createRepairService,
   type RepairService,
   watchLosses,
-} from "../../../server/engine/replication/repair_service.ts";
+} from "../../../server/engine/upkeep/replication/repair_service.ts";
 import { systemClock } from "../../../server/platform/work/clock.ts";
 import { Workers } from "../../../server/platform/work/workers.ts";
-import { referenceFileInMemory } from "../../unit/server/engine/replication/references/memory_references.ts";
+import { referenceFileInMemory } from "../../unit/server/engine/upkeep/replication/references/memory_references.ts";
 import { Disk } from "./disk.ts";
 import { createMemoryDatabase, untilKilled } from "./memory_database.ts";
 import { ordersOf } from "./orders.ts";

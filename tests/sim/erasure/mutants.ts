@@ -13,20 +13,20 @@ export interface ErasureMutant {
 }
 
 const blocks = "server/engine/blocks";
-const upkeep = "server/engine/replication";
+const upkeep = "server/engine/upkeep/replication";
 
 export const erasureMutants: readonly ErasureMutant[] = [
   broken("push-answers-with-k", 2, {
-    file: "shared/replication/push_rule.ts",
+    file: "shared/upkeep/replication/push_rule.ts",
     from: "if (need > 1) return need + 1;",
     to: "if (need > 1) return need;",
   }, {
-    file: "shared/replication/push_rule.ts",
+    file: "shared/upkeep/replication/push_rule.ts",
     from: "takers > need ?",
     to: "takers >= need ?",
   }),
   broken("record-before-form", 2, {
-    file: "server/engine/policies/converter.ts",
+    file: "server/engine/upkeep/policies/converter.ts",
     from: "await storeInForm(ports, { cid, to, signal });",
     to:
       "await histories.change(name, { edit, signal });\n await storeInForm(ports, { cid, to, signal });",
@@ -37,12 +37,12 @@ export const erasureMutants: readonly ErasureMutant[] = [
     to: "if (hints.length <= needOf(id) || id === waiting.cid) continue;",
   }),
   broken("trim-unasked", 4, {
-    file: "shared/replication/trim_rule.ts",
+    file: "shared/upkeep/replication/trim_rule.ts",
     from: 'return facts.sameEpoch && facts.verified && facts.held && judgeBlock(facts) === "keep";',
     to: "return facts.sameEpoch;",
   }),
   broken("leave-without-shards", 4, {
-    file: "server/engine/admin/hand_off.ts",
+    file: "server/engine/upkeep/admin/hand_off.ts",
     from: "  if (!one.mine) {",
     to: "  if (!one.mine && !isShardId(one.block.cid)) {",
   }),
@@ -52,7 +52,7 @@ export const erasureMutants: readonly ErasureMutant[] = [
     to: "store.has(cid)",
   }),
   broken("shards-count-as-copies", 5, {
-    file: "shared/replication/shard_rule.ts",
+    file: "shared/upkeep/replication/shard_rule.ts",
     from: "return Math.max(0, holders - need + 1);",
     to: "return holders;",
   }),
@@ -67,16 +67,16 @@ export const erasureMutants: readonly ErasureMutant[] = [
     to: "if (true)",
   }),
   broken("surplus-stays", 7, {
-    file: "shared/replication/shard_rule.ts",
+    file: "shared/upkeep/replication/shard_rule.ts",
     from: "owners >= widthOf(form);",
     to: "owners > widthOf(form);",
   }),
   broken("job-not-taken-up", 8, {
-    file: "server/engine/policies/conversion_job.ts",
+    file: "server/engine/upkeep/policies/conversion_job.ts",
     from: "if (conversion === null) return",
     to: 'if (conversion === null || this.#run.mark !== "" && !this.#total) return',
   }, {
-    file: "server/engine/policies/policy_service.ts",
+    file: "server/engine/upkeep/policies/policy_service.ts",
     from: "if (conversion === null || conversion.isStopped) continue;",
     to: "continue;",
   }),

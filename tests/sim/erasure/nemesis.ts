@@ -4,7 +4,7 @@
 import { GiB } from "../../../shared/base/limits.ts";
 import { isShardId, needOf } from "../../../shared/blocks/shard_id.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
-import type { Form } from "../../../shared/policies/form.ts";
+import type { Form } from "../../../shared/upkeep/policies/form.ts";
 import { addMachine, start } from "./machine.ts";
 import type { Machine } from "./process.ts";
 import type { World } from "./world.ts";

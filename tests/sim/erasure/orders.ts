@@ -3,18 +3,18 @@
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { GiB } from "../../../shared/base/limits.ts";
-import { has } from "../../../shared/consensus/roster_change.ts";
-import { Jobs } from "../../../server/engine/admin/jobs.ts";
-import { type LeavePorts, runLeave } from "../../../server/engine/admin/leave.ts";
-import { runResize } from "../../../server/engine/admin/resize.ts";
-import { Batches } from "../../../server/engine/policies/batches.ts";
-import { registerConversions } from "../../../server/engine/policies/conversion_job.ts";
-import { ConversionLoop } from "../../../server/engine/policies/conversion_loop.ts";
+import { has } from "../../../shared/cluster/consensus/roster_change.ts";
+import { Jobs } from "../../../server/engine/upkeep/admin/jobs.ts";
+import { type LeavePorts, runLeave } from "../../../server/engine/upkeep/admin/leave.ts";
+import { runResize } from "../../../server/engine/upkeep/admin/resize.ts";
+import { Batches } from "../../../server/engine/upkeep/policies/batches.ts";
+import { registerConversions } from "../../../server/engine/upkeep/policies/conversion_job.ts";
+import { ConversionLoop } from "../../../server/engine/upkeep/policies/conversion_loop.ts";
 import {
   createPolicies,
   takeOverConversions,
-} from "../../../server/engine/policies/policy_service.ts";
-import { PolicyStore } from "../../../server/engine/policies/policy_store.ts";
+} from "../../../server/engine/upkeep/policies/policy_service.ts";
+import { PolicyStore } from "../../../server/engine/upkeep/policies/policy_store.ts";
 import { systemClock as clock } from "../../../server/platform/work/clock.ts";
 import { untilKilled } from "./memory_database.ts";
 import type { Engines, Machine, Orders } from "./process.ts";

@@ -9,7 +9,7 @@ import { erasureFeature } from "../../../shared/base/version.ts";
 import { codecOf } from "../../../shared/blocks/cid.ts";
 import { decodeCurrent } from "../../../shared/files/file_entry.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
-import type { Form } from "../../../shared/policies/form.ts";
+import type { Form } from "../../../shared/upkeep/policies/form.ts";
 import { Clients } from "./clients.ts";
 import { addMachine, start } from "./machine.ts";
 import { damageShard, forms, setPolicy, torment } from "./nemesis.ts";

@@ -2,10 +2,10 @@
 // of it is a little late, as in a real pool.
 
 import type { NodeId } from "../../../shared/base/ids.ts";
-import type { Liveness } from "../../../shared/membership/status.ts";
+import type { Liveness } from "../../../shared/cluster/membership/status.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
-import { placement } from "../../../shared/ring/placement.ts";
-import type { Roster } from "../../../shared/ring/roster.ts";
+import { placement } from "../../../shared/cluster/ring/placement.ts";
+import type { Roster } from "../../../shared/cluster/ring/roster.ts";
 import type { PoolPorts } from "../../../server/engine/files/pool_service.ts";
 import type { Catalog } from "../../../server/engine/names/catalog.ts";
 import type { SimNetmap } from "./process.ts";

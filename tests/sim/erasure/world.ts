@@ -5,11 +5,15 @@
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { asNodeId, type NodeId } from "../../../shared/base/ids.ts";
 import type { Prng } from "../../../shared/base/prng.ts";
-import { foundingRoster, has, nextRoster } from "../../../shared/consensus/roster_change.ts";
-import type { RosterChange } from "../../../shared/consensus/roster_message.ts";
+import {
+  foundingRoster,
+  has,
+  nextRoster,
+} from "../../../shared/cluster/consensus/roster_change.ts";
+import type { RosterChange } from "../../../shared/cluster/consensus/roster_message.ts";
 import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
-import type { Roster } from "../../../shared/ring/roster.ts";
+import type { Roster } from "../../../shared/cluster/ring/roster.ts";
 import { withCrowdedHash } from "../points.ts";
 import { capacityBytes, type Disk } from "./disk.ts";
 import { Judge } from "./judge.ts";

@@ -1,11 +1,11 @@
 // A simulated computer. It runs the real sync engine on a disk in memory, with a real SQLite
 // database whose uncommitted changes a crash discards.
 
-import type { Command } from "../../../server/apps/cli/base/command.ts";
-import { StateDatabase } from "../../../server/apps/cli/sync/state_database.ts";
-import { createSession, type SyncSession } from "../../../server/apps/cli/sync/sync_pass.ts";
-import type { RunResult } from "../../../server/apps/cli/sync/sync_rounds.ts";
-import { runSync } from "../../../server/apps/cli/sync/sync_run.ts";
+import type { Command } from "../../../server/command/command.ts";
+import { StateDatabase } from "../../../server/sync/state_database.ts";
+import { createSession, type SyncSession } from "../../../server/sync/sync_pass.ts";
+import type { RunResult } from "../../../server/sync/sync_rounds.ts";
+import { runSync } from "../../../server/sync/sync_run.ts";
 import { hasCode } from "../../../shared/base/errors.ts";
 import { createClient } from "./client.ts";
 import { Disk } from "./disk.ts";

@@ -61,7 +61,7 @@ export const syncMutants: Readonly<Record<string, Patch & { invariant: string; s
 
 /** Loads the simulator with one bug. @throws {Error} if its patch no longer fits */
 export async function simulatorWith(patch: Patch): Promise<typeof simulateSync> {
-  const patched = "server/apps/cli/sync";
+  const patched = "server/sync";
   const [run] = await loadBroken({
     name: "sync",
     folders: [patched, "tests/sim/sync"],

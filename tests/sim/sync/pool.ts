@@ -1,11 +1,11 @@
 // A model of the pool: conditional writes, file IDs, the change feed, shares, and folder renames
-// that run as jobs in the order of server/engine/folders/folder_moves.ts.
+// that run as jobs in the order of server/engine/jobs/folders/folder_moves.ts.
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { sha256Text } from "../../../shared/base/hash.ts";
 import { cidOfDigest } from "../../../shared/blocks/cid.ts";
 import type { FolderMove } from "../../../shared/files/lineage.ts";
-import { renamed } from "../../../shared/folders/attachment.ts";
+import { renamed } from "../../../shared/jobs/folders/attachment.ts";
 import type { KnownFile } from "../../../web/client/file_info.ts";
 import type { LinkOptions } from "../../../web/client/files.ts";
 import type { Scheduler } from "./scheduler.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { allot, ringTicks } from "../../../shared/ring/ring_ticks.ts";
+import { allot, ringTicks } from "../../../shared/cluster/ring/ring_ticks.ts";
 import { bar } from "../../../web/charts/bar.ts";
 import { dag, dagLevels } from "../../../web/charts/dag.ts";
 import { type Piece, pieces } from "../../../web/charts/pieces.ts";

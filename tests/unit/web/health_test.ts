@@ -1,9 +1,9 @@
 // The headline of the overview, and the words of pages.
 
 import assert from "node:assert/strict";
-import type { JobSnapshot } from "../../../shared/admin/job.ts";
-import { healthOf } from "../../../shared/health/health.ts";
-import { type BlocksByCopies, tickStates } from "../../../shared/replication/copy_count.ts";
+import type { JobSnapshot } from "../../../shared/upkeep/admin/job.ts";
+import { healthOf } from "../../../shared/upkeep/health/health.ts";
+import { type BlocksByCopies, tickStates } from "../../../shared/upkeep/replication/copy_count.ts";
 import { createSteadyHeadline, headlineOf } from "../../../web/pages/pool/health.ts";
 import type { PoolView } from "../../../web/pages/base/pool_view.ts";
 import {
@@ -15,9 +15,9 @@ import {
   withTimes,
 } from "../../../web/pages/base/words.ts";
 import { node, now, status } from "../../http/app_fixture.ts";
-import { type Changes, named, poolOf } from "../shared/health/sample_pool.ts";
+import { type Changes, named, poolOf } from "../shared/upkeep/health/sample_pool.ts";
 import { Advice } from "../../../web/pages/pool/advice.tsx";
-import { acceptCommand } from "../../../shared/undo/hold.ts";
+import { acceptCommand } from "../../../shared/jobs/undo/hold.ts";
 
 function view(changes: Changes = {}, rest: Partial<PoolView> = {}): PoolView {
   const facts = poolOf("a b c", changes);

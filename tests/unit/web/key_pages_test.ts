@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { createFixture } from "../../http/app_fixture.ts";
-import { createKeyPool } from "../server/engine/keys/key_pool.ts";
+import { createKeyPool } from "../server/engine/files/keys/key_pool.ts";
 
 Deno.test("the pages of keys show, change and delete a value, but no newer one", async () => {
   const { ask } = createFixture();

@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import process from "node:process";
 import { asCid, asNodeId } from "../../../shared/base/ids.ts";
-import type { NodeSnapshot } from "../../../shared/membership/status.ts";
+import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import type { FolderLevel } from "../../../shared/names/folder_level.ts";
 import type { RingSnapshot } from "../../../server/api/app/services.ts";
 import { createFixture, node, now, status } from "../../http/app_fixture.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { places } from "../../../web/charts/places.ts";
 import { createFixture, type Fixture } from "../../http/app_fixture.ts";
-import { openSetNodes } from "../server/engine/sets/set_nodes.ts";
+import { openSetNodes } from "../server/engine/files/sets/set_nodes.ts";
 
 async function withSets(body: (fixture: Fixture) => Promise<void>): Promise<void> {
   const nodes = await openSetNodes(1);

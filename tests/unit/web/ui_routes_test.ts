@@ -2,7 +2,7 @@
 // forms and what they refuse, previews.
 
 import assert from "node:assert/strict";
-import type { NodeSnapshot } from "../../../shared/membership/status.ts";
+import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import { createFixture, type Fixture, node, status } from "../../http/app_fixture.ts";
 import { tokenHeader } from "../../http/token_fetch.ts";
 

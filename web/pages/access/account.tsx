@@ -1,7 +1,7 @@
 // A user's own page: their folders, their access keys, their logins and their password.
 
 import type { KeyRow, LoginRow, UserRow } from "../../../shared/api/people_answers.ts";
-import type { Grant } from "../../../shared/people/rights.ts";
+import type { Grant } from "../../../shared/access/people/rights.ts";
 import {
   failedLoginsText,
   grantsText,

@@ -1,12 +1,12 @@
 // One syncing computer: its state, questions, errors and conflicts, and its choice of folders.
 
 import type { Child } from "hono/jsx";
-import { enclosingShare, selectShares, shareKey } from "../../../shared/computers/shares.ts";
+import { enclosingShare, selectShares, shareKey } from "../../../shared/team/computers/shares.ts";
 import {
   computerState,
   type ReportedQuestion,
   type SyncDetails,
-} from "../../../shared/computers/sync_report.ts";
+} from "../../../shared/team/computers/sync_report.ts";
 import { Head, Live, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
 import { Ago, Notice, Section } from "../base/picture.tsx";

@@ -1,11 +1,11 @@
 // The list of syncing computers: a member's own, or everyone's for an admin.
 
-import type { Selection } from "../../../shared/computers/shares.ts";
+import type { Selection } from "../../../shared/team/computers/shares.ts";
 import {
   type ComputerState,
   computerState,
   type SyncReport,
-} from "../../../shared/computers/sync_report.ts";
+} from "../../../shared/team/computers/sync_report.ts";
 import type { Sign, Tone } from "../../charts/glyph.ts";
 import { computerHref, Head, LivePage, type PageProps } from "../base/frame.tsx";
 import { Ago, Glyph } from "../base/picture.tsx";

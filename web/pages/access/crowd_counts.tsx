@@ -2,7 +2,7 @@
 
 import { formatSize } from "../../../shared/base/units.ts";
 import { percent } from "../../../shared/base/words.ts";
-import type { CrowdCounts } from "../../../shared/membership/node_report.ts";
+import type { CrowdCounts } from "../../../shared/cluster/membership/node_report.ts";
 import { whole } from "../base/words.ts";
 
 /** The part that a poll replaces. `counts` is undefined until a visitor has come. */

@@ -1,6 +1,9 @@
 // The page behind an invitation, at which a user chooses a password.
 
-import { displayNameLengthMax, passwordLengthMin } from "../../../shared/people/account_forms.ts";
+import {
+  displayNameLengthMax,
+  passwordLengthMin,
+} from "../../../shared/access/people/account_forms.ts";
 import { LoneBox } from "../base/lone_page.tsx";
 import { Outcome } from "../base/outcome.tsx";
 import { TrustSteps } from "./trust_steps.tsx";

@@ -1,7 +1,7 @@
 // The table of keys and the fields for a new one, the same for all kinds of keys.
 
 import type { KeyRow } from "../../../shared/api/people_answers.ts";
-import { grantsOfUserKey } from "../../../shared/people/key_grants.ts";
+import { grantsOfUserKey } from "../../../shared/access/people/key_grants.ts";
 import { keyRightsText } from "../../../shared/words/key_words.ts";
 import { Ago, Until } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";

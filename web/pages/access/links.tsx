@@ -1,7 +1,7 @@
 // The links that work, with the order that ends each, and the form for a new one.
 
 import { formatSize } from "../../../shared/base/units.ts";
-import type { CrowdCounts } from "../../../shared/membership/node_report.ts";
+import type { CrowdCounts } from "../../../shared/cluster/membership/node_report.ts";
 import { CrowdCountsPart } from "./crowd_counts.tsx";
 import type { ShareLink } from "../base/file_view.ts";
 import { Head, Live, Page, type PageProps } from "../base/frame.tsx";

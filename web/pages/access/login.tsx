@@ -1,7 +1,7 @@
 // The page that asks who is there. A stranger learns nothing about the pool from it. It contains
 // the style sheet, because no other address answers without a token.
 
-import { ssoPath } from "../../../shared/people/sso.ts";
+import { ssoPath } from "../../../shared/access/people/sso.ts";
 import { LoneBox } from "../base/lone_page.tsx";
 import { Command, Notice } from "../base/picture.tsx";
 

@@ -5,7 +5,7 @@ import {
   idleMinutesRange,
   type LoginPolicy,
   secondFactorRules,
-} from "../../../shared/people/login_policy.ts";
+} from "../../../shared/access/people/login_policy.ts";
 import { secondFactorRuleWords, secondFactorText } from "../../../shared/words/people_words.ts";
 import { Section } from "../base/picture.tsx";
 import { Sheet } from "../base/sheet.tsx";

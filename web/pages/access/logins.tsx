@@ -1,7 +1,7 @@
 // The browsers in which a user is logged in.
 
 import type { LoginRow } from "../../../shared/api/people_answers.ts";
-import { credentialOf } from "../../../shared/undo/authors.ts";
+import { credentialOf } from "../../../shared/jobs/undo/authors.ts";
 import { Ago } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
 import { changesHref } from "../base/words.ts";

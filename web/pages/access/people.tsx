@@ -1,7 +1,7 @@
 // All users and groups, with the forms that create one.
 
 import type { GroupRow, UserRow } from "../../../shared/api/people_answers.ts";
-import { accountNameRule } from "../../../shared/people/account_forms.ts";
+import { accountNameRule } from "../../../shared/access/people/account_forms.ts";
 import { grantsText, loginText, usedText } from "../../../shared/words/people_words.ts";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { FormerAccessField, type FormOutcome, Outcome } from "../base/outcome.tsx";
@@ -11,7 +11,7 @@ import { groupHref, personHref, QuotaField, RoleField } from "./rights.tsx";
 import { type SsoPart, SsoSection } from "./sso_setting.tsx";
 import { Table } from "../base/table.tsx";
 import { counted } from "../base/words.ts";
-import type { LoginPolicy } from "../../../shared/people/login_policy.ts";
+import type { LoginPolicy } from "../../../shared/access/people/login_policy.ts";
 import { LoginPolicySection } from "./login_controls.tsx";
 
 export interface PeopleView extends FormOutcome {

@@ -9,7 +9,7 @@ import {
   loginText,
   usedText,
 } from "../../../shared/words/people_words.ts";
-import { attachedWithin } from "../../../shared/folders/attachment.ts";
+import { attachedWithin } from "../../../shared/jobs/folders/attachment.ts";
 import { AttachmentList } from "../files/attachments.tsx";
 import type { ShareLink } from "../base/file_view.ts";
 import { Crumbs, Head, Page, type PageProps } from "../base/frame.tsx";

@@ -1,6 +1,6 @@
 // The parts that the pages of users and of groups share: rights on folders, and some fields.
 
-import type { Grant } from "../../../shared/people/rights.ts";
+import type { Grant } from "../../../shared/access/people/rights.ts";
 import { accessWords } from "../../../shared/words/people_words.ts";
 import { filesHref } from "../files/file_list.tsx";
 import { Table } from "../base/table.tsx";

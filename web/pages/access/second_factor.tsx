@@ -4,7 +4,7 @@
 
 import { raw } from "hono/html";
 import type { UserRow } from "../../../shared/api/people_answers.ts";
-import type { Challenge } from "../../../shared/people/login_policy.ts";
+import type { Challenge } from "../../../shared/access/people/login_policy.ts";
 import { secondFactorText } from "../../../shared/words/people_words.ts";
 import { qrCode } from "../../charts/qr_code.ts";
 import { LoneBox } from "../base/lone_page.tsx";

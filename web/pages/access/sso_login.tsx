@@ -1,6 +1,6 @@
 // The pages at which a browser comes back from the provider of single sign-on.
 
-import type { Admission, Claims, Verdict } from "../../../shared/people/sso.ts";
+import type { Admission, Claims, Verdict } from "../../../shared/access/people/sso.ts";
 import { LoneBox } from "../base/lone_page.tsx";
 import { Outcome } from "../base/outcome.tsx";
 

@@ -1,7 +1,7 @@
 // The part of the page "People" that sets up single sign-on.
 
 import type { SsoSetting, SsoView } from "../../../shared/api/sso_answers.ts";
-import { ssoCallbackPath } from "../../../shared/people/sso.ts";
+import { ssoCallbackPath } from "../../../shared/access/people/sso.ts";
 import { CopyField, Section } from "../base/picture.tsx";
 
 export interface SsoPart extends SsoView {

@@ -3,7 +3,7 @@
 import type { KeyRow } from "../../../shared/api/people_answers.ts";
 import { linesToPaste, placeToShow } from "../../../shared/words/access_lines.ts";
 import { isBucketName } from "../../../shared/names/bucket_name.ts";
-import { grantsOfUserKey } from "../../../shared/people/key_grants.ts";
+import { grantsOfUserKey } from "../../../shared/access/people/key_grants.ts";
 import { Command, CopyField } from "../base/picture.tsx";
 import { cliCommand } from "../base/words.ts";
 

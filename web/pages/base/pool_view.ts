@@ -2,11 +2,11 @@
 // only, so tests can draw the same pages from sample data.
 
 import type { RingArc } from "../../charts/ring_layout.ts";
-import type { JobSnapshot } from "../../../shared/admin/job.ts";
-import type { Incident, PoolMinute } from "../../../shared/membership/pool_history.ts";
-import type { BlocksByCopies } from "../../../shared/replication/copy_count.ts";
-import type { NodeSnapshot, StatusSnapshot } from "../../../shared/membership/status.ts";
-import type { HealthReport } from "../../../shared/health/problem.ts";
+import type { JobSnapshot } from "../../../shared/upkeep/admin/job.ts";
+import type { Incident, PoolMinute } from "../../../shared/cluster/membership/pool_history.ts";
+import type { BlocksByCopies } from "../../../shared/upkeep/replication/copy_count.ts";
+import type { NodeSnapshot, StatusSnapshot } from "../../../shared/cluster/membership/status.ts";
+import type { HealthReport } from "../../../shared/upkeep/health/problem.ts";
 
 /** A page of a list, whose names begin with `prefix`. */
 export interface ListView<Row> {

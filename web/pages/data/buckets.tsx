@@ -2,7 +2,7 @@
 
 import type { BucketView } from "../../../shared/api/bucket_answers.ts";
 import { formatSize } from "../../../shared/base/units.ts";
-import { publicLevels } from "../../../shared/buckets/policy.ts";
+import { publicLevels } from "../../../shared/files/buckets/policy.ts";
 import { publicWords, settingsLine } from "../../../shared/words/bucket_words.ts";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { versionsHref } from "../files/kept_versions.tsx";

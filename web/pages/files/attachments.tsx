@@ -1,7 +1,11 @@
 // What is attached to a folder: rights, keys, links and settings. The folder's page shows it, and
 // so do the forms that rename or delete a folder.
 
-import { attachedWithin, attachmentLine, opensFolder } from "../../../shared/folders/attachment.ts";
+import {
+  attachedWithin,
+  attachmentLine,
+  opensFolder,
+} from "../../../shared/jobs/folders/attachment.ts";
 import { filesHref } from "./file_list.tsx";
 import { audienceOf, sharingHref } from "./share_mark.tsx";
 import type { AttachedView } from "./files_view.ts";

@@ -1,6 +1,6 @@
 // How pages count the holders of a file's blocks: copies, or the shards of its erasure code.
 
-import { formText, nodesOfForm } from "../../../shared/policies/form.ts";
+import { formText, nodesOfForm } from "../../../shared/upkeep/policies/form.ts";
 import type { FileRow } from "../base/pool_view.ts";
 
 /** What each block of a file should have. */

@@ -12,7 +12,7 @@ import {
 } from "../../../shared/names/folder_level.ts";
 import { encodeName } from "../../../shared/base/name.ts";
 import { formatSize } from "../../../shared/base/units.ts";
-import { versionMarkOf } from "../../../shared/thumbnails/thumbnail_rules.ts";
+import { versionMarkOf } from "../../../shared/files/thumbnails/thumbnail_rules.ts";
 import { type FilesLook, type FilesView, pageRows } from "./files_view.ts";
 import { Icon, PhotoGrid, Tile } from "./photo_grid.tsx";
 import { ShareMark } from "./share_mark.tsx";

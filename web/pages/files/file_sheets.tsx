@@ -2,7 +2,7 @@
 // that names the action.
 
 import { formatSize } from "../../../shared/base/units.ts";
-import { formText } from "../../../shared/policies/form.ts";
+import { formText } from "../../../shared/upkeep/policies/form.ts";
 import type { FileRow } from "../base/pool_view.ts";
 import { Sheet } from "../base/sheet.tsx";
 import { baseOf, counted } from "../base/words.ts";

@@ -15,7 +15,7 @@ import {
 } from "./file_list.tsx";
 import { AttachedSection, Reach, StillAttached } from "./attachments.tsx";
 import { sharingHref } from "./share_mark.tsx";
-import { parentOf } from "../../../shared/folders/attachment.ts";
+import { parentOf } from "../../../shared/jobs/folders/attachment.ts";
 import { newTextName } from "./edit.tsx";
 import { Drop } from "./drop.tsx";
 import { FileJobNotice, UndoButton } from "./job.tsx";

@@ -1,8 +1,8 @@
 // The data for the list of files.
 
-import type { JobSnapshot } from "../../../shared/admin/job.ts";
+import type { JobSnapshot } from "../../../shared/upkeep/admin/job.ts";
 import type { FolderView } from "../../../shared/api/folder_answers.ts";
-import type { RowShares } from "../../../shared/folders/row_shares.ts";
+import type { RowShares } from "../../../shared/jobs/folders/row_shares.ts";
 import type { FolderRow, LevelOrder } from "../../../shared/names/folder_level.ts";
 import type { FileRow, ListView } from "../base/pool_view.ts";
 import type { People } from "../base/words.ts";

@@ -1,6 +1,6 @@
 // The progress of a job that moves, copies, deletes or restores many files.
 
-import { jobEnded, type JobSnapshot } from "../../../shared/admin/job.ts";
+import { jobEnded, type JobSnapshot } from "../../../shared/upkeep/admin/job.ts";
 import { LivePage, type PageProps } from "../base/frame.tsx";
 import { Glyph } from "../base/picture.tsx";
 import { capital } from "../base/words.ts";

@@ -2,7 +2,7 @@
 // share it. web/static/photos.js adds the viewer, and loads the next page while one scrolls.
 
 import type { Child } from "hono/jsx";
-import { mayHaveThumbnail } from "../../../shared/thumbnails/thumbnail_rules.ts";
+import { mayHaveThumbnail } from "../../../shared/files/thumbnails/thumbnail_rules.ts";
 import { iconOf, isShownPicture } from "../../../shared/files/file_kind.ts";
 
 /** A picture that the node cannot decode, such as SVG, is its own thumbnail up to this size. */

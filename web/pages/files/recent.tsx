@@ -1,8 +1,8 @@
 // "Recent": who has stored or deleted what, in all folders that the visitor can read.
 
-import { parentOf } from "../../../shared/folders/attachment.ts";
+import { parentOf } from "../../../shared/jobs/folders/attachment.ts";
 import type { RecentChange, RecentRename } from "../../../shared/names/recent_changes.ts";
-import { visitorName } from "../../../shared/people/account_forms.ts";
+import { visitorName } from "../../../shared/access/people/account_forms.ts";
 import { Head, LivePage, type PageProps } from "../base/frame.tsx";
 import { When } from "../base/picture.tsx";
 import {

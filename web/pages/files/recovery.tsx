@@ -2,17 +2,17 @@
 // through recovery. For an ordinary mass change, its first option is to accept the change.
 
 import type { Child } from "hono/jsx";
-import type { JobSnapshot } from "../../../shared/admin/job.ts";
+import type { JobSnapshot } from "../../../shared/upkeep/admin/job.ts";
 import type { UndoPlan } from "../../../shared/api/undo_answers.ts";
 import { listed } from "../../../shared/base/words.ts";
-import { sessionIdOf } from "../../../shared/undo/authors.ts";
+import { sessionIdOf } from "../../../shared/jobs/undo/authors.ts";
 import {
   type Hold,
   holdWords,
   isAlarm,
   isUrgent,
   verdictWords,
-} from "../../../shared/undo/hold.ts";
+} from "../../../shared/jobs/undo/hold.ts";
 import {
   type Period,
   type RecoveryPlan,

@@ -1,6 +1,6 @@
 // Says with whom a file or folder is shared.
 
-import type { RowShares } from "../../../shared/folders/row_shares.ts";
+import type { RowShares } from "../../../shared/jobs/folders/row_shares.ts";
 import { counted, listed } from "../base/words.ts";
 import type { FilesView } from "./files_view.ts";
 

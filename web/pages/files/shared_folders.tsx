@@ -2,7 +2,7 @@
 
 import { formatSize } from "../../../shared/base/units.ts";
 import type { FolderRow } from "../../../shared/names/folder_level.ts";
-import type { Access } from "../../../shared/people/rights.ts";
+import type { Access } from "../../../shared/access/people/rights.ts";
 import { accessWords } from "../../../shared/words/people_words.ts";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";

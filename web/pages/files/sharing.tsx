@@ -3,7 +3,7 @@
 
 import type { FolderView } from "../../../shared/api/folder_answers.ts";
 import type { Sharing } from "../../../shared/api/people_answers.ts";
-import { accessLevels } from "../../../shared/people/rights.ts";
+import { accessLevels } from "../../../shared/access/people/rights.ts";
 import { accessWords } from "../../../shared/words/people_words.ts";
 import { Head, Page, pageOfName, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";

@@ -8,8 +8,8 @@ import {
   holdWords,
   isUrgent,
   verdictWords,
-} from "../../../shared/undo/hold.ts";
-import type { MassChange } from "../../../shared/undo/mass_change.ts";
+} from "../../../shared/jobs/undo/hold.ts";
+import type { MassChange } from "../../../shared/jobs/undo/mass_change.ts";
 import { Ago, Notice } from "../base/picture.tsx";
 import { counted, exactTime, whole } from "../base/words.ts";
 

@@ -2,7 +2,7 @@
 // selection may be too long for an address. With script, htmx replaces only the picker.
 
 import type { Child } from "hono/jsx";
-import type { RowShares } from "../../../shared/folders/row_shares.ts";
+import type { RowShares } from "../../../shared/jobs/folders/row_shares.ts";
 import { Lines } from "./attachments.tsx";
 import { filesHref, folderTitle } from "./file_list.tsx";
 import type { FilesView } from "./files_view.ts";

@@ -3,7 +3,7 @@
 import { formatSize } from "../../../shared/base/units.ts";
 import type { TrashRow } from "../../../shared/files/trash_level.ts";
 import { foreignWords } from "../../../shared/files/purge_rights.ts";
-import { purgeHoldWords } from "../../../shared/undo/hold.ts";
+import { purgeHoldWords } from "../../../shared/jobs/undo/hold.ts";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { FormResult } from "../base/outcome.tsx";
 import { Notice, When } from "../base/picture.tsx";

@@ -1,9 +1,9 @@
 // The plan to restore a folder as it was, and the page that follows the job.
 
-import { jobEnded, type JobSnapshot } from "../../../shared/admin/job.ts";
+import { jobEnded, type JobSnapshot } from "../../../shared/upkeep/admin/job.ts";
 import type { UndoPlan } from "../../../shared/api/undo_answers.ts";
 import { formatSize } from "../../../shared/base/units.ts";
-import { operationAuthor } from "../../../shared/undo/authors.ts";
+import { operationAuthor } from "../../../shared/jobs/undo/authors.ts";
 import {
   authorWords,
   changedEarlierWords,

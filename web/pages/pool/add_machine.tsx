@@ -2,7 +2,7 @@
 // lists new nodes as they join.
 
 import { shellWord } from "../../../shared/base/shell.ts";
-import type { NodeSnapshot } from "../../../shared/membership/status.ts";
+import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import { SelectField, TextField } from "../base/fields.tsx";
 import { Crumbs, Head, Live, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";

@@ -1,6 +1,6 @@
 // The files of one backup run, and the confirmation that restores a file or folder from it.
 
-import type { CallOutput } from "../../../shared/admin/node_calls.ts";
+import type { CallOutput } from "../../../shared/upkeep/admin/node_calls.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { Hidden, SelectField } from "../base/fields.tsx";
 import { Crumbs, Head, Page, type PageProps } from "../base/frame.tsx";

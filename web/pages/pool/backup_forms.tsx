@@ -1,6 +1,6 @@
 // The forms that set up a backup in two steps, and the form that edits one.
 
-import type { CallOutput } from "../../../shared/admin/node_calls.ts";
+import type { CallOutput } from "../../../shared/upkeep/admin/node_calls.ts";
 import { describeKeep, intervals } from "../../../shared/backup/backup_plan.ts";
 import { recoveryFileName } from "../../../shared/backup/recovery_key.ts";
 import { Hidden, PasteOrUpload, SelectField, TextField } from "../base/fields.tsx";

@@ -1,6 +1,6 @@
 // The state of a backup that a node runs: its schedule, its current or last task, and its actions.
 
-import type { CallOutput } from "../../../shared/admin/node_calls.ts";
+import type { CallOutput } from "../../../shared/upkeep/admin/node_calls.ts";
 import { type BackupTask, describeKeep, intervals } from "../../../shared/backup/backup_plan.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { Hidden } from "../base/fields.tsx";

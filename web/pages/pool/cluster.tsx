@@ -3,8 +3,8 @@
 // a plan if the node would be gone.
 
 import type { Sign } from "../../charts/glyph.ts";
-import type { MovePlan } from "../../../shared/admin/job.ts";
-import type { NodeSnapshot } from "../../../shared/membership/status.ts";
+import type { MovePlan } from "../../../shared/upkeep/admin/job.ts";
+import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import type { FrameView } from "../base/frame.tsx";
 import { processOf } from "./node_sign.ts";
 import { NowAndThen, OrderFrame, orderHref, type OrderWords, Plan } from "./order.tsx";

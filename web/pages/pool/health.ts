@@ -1,5 +1,5 @@
 // The headline of the overview: the worst problem of the health report, or that all is well. It
-// only chooses words and colours. The verdict comes from shared/health/.
+// only chooses words and colours. The verdict comes from shared/upkeep/health/.
 
 import {
   isByDesign,
@@ -8,10 +8,10 @@ import {
   type Problem,
   type ProblemCode,
   problemKinds,
-} from "../../../shared/health/problem.ts";
-import { countTabs } from "../../../shared/membership/tab_count.ts";
-import type { Phase } from "../../../shared/membership/phase.ts";
-import type { NodeSnapshot } from "../../../shared/membership/status.ts";
+} from "../../../shared/upkeep/health/problem.ts";
+import { countTabs } from "../../../shared/cluster/membership/tab_count.ts";
+import type { Phase } from "../../../shared/cluster/membership/phase.ts";
+import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import type { Sign, Tone } from "../../charts/glyph.ts";
 import { isPaused } from "./node_sign.ts";
 import type { PoolView } from "../base/pool_view.ts";

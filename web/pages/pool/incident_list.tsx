@@ -1,7 +1,7 @@
 // What has happened lately, one line an incident: nodes that came and went with what followed from
 // it, and files by folder.
 
-import type { Incident } from "../../../shared/membership/pool_history.ts";
+import type { Incident } from "../../../shared/cluster/membership/pool_history.ts";
 import type { Sign } from "../../charts/glyph.ts";
 import { filesHref } from "../files/file_list.tsx";
 import { nodeHref } from "./node_sign.ts";

@@ -1,8 +1,8 @@
 // What goes on: long work of all nodes with its progress and result, and what has happened.
 
 import { formatDuration, formatSize } from "../../../shared/base/units.ts";
-import { jobEnded, type JobSnapshot } from "../../../shared/admin/job.ts";
-import { isFileJob } from "../../../shared/admin/pool_job.ts";
+import { jobEnded, type JobSnapshot } from "../../../shared/upkeep/admin/job.ts";
+import { isFileJob } from "../../../shared/upkeep/admin/pool_job.ts";
 import type { Sign, Tone } from "../../charts/glyph.ts";
 import { Advice } from "./advice.tsx";
 import { IncidentList } from "./incident_list.tsx";

@@ -1,6 +1,6 @@
 // Maintenance: what `doctor` finds from this node, and the work that an admin can start by hand.
 
-import type { Finding } from "../../../shared/health/finding.ts";
+import type { Finding } from "../../../shared/upkeep/health/finding.ts";
 import type { Sign, Tone } from "../../charts/glyph.ts";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";

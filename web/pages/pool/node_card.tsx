@@ -6,7 +6,7 @@ import { toneOf } from "../../charts/glyph.ts";
 import { keySample } from "../../charts/key.ts";
 import { spark } from "../../charts/spark.ts";
 import { formatRate } from "../../../shared/base/units.ts";
-import type { NodeSnapshot } from "../../../shared/membership/status.ts";
+import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import { clusterHref, type ClusterOrder, orderLabel, ordersOf } from "./cluster.tsx";
 import { takesChanges } from "./health.ts";
 import {

@@ -1,7 +1,7 @@
 // The page with a node's recent log lines, newest first. It refreshes until the user pauses it.
 
-import type { CallInput, CallOutput } from "../../../shared/admin/node_calls.ts";
-import type { NodeSnapshot } from "../../../shared/membership/status.ts";
+import type { CallInput, CallOutput } from "../../../shared/upkeep/admin/node_calls.ts";
+import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import { SelectField, TextField } from "../base/fields.tsx";
 import { Crumbs, Head, Live, Page, type PageProps } from "../base/frame.tsx";
 import { Refusal } from "../base/picture.tsx";

@@ -3,9 +3,9 @@
 
 import { bar } from "../../charts/bar.ts";
 import { toneOf } from "../../charts/glyph.ts";
-import type { NodeLook, NodeSetting } from "../../../shared/admin/control_message.ts";
-import { jobEnded } from "../../../shared/admin/job.ts";
-import type { NodeSnapshot } from "../../../shared/membership/status.ts";
+import type { NodeLook, NodeSetting } from "../../../shared/upkeep/admin/control_message.ts";
+import { jobEnded } from "../../../shared/upkeep/admin/job.ts";
+import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { Crumbs, type FrameView, Live, Page } from "../base/frame.tsx";
 import { doingWords } from "./health.ts";

@@ -1,10 +1,10 @@
 // A node's settings with the source of each, and the page that edits some of them.
 
-import type { NodeSetting } from "../../../shared/admin/control_message.ts";
+import type { NodeSetting } from "../../../shared/upkeep/admin/control_message.ts";
 import { Notice, Section } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
 import { capital, counted, listed } from "../base/words.ts";
-import type { CallOutput } from "../../../shared/admin/node_calls.ts";
+import type { CallOutput } from "../../../shared/upkeep/admin/node_calls.ts";
 import { Hidden, TextField } from "../base/fields.tsx";
 import { Crumbs, Head, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";

@@ -4,8 +4,8 @@
 // A node that has just started does not call others dead before it had time to hear them.
 
 import { type Sign, signOf } from "../../charts/glyph.ts";
-import { isNamed } from "../../../shared/membership/netmap.ts";
-import type { NodeSnapshot } from "../../../shared/membership/status.ts";
+import { isNamed } from "../../../shared/cluster/membership/netmap.ts";
+import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import type { ClusterProcess, PoolView } from "../base/pool_view.ts";
 import { sinceText } from "../base/words.ts";
 

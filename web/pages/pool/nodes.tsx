@@ -2,7 +2,7 @@
 
 import { bar } from "../../charts/bar.ts";
 import { toneOf } from "../../charts/glyph.ts";
-import type { NodeSnapshot } from "../../../shared/membership/status.ts";
+import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import { type ClusterOrder, Processes, Told } from "./cluster.tsx";
 import { Head, Live, Page, type PageProps } from "../base/frame.tsx";
 import { HealButton } from "./maintenance.tsx";

@@ -1,10 +1,10 @@
 // The overview: the health of the pool in one sentence, the ring, and the facts behind it. Polls
 // keep all of it up to date.
 
-import { describeBacklog } from "../../../shared/health/zone_backlog.ts";
-import { formWords } from "../../../shared/policies/form.ts";
-import type { PolicyPlan } from "../../../shared/policies/plan.ts";
-import type { NamedTab } from "../../../shared/membership/node_report.ts";
+import { describeBacklog } from "../../../shared/upkeep/health/zone_backlog.ts";
+import { formWords } from "../../../shared/upkeep/policies/form.ts";
+import type { PolicyPlan } from "../../../shared/upkeep/policies/plan.ts";
+import type { NamedTab } from "../../../shared/cluster/membership/node_report.ts";
 import type { Sign } from "../../charts/glyph.ts";
 import { type RingTab, tabStarsMax } from "../../charts/tab_stars.ts";
 import { bar } from "../../charts/bar.ts";

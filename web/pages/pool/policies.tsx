@@ -1,13 +1,13 @@
 // Storage policies: which folders have copies and which an erasure code, what the pool would hold
 // in each form, and the plan of a change, which always comes before the change.
 
-import type { JobSnapshot } from "../../../shared/admin/job.ts";
+import type { JobSnapshot } from "../../../shared/upkeep/admin/job.ts";
 import { formatSize } from "../../../shared/base/units.ts";
-import { type Form, formText, formWords } from "../../../shared/policies/form.ts";
-import type { Outlook, PolicyPlan } from "../../../shared/policies/plan.ts";
-import type { Policy } from "../../../shared/policies/policy.ts";
+import { type Form, formText, formWords } from "../../../shared/upkeep/policies/form.ts";
+import type { Outlook, PolicyPlan } from "../../../shared/upkeep/policies/plan.ts";
+import type { Policy } from "../../../shared/upkeep/policies/policy.ts";
 import { Crumbs, Head, Live, Page, type PageProps } from "../base/frame.tsx";
-import type { VotersState } from "../../../shared/policies/writing.ts";
+import type { VotersState } from "../../../shared/upkeep/policies/writing.ts";
 import { VotersSection } from "./voters.tsx";
 import { Job } from "./jobs.tsx";
 import { Notice, Section } from "../base/picture.tsx";

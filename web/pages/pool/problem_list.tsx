@@ -5,7 +5,7 @@ import {
   isByDesign,
   isCalmChange,
   type Problem,
-} from "../../../shared/health/problem.ts";
+} from "../../../shared/upkeep/health/problem.ts";
 import { Advice } from "./advice.tsx";
 import { lookOf } from "./health.ts";
 import { orderHref } from "./order.tsx";

@@ -1,6 +1,6 @@
 // The confirmation of a restart, which says whether the pool stays writable meanwhile.
 
-import type { NodeSnapshot } from "../../../shared/membership/status.ts";
+import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import { Crumbs, Head, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
 import { Notice } from "../base/picture.tsx";

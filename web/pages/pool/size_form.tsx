@@ -2,7 +2,7 @@
 // The plan below follows the field. Without script there is the field, and a button for the plan.
 
 import { formatSize } from "../../../shared/base/units.ts";
-import type { NodeSnapshot } from "../../../shared/membership/status.ts";
+import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 
 interface SizeFormProps {
   readonly node: NodeSnapshot;

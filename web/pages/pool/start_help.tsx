@@ -1,6 +1,6 @@
 // How to start a node that does not run. No other node can do it: it has to happen on its machine.
 
-import type { NodeSnapshot } from "../../../shared/membership/status.ts";
+import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import { Command, Section } from "../base/picture.tsx";
 
 const ways = [

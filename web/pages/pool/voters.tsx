@@ -1,7 +1,7 @@
 // How many nodes vote on each name: a section of the policies' page, and the plan of a change.
 
-import type { VotersPlan, VotersState } from "../../../shared/policies/writing.ts";
-import type { VoterCount } from "../../../shared/ring/roster.ts";
+import type { VotersPlan, VotersState } from "../../../shared/upkeep/policies/writing.ts";
+import type { VoterCount } from "../../../shared/cluster/ring/roster.ts";
 import { votersRemarks, writingRows } from "../../../shared/words/policy_words.ts";
 import { Crumbs, Head, Page, type PageProps } from "../base/frame.tsx";
 import { Notice, Section } from "../base/picture.tsx";

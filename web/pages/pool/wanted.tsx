@@ -8,8 +8,8 @@ import { Picture, Section } from "../base/picture.tsx";
 import type { PoolView } from "../base/pool_view.ts";
 import { Table } from "../base/table.tsx";
 import { agreeing, counted, listed, sinceText, whole } from "../base/words.ts";
-import type { ProblemCode } from "../../../shared/health/problem.ts";
-import type { NodeSnapshot } from "../../../shared/membership/status.ts";
+import type { ProblemCode } from "../../../shared/upkeep/health/problem.ts";
+import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import { Advice } from "./advice.tsx";
 
 export interface WantedPageView {

@@ -1,7 +1,7 @@
 // All background loops of this node: their work, their progress, their last error, and a button to
 // pause them.
 
-import type { WorkerSnapshot } from "../../../shared/membership/status.ts";
+import type { WorkerSnapshot } from "../../../shared/cluster/membership/status.ts";
 import type { Sign, Tone } from "../../charts/glyph.ts";
 import { Head, LivePage, type PageProps } from "../base/frame.tsx";
 import { Ago, Glyph } from "../base/picture.tsx";

@@ -1,8 +1,8 @@
 // The page of access keys for S3: the list, and the forms that make and revoke one. A new secret
 // is only in the answer to its form.
 
-import { revokeUserKey } from "../../../engine/people/user_keys.ts";
-import { checkedGrants } from "../../../../shared/people/key_grants.ts";
+import { revokeUserKey } from "../../../engine/access/people/user_keys.ts";
+import { checkedGrants } from "../../../../shared/access/people/key_grants.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { AccessPage, type AccessView } from "../../../../web/pages/access/access.tsx";
 import { placeToShow } from "../../../../shared/words/access_lines.ts";
@@ -11,7 +11,12 @@ import { accessRightsText, keyPage } from "./key_rows.ts";
 import { encodeCursor, pageOf } from "../../http/requests.ts";
 import { keyPortsOf } from "../../rest/access.ts";
 import type { App } from "../../app/routes.ts";
-import { grantsOfKey, type KeyWish, makeKey, revokeKey } from "../../../engine/auth/access_keys.ts";
+import {
+  grantsOfKey,
+  type KeyWish,
+  makeKey,
+  revokeKey,
+} from "../../../engine/access/auth/access_keys.ts";
 import { visitedOrigin } from "../../app/gateway_word.ts";
 import { seeOther } from "../../app/page_answer.ts";
 import { readForm } from "../../app/form_fields.ts";

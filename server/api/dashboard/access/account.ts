@@ -1,8 +1,8 @@
 // On these pages users accept an invitation and manage their account.
 
 import { userSessionsIn } from "../../http/session.ts";
-import { sessionIdIn } from "../../../engine/auth/credentials.ts";
-import { endAllLogins, endLogin, listLogins } from "../../../engine/people/user_logins.ts";
+import { sessionIdIn } from "../../../engine/access/auth/credentials.ts";
+import { endAllLogins, endLogin, listLogins } from "../../../engine/access/people/user_logins.ts";
 import { browserText } from "../../../../shared/words/people_words.ts";
 import { isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
 import { limitsOfChoice } from "../../../../shared/words/key_words.ts";
@@ -10,9 +10,17 @@ import { AccountPage } from "../../../../web/pages/access/account.tsx";
 import { InvitationPage } from "../../../../web/pages/access/invitation.tsx";
 import { LogInAgainPage } from "../../../../web/pages/access/log_in_again.tsx";
 import type { NewUserKey } from "../../../../web/pages/access/user_keys.tsx";
-import { acceptInvitation, changePassword, invitedBy } from "../../../engine/people/invitations.ts";
-import { listUserKeys, makeUserKey, revokeUserKey } from "../../../engine/people/user_keys.ts";
-import { changeUser, findUser } from "../../../engine/people/users.ts";
+import {
+  acceptInvitation,
+  changePassword,
+  invitedBy,
+} from "../../../engine/access/people/invitations.ts";
+import {
+  listUserKeys,
+  makeUserKey,
+  revokeUserKey,
+} from "../../../engine/access/people/user_keys.ts";
+import { changeUser, findUser } from "../../../engine/access/people/users.ts";
 import { allInOrder } from "../../../platform/work/all_in_order.ts";
 import { statusOf } from "../../http/problems.ts";
 import { queryInteger } from "../../http/requests.ts";
@@ -26,18 +34,18 @@ import { challengePage, loggedIn, recoveryCodesPage } from "../../app/login.ts";
 import { styleSheet } from "../../app/static_files.ts";
 import { readForm } from "../../app/form_fields.ts";
 import type { Ui } from "../base/page_routes.ts";
-import { assertPasswordFits } from "../../../../shared/people/account_forms.ts";
-import { logLogin } from "../../../engine/auth/login_log.ts";
-import { isWeakPassword } from "../../../engine/auth/weak_passwords.ts";
-import type { NamedUser } from "../../../engine/people/directory.ts";
-import { challengeFor } from "../../../engine/people/password_login.ts";
+import { assertPasswordFits } from "../../../../shared/access/people/account_forms.ts";
+import { logLogin } from "../../../engine/access/auth/login_log.ts";
+import { isWeakPassword } from "../../../engine/access/auth/weak_passwords.ts";
+import type { NamedUser } from "../../../engine/access/people/directory.ts";
+import { challengeFor } from "../../../engine/access/people/password_login.ts";
 import {
   beginSetup,
   type Confirmation,
   disableSecondFactor,
   renewRecoveryCodes,
-} from "../../../engine/people/second_factor.ts";
-import { accountNameOf } from "../../../engine/people/user_changes.ts";
+} from "../../../engine/access/people/second_factor.ts";
+import { accountNameOf } from "../../../engine/access/people/user_changes.ts";
 
 const dayMs = 86_400_000;
 

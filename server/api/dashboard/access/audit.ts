@@ -1,7 +1,7 @@
 // The page of the audit log, and its export.
 
 import { AuditPage } from "../../../../web/pages/access/audit.tsx";
-import { auditPage } from "../../../engine/people/audit.ts";
+import { auditPage } from "../../../engine/access/people/audit.ts";
 import { dispositionOf } from "../../http/media_types.ts";
 import { encodeCursor, pageLimitMax, pageOf } from "../../http/requests.ts";
 import { streamOf } from "../../http/responses.ts";

@@ -1,8 +1,8 @@
 // The list of syncing computers, and the page on which a user controls one of them.
 
 import { SkyringError } from "../../../../shared/base/errors.ts";
-import { shareKey, sharesOf } from "../../../../shared/computers/shares.ts";
-import { may } from "../../../../shared/people/rights.ts";
+import { shareKey, sharesOf } from "../../../../shared/team/computers/shares.ts";
+import { may } from "../../../../shared/access/people/rights.ts";
 import { ComputerPage, ComputerStatus } from "../../../../web/pages/access/computer.tsx";
 import { ComputersPage, ComputersPart } from "../../../../web/pages/access/computers.tsx";
 import { computerHref } from "../../../../web/pages/base/frame.tsx";
@@ -11,7 +11,7 @@ import {
   findComputer,
   listComputers,
   selectFolders,
-} from "../../../engine/computers/computer_list.ts";
+} from "../../../engine/team/computers/computer_list.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { type Asked, fieldOf, formPage } from "../base/form_page.ts";

@@ -2,10 +2,10 @@
 
 import { DevicesPage } from "../../../../web/pages/access/devices.tsx";
 import type { NewUserKey } from "../../../../web/pages/access/user_keys.tsx";
-import { sign } from "../../../engine/auth/signing.ts";
-import { listComputers, removeComputer } from "../../../engine/computers/computer_list.ts";
-import { ownerOf, recordIdOf } from "../../../engine/people/computer_records.ts";
-import { makeUserKey } from "../../../engine/people/user_keys.ts";
+import { sign } from "../../../engine/access/auth/signing.ts";
+import { listComputers, removeComputer } from "../../../engine/team/computers/computer_list.ts";
+import { ownerOf, recordIdOf } from "../../../engine/access/people/computer_records.ts";
+import { makeUserKey } from "../../../engine/access/people/user_keys.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { linkTo, poolCaAt } from "../base/address.ts";

@@ -6,10 +6,10 @@ import {
   keysMadeBy,
   listKeys,
   type MadeKey,
-} from "../../../engine/auth/access_keys.ts";
-import type { AccessRights } from "../../../engine/auth/derived_keys.ts";
-import { callerOfKey } from "../../../engine/people/directory.ts";
-import { userKeyRow } from "../../../engine/people/user_keys.ts";
+} from "../../../engine/access/auth/access_keys.ts";
+import type { AccessRights } from "../../../engine/access/auth/derived_keys.ts";
+import { callerOfKey } from "../../../engine/access/people/directory.ts";
+import { userKeyRow } from "../../../engine/access/people/user_keys.ts";
 import { madeByOf } from "../../../../shared/api/people_answers.ts";
 import { keyRightsText } from "../../../../shared/words/key_words.ts";
 import { type ShownKey, shownUserKey } from "../../../../web/pages/access/key_parts.tsx";

@@ -3,7 +3,7 @@
 import { linkKinds } from "../../../../shared/api/link_answers.ts";
 import { undefinedIf } from "../../../../shared/base/errors.ts";
 import type { ShareLink } from "../../../../web/pages/base/file_view.ts";
-import type { CrowdCounts } from "../../../../shared/membership/node_report.ts";
+import type { CrowdCounts } from "../../../../shared/cluster/membership/node_report.ts";
 import { CrowdCountsPart } from "../../../../web/pages/access/crowd_counts.tsx";
 import { LinksPage, type LinksView } from "../../../../web/pages/access/links.tsx";
 import {
@@ -13,8 +13,8 @@ import {
   linksToFiles,
   type ListedLink,
   listLinks,
-} from "../../../engine/links/link_list.ts";
-import { createLink, type LinkWish } from "../../../engine/links/new_links.ts";
+} from "../../../engine/access/links/link_list.ts";
+import { createLink, type LinkWish } from "../../../engine/access/links/new_links.ts";
 import { encodeCursor, pageOf, queryInteger } from "../../http/requests.ts";
 import { linkMakerOf, linkPortsOf, ownerOf } from "../../links/link_ports.ts";
 import { type App, openTo } from "../../app/routes.ts";

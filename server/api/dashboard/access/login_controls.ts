@@ -1,12 +1,19 @@
 // The forms with which admins control logins, on the People page and on the page of one user.
 
 import { SkyringError } from "../../../../shared/base/errors.ts";
-import { idleMinutesRange, secondFactorRules } from "../../../../shared/people/login_policy.ts";
+import {
+  idleMinutesRange,
+  secondFactorRules,
+} from "../../../../shared/access/people/login_policy.ts";
 import { personHref } from "../../../../web/pages/access/rights.tsx";
-import { changeLoginPolicy } from "../../../engine/people/login_policy.ts";
-import { resetSecondFactor } from "../../../engine/people/second_factor.ts";
-import { endAllLogins, endLogin, logOutEveryone } from "../../../engine/people/user_logins.ts";
-import { changeUser } from "../../../engine/people/users.ts";
+import { changeLoginPolicy } from "../../../engine/access/people/login_policy.ts";
+import { resetSecondFactor } from "../../../engine/access/people/second_factor.ts";
+import {
+  endAllLogins,
+  endLogin,
+  logOutEveryone,
+} from "../../../engine/access/people/user_logins.ts";
+import { changeUser } from "../../../engine/access/people/users.ts";
 import type { Services } from "../../app/services.ts";
 import { queryInteger } from "../../http/requests.ts";
 import { fieldOf, type FormPage } from "../base/form_page.ts";

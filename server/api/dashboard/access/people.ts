@@ -1,6 +1,6 @@
 // The pages on which admins manage users and groups. The engine checks who may do what.
 
-import { listLogins } from "../../../engine/people/user_logins.ts";
+import { listLogins } from "../../../engine/access/people/user_logins.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import {
   formerAccessIn,
@@ -8,23 +8,23 @@ import {
   type UserChange,
 } from "../../../../shared/api/people_answers.ts";
 import { parseSize, sizeAdvice } from "../../../../shared/base/units.ts";
-import { accessLevels, type Role } from "../../../../shared/people/rights.ts";
+import { accessLevels, type Role } from "../../../../shared/access/people/rights.ts";
 import { GroupPage } from "../../../../web/pages/access/group.tsx";
 import { PeoplePage } from "../../../../web/pages/access/people.tsx";
 import { PersonPage, type PersonView, quotaText } from "../../../../web/pages/access/person.tsx";
 import { groupHref, personHref } from "../../../../web/pages/access/rights.tsx";
-import { changeGroup, listGroups, removeGroup } from "../../../engine/people/groups.ts";
-import { switchSharing, viewSharing, withOtherNames } from "../../../engine/folders/sharing.ts";
-import { inviteUser } from "../../../engine/people/invitations.ts";
-import { listUserKeys, revokeUserKey } from "../../../engine/people/user_keys.ts";
-import { changeUser, findUser, listUsers } from "../../../engine/people/users.ts";
-import type { FolderPorts } from "../../../engine/folders/attachments.ts";
-import { removeUser } from "../../../engine/folders/user_removal.ts";
-import { addUser } from "../../../engine/folders/reused_names.ts";
-import { knownAttachments } from "../../../engine/folders/folder_view.ts";
+import { changeGroup, listGroups, removeGroup } from "../../../engine/access/people/groups.ts";
+import { switchSharing, viewSharing, withOtherNames } from "../../../engine/team/shares/sharing.ts";
+import { inviteUser } from "../../../engine/access/people/invitations.ts";
+import { listUserKeys, revokeUserKey } from "../../../engine/access/people/user_keys.ts";
+import { changeUser, findUser, listUsers } from "../../../engine/access/people/users.ts";
+import type { FolderPorts } from "../../../engine/jobs/folders/attachments.ts";
+import { removeUser } from "../../../engine/team/shares/user_removal.ts";
+import { addUser } from "../../../engine/jobs/folders/reused_names.ts";
+import { knownAttachments } from "../../../engine/jobs/folders/folder_view.ts";
 import { keysCreatedBy } from "./key_rows.ts";
 import type { SsoChange } from "../../../../shared/api/sso_answers.ts";
-import { changeSso, removeSso, ssoView } from "../../../engine/sso/sso_setting.ts";
+import { changeSso, removeSso, ssoView } from "../../../engine/team/sso/sso_setting.ts";
 import { visitedOrigin } from "../../app/gateway_word.ts";
 import { queryInteger } from "../../http/requests.ts";
 import { linkBySubject } from "../../rest/sso.ts";
@@ -32,7 +32,7 @@ import type { App } from "../../app/routes.ts";
 import { type Asked, fieldOf, formPage } from "../base/form_page.ts";
 import { linkTo } from "../base/address.ts";
 import type { Ui } from "../base/page_routes.ts";
-import { viewLoginPolicy } from "../../../engine/people/login_policy.ts";
+import { viewLoginPolicy } from "../../../engine/access/people/login_policy.ts";
 import { addPolicyForms, addUserLoginForms } from "./login_controls.ts";
 
 const done = {

@@ -3,7 +3,7 @@
 import { isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
 import { FailurePage } from "../../../../web/pages/base/failure.tsx";
 import type { FrameView, PageProps } from "../../../../web/pages/base/frame.tsx";
-import { countUnseenUploads, unseenShares } from "../../../engine/people/user_activity.ts";
+import { countUnseenUploads, unseenShares } from "../../../engine/access/people/user_activity.ts";
 import { within } from "../../../platform/work/until_aborted.ts";
 import { statusOf } from "../../http/problems.ts";
 import { type App, openTo, type RouteAccess } from "../../app/routes.ts";
@@ -11,7 +11,7 @@ import type { Services } from "../../app/services.ts";
 import type { FileViews } from "../views/file_views.ts";
 import { uiResponse } from "../../app/page_answer.ts";
 import type { Views } from "../views/pool_views.ts";
-import { waitingComputers } from "../../../engine/computers/computer_list.ts";
+import { waitingComputers } from "../../../engine/team/computers/computer_list.ts";
 
 /** Scanning a very large folder takes longer. A later page then shows the count. */
 const countMsMax = 500;

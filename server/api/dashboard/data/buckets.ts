@@ -5,10 +5,14 @@ import { type BucketChange, bucketChangeShape } from "../../../../shared/api/buc
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { parseSize } from "../../../../shared/base/units.ts";
 import { bucketHref, BucketPage, BucketsPage } from "../../../../web/pages/data/buckets.tsx";
-import { bucketView, bucketViews, changeBucket } from "../../../engine/buckets/bucket_changes.ts";
+import {
+  bucketView,
+  bucketViews,
+  changeBucket,
+} from "../../../engine/files/buckets/bucket_changes.ts";
 import type { App } from "../../app/routes.ts";
 import { formerAccessIn } from "../../../../shared/api/people_answers.ts";
-import { claimBucket } from "../../../engine/folders/reused_names.ts";
+import { claimBucket } from "../../../engine/jobs/folders/reused_names.ts";
 import { type Asked, fieldOf, formPage } from "../base/form_page.ts";
 import type { Ui } from "../base/page_routes.ts";
 

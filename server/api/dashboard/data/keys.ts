@@ -4,7 +4,7 @@
 import { KeyPage } from "../../../../web/pages/data/key.tsx";
 import { keyHref, type KeyView } from "../../../../web/pages/data/key_view.ts";
 import { KeysPage } from "../../../../web/pages/data/keys.tsx";
-import type { Keys } from "../../../engine/keys/keys.ts";
+import type { Keys } from "../../../engine/files/keys/keys.ts";
 import { encodeCursor, pageOf } from "../../http/requests.ts";
 import type { App } from "../../app/routes.ts";
 import { seeOther } from "../../app/page_answer.ts";

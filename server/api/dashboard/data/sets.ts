@@ -3,11 +3,11 @@
 
 import { assert } from "../../../../shared/base/assert.ts";
 import { isRefusal } from "../../../../shared/base/errors.ts";
-import { isLeft, nodesOfProof, proofPlaces } from "../../../../shared/merkle/proof.ts";
+import { isLeft, nodesOfProof, proofPlaces } from "../../../../shared/files/merkle/proof.ts";
 import { SetPage, SetPart } from "../../../../web/pages/data/set.tsx";
 import type { MemberView, SetRow, SetView } from "../../../../web/pages/data/set_view.ts";
 import { SetsPage, SetsPart } from "../../../../web/pages/data/sets.tsx";
-import type { SetInfo, Sets } from "../../../engine/sets/sets.ts";
+import type { SetInfo, Sets } from "../../../engine/files/sets/sets.ts";
 import { hashBlock } from "../../../engine/blocks/block_hash.ts";
 import { hexOf } from "../../http/hex.ts";
 import { encodeCursor, pageOf } from "../../http/requests.ts";

@@ -14,7 +14,7 @@ import {
 import { fileHref } from "../../../../web/pages/base/words.ts";
 import { openIfThere } from "../../../engine/files/pool_reads.ts";
 import type { Pool } from "../../../engine/files/pool.ts";
-import { assertMay } from "../../../engine/people/guarded_pool.ts";
+import { assertMay } from "../../../engine/access/people/guarded_pool.ts";
 import { editFormBytesMax, readText, textBytesMax } from "../../http/previews.ts";
 import { encodeStored } from "../../http/stored_text.ts";
 import { statusOf } from "../../http/problems.ts";

@@ -2,12 +2,12 @@
 
 import { undefinedIf } from "../../../../shared/base/errors.ts";
 import { listed } from "../../../../shared/base/words.ts";
-import { whyNotAccept } from "../../../../shared/undo/hold.ts";
+import { whyNotAccept } from "../../../../shared/jobs/undo/hold.ts";
 import { FileGone, FilePage, FilePart } from "../../../../web/pages/files/file.tsx";
 import { type ActionResult, FilesPage, FilesPart } from "../../../../web/pages/files/files.tsx";
 import { RowMenuPage } from "../../../../web/pages/files/row_menu.tsx";
 import { baseOf, folderOf } from "../../../../web/pages/base/words.ts";
-import { may } from "../../../../shared/people/rights.ts";
+import { may } from "../../../../shared/access/people/rights.ts";
 import { ShareGone, ShareState } from "../../../../web/pages/files/share_box.tsx";
 import { seeOther } from "../../app/page_answer.ts";
 import { queryInteger } from "../../http/requests.ts";

@@ -2,13 +2,13 @@
 
 import { isRefusal } from "../../../../shared/base/errors.ts";
 import { allowed, checkName } from "../../../../shared/base/name.ts";
-import { parentOf } from "../../../../shared/folders/attachment.ts";
-import { isShare, sharesOfRows } from "../../../../shared/folders/row_shares.ts";
-import { allowedBelow, homeOf, may } from "../../../../shared/people/rights.ts";
+import { parentOf } from "../../../../shared/jobs/folders/attachment.ts";
+import { isShare, sharesOfRows } from "../../../../shared/jobs/folders/row_shares.ts";
+import { allowedBelow, homeOf, may } from "../../../../shared/access/people/rights.ts";
 import { folderOf } from "../../../../web/pages/base/words.ts";
 import type { PickerView } from "../../../../web/pages/files/transfer.tsx";
 import { keepFolder } from "../../../engine/files/folder_marks.ts";
-import { attachmentsOfRows } from "../../../engine/folders/folder_view.ts";
+import { attachmentsOfRows } from "../../../engine/jobs/folders/folder_view.ts";
 import type { Services } from "../../app/services.ts";
 import { visitorOf } from "../views/file_views.ts";
 import { queryInteger } from "../../http/requests.ts";

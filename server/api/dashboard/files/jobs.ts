@@ -9,8 +9,8 @@ import {
   type FileJobView,
 } from "../../../../web/pages/files/job.tsx";
 import { ConfirmRestorePage } from "../../../../web/pages/files/trash.tsx";
-import { folderAbove } from "../../../engine/folders/move_leftovers.ts";
-import type { Operation, Outcome } from "../../../engine/folders/operations.ts";
+import { folderAbove } from "../../../engine/jobs/folders/move_leftovers.ts";
+import type { Operation, Outcome } from "../../../engine/jobs/folders/operations.ts";
 import { readForm } from "../../app/form_fields.ts";
 import { seeOther, uiResponse } from "../../app/page_answer.ts";
 import { type App, openTo } from "../../app/routes.ts";

@@ -3,7 +3,7 @@
 
 import { newestFirst } from "../../../../shared/names/recent_changes.ts";
 import { RecentPage, RecentPart, type RecentView } from "../../../../web/pages/files/recent.tsx";
-import { markUploadsSeen } from "../../../engine/people/user_activity.ts";
+import { markUploadsSeen } from "../../../engine/access/people/user_activity.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { routeLive, type Ui, unlessRefused } from "../base/page_routes.ts";

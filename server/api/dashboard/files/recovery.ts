@@ -1,11 +1,11 @@
 // The page for undoing the changes of a key or session, and the forms that revoke the credential
 // and release the holds on earlier versions. The forms work without JavaScript.
 
-import { jobEnded } from "../../../../shared/admin/job.ts";
+import { jobEnded } from "../../../../shared/upkeep/admin/job.ts";
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
-import { owns } from "../../../../shared/people/rights.ts";
-import { keyAuthor, sessionIdOf } from "../../../../shared/undo/authors.ts";
-import { culpritOf, involves, isAlarm, isUrgent } from "../../../../shared/undo/hold.ts";
+import { owns } from "../../../../shared/access/people/rights.ts";
+import { keyAuthor, sessionIdOf } from "../../../../shared/jobs/undo/authors.ts";
+import { culpritOf, involves, isAlarm, isUrgent } from "../../../../shared/jobs/undo/hold.ts";
 import { changesHref } from "../../../../web/pages/base/words.ts";
 import { filesHref } from "../../../../web/pages/files/file_list.tsx";
 import {
@@ -14,12 +14,12 @@ import {
   RecoveryProgressPage,
 } from "../../../../web/pages/files/recovery.tsx";
 import { sharingHref } from "../../../../web/pages/files/share_mark.tsx";
-import { revokeKey } from "../../../engine/auth/access_keys.ts";
-import { findAuthor } from "../../../engine/people/authors.ts";
-import { forAdmins } from "../../../engine/people/guarded_pool.ts";
-import { revokeUserKey } from "../../../engine/people/user_keys.ts";
-import { endLogin } from "../../../engine/people/user_logins.ts";
-import type { RecoveryQuery } from "../../../engine/undo/recovery_plan.ts";
+import { revokeKey } from "../../../engine/access/auth/access_keys.ts";
+import { findAuthor } from "../../../engine/access/people/authors.ts";
+import { forAdmins } from "../../../engine/access/people/guarded_pool.ts";
+import { revokeUserKey } from "../../../engine/access/people/user_keys.ts";
+import { endLogin } from "../../../engine/access/people/user_logins.ts";
+import type { RecoveryQuery } from "../../../engine/jobs/undo/recovery_plan.ts";
 import { readForm } from "../../app/form_fields.ts";
 import { seeOther } from "../../app/page_answer.ts";
 import { type App, openTo } from "../../app/routes.ts";

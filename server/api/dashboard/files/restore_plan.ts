@@ -1,7 +1,7 @@
 // The plan behind the dashboard's restore form.
 
 import type { UndoPlan } from "../../../../shared/api/undo_answers.ts";
-import type { FolderAt, Undo } from "../../../engine/undo/undo.ts";
+import type { FolderAt, Undo } from "../../../engine/jobs/undo/undo.ts";
 
 /**
  * If nothing comes back, the form can only move newer files to the trash. So the plan must have the

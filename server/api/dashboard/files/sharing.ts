@@ -4,8 +4,8 @@ import { SkyringError } from "../../../../shared/base/errors.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import { assertNoFailure } from "../../../../shared/files/tally.ts";
 import { foreignWords } from "../../../../shared/files/purge_rights.ts";
-import { heldWords } from "../../../../shared/undo/hold.ts";
-import { isRight, opensFolder, topOf } from "../../../../shared/folders/attachment.ts";
+import { heldWords } from "../../../../shared/jobs/undo/hold.ts";
+import { isRight, opensFolder, topOf } from "../../../../shared/jobs/folders/attachment.ts";
 import {
   accessLevels,
   may,
@@ -13,7 +13,7 @@ import {
   owns,
   sees,
   whyNotShare,
-} from "../../../../shared/people/rights.ts";
+} from "../../../../shared/access/people/rights.ts";
 import { compareNames } from "../../../../shared/names/folder_level.ts";
 import { baseOf } from "../../../../web/pages/base/words.ts";
 import { sharingHref } from "../../../../web/pages/files/share_mark.tsx";
@@ -23,15 +23,15 @@ import {
   SharingPage,
   type SharingView,
 } from "../../../../web/pages/files/sharing.tsx";
-import { knownAttachments } from "../../../engine/folders/folder_view.ts";
-import { endLink } from "../../../engine/links/link_list.ts";
-import { assertMay } from "../../../engine/people/guarded_pool.ts";
-import { changeRight, viewSharing } from "../../../engine/folders/sharing.ts";
+import { knownAttachments } from "../../../engine/jobs/folders/folder_view.ts";
+import { endLink } from "../../../engine/access/links/link_list.ts";
+import { assertMay } from "../../../engine/access/people/guarded_pool.ts";
+import { changeRight, viewSharing } from "../../../engine/team/shares/sharing.ts";
 import {
   markSharesSeen,
   sharedFolders,
   unseenShares,
-} from "../../../engine/people/user_activity.ts";
+} from "../../../engine/access/people/user_activity.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { linkPortsOf, ownerOf } from "../../links/link_ports.ts";

@@ -3,7 +3,7 @@
 
 import { changesHref } from "../../../../web/pages/base/words.ts";
 import { pageRows } from "../../../../web/pages/files/files_view.ts";
-import { may } from "../../../../shared/people/rights.ts";
+import { may } from "../../../../shared/access/people/rights.ts";
 import { filesHref } from "../../../../web/pages/files/file_list.tsx";
 import { PastPage, type PastView } from "../../../../web/pages/files/past.tsx";
 import { recoveryHref, TimeControl } from "../../../../web/pages/files/times.tsx";

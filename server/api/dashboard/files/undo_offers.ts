@@ -2,10 +2,10 @@
 // runs with the visitor's permissions.
 
 import { SkyringError } from "../../../../shared/base/errors.ts";
-import type { Caller } from "../../../../shared/people/rights.ts";
-import type { Operation } from "../../../engine/folders/operations.ts";
-import type { UndoOffer } from "../../../engine/folders/undo_offer.ts";
-import { authorOf } from "../../../engine/people/guarded_pool.ts";
+import type { Caller } from "../../../../shared/access/people/rights.ts";
+import type { Operation } from "../../../engine/jobs/folders/operations.ts";
+import type { UndoOffer } from "../../../engine/jobs/folders/undo_offer.ts";
+import { authorOf } from "../../../engine/access/people/guarded_pool.ts";
 import { queryInteger } from "../../http/requests.ts";
 
 /** Encodes the fields of the "Undo" form as a query string. `files` counts the changed files. */

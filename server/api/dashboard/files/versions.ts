@@ -1,7 +1,7 @@
 // The versions that a bucket keeps, on the dashboard. It is the way to those of deleted files,
 // which have no page of their own.
 
-import { may } from "../../../../shared/people/rights.ts";
+import { may } from "../../../../shared/access/people/rights.ts";
 import { KeptVersionsPage } from "../../../../web/pages/files/kept_versions.tsx";
 import { fileHref } from "../../../../web/pages/base/words.ts";
 import { pageOf } from "../../http/requests.ts";

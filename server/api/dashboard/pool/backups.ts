@@ -1,7 +1,11 @@
 // The Backup page and its forms. Each backup runs on one node, which is recorded in the backup's
 // status report. The forms forward their requests to that node.
 
-import type { CallInput, CallName, CallOutput } from "../../../../shared/admin/node_calls.ts";
+import type {
+  CallInput,
+  CallName,
+  CallOutput,
+} from "../../../../shared/upkeep/admin/node_calls.ts";
 import type { Schedule } from "../../../../shared/backup/backup_plan.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { BackupPage, BackupPart, type BackupView } from "../../../../web/pages/pool/backup.tsx";
@@ -11,13 +15,13 @@ import {
   RecoveryKeyPage,
   SetupPage,
 } from "../../../../web/pages/pool/backup_forms.tsx";
-import { poolNotifyUrl } from "../../../engine/health/notify_address.ts";
+import { poolNotifyUrl } from "../../../engine/upkeep/health/notify_address.ts";
 import {
   dismissBackupReminder,
   listBackups,
   removeBackupReport,
-} from "../../../engine/own/backup_reports.ts";
-import { withAudit } from "../../../engine/people/pending_commands.ts";
+} from "../../../engine/files/own/backup_reports.ts";
+import { withAudit } from "../../../engine/access/people/pending_commands.ts";
 import { pastedOrUploaded } from "../../app/form_fields.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";

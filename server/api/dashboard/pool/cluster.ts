@@ -3,7 +3,7 @@
 
 import { isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
 import { replicasDefault } from "../../../../shared/base/limits.ts";
-import type { NodeSnapshot } from "../../../../shared/membership/status.ts";
+import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
 import {
   ClusterOrderPage,
   clusterOrders,

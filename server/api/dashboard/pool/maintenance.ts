@@ -2,7 +2,7 @@
 // reading of all blocks.
 
 import { MaintenancePage } from "../../../../web/pages/pool/maintenance.tsx";
-import { examinePool } from "../../../engine/health/findings.ts";
+import { examinePool } from "../../../engine/upkeep/health/findings.ts";
 import type { App } from "../../app/routes.ts";
 import { fieldOf, formPage } from "../base/form_page.ts";
 import type { Ui } from "../base/page_routes.ts";

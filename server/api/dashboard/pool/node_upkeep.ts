@@ -1,12 +1,12 @@
 // The pages that maintain any node of the pool: its log, its settings, and restarts.
 
 import { SkyringError } from "../../../../shared/base/errors.ts";
-import type { NodeSnapshot } from "../../../../shared/membership/status.ts";
+import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
 import { LogPage, LogPart, type LogView } from "../../../../web/pages/pool/node_log.tsx";
 import { EditSettingsPage } from "../../../../web/pages/pool/node_settings.tsx";
 import { RestartPage } from "../../../../web/pages/pool/restart.tsx";
-import { isOnlyRelay } from "../../../../shared/health/link_problems.ts";
-import { withAudit } from "../../../engine/people/pending_commands.ts";
+import { isOnlyRelay } from "../../../../shared/upkeep/health/link_problems.ts";
+import { withAudit } from "../../../engine/access/people/pending_commands.ts";
 import { logLevels } from "../../../platform/work/log.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";

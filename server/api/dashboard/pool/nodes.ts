@@ -1,9 +1,9 @@
 // The pages of nodes: all of them, and one.
 
-import type { NodeLook } from "../../../../shared/admin/control_message.ts";
+import type { NodeLook } from "../../../../shared/upkeep/admin/control_message.ts";
 import { asNodeId } from "../../../../shared/base/ids.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
-import type { NodeSnapshot } from "../../../../shared/membership/status.ts";
+import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
 import { clusterOrders } from "../../../../web/pages/pool/cluster.tsx";
 import { NodeGone, NodePage, NodePart } from "../../../../web/pages/pool/node_page.tsx";
 import { NodesPage, NodesPart } from "../../../../web/pages/pool/nodes.tsx";

@@ -4,9 +4,9 @@
 import { isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
 import { asNodeId } from "../../../../shared/base/ids.ts";
 import { replicasDefault } from "../../../../shared/base/limits.ts";
-import type { MovePlan } from "../../../../shared/admin/job.ts";
-import { isOnlyRelay } from "../../../../shared/health/link_problems.ts";
-import type { NodeSnapshot } from "../../../../shared/membership/status.ts";
+import type { MovePlan } from "../../../../shared/upkeep/admin/job.ts";
+import { isOnlyRelay } from "../../../../shared/upkeep/health/link_problems.ts";
+import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
 import { clusterHref } from "../../../../web/pages/pool/cluster.tsx";
 import { processOf } from "../../../../web/pages/pool/node_sign.ts";
 import type { ClusterProcess } from "../../../../web/pages/base/pool_view.ts";
@@ -18,15 +18,15 @@ import {
   type OrderView,
   type SharesAfter,
 } from "../../../../web/pages/pool/order.tsx";
-import type { NodeActions } from "../../../engine/admin/node_actions.ts";
-import { assertPlan } from "../../../engine/admin/move_plan.ts";
-import { assertFits } from "../../../engine/admin/resize.ts";
+import type { NodeActions } from "../../../engine/upkeep/admin/node_actions.ts";
+import { assertPlan } from "../../../engine/upkeep/admin/move_plan.ts";
+import { assertFits } from "../../../engine/upkeep/admin/resize.ts";
 import type { App } from "../../app/routes.ts";
 import { seeOther, uiResponse } from "../../app/page_answer.ts";
 import { readForm } from "../../app/form_fields.ts";
 import { page, routeLive, type Ui } from "../base/page_routes.ts";
 import { bytesOf, placementOf, possibleSizes } from "./sizes.ts";
-import { netmapRow } from "../../../../shared/membership/netmap.ts";
+import { netmapRow } from "../../../../shared/cluster/membership/netmap.ts";
 
 const kinds = ["leave", "stop", "resize", "forget"] as const;
 

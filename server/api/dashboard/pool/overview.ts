@@ -15,7 +15,7 @@ import { wordsOf } from "../../rest/file_views.ts";
 import { text } from "../../../../shared/api/fields.ts";
 import { page, part, routeLive, type Ui } from "../base/page_routes.ts";
 import { filesHref } from "../../../../web/pages/files/file_list.tsx";
-import { needsBackupReminder } from "../../../engine/own/backup_reports.ts";
+import { needsBackupReminder } from "../../../engine/files/own/backup_reports.ts";
 
 const foundFilesMax = 12;
 const foundFoldersMax = 5;

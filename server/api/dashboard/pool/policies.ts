@@ -1,9 +1,9 @@
 // The page of storage policies and voters, the plan of a change, and the form that makes it.
 
-import { jobEnded } from "../../../../shared/admin/job.ts";
+import { jobEnded } from "../../../../shared/upkeep/admin/job.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
-import type { VoterCount } from "../../../../shared/ring/roster.ts";
-import { type Form, parseForm } from "../../../../shared/policies/form.ts";
+import type { VoterCount } from "../../../../shared/cluster/ring/roster.ts";
+import { type Form, parseForm } from "../../../../shared/upkeep/policies/form.ts";
 import {
   PlanPage,
   PoliciesPage,

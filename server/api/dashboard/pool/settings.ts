@@ -3,10 +3,10 @@
 import { messageOf, SkyringError } from "../../../../shared/base/errors.ts";
 import { parseRate, rateDoubt } from "../../../../shared/base/units.ts";
 import { SettingsPage } from "../../../../web/pages/pool/settings.tsx";
-import { poolNotifyUrl, setPoolNotifyUrl } from "../../../engine/health/notify_address.ts";
-import { postTest } from "../../../engine/health/webhook.ts";
-import { withAudit } from "../../../engine/people/pending_commands.ts";
-import { readRepairLimit } from "../../../engine/replication/repair_limit.ts";
+import { poolNotifyUrl, setPoolNotifyUrl } from "../../../engine/upkeep/health/notify_address.ts";
+import { postTest } from "../../../engine/upkeep/health/webhook.ts";
+import { withAudit } from "../../../engine/access/people/pending_commands.ts";
+import { readRepairLimit } from "../../../engine/upkeep/replication/repair_limit.ts";
 import { randomSecret } from "../../../platform/disk/secret_file.ts";
 import { visitedOrigin } from "../../app/gateway_word.ts";
 import type { App } from "../../app/routes.ts";

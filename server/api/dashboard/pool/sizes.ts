@@ -1,13 +1,13 @@
 // The sizes that the page "Resize" offers for a node, and the shares of the ring that follow.
 
-import { sizeSteps } from "../../../../shared/admin/size_steps.ts";
+import { sizeSteps } from "../../../../shared/upkeep/admin/size_steps.ts";
 import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
 import { asNodeId } from "../../../../shared/base/ids.ts";
 import { replicasDefault } from "../../../../shared/base/limits.ts";
 import { formatSize, parseSize, sizeAdvice } from "../../../../shared/base/units.ts";
-import type { NodeSnapshot } from "../../../../shared/membership/status.ts";
-import { type Placement, placement } from "../../../../shared/ring/placement.ts";
-import type { NodeActions } from "../../../engine/admin/node_actions.ts";
+import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
+import { type Placement, placement } from "../../../../shared/cluster/ring/placement.ts";
+import type { NodeActions } from "../../../engine/upkeep/admin/node_actions.ts";
 
 /** A node takes no new blocks beyond this share of its capacity. */
 const fullShare = .9;

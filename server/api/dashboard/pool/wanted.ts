@@ -1,11 +1,11 @@
 // The page of wanted blocks. This node lists its own, and asks the others that want any for theirs.
 
 import { asNodeId, type Cid } from "../../../../shared/base/ids.ts";
-import { lookRowsMax } from "../../../../shared/admin/control_message.ts";
+import { lookRowsMax } from "../../../../shared/upkeep/admin/control_message.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { repairRetryMs } from "../../../../shared/base/limits.ts";
 import { codecOf, isCid } from "../../../../shared/blocks/cid.ts";
-import type { NodeSnapshot } from "../../../../shared/membership/status.ts";
+import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
 import {
   type WantedList,
   WantedPage,

@@ -3,10 +3,10 @@
 
 import { undefinedIf } from "../../../../shared/base/errors.ts";
 import { linksMaxOf } from "../../../../shared/blocks/file_layout.ts";
-import { tokenAuthor } from "../../../../shared/undo/authors.ts";
-import { type Hold, isUrgent, whyNotAccept } from "../../../../shared/undo/hold.ts";
+import { tokenAuthor } from "../../../../shared/jobs/undo/authors.ts";
+import { type Hold, isUrgent, whyNotAccept } from "../../../../shared/jobs/undo/hold.ts";
 import type { ShownHold } from "../../../../web/pages/files/times.tsx";
-import { type Caller, homeOf, may, owns } from "../../../../shared/people/rights.ts";
+import { type Caller, homeOf, may, owns } from "../../../../shared/access/people/rights.ts";
 import type { ContentView, FileView, ShareLink } from "../../../../web/pages/base/file_view.ts";
 import type { LevelOrder } from "../../../../shared/names/folder_level.ts";
 import { lookOf, orderOf } from "../../../../web/pages/files/file_list.tsx";
@@ -18,11 +18,11 @@ import {
 } from "../../../../web/pages/files/files_view.ts";
 import { freshCopies, takesChanges } from "../../../../web/pages/pool/health.ts";
 import type { PieceRow } from "../../../../web/pages/base/pool_view.ts";
-import { sharesOfRows } from "../../../../shared/folders/row_shares.ts";
-import type { Attachment } from "../../../../shared/folders/attachment.ts";
+import { sharesOfRows } from "../../../../shared/jobs/folders/row_shares.ts";
+import type { Attachment } from "../../../../shared/jobs/folders/attachment.ts";
 import { topFolderOf } from "../../../../shared/files/quota.ts";
 import type { FileInfo, Pool } from "../../../engine/files/pool.ts";
-import { attachmentsOfRows, knownAttachments } from "../../../engine/folders/folder_view.ts";
+import { attachmentsOfRows, knownAttachments } from "../../../engine/jobs/folders/folder_view.ts";
 import { allInOrder } from "../../../platform/work/all_in_order.ts";
 import { contentView } from "./content.ts";
 import { isAlbum } from "../../../../shared/files/file_kind.ts";

@@ -11,8 +11,8 @@ import { createRingReader, type RingReader } from "./ring_view.ts";
 import { canSeed } from "../../app/tab_bundle.ts";
 import { createTrafficLog } from "../../rest/traffic_log.ts";
 import { copiesKnown, isSettled } from "../../rest/copies_known.ts";
-import { homeOf } from "../../../../shared/people/rights.ts";
-import { jobEnded } from "../../../../shared/admin/job.ts";
+import { homeOf } from "../../../../shared/access/people/rights.ts";
+import { jobEnded } from "../../../../shared/upkeep/admin/job.ts";
 import { wantedOf } from "../../../../web/pages/pool/health.ts";
 
 /** The cookie with the theme; it is no secret. */

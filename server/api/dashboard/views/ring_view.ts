@@ -1,16 +1,20 @@
 // The ring for the dashboard: who owns which part, how many copies its blocks have, and the place
 // of a name or block.
 //
-// The members count the copies (shared/replication/copy_count.ts). While they count again, the view
-// keeps the last result with its age. Slots are grouped once for each roster, because 16,384 are
-// too many to walk for every poll.
+// The members count the copies (shared/upkeep/replication/copy_count.ts). While they count again,
+// the view keeps the last result with its age. Slots are grouped once for each roster, because
+// 16,384 are too many to walk for every poll.
 
 import { asCid } from "../../../../shared/base/ids.ts";
 import { checkOldName } from "../../../../shared/base/name.ts";
-import { copyBasis, poolCopies, tickStates } from "../../../../shared/replication/copy_count.ts";
-import { placeTicks, type TickPlaces } from "../../../../shared/ring/ring_ticks.ts";
-import { slotOfCid, slotOfKey } from "../../../../shared/ring/slot.ts";
-import type { NodeSnapshot } from "../../../../shared/membership/status.ts";
+import {
+  copyBasis,
+  poolCopies,
+  tickStates,
+} from "../../../../shared/upkeep/replication/copy_count.ts";
+import { placeTicks, type TickPlaces } from "../../../../shared/cluster/ring/ring_ticks.ts";
+import { slotOfCid, slotOfKey } from "../../../../shared/cluster/ring/slot.ts";
+import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
 import type { RingArc } from "../../../../web/charts/ring_layout.ts";
 import type { CopiesView, RingSummary } from "../../../../web/pages/base/pool_view.ts";
 import type { RingAnswer, RingRow } from "../../../../web/pages/pool/ring_page.tsx";

@@ -5,7 +5,7 @@ import { undefinedIf } from "../../../../shared/base/errors.ts";
 import { mayPurge } from "../../../../shared/files/purge_rights.ts";
 import type { TrashSelection } from "../../../../shared/files/trash_level.ts";
 import { totalOf } from "../../../../shared/names/folder_level.ts";
-import { type Action, allowedBelow, homeOf, may } from "../../../../shared/people/rights.ts";
+import { type Action, allowedBelow, homeOf, may } from "../../../../shared/access/people/rights.ts";
 import type { TrashView } from "../../../../web/pages/files/trash.tsx";
 import type { Services } from "../../app/services.ts";
 

@@ -2,8 +2,8 @@
 
 import { capital } from "../../../../shared/base/words.ts";
 import { helpRows, wrapped } from "../../launch/help_layout.ts";
-import { commonFlagHelp, type VerbUsage } from "./cli_arguments.ts";
-import { type Verb, verbGroups } from "./command.ts";
+import { commonFlagHelp, type VerbUsage } from "../../../command/cli_arguments.ts";
+import { type Verb, verbGroups } from "../../../command/command.ts";
 
 /** The programs that run until they are stopped. Each has a `--help` of its own. */
 export const programHelp = {

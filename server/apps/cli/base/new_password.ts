@@ -3,9 +3,9 @@
 
 import { resolve } from "node:path";
 import { readTextFile } from "../../../platform/disk/text_file.ts";
-import { misuse } from "./cli_failure.ts";
-import type { Command } from "./command.ts";
-import { askHidden } from "./secrets.ts";
+import { misuse } from "../../../command/cli_failure.ts";
+import type { Command } from "../../../command/command.ts";
+import { askHidden } from "../../../command/secrets.ts";
 
 /** The flags of a verb that takes a new password. */
 export const passwordFlags = { "password": "switch", "password-file": "value" } as const;

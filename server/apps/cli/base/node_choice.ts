@@ -21,9 +21,9 @@ import {
   readOrigin,
   readPath,
   variableValue,
-} from "../../launch/typed_values.ts";
-import { misuse } from "./cli_failure.ts";
-import type { Login } from "./login_file.ts";
+} from "../../../platform/program/typed_values.ts";
+import { misuse } from "../../../command/cli_failure.ts";
+import type { Login } from "../../../command/login_file.ts";
 
 const fallback = "http://127.0.0.1:8080";
 /** How long an address is tried alone before the next one joins in. Source: RFC 8305, section 5 */

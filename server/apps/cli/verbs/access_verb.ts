@@ -1,6 +1,6 @@
 // `access`: makes, lists and revokes keys for programs that speak S3, and prints what to paste.
 
-import { asGrant, checkedGrants } from "../../../../shared/people/key_grants.ts";
+import { asGrant, checkedGrants } from "../../../../shared/access/people/key_grants.ts";
 import { resolve } from "node:path";
 import * as v from "valibot";
 import { durationAdvice, parseDuration } from "../../../../shared/base/units.ts";
@@ -11,10 +11,10 @@ import { remarkOnExpiry } from "./key_reports.ts";
 import { accessKeyAnswer, accessKeyListAnswer } from "../../../../shared/api/access_answers.ts";
 import { fieldsOf } from "../../../../shared/api/fields.ts";
 import { readTextFile } from "../../../platform/disk/text_file.ts";
-import { misuse } from "../base/cli_failure.ts";
-import { type Command, operandsMax, type Verb } from "../base/command.ts";
-import { importKeys } from "../import/import_keys.ts";
-import { timeText } from "../base/terminal.ts";
+import { misuse } from "../../../command/cli_failure.ts";
+import { type Command, operandsMax, type Verb } from "../../../command/command.ts";
+import { importKeys } from "../../../transfer/import/import_keys.ts";
+import { timeText } from "../../../command/terminal.ts";
 
 const keyList = v.array(
   fieldsOf(accessKeyListAnswer.entries.items.item, [

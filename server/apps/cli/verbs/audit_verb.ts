@@ -4,8 +4,8 @@ import * as v from "valibot";
 import { allFieldsOf } from "../../../../shared/api/fields.ts";
 import { auditListAnswer } from "../../../../shared/api/people_answers.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
-import type { Command, Verb } from "../base/command.ts";
-import { timeText } from "../base/terminal.ts";
+import type { Command, Verb } from "../../../command/command.ts";
+import { timeText } from "../../../command/terminal.ts";
 
 const entryList = v.array(allFieldsOf(auditListAnswer.entries.items.item));
 const shownMax = 50;

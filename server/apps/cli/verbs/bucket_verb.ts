@@ -8,14 +8,18 @@ import {
   bucketListAnswer,
 } from "../../../../shared/api/bucket_answers.ts";
 import { formatSize, parseDuration, parseSize, sizeAdvice } from "../../../../shared/base/units.ts";
-import { dayMs } from "../../../../shared/buckets/lifecycle.ts";
-import { publicLevels } from "../../../../shared/buckets/policy.ts";
+import { dayMs } from "../../../../shared/files/buckets/lifecycle.ts";
+import { publicLevels } from "../../../../shared/files/buckets/policy.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import { publicWords, settingRows, settingsLine } from "../../../../shared/words/bucket_words.ts";
 import { readTextFile } from "../../../platform/disk/text_file.ts";
-import { formerAccessOf, lastingAttachments, withFormerAccessFlag } from "./folder_reports.ts";
-import { misuse } from "../base/cli_failure.ts";
-import type { Command, Verb } from "../base/command.ts";
+import {
+  formerAccessOf,
+  lastingAttachments,
+  withFormerAccessFlag,
+} from "../../../command/folder_reports.ts";
+import { misuse } from "../../../command/cli_failure.ts";
+import type { Command, Verb } from "../../../command/command.ts";
 
 /** What each flag changes. */
 const changes: Readonly<Record<string, (text: string, command: Command) => BucketChange>> = {

@@ -4,10 +4,10 @@ import { basename, resolve } from "node:path";
 import { asCid, type Cid } from "../../../../shared/base/ids.ts";
 import { kindOf } from "../../../../shared/files/file_attributes.ts";
 import { bodyOf } from "../../../../web/client/sent_body.ts";
-import { CliFailure, exitCodes, misuse } from "../base/cli_failure.ts";
-import { changesAtOnce, type Command, type Verb } from "../base/command.ts";
-import { lastSegment } from "../local/local_name.ts";
-import { checkedName, checkedNewName, filesBelow, statFile } from "../base/remote_file.ts";
+import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
+import { changesAtOnce, type Command, type Verb } from "../../../command/command.ts";
+import { lastSegment } from "../../../transfer/local/local_name.ts";
+import { checkedName, checkedNewName, filesBelow, statFile } from "../../../command/remote_file.ts";
 import { fileAt } from "./set_verb.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import { sha256 } from "../../../../shared/base/hash.ts";
@@ -16,9 +16,9 @@ import { cidOfDigest, codecOf } from "../../../../shared/blocks/cid.ts";
 import { encodeFolder, type FolderBlock } from "../../../../shared/blocks/folder_blocks.ts";
 import { encodeSymlinkNode, readFolderNode } from "../../../../shared/blocks/folder_node.ts";
 import type { KnownFile } from "../../../../web/client/file_info.ts";
-import { importStore } from "../import/import_s3.ts";
-import { isStoreUrl } from "../s3/store_login.ts";
-import { createFile } from "../local/new_file.ts";
+import { importStore } from "../../../transfer/import/import_s3.ts";
+import { isStoreUrl } from "../../../transfer/s3/store_login.ts";
+import { createFile } from "../../../transfer/local/new_file.ts";
 
 /** The verb `export`. */
 export const exportVerb: Verb = {

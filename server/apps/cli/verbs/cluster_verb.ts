@@ -7,9 +7,9 @@ import { readShape } from "../../../../web/client/answer_shape.ts";
 import { processShape } from "../../../../shared/api/cluster_answers.ts";
 import { fieldsOf } from "../../../../shared/api/fields.ts";
 import { planShape } from "../../../../shared/api/job_answers.ts";
-import { CliFailure, exitCodes, misuse } from "../base/cli_failure.ts";
-import type { Command, Verb } from "../base/command.ts";
-import { agrees } from "../base/question.ts";
+import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
+import type { Command, Verb } from "../../../command/command.ts";
+import { agrees } from "../../../command/question.ts";
 import { shellWord } from "../../../../shared/base/shell.ts";
 
 const root = "/api/cluster/nodes";

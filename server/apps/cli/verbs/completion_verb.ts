@@ -2,11 +2,11 @@
 // the table of verbs, so it knows them all.
 
 import { settingFlags } from "../../launch/config.ts";
-import type { Flags } from "../../launch/flags.ts";
-import { commonFlags, type VerbUsage } from "../base/cli_arguments.ts";
-import { misuse } from "../base/cli_failure.ts";
+import type { Flags } from "../../../platform/program/flags.ts";
+import { commonFlags, type VerbUsage } from "../../../command/cli_arguments.ts";
+import { misuse } from "../../../command/cli_failure.ts";
 import { programHelp } from "../base/cli_help.ts";
-import type { Command, Verb } from "../base/command.ts";
+import type { Command, Verb } from "../../../command/command.ts";
 import { shellWord } from "../../../../shared/base/shell.ts";
 
 interface Word {

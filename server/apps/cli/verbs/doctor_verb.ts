@@ -8,19 +8,19 @@ import { join } from "node:path";
 import * as v from "valibot";
 import { messageOf } from "../../../../shared/base/errors.ts";
 import { formatDuration, formatSize } from "../../../../shared/base/units.ts";
-import type { Finding } from "../../../../shared/health/finding.ts";
+import type { Finding } from "../../../../shared/upkeep/health/finding.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import { nodeAnswer } from "../../../../shared/api/node_answers.ts";
 import { fieldsOf } from "../../../../shared/api/fields.ts";
-import { examinePool } from "../../../engine/health/findings.ts";
+import { examinePool } from "../../../engine/upkeep/health/findings.ts";
 import { foldersElsewhere, foldersIn } from "../../../platform/disk/folder_lock.ts";
 import { exposesSecrets, privacyAdvice } from "../../../platform/disk/secret_file.ts";
-import { homeFolder, pathPlaces } from "../../launch/program.ts";
-import { readPath } from "../../launch/typed_values.ts";
-import { type ExitCode, exitCodes } from "../base/cli_failure.ts";
-import type { Command, Verb } from "../base/command.ts";
+import { homeFolder, pathPlaces } from "../../../platform/program/program.ts";
+import { readPath } from "../../../platform/program/typed_values.ts";
+import { type ExitCode, exitCodes } from "../../../command/cli_failure.ts";
+import type { Command, Verb } from "../../../command/command.ts";
 import { awaitHealth, type Health } from "./health_verb.ts";
-import { tableLines } from "../base/terminal.ts";
+import { tableLines } from "../../../command/terminal.ts";
 import { aboutIndex } from "./index_finding.ts";
 
 interface Examined {

@@ -7,14 +7,14 @@ import { formatBinarySize, formatCount, formatSize } from "../../../../shared/ba
 import { counted } from "../../../../shared/base/words.ts";
 import { dateOf, type FileAttributes, kindOf } from "../../../../shared/files/file_attributes.ts";
 import type { Doubts, FileInfo } from "../../../../web/client/file_info.ts";
-import { CliFailure, type ExitCode, exitCodes, misuse } from "../base/cli_failure.ts";
-import type { Command, Verb } from "../base/command.ts";
-import { holdersOfFile } from "../../../../shared/policies/form.ts";
-import { codeOf, formIn, holdersText } from "../base/file_form.ts";
-import { folderRows, ifKnown, withConfirmation } from "./folder_reports.ts";
+import { CliFailure, type ExitCode, exitCodes, misuse } from "../../../command/cli_failure.ts";
+import type { Command, Verb } from "../../../command/command.ts";
+import { holdersOfFile } from "../../../../shared/upkeep/policies/form.ts";
+import { codeOf, formIn, holdersText } from "../../../command/file_form.ts";
+import { folderRows, ifKnown, withConfirmation } from "../../../command/folder_reports.ts";
 import { copyFolder, folderExistsText } from "./folder_copy.ts";
-import { holeWords, newHoles, pastFolderHint, pastFolderOf } from "../base/past_folder.ts";
-import { warnOfStayed, withJobProgress } from "../base/job_progress.ts";
+import { holeWords, newHoles, pastFolderHint, pastFolderOf } from "../../../command/past_folder.ts";
+import { warnOfStayed, withJobProgress } from "../../../command/job_progress.ts";
 import type { JobProgress } from "../../../../web/client/operations.ts";
 import {
   checkedName,
@@ -22,8 +22,8 @@ import {
   incompleteListing,
   olderVersion,
   statFile,
-} from "../base/remote_file.ts";
-import { type Terminal, timeText } from "../base/terminal.ts";
+} from "../../../command/remote_file.ts";
+import { type Terminal, timeText } from "../../../command/terminal.ts";
 
 /** The verb `ls`. */
 export const lsVerb: Verb = {

@@ -2,10 +2,10 @@
 
 import { hasCode } from "../../../../shared/base/errors.ts";
 import { counted } from "../../../../shared/base/words.ts";
-import { CliFailure, exitCodes, misuse } from "../base/cli_failure.ts";
-import type { Command } from "../base/command.ts";
-import { withJobProgress } from "../base/job_progress.ts";
-import { checkedName, checkedNewName } from "../base/remote_file.ts";
+import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
+import type { Command } from "../../../command/command.ts";
+import { withJobProgress } from "../../../command/job_progress.ts";
+import { checkedName, checkedNewName } from "../../../command/remote_file.ts";
 import { shellCommand } from "../../../../shared/base/shell.ts";
 
 /** Runs `cp -r OLD NEW`. @throws {CliFailure} */

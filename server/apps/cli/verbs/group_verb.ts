@@ -5,8 +5,8 @@ import { allFieldsOf } from "../../../../shared/api/fields.ts";
 import { groupAnswer, type GroupRow } from "../../../../shared/api/people_answers.ts";
 import { grantsText } from "../../../../shared/words/people_words.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
-import { CliFailure, exitCodes } from "../base/cli_failure.ts";
-import { type Command, operandsMax, type Verb } from "../base/command.ts";
+import { CliFailure, exitCodes } from "../../../command/cli_failure.ts";
+import { type Command, operandsMax, type Verb } from "../../../command/command.ts";
 import { grantOf, type Orders, runOrder } from "./orders.ts";
 
 const groupShape = allFieldsOf(groupAnswer);

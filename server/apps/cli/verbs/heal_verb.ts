@@ -9,11 +9,11 @@ import {
 } from "../../../../shared/api/job_answers.ts";
 import { formatDuration } from "../../../../shared/base/units.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
-import { CliFailure, type ExitCode, exitCodes } from "../base/cli_failure.ts";
-import type { Command, Verb } from "../base/command.ts";
+import { CliFailure, type ExitCode, exitCodes } from "../../../command/cli_failure.ts";
+import type { Command, Verb } from "../../../command/command.ts";
 import { awaitHealth, exitCodeOf, healthRows, readHealth } from "./health_verb.ts";
 import { awaitJob } from "./job_verbs.ts";
-import { startProgress } from "../base/progress.ts";
+import { startProgress } from "../../../command/progress.ts";
 
 type Report = Shaped<typeof healReportShape>;
 

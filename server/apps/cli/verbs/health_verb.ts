@@ -4,13 +4,13 @@
 import { healthAnswer } from "../../../../shared/api/health_answers.ts";
 import { allFieldsOf, type Shaped } from "../../../../shared/api/fields.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
-import { formWords } from "../../../../shared/policies/form.ts";
-import { isFault } from "../../../../shared/health/problem.ts";
+import { formWords } from "../../../../shared/upkeep/policies/form.ts";
+import { isFault } from "../../../../shared/upkeep/health/problem.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
-import { type ExitCode, exitCodes, misuse } from "../base/cli_failure.ts";
-import type { Command, Verb } from "../base/command.ts";
-import { tableLines } from "../base/terminal.ts";
+import { type ExitCode, exitCodes, misuse } from "../../../command/cli_failure.ts";
+import type { Command, Verb } from "../../../command/command.ts";
+import { tableLines } from "../../../command/terminal.ts";
 
 /** A health report of any release. */
 export type Health = Shaped<typeof healthAnswer>;

@@ -3,10 +3,10 @@
 import { allFieldsOf } from "../../../../shared/api/fields.ts";
 import { fileIndexAnswer } from "../../../../shared/api/node_answers.ts";
 import { undefinedIf } from "../../../../shared/base/errors.ts";
-import type { Finding } from "../../../../shared/health/finding.ts";
+import type { Finding } from "../../../../shared/upkeep/health/finding.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
-import type { Command } from "../base/command.ts";
+import type { Command } from "../../../command/command.ts";
 
 const what = "file index";
 const pollMs = 250;

@@ -1,7 +1,7 @@
 // `jobs`, `collect`, `lookup`: long work with its result, and short questions.
 
 import * as v from "valibot";
-import { isFileJob } from "../../../../shared/admin/pool_job.ts";
+import { isFileJob } from "../../../../shared/upkeep/admin/pool_job.ts";
 import { formatDuration, formatSize } from "../../../../shared/base/units.ts";
 import { printable } from "../../../../shared/base/visible.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
@@ -9,9 +9,9 @@ import { readShape } from "../../../../web/client/answer_shape.ts";
 import { lookupAnswer } from "../../../../shared/api/ring_answers.ts";
 import { fieldsOf } from "../../../../shared/api/fields.ts";
 import { jobAnswer, startedJobAnswer } from "../../../../shared/api/job_answers.ts";
-import { CliFailure, exitCodes, misuse } from "../base/cli_failure.ts";
-import { type Command, type Verb } from "../base/command.ts";
-import { startProgress } from "../base/progress.ts";
+import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
+import { type Command, type Verb } from "../../../command/command.ts";
+import { startProgress } from "../../../command/progress.ts";
 
 const jobSchema = fieldsOf(jobAnswer, [
   "id",

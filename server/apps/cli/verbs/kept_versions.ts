@@ -4,9 +4,9 @@ import { undefinedIf } from "../../../../shared/base/errors.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
 import type { PastVersion } from "../../../../web/client/past_files.ts";
 import type { KeptVersion, SkyringClient } from "../../../../web/client/skyring_client.ts";
-import { misuse } from "../base/cli_failure.ts";
-import type { Command } from "../base/command.ts";
-import { timeText } from "../base/terminal.ts";
+import { misuse } from "../../../command/cli_failure.ts";
+import type { Command } from "../../../command/command.ts";
+import { timeText } from "../../../command/terminal.ts";
 
 /** The kept versions of a name, the newest first; none without versioning. */
 export async function keptOf(client: SkyringClient, name: string): Promise<readonly KeptVersion[]> {

@@ -4,8 +4,8 @@ import * as v from "valibot";
 import { madeByFields } from "../../../../shared/api/people_answers.ts";
 import { undefinedIf } from "../../../../shared/base/errors.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
-import type { Command } from "../base/command.ts";
-import { timeText } from "../base/terminal.ts";
+import type { Command } from "../../../command/command.ts";
+import { timeText } from "../../../command/terminal.ts";
 
 const madeKeys = v.array(
   v.object({ id: v.string(), label: v.optional(v.string()), ...madeByFields }),

@@ -4,9 +4,9 @@
 import { resolve } from "node:path";
 import { formatSize } from "../../../../shared/base/units.ts";
 import { printable } from "../../../../shared/base/visible.ts";
-import { CliFailure, exitCodes, misuse } from "../base/cli_failure.ts";
-import type { Command, Verb } from "../base/command.ts";
-import { createFile } from "../local/new_file.ts";
+import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
+import type { Command, Verb } from "../../../command/command.ts";
+import { createFile } from "../../../transfer/local/new_file.ts";
 
 /** The verb `kv`. */
 export const kvVerb: Verb = {

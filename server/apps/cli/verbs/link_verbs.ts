@@ -12,12 +12,12 @@ import {
 } from "../../../../shared/base/units.ts";
 import { crowdFileBytesMin } from "../../../../shared/base/crowd_limits.ts";
 import type { LinkInfo } from "../../../../web/client/links.ts";
-import { misuse } from "../base/cli_failure.ts";
+import { misuse } from "../../../command/cli_failure.ts";
 import { remarkOnExpiry } from "./key_reports.ts";
-import { type Command, linkIn, operandsMax, type Verb } from "../base/command.ts";
+import { type Command, linkIn, operandsMax, type Verb } from "../../../command/command.ts";
 import { newPassword, passwordFlags } from "../base/new_password.ts";
-import { checkedName, orFolder } from "../base/remote_file.ts";
-import { timeText } from "../base/terminal.ts";
+import { checkedName, orFolder } from "../../../command/remote_file.ts";
+import { timeText } from "../../../command/terminal.ts";
 
 const tableHead = ["id", "expires", "by", "link"];
 const rightFlags = ["with", "with-group", "write", "end"];

@@ -6,7 +6,7 @@ import * as v from "valibot";
 import { formatDuration, formatSize } from "../../../../shared/base/units.ts";
 import { idEnding } from "../../../../shared/base/ids.ts";
 import { counted, listed } from "../../../../shared/base/words.ts";
-import { stateWord } from "../../../../shared/membership/state_word.ts";
+import { stateWord } from "../../../../shared/cluster/membership/state_word.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import { ringAnswer, walkShape } from "../../../../shared/api/ring_answers.ts";
 import {
@@ -19,8 +19,8 @@ import { fieldsOf } from "../../../../shared/api/fields.ts";
 import { addressesToInvite, encodeInvite } from "../../../../shared/peer/invite.ts";
 import { holderOf } from "../../../platform/disk/folder_lock.ts";
 import { readSecret } from "../../../platform/disk/secret_file.ts";
-import { CliFailure, type ExitCode, exitCodes, misuse } from "../base/cli_failure.ts";
-import { type Command, linkIn, type Verb } from "../base/command.ts";
+import { CliFailure, type ExitCode, exitCodes, misuse } from "../../../command/cli_failure.ts";
+import { type Command, linkIn, type Verb } from "../../../command/command.ts";
 import { healthRows, readHealth } from "./health_verb.ts";
 
 const nodeSchema = fieldsOf(nodeAnswer, [

@@ -9,8 +9,8 @@ import { fieldsOf } from "../../../../shared/api/fields.ts";
 import { forgottenAnswer, planShape } from "../../../../shared/api/job_answers.ts";
 import { agreeing } from "../../../../shared/base/plurals.ts";
 import { listed } from "../../../../shared/base/words.ts";
-import { CliFailure, exitCodes, failureOf, misuse } from "../base/cli_failure.ts";
-import type { Command, Verb } from "../base/command.ts";
+import { CliFailure, exitCodes, failureOf, misuse } from "../../../command/cli_failure.ts";
+import type { Command, Verb } from "../../../command/command.ts";
 import { followJob } from "./job_verbs.ts";
 
 const planSchema = fieldsOf(planShape, [

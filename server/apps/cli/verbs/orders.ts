@@ -1,10 +1,10 @@
 // Verbs whose first operand says what to do, such as `user add`. Without one, they list.
 
-import { accountNameFor } from "../../../../shared/people/account_forms.ts";
-import { accessLevels } from "../../../../shared/people/rights.ts";
-import { extraWordHint } from "../base/cli_arguments.ts";
-import { misuse } from "../base/cli_failure.ts";
-import type { Command, Verb } from "../base/command.ts";
+import { accountNameFor } from "../../../../shared/access/people/account_forms.ts";
+import { accessLevels } from "../../../../shared/access/people/rights.ts";
+import { extraWordHint } from "../../../command/cli_arguments.ts";
+import { misuse } from "../../../command/cli_failure.ts";
+import type { Command, Verb } from "../../../command/command.ts";
 
 /** The orders of a verb, by their words. */
 export type Orders = Readonly<

@@ -5,7 +5,7 @@ import { replicasMax } from "../../../../shared/base/limits.ts";
 import { fieldsOf } from "../../../../shared/api/fields.ts";
 import { policyListAnswer } from "../../../../shared/api/policy_answers.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
-import { formText, formWords } from "../../../../shared/policies/form.ts";
+import { formText, formWords } from "../../../../shared/upkeep/policies/form.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import type { PolicyInfo, PolicyOptions } from "../../../../web/client/policies.ts";
 import {
@@ -14,12 +14,12 @@ import {
   planRows,
   storedWords,
 } from "../../../../shared/words/policy_words.ts";
-import { CliFailure, exitCodes, misuse } from "../base/cli_failure.ts";
-import type { Command, Verb } from "../base/command.ts";
-import { formIn } from "../base/file_form.ts";
+import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
+import type { Command, Verb } from "../../../command/command.ts";
+import { formIn } from "../../../command/file_form.ts";
 import { awaitJob, endOf } from "./job_verbs.ts";
-import { agrees } from "../base/question.ts";
-import { tableLines } from "../base/terminal.ts";
+import { agrees } from "../../../command/question.ts";
+import { tableLines } from "../../../command/terminal.ts";
 
 const listShape = fieldsOf(policyListAnswer, ["items", "usual", "suggestion"]);
 /** How often the command asks whether another node has taken the job over. */

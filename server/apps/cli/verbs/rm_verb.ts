@@ -4,18 +4,18 @@
 import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { formatCount } from "../../../../shared/base/units.ts";
 import { kindOf } from "../../../../shared/files/file_attributes.ts";
-import { attachmentLine } from "../../../../shared/folders/attachment.ts";
+import { attachmentLine } from "../../../../shared/jobs/folders/attachment.ts";
 import type { KnownFile } from "../../../../web/client/file_info.ts";
 import type { DeletedFolder } from "../../../../web/client/folders.ts";
 import type { LinkInfo } from "../../../../web/client/links.ts";
-import { newOperationId } from "../../../engine/bulk/job_ids.ts";
+import { newOperationId } from "../../../engine/jobs/bulk/job_ids.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
-import { CliFailure, type ExitCode, exitCodes, misuse } from "../base/cli_failure.ts";
-import { changesAtOnce, type Command, operandsMax, type Verb } from "../base/command.ts";
-import { warnOfStayed, withJobProgress } from "../base/job_progress.ts";
-import { agrees, someOf } from "../base/question.ts";
-import { checkedName, filesBelow, orFolder } from "../base/remote_file.ts";
-import { lastingAttachments } from "./folder_reports.ts";
+import { CliFailure, type ExitCode, exitCodes, misuse } from "../../../command/cli_failure.ts";
+import { changesAtOnce, type Command, operandsMax, type Verb } from "../../../command/command.ts";
+import { warnOfStayed, withJobProgress } from "../../../command/job_progress.ts";
+import { agrees, someOf } from "../../../command/question.ts";
+import { checkedName, filesBelow, orFolder } from "../../../command/remote_file.ts";
+import { lastingAttachments } from "../../../command/folder_reports.ts";
 import { shellCommand } from "../../../../shared/base/shell.ts";
 
 /** `rm` asks before it removes more files than this. */

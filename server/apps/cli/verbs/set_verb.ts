@@ -4,10 +4,10 @@
 import { resolve } from "node:path";
 import { formatCount } from "../../../../shared/base/units.ts";
 import type { BlobLike } from "../../../../web/client/sent_body.ts";
-import { CliFailure, exitCodes, misuse } from "../base/cli_failure.ts";
-import { type Command, operandsMax, type Verb } from "../base/command.ts";
-import { localFailure } from "../transfer/push_file.ts";
-import { createFile } from "../local/new_file.ts";
+import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
+import { type Command, operandsMax, type Verb } from "../../../command/command.ts";
+import { localFailure } from "../../../transfer/push_file.ts";
+import { createFile } from "../../../transfer/local/new_file.ts";
 
 const usage = "set ls [PREFIX] | put ID FILE... | get [--root ROOT] ID INDEX [FILE] | rm ID";
 

@@ -7,8 +7,8 @@ import { ssoAnswer, type SsoSetting } from "../../../../shared/api/sso_answers.t
 import { counted } from "../../../../shared/base/words.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import { readTextFile } from "../../../platform/disk/text_file.ts";
-import { misuse } from "../base/cli_failure.ts";
-import type { Command, Verb } from "../base/command.ts";
+import { misuse } from "../../../command/cli_failure.ts";
+import type { Command, Verb } from "../../../command/command.ts";
 import { type Orders, runOrder } from "./orders.ts";
 
 const flags = {

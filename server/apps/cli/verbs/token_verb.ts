@@ -7,11 +7,11 @@ import { listed } from "../../../../shared/base/words.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import { SkyringClient } from "../../../../web/client/skyring_client.ts";
 import { randomSecret } from "../../../platform/disk/secret_file.ts";
-import { homeFolder } from "../../launch/program.ts";
-import { misuse } from "../base/cli_failure.ts";
-import type { Command, Verb } from "../base/command.ts";
-import { readLogin, writeLogin } from "../base/login_file.ts";
-import { readInputText } from "../base/secrets.ts";
+import { homeFolder } from "../../../platform/program/program.ts";
+import { misuse } from "../../../command/cli_failure.ts";
+import type { Command, Verb } from "../../../command/command.ts";
+import { readLogin, writeLogin } from "../../../command/login_file.ts";
+import { readInputText } from "../../../command/secrets.ts";
 import { checkedToken } from "../base/node_choice.ts";
 
 /** The verb `token`. */

@@ -2,13 +2,13 @@
 
 import { formatSize } from "../../../../shared/base/units.ts";
 import { counted, listed, whole } from "../../../../shared/base/words.ts";
-import { operationAuthor } from "../../../../shared/undo/authors.ts";
+import { operationAuthor } from "../../../../shared/jobs/undo/authors.ts";
 import {
   acceptCommand,
   changeWords,
   culpritOf,
   undoCommand,
-} from "../../../../shared/undo/hold.ts";
+} from "../../../../shared/jobs/undo/hold.ts";
 import {
   authorWords,
   changedEarlierWords,
@@ -22,13 +22,13 @@ import type {
   PlannedFiles,
   RestorePlan,
 } from "../../../../web/client/undo.ts";
-import { CliFailure, exitCodes, misuse } from "../base/cli_failure.ts";
-import type { Command, Verb } from "../base/command.ts";
-import type { PastFolder } from "../base/past_folder.ts";
-import { startProgress } from "../base/progress.ts";
-import { agrees } from "../base/question.ts";
-import { checkedName } from "../base/remote_file.ts";
-import { timeText } from "../base/terminal.ts";
+import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
+import type { Command, Verb } from "../../../command/command.ts";
+import type { PastFolder } from "../../../command/past_folder.ts";
+import { startProgress } from "../../../command/progress.ts";
+import { agrees } from "../../../command/question.ts";
+import { checkedName } from "../../../command/remote_file.ts";
+import { timeText } from "../../../command/terminal.ts";
 import { shellCommand, shellWord } from "../../../../shared/base/shell.ts";
 
 /** A plan shows so many names of the files that come back, and so many of the others. */

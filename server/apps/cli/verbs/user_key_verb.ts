@@ -12,11 +12,11 @@ import { readShape } from "../../../../web/client/answer_shape.ts";
 import { linesToPaste, placeToShow } from "../../../../shared/words/access_lines.ts";
 import { keyRightsText, limitsOfChoice } from "../../../../shared/words/key_words.ts";
 import { keyOwner, namingEndedKeys, remarkOnExpiry } from "./key_reports.ts";
-import { grantsOfUserKey } from "../../../../shared/people/key_grants.ts";
-import { CliFailure, exitCodes, misuse } from "../base/cli_failure.ts";
-import type { Command, Verb } from "../base/command.ts";
+import { grantsOfUserKey } from "../../../../shared/access/people/key_grants.ts";
+import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
+import type { Command, Verb } from "../../../command/command.ts";
 import { type Orders, runOrder } from "./orders.ts";
-import { timeText } from "../base/terminal.ts";
+import { timeText } from "../../../command/terminal.ts";
 
 const keyList = v.array(allFieldsOf(userKeyListAnswer.entries.items.item));
 

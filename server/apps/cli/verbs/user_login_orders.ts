@@ -9,13 +9,16 @@ import {
 } from "../../../../shared/api/login_answers.ts";
 import { hasCode } from "../../../../shared/base/errors.ts";
 import { parseDuration } from "../../../../shared/base/units.ts";
-import { idleMinutesRange, secondFactorRules } from "../../../../shared/people/login_policy.ts";
+import {
+  idleMinutesRange,
+  secondFactorRules,
+} from "../../../../shared/access/people/login_policy.ts";
 import { loginPolicyText } from "../../../../shared/words/people_words.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
-import { misuse } from "../base/cli_failure.ts";
-import { type Command, linkIn } from "../base/command.ts";
+import { misuse } from "../../../command/cli_failure.ts";
+import { type Command, linkIn } from "../../../command/command.ts";
 import { newPassword } from "../base/new_password.ts";
-import { askHidden } from "../base/secrets.ts";
+import { askHidden } from "../../../command/secrets.ts";
 import type { Orders } from "./orders.ts";
 
 const factorPath = "/api/me/second-factor";

@@ -14,9 +14,13 @@ import {
   usedText,
 } from "../../../../shared/words/people_words.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
-import { CliFailure, exitCodes, misuse } from "../base/cli_failure.ts";
-import { type Command, linkIn, type Verb } from "../base/command.ts";
-import { formerAccessOf, lastingAttachments, withFormerAccessFlag } from "./folder_reports.ts";
+import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
+import { type Command, linkIn, type Verb } from "../../../command/command.ts";
+import {
+  formerAccessOf,
+  lastingAttachments,
+  withFormerAccessFlag,
+} from "../../../command/folder_reports.ts";
 import { namingEndedKeys } from "./key_reports.ts";
 import { newPassword, passwordFlags } from "../base/new_password.ts";
 import { grantOf, type Orders, runOrder } from "./orders.ts";

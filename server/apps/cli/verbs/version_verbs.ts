@@ -5,12 +5,12 @@ import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/erro
 import { checkOldName } from "../../../../shared/base/name.ts";
 import { formatCount, formatSize } from "../../../../shared/base/units.ts";
 import { foreignWords } from "../../../../shared/files/purge_rights.ts";
-import { heldWords, purgeHoldWords } from "../../../../shared/undo/hold.ts";
+import { heldWords, purgeHoldWords } from "../../../../shared/jobs/undo/hold.ts";
 import type { PastVersion, PastVersions } from "../../../../web/client/past_files.ts";
 import type { SkyringClient } from "../../../../web/client/skyring_client.ts";
 import type { TrashOptions } from "../../../../web/client/trash.ts";
-import { CliFailure, type ExitCode, exitCodes, misuse } from "../base/cli_failure.ts";
-import type { Command, Verb } from "../base/command.ts";
+import { CliFailure, type ExitCode, exitCodes, misuse } from "../../../command/cli_failure.ts";
+import type { Command, Verb } from "../../../command/command.ts";
 import {
   changeKept,
   keptOf,
@@ -20,12 +20,12 @@ import {
   restoreKept,
   wasReplacedAt,
 } from "./kept_versions.ts";
-import { startProgress } from "../base/progress.ts";
-import { agrees, someOf } from "../base/question.ts";
-import { readTime, timeOf } from "../base/read_time.ts";
-import { checkedName, incompleteListing } from "../base/remote_file.ts";
-import { timeText } from "../base/terminal.ts";
-import { pastFolderOf } from "../base/past_folder.ts";
+import { startProgress } from "../../../command/progress.ts";
+import { agrees, someOf } from "../../../command/question.ts";
+import { readTime, timeOf } from "../../../command/read_time.ts";
+import { checkedName, incompleteListing } from "../../../command/remote_file.ts";
+import { timeText } from "../../../command/terminal.ts";
+import { pastFolderOf } from "../../../command/past_folder.ts";
 import { restoreFolder } from "./undo_verbs.ts";
 
 const yesAdvice = "use --yes to accept the warnings";

@@ -6,9 +6,9 @@ import { votersAnswer, votersPlanAnswer } from "../../../../shared/api/policy_an
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import { votersRemarks, writingRows } from "../../../../shared/words/policy_words.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
-import { CliFailure, exitCodes, misuse } from "../base/cli_failure.ts";
-import type { Command, Verb } from "../base/command.ts";
-import { tableLines } from "../base/terminal.ts";
+import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
+import type { Command, Verb } from "../../../command/command.ts";
+import { tableLines } from "../../../command/terminal.ts";
 
 const stateShape = allFieldsOf(votersAnswer);
 const planShape = allFieldsOf(votersPlanAnswer);

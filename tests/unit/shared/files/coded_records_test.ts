@@ -10,7 +10,7 @@ import {
 import { fileKey, type FileRecord } from "../../../../shared/files/file_record.ts";
 import { factsOfPage } from "../../../../shared/files/kept_list.ts";
 import { featuresOfRecord } from "../../../../shared/files/record_features.ts";
-import { contentsOf, pastContentsOf } from "../../../../shared/replication/contents.ts";
+import { contentsOf, pastContentsOf } from "../../../../shared/upkeep/replication/contents.ts";
 import { recordBody } from "../../../record_bytes.ts";
 
 const cidOf = (byte: number) => cidOfDigest(new Uint8Array(32).fill(byte), "raw");

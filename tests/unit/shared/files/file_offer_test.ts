@@ -5,7 +5,7 @@ import { sha256 } from "../../../../shared/base/hash.ts";
 import { asNodeId, type Cid } from "../../../../shared/base/ids.ts";
 import { nameBytesMax } from "../../../../shared/base/limits.ts";
 import { cidOfDigest } from "../../../../shared/blocks/cid.ts";
-import type { Value } from "../../../../shared/consensus/value.ts";
+import type { Value } from "../../../../shared/cluster/consensus/value.ts";
 import { decodeCurrent, decodeEntry, historyOf } from "../../../../shared/files/file_entry.ts";
 import type { HistoryItem } from "../../../../shared/files/kept_list.ts";
 import { assertLocksKept } from "../../../../shared/files/object_lock.ts";

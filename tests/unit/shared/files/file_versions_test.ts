@@ -5,7 +5,7 @@ import { sha256 } from "../../../../shared/base/hash.ts";
 import { asNodeId, type Cid } from "../../../../shared/base/ids.ts";
 import { fileVersionsMax } from "../../../../shared/base/limits.ts";
 import { cidOfDigest } from "../../../../shared/blocks/cid.ts";
-import type { Value } from "../../../../shared/consensus/value.ts";
+import type { Value } from "../../../../shared/cluster/consensus/value.ts";
 import { decodeCurrent, decodeEntry } from "../../../../shared/files/file_entry.ts";
 import { expiringAfter } from "../../../../shared/files/file_versions.ts";
 import { recordBody } from "../../../record_bytes.ts";

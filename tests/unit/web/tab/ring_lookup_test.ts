@@ -2,10 +2,10 @@
 
 import assert from "node:assert/strict";
 import { asNodeId, type NodeId } from "../../../../shared/base/ids.ts";
-import { decodeChordRequest, encodeChord } from "../../../../shared/chord/chord_message.ts";
-import type { OwnedRoute } from "../../../../shared/chord/find_owner.ts";
-import type { Contact } from "../../../../shared/chord/member.ts";
-import { positionOf } from "../../../../shared/chord/position.ts";
+import { decodeChordRequest, encodeChord } from "../../../../shared/cluster/chord/chord_message.ts";
+import type { OwnedRoute } from "../../../../shared/cluster/chord/find_owner.ts";
+import type { Contact } from "../../../../shared/cluster/chord/member.ts";
+import { positionOf } from "../../../../shared/cluster/chord/position.ts";
 import type { TabLookup } from "../../../../web/tab/messages.ts";
 import type { Permit } from "../../../../web/tab/node_api.ts";
 import type { NodeLink } from "../../../../web/tab/node_link.ts";

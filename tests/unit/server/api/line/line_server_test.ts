@@ -6,7 +6,7 @@ import fc from "fast-check";
 import { SkyringError } from "../../../../../shared/base/errors.ts";
 import { asNodeId } from "../../../../../shared/base/ids.ts";
 import type { Services } from "../../../../../server/api/app/services.ts";
-import type { HealLine } from "../../../../../server/engine/replication/heal.ts";
+import type { HealLine } from "../../../../../server/engine/upkeep/replication/heal.ts";
 import type { Pool } from "../../../../../server/engine/files/pool.ts";
 import {
   createLineServer,

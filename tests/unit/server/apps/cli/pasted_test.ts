@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { BackupKey } from "../../../../../server/apps/cli/packs/backup_key.ts";
+import { BackupKey } from "../../../../../server/backup/packs/backup_key.ts";
 import { withOffice } from "../../../../http/office.ts";
 import { testToken as token } from "../../../../http/token_fetch.ts";
 import { runVerb } from "../../../../pool/local_verbs.ts";

@@ -1,8 +1,8 @@
 // Runs verbs of the command line in this process, each in its own folder, with the HTTP app over a
 // pool in memory. A test may replace answers.
 
-import { parseCliArguments } from "../../../../../server/apps/cli/base/cli_arguments.ts";
-import { tableLines } from "../../../../../server/apps/cli/base/terminal.ts";
+import { parseCliArguments } from "../../../../../server/command/cli_arguments.ts";
+import { tableLines } from "../../../../../server/command/terminal.ts";
 import { verbs } from "../../../../../server/apps/cli/verb_table.ts";
 import { SkyringClient } from "../../../../../web/client/skyring_client.ts";
 import { createHttpServer, type HttpServerOptions } from "../../../../../server/api/http/server.ts";

@@ -2,10 +2,10 @@
 
 import assert from "node:assert/strict";
 import { SkyringError } from "../../../../../shared/base/errors.ts";
-import type { Sets } from "../../../../../server/engine/sets/sets.ts";
+import type { Sets } from "../../../../../server/engine/files/sets/sets.ts";
 import { assertSameBytes } from "../../../../e2e/content.ts";
 import { fetchWithToken as fetch } from "../../../../http/token_fetch.ts";
-import { openSetNodes } from "../../engine/sets/set_nodes.ts";
+import { openSetNodes } from "../../engine/files/sets/set_nodes.ts";
 import { randomBytes, withGateway } from "./gateway_bench.ts";
 
 const size = 2_000_000;

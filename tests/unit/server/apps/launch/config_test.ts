@@ -6,7 +6,7 @@ import {
   resolveConfig,
   settingsHelp,
 } from "../../../../../server/apps/launch/config.ts";
-import { hint } from "../../../../../server/apps/launch/flags.ts";
+import { hint } from "../../../../../server/platform/program/flags.ts";
 import { encodeInvite } from "../../../../../shared/peer/invite.ts";
 import { environmentName, settingTable } from "../../../../../server/apps/launch/setting_table.ts";
 

@@ -6,7 +6,7 @@ import {
   knownV8Flags,
   requireNewDeno,
 } from "../../../../../server/apps/launch/deno_program.ts";
-import { programFolder } from "../../../../../server/apps/launch/program.ts";
+import { programFolder } from "../../../../../server/platform/program/program.ts";
 import { version } from "../../../../../shared/base/version.ts";
 
 function asDeno<T>(deno: string, run: () => T): T {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { rightsOfGateway, rightsOfNode } from "../../../../../server/apps/launch/launch.ts";
-import { programFolder } from "../../../../../server/apps/launch/program.ts";
+import { programFolder } from "../../../../../server/platform/program/program.ts";
 import { tempFolder } from "../../../../temp_folder.ts";
 
 function pathsOf(rights: readonly string[], kind: "read" | "write"): readonly string[] {

@@ -4,7 +4,10 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { resolveConfig } from "../../../../../server/apps/launch/config.ts";
 import { takeSeat } from "../../../../../server/apps/node/seat.ts";
-import { emptyIfDeparted, markDeparted } from "../../../../../server/engine/membership/departed.ts";
+import {
+  emptyIfDeparted,
+  markDeparted,
+} from "../../../../../server/engine/cluster/membership/departed.ts";
 import { namesIn } from "../../../../../server/platform/disk/durable_file.ts";
 import { foldersIn } from "../../../../../server/platform/disk/folder_lock.ts";
 

@@ -6,13 +6,13 @@ import { SkyringError } from "../../../../../shared/base/errors.ts";
 import { asLineage, asNodeId } from "../../../../../shared/base/ids.ts";
 import { cidOfDigest } from "../../../../../shared/blocks/cid.ts";
 import { sha256 } from "../../../../../shared/base/hash.ts";
-import { putAddresses } from "../../../../../server/engine/membership/mesh.ts";
+import { putAddresses } from "../../../../../server/engine/cluster/membership/mesh.ts";
 import {
   putCatalogLineage,
   readCatalogLineage,
 } from "../../../../../server/engine/names/catalog_table.ts";
 import { disownDatabase } from "../../../../../server/platform/disk/identity.ts";
-import { loadConsensus } from "../../../../../server/engine/consensus/roster_table.ts";
+import { loadConsensus } from "../../../../../server/engine/cluster/consensus/roster_table.ts";
 import { createLog } from "../../../../../server/platform/work/log.ts";
 import { type NodeDisk, openNodeDisk } from "../../../../../server/apps/node/node_disk.ts";
 import { tempFolder } from "../../../../temp_folder.ts";

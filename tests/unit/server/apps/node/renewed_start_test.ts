@@ -5,28 +5,28 @@ import { Buffer } from "node:buffer";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { type NodeDisk, openNodeDisk } from "../../../../../server/apps/node/node_disk.ts";
-import { readOffers } from "../../../../../server/engine/consensus/offer_table.ts";
-import { rosterStatements } from "../../../../../server/engine/consensus/roster_table.ts";
-import { putAddresses } from "../../../../../server/engine/membership/mesh.ts";
+import { readOffers } from "../../../../../server/engine/cluster/consensus/offer_table.ts";
+import { rosterStatements } from "../../../../../server/engine/cluster/consensus/roster_table.ts";
+import { putAddresses } from "../../../../../server/engine/cluster/membership/mesh.ts";
 import {
   putCatalogLineage,
   putContent,
   putEntry,
 } from "../../../../../server/engine/names/catalog_table.ts";
-import { searchFolders } from "../../../../../server/engine/rescue/folder_search.ts";
-import { FoundBlocks } from "../../../../../server/engine/rescue/found_blocks.ts";
-import { LatestRecords } from "../../../../../server/engine/rescue/latest_records.ts";
-import { recordFilesIn } from "../../../../../server/engine/rescue/record_file.ts";
+import { searchFolders } from "../../../../../server/engine/upkeep/rescue/folder_search.ts";
+import { FoundBlocks } from "../../../../../server/engine/upkeep/rescue/found_blocks.ts";
+import { LatestRecords } from "../../../../../server/engine/upkeep/rescue/latest_records.ts";
+import { recordFilesIn } from "../../../../../server/engine/upkeep/rescue/record_file.ts";
 import {
   type SnapshotSource,
   startSnapshots,
   takeSnapshot,
-} from "../../../../../server/engine/rescue/snapshots.ts";
+} from "../../../../../server/engine/upkeep/rescue/snapshots.ts";
 import { disownDatabase } from "../../../../../server/platform/disk/identity.ts";
 import type { WorkerOptions } from "../../../../../server/platform/work/workers.ts";
 import { asNodeId, type NodeId } from "../../../../../shared/base/ids.ts";
-import { latestOf } from "../../../../../shared/consensus/offer.ts";
-import { foundingRoster } from "../../../../../shared/consensus/roster_change.ts";
+import { latestOf } from "../../../../../shared/cluster/consensus/offer.ts";
+import { foundingRoster } from "../../../../../shared/cluster/consensus/roster_change.ts";
 import { markOf } from "../../../../../shared/names/catalog_entry.ts";
 import { encodeKeyRecord, keyOf } from "../../../../../shared/names/key_record.ts";
 import { unreadLog } from "../../../../http/test_logs.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { resolveConfig } from "../../../../../server/apps/launch/config.ts";
-import { pathPlaces } from "../../../../../server/apps/launch/program.ts";
+import { pathPlaces } from "../../../../../server/platform/program/program.ts";
 import { SavedSettings } from "../../../../../server/apps/node/saved_settings.ts";
 import { createLog } from "../../../../../server/platform/work/log.ts";
 import { RecentLog } from "../../../../../server/platform/work/recent_log.ts";

@@ -5,7 +5,7 @@ import { cidOfDigest } from "../../../../../shared/blocks/cid.ts";
 import { hashBlock } from "../../../../../server/engine/blocks/block_hash.ts";
 import { CopyLedger } from "../../../../../server/engine/blocks/copies.ts";
 import { weakest } from "../../../../../server/engine/blocks/holders.ts";
-import { placement } from "../../../../../shared/ring/placement.ts";
+import { placement } from "../../../../../shared/cluster/ring/placement.ts";
 
 const cidAt = (row: number) =>
   cidOfDigest(hashBlock(new Uint8Array([row, row >> 8])), row % 7 === 0 ? "dag-pb" : "raw");

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import type { NodeId } from "../../../../../shared/base/ids.ts";
 import { cidOfDigest } from "../../../../../shared/blocks/cid.ts";
-import { slotOfCid } from "../../../../../shared/ring/slot.ts";
+import { slotOfCid } from "../../../../../shared/cluster/ring/slot.ts";
 import { hashBlock } from "../../../../../server/engine/blocks/block_hash.ts";
 import { createDhtHolders } from "../../../../../server/engine/blocks/dht_holders.ts";
 import { fetchBlock } from "../../../../../server/engine/blocks/pull.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import type { NodeId } from "../../../../../shared/base/ids.ts";
 import { cidOfDigest } from "../../../../../shared/blocks/cid.ts";
-import { holdersMinimum } from "../../../../../shared/replication/push_rule.ts";
-import { slotOfCid } from "../../../../../shared/ring/slot.ts";
+import { holdersMinimum } from "../../../../../shared/upkeep/replication/push_rule.ts";
+import { slotOfCid } from "../../../../../shared/cluster/ring/slot.ts";
 import { hashBlock } from "../../../../../server/engine/blocks/block_hash.ts";
 import {
   needsStandIn,

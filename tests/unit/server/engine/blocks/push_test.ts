@@ -5,7 +5,7 @@ import { createHash } from "node:crypto";
 import { SkyringError } from "../../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../../shared/base/ids.ts";
 import { createMemoryStore } from "../../../shared/blocks/memory_store.ts";
-import { slotOfCid } from "../../../../../shared/ring/slot.ts";
+import { slotOfCid } from "../../../../../shared/cluster/ring/slot.ts";
 import { openDag } from "../../../../../server/engine/blocks/pull.ts";
 import { type BytesPushOptions, pushBytes } from "../../../../../server/engine/blocks/push.ts";
 import {

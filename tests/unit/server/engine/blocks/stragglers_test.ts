@@ -5,7 +5,7 @@ import type { NodeId } from "../../../../../shared/base/ids.ts";
 import { MiB } from "../../../../../shared/base/limits.ts";
 import { LaggingPeers } from "../../../../../shared/blocks/lagging_peers.ts";
 import type { BlockExchange } from "../../../../../shared/peer/block_exchange.ts";
-import { slotOfCid } from "../../../../../shared/ring/slot.ts";
+import { slotOfCid } from "../../../../../shared/cluster/ring/slot.ts";
 import { linkContent } from "../../../../../server/engine/blocks/link.ts";
 import { pushBytes } from "../../../../../server/engine/blocks/push.ts";
 import { Stragglers } from "../../../../../server/engine/blocks/stragglers.ts";

@@ -7,11 +7,11 @@ import { asNodeId, type Cid, type NodeId } from "../../../../../shared/base/ids.
 import type { BlockStore } from "../../../../../shared/blocks/block_store.ts";
 import { livePeerTimeouts } from "../../../../../shared/peer/block_deadline.ts";
 import { heldIn } from "../../../../../shared/peer/held_blocks.ts";
-import { withPoints } from "../../../../../shared/ring/points.ts";
+import { withPoints } from "../../../../../shared/cluster/ring/points.ts";
 import { atOwnPoint } from "../../../../../server/engine/blocks/store/own_point.ts";
 import { matches } from "../../../../../server/engine/blocks/store/verified_store.ts";
 import { createMemoryStore } from "../../../shared/blocks/memory_store.ts";
-import { placement } from "../../../../../shared/ring/placement.ts";
+import { placement } from "../../../../../shared/cluster/ring/placement.ts";
 import type { Clock } from "../../../../../server/platform/work/clock.ts";
 import type { PullPorts } from "../../../../../server/engine/blocks/pull.ts";
 import { createTransferShares } from "../../../../../server/engine/blocks/transfer_shares.ts";

@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { LaggingPeers } from "../../../../../shared/blocks/lagging_peers.ts";
 import type { Cid } from "../../../../../shared/base/ids.ts";
 import { createMemoryStore } from "../../../shared/blocks/memory_store.ts";
-import { placement } from "../../../../../shared/ring/placement.ts";
+import { placement } from "../../../../../shared/cluster/ring/placement.ts";
 import { systemClock } from "../../../../../server/platform/work/clock.ts";
 import { createBufferPool } from "../../../../../server/engine/blocks/buffer_pool.ts";
 import { openDag, type PullPorts } from "../../../../../server/engine/blocks/pull.ts";

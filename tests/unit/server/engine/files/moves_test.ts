@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { SkyringError } from "../../../../../shared/base/errors.ts";
 import { folderMode } from "../../../../../server/engine/files/folder_marks.ts";
-import { transferFile } from "../../../../../server/engine/bulk/file_transfer.ts";
-import { tokenHolder } from "../../../../../shared/people/rights.ts";
+import { transferFile } from "../../../../../server/engine/jobs/bulk/file_transfer.ts";
+import { tokenHolder } from "../../../../../shared/access/people/rights.ts";
 import { fixtureNode } from "../../../../http/fixture_node.ts";
 import type { Pool } from "../../../../../server/engine/files/pool.ts";
 import { createPool, type PoolPorts } from "../../../../../server/engine/files/pool_service.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { writtenAtOf } from "../../../../../server/engine/files/file_info.ts";
 import { createPool } from "../../../../../server/engine/files/pool_service.ts";
-import { changeOnePage } from "../../../../../server/engine/bulk/trash_pages.ts";
+import { changeOnePage } from "../../../../../server/engine/jobs/bulk/trash_pages.ts";
 import { pieces } from "../blocks/test_pool.ts";
 import { plainPurger, withPoolPorts } from "./real_pool.ts";
 

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { createPool, type PoolPorts } from "../../../../../server/engine/files/pool_service.ts";
 import { createTimings } from "../../../../../server/apps/node/node_timings.ts";
-import { createBucketRules } from "../../../../../server/engine/buckets/bucket_rules.ts";
+import { createBucketRules } from "../../../../../server/engine/files/buckets/bucket_rules.ts";
 import { Activity } from "../../../../../server/engine/files/activity.ts";
 import { Lineage } from "../../../../../shared/files/lineage.ts";
 import { withPoolPorts } from "./real_pool.ts";

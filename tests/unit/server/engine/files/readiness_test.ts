@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { assertRoom } from "../../../../../server/engine/files/readiness.ts";
-import type { Netmap } from "../../../../../server/engine/membership/netmap.ts";
+import type { Netmap } from "../../../../../server/engine/cluster/membership/netmap.ts";
 import { GiB } from "../../../../../shared/base/limits.ts";
 import type { StoreUse } from "../../../../../shared/blocks/block_store.ts";
 

@@ -1,17 +1,17 @@
 // The real pool over a real catalog, with one node that decides every name alone.
 
 import { DatabaseSync } from "node:sqlite";
-import { jobStartTimes } from "../../../../../server/engine/bulk/job_records.ts";
-import { linkHooksOf } from "../../../../../server/engine/links/linked_files.ts";
+import { jobStartTimes } from "../../../../../server/engine/jobs/bulk/job_records.ts";
+import { linkHooksOf } from "../../../../../server/engine/access/links/linked_files.ts";
 import { asNodeId } from "../../../../../shared/base/ids.ts";
-import type { Value } from "../../../../../shared/consensus/value.ts";
+import type { Value } from "../../../../../shared/cluster/consensus/value.ts";
 import { createTimings } from "../../../../../server/apps/node/node_timings.ts";
 import {
   type Buckets,
   createBucketRules,
-} from "../../../../../server/engine/buckets/bucket_rules.ts";
-import { KnownRenames } from "../../../../../server/engine/folders/rename_records.ts";
-import { OwnRecords } from "../../../../../server/engine/own/own_records.ts";
+} from "../../../../../server/engine/files/buckets/bucket_rules.ts";
+import { KnownRenames } from "../../../../../server/engine/jobs/folders/rename_records.ts";
+import { OwnRecords } from "../../../../../server/engine/files/own/own_records.ts";
 import { Activity } from "../../../../../server/engine/files/activity.ts";
 import { createPool, type PoolPorts } from "../../../../../server/engine/files/pool_service.ts";
 import { Catalog } from "../../../../../server/engine/names/catalog.ts";
@@ -23,13 +23,13 @@ import type {
   Migrations,
   SqlValue,
 } from "../../../../../server/platform/disk/database.ts";
-import { knownPolicies } from "../../../../../server/engine/policies/policy_table.ts";
+import { knownPolicies } from "../../../../../server/engine/upkeep/policies/policy_table.ts";
 import { systemClock } from "../../../../../server/platform/work/clock.ts";
 import { createTestPool } from "../blocks/test_pool.ts";
-import { sampleFile } from "../../../../../server/engine/undo/change_grading.ts";
-import { tokenHolder } from "../../../../../shared/people/rights.ts";
-import type { Purger } from "../../../../../server/engine/bulk/purges.ts";
-import { Holds } from "../../../../../server/engine/undo/holds.ts";
+import { sampleFile } from "../../../../../server/engine/jobs/undo/change_grading.ts";
+import { tokenHolder } from "../../../../../shared/access/people/rights.ts";
+import type { Purger } from "../../../../../server/engine/jobs/bulk/purges.ts";
+import { Holds } from "../../../../../server/engine/jobs/undo/holds.ts";
 import { ChangeLog, changeLogMigrations } from "../../../../../server/engine/names/change_log.ts";
 import { cacheStatements } from "../../../../../server/platform/disk/sqlite_statement.ts";
 

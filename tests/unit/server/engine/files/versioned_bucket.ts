@@ -4,11 +4,11 @@ import { Buffer } from "node:buffer";
 import {
   bucketRecords,
   type BucketSettings,
-} from "../../../../../shared/buckets/bucket_settings.ts";
+} from "../../../../../shared/files/buckets/bucket_settings.ts";
 import type { Pool, PushOptions } from "../../../../../server/engine/files/pool.ts";
 import { createPool, type PoolPorts } from "../../../../../server/engine/files/pool_service.ts";
 import { versionPages } from "../../../../../server/engine/files/version_lists.ts";
-import { OwnRecords } from "../../../../../server/engine/own/own_records.ts";
+import { OwnRecords } from "../../../../../server/engine/files/own/own_records.ts";
 import { pieces } from "../blocks/test_pool.ts";
 import { withPoolPorts } from "./real_pool.ts";
 

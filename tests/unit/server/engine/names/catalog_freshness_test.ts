@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
 import { asNodeId } from "../../../../../shared/base/ids.ts";
 import { createPrng } from "../../../../../shared/base/prng.ts";
-import { type ListingPeer, planListing } from "../../../../../shared/membership/listing_plan.ts";
+import {
+  type ListingPeer,
+  planListing,
+} from "../../../../../shared/cluster/membership/listing_plan.ts";
 import { waitFor } from "../../../../../shared/peer/wait.ts";
 import {
   createFreshness,

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { CatalogJournal } from "../../../../../server/engine/names/catalog_journal.ts";
 import { asNodeId } from "../../../../../shared/base/ids.ts";
 import { catalogJournalMax } from "../../../../../shared/base/limits.ts";
-import type { RecordKey } from "../../../../../shared/consensus/value.ts";
+import type { RecordKey } from "../../../../../shared/cluster/consensus/value.ts";
 import { decodeCatalogRequest } from "../../../../../shared/names/catalog_message.ts";
 import { entry, openNode, type TestNode, Wire } from "./catalog_nodes.ts";
 

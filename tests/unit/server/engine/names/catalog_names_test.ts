@@ -5,7 +5,7 @@ import { Buffer } from "node:buffer";
 import { findNames } from "../../../../../server/engine/names/name_search.ts";
 import { entry, openNode, Wire } from "./catalog_nodes.ts";
 import { encodeEntry, noEntry } from "../../../../../shared/files/file_entry.ts";
-import { fileOfSize } from "../file_index/indexed_node.ts";
+import { fileOfSize } from "./index/indexed_node.ts";
 
 Deno.test("a catalog gives names in order, and deleted files with the newest first", async () => {
   const node = await openNode("a", { wire: new Wire(), peers: [], start: false });

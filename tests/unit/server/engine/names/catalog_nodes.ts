@@ -6,7 +6,7 @@ import { untilMsMax } from "../../../../e2e/until.ts";
 import { asLineage, asNodeId, type Lineage, type NodeId } from "../../../../../shared/base/ids.ts";
 import { createPrng } from "../../../../../shared/base/prng.ts";
 import type { CatalogEntry } from "../../../../../shared/names/catalog_entry.ts";
-import type { OfferedValue } from "../../../../../shared/consensus/offer.ts";
+import type { OfferedValue } from "../../../../../shared/cluster/consensus/offer.ts";
 import { sameFingerprint } from "../../../../../shared/names/fingerprint_tree.ts";
 import { openingClaim } from "../../../../../shared/names/reconcile.ts";
 import { encodeCatalogRequest } from "../../../../../shared/names/catalog_message.ts";

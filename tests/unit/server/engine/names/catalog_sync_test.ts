@@ -8,7 +8,7 @@ import {
   decodeCatalogRequest,
   encodeCatalogReply,
 } from "../../../../../shared/names/catalog_message.ts";
-import { isOnlyMember } from "../../../../../shared/ring/roster.ts";
+import { isOnlyMember } from "../../../../../shared/cluster/ring/roster.ts";
 import { entry, inStep, lineage, openNode, type TestNode, until, Wire } from "./catalog_nodes.ts";
 
 Deno.test("Catalog merge() keeps the latest version whatever the order, and counts the living", async () => {

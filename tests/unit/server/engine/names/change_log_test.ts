@@ -13,7 +13,7 @@ import {
 } from "../../../../../server/engine/names/change_log.ts";
 import { markOf } from "../../../../../shared/names/catalog_entry.ts";
 import { renameFolder } from "../../../../../shared/names/own_names.ts";
-import { entryOf, fileOfSize } from "../file_index/indexed_node.ts";
+import { entryOf, fileOfSize } from "./index/indexed_node.ts";
 import { memoryDatabase } from "../files/real_pool.ts";
 
 function emptyLog() {

@@ -2,18 +2,18 @@
 
 import assert from "node:assert/strict";
 import { asLineage, asNodeId, asSlot } from "../../../../../shared/base/ids.ts";
-import type { Change } from "../../../../../shared/consensus/consensus_port.ts";
-import { judge } from "../../../../../shared/consensus/operation.ts";
-import { registerKey } from "../../../../../shared/consensus/register_key.ts";
-import type { RecordKey, Value } from "../../../../../shared/consensus/value.ts";
-import { consensusMigrations } from "../../../../../server/engine/consensus/consensus_tables.ts";
+import type { Change } from "../../../../../shared/cluster/consensus/consensus_port.ts";
+import { judge } from "../../../../../shared/cluster/consensus/operation.ts";
+import { registerKey } from "../../../../../shared/cluster/consensus/register_key.ts";
+import type { RecordKey, Value } from "../../../../../shared/cluster/consensus/value.ts";
+import { consensusMigrations } from "../../../../../server/engine/cluster/consensus/consensus_tables.ts";
 import {
   catalogMigrations,
   putCatalogLineage,
 } from "../../../../../server/engine/names/catalog_table.ts";
 import { openDatabase } from "../../../../../server/platform/disk/database.ts";
-import { putOffer, setAside } from "../../../../../server/engine/consensus/offer_table.ts";
-import { registerStatements } from "../../../../../server/engine/consensus/register_rows.ts";
+import { putOffer, setAside } from "../../../../../server/engine/cluster/consensus/offer_table.ts";
+import { registerStatements } from "../../../../../server/engine/cluster/consensus/register_rows.ts";
 import { createOffers } from "../../../../../server/engine/names/offers.ts";
 import type { StepReport, WorkerOptions } from "../../../../../server/platform/work/workers.ts";
 

@@ -4,16 +4,16 @@
 import assert from "node:assert/strict";
 import { SkyringError } from "../../../../../shared/base/errors.ts";
 import { asNodeId, asSlot } from "../../../../../shared/base/ids.ts";
-import { registerKey } from "../../../../../shared/consensus/register_key.ts";
-import type { RecordKey, Value } from "../../../../../shared/consensus/value.ts";
-import { consensusMigrations } from "../../../../../server/engine/consensus/consensus_tables.ts";
+import { registerKey } from "../../../../../shared/cluster/consensus/register_key.ts";
+import type { RecordKey, Value } from "../../../../../shared/cluster/consensus/value.ts";
+import { consensusMigrations } from "../../../../../server/engine/cluster/consensus/consensus_tables.ts";
 import { catalogMigrations } from "../../../../../server/engine/names/catalog_table.ts";
 import { type Database, openDatabase } from "../../../../../server/platform/disk/database.ts";
-import { registerStatements } from "../../../../../server/engine/consensus/register_rows.ts";
+import { registerStatements } from "../../../../../server/engine/cluster/consensus/register_rows.ts";
 import {
   WrittenRows,
   writtenRowsMax,
-} from "../../../../../server/engine/consensus/written_rows.ts";
+} from "../../../../../server/engine/cluster/consensus/written_rows.ts";
 import { Catalog } from "../../../../../server/engine/names/catalog.ts";
 import {
   type RecordSweep,

@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { SkyringError } from "../../../../../shared/base/errors.ts";
 import { asNodeId } from "../../../../../shared/base/ids.ts";
 import { changeDeadlineMs } from "../../../../../shared/base/limits.ts";
-import type { Value } from "../../../../../shared/consensus/value.ts";
+import type { Value } from "../../../../../shared/cluster/consensus/value.ts";
 import { catalogMigrations } from "../../../../../server/engine/names/catalog_table.ts";
 import { openDatabase } from "../../../../../server/platform/disk/database.ts";
 import { Catalog } from "../../../../../server/engine/names/catalog.ts";

@@ -1,9 +1,9 @@
 // In a pool of two, the catalog of the member that does not decide gets the small values of keys.
 
 import assert from "node:assert/strict";
-import { registerStatements } from "../../../../../server/engine/consensus/register_rows.ts";
-import { ringPlacement } from "../../../../../server/engine/consensus/ring_placement.ts";
-import { consensusMigrations } from "../../../../../server/engine/consensus/consensus_tables.ts";
+import { registerStatements } from "../../../../../server/engine/cluster/consensus/register_rows.ts";
+import { ringPlacement } from "../../../../../server/engine/cluster/consensus/ring_placement.ts";
+import { consensusMigrations } from "../../../../../server/engine/cluster/consensus/consensus_tables.ts";
 import { Catalog } from "../../../../../server/engine/names/catalog.ts";
 import {
   catalogMigrations,
@@ -16,11 +16,11 @@ import {
 import { type Database, openDatabase } from "../../../../../server/platform/disk/database.ts";
 import type { StepReport } from "../../../../../server/platform/work/workers.ts";
 import { asCid, asLineage, asNodeId } from "../../../../../shared/base/ids.ts";
-import type { ConsensusStatus } from "../../../../../shared/consensus/consensus_port.ts";
-import { registerKey } from "../../../../../shared/consensus/register_key.ts";
-import type { Value } from "../../../../../shared/consensus/value.ts";
+import type { ConsensusStatus } from "../../../../../shared/cluster/consensus/consensus_port.ts";
+import { registerKey } from "../../../../../shared/cluster/consensus/register_key.ts";
+import type { Value } from "../../../../../shared/cluster/consensus/value.ts";
 import { encodeKeyRecord, keyOf } from "../../../../../shared/names/key_record.ts";
-import type { Roster } from "../../../../../shared/ring/roster.ts";
+import type { Roster } from "../../../../../shared/cluster/ring/roster.ts";
 
 const [elder, self, third] = [asNodeId("a"), asNodeId("b"), asNodeId("c")];
 const root = asCid("bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku");

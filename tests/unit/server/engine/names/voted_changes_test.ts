@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { asNodeId } from "../../../../../shared/base/ids.ts";
 import { votedChangesMax, votedChangesMs } from "../../../../../shared/base/limits.ts";
-import { registerKey } from "../../../../../shared/consensus/register_key.ts";
-import type { Ballot } from "../../../../../shared/consensus/value.ts";
+import { registerKey } from "../../../../../shared/cluster/consensus/register_key.ts";
+import type { Ballot } from "../../../../../shared/cluster/consensus/value.ts";
 import { VotedChanges } from "../../../../../server/engine/names/voted_changes.ts";
 import { entry } from "./catalog_nodes.ts";
 

@@ -3,8 +3,8 @@ import {
   copyBasis,
   type CopyCount,
   CopyTally,
-} from "../../../../../../shared/replication/copy_count.ts";
-import { placeTicks, ringTicks } from "../../../../../../shared/ring/ring_ticks.ts";
+} from "../../../../../../shared/upkeep/replication/copy_count.ts";
+import { placeTicks, ringTicks } from "../../../../../../shared/cluster/ring/ring_ticks.ts";
 import { createRingReader } from "../../../../../../server/api/dashboard/views/ring_view.ts";
 import type { RingSnapshot } from "../../../../../../server/api/app/services.ts";
 import { node, now } from "../../../../../http/app_fixture.ts";

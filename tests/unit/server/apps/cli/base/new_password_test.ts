@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import type { Command } from "../../../../../../server/apps/cli/base/command.ts";
+import type { Command } from "../../../../../../server/command/command.ts";
 import { newPassword } from "../../../../../../server/apps/cli/base/new_password.ts";
 
 function passwordIn(text: string, encoding: "utf8" | "utf16le" | "latin1"): string | undefined {

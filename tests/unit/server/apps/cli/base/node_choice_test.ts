@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import type { Login } from "../../../../../../server/apps/cli/base/login_file.ts";
+import type { Login } from "../../../../../../server/command/login_file.ts";
 import {
   answeringFirst,
   chooseNode,

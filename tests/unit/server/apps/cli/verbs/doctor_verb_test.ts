@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { judgeClock } from "../../../../../../server/apps/cli/verbs/doctor_verb.ts";
-import { findingsOf, peerPortOf } from "../../../../../../server/engine/health/findings.ts";
-import { healthOf } from "../../../../../../shared/health/health.ts";
-import { type Changes, MiB, poolOf } from "../../../../shared/health/sample_pool.ts";
+import { findingsOf, peerPortOf } from "../../../../../../server/engine/upkeep/health/findings.ts";
+import { healthOf } from "../../../../../../shared/upkeep/health/health.ts";
+import { type Changes, MiB, poolOf } from "../../../../shared/upkeep/health/sample_pool.ts";
 
 const at = Date.UTC(2026, 0, 2, 3, 4, 5);
 const date = new Date(at).toUTCString();

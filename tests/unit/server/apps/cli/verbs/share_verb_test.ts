@@ -1,7 +1,7 @@
 // `share`: what it asks the node for.
 
 import assert from "node:assert/strict";
-import { linkIn } from "../../../../../../server/apps/cli/base/command.ts";
+import { linkIn } from "../../../../../../server/command/command.ts";
 import { withVerbs } from "../verb_bench.ts";
 
 Deno.test("share asks for a link to one or several files, for the time given", async () => {

@@ -1,7 +1,7 @@
 // Files as they were: which version a time means, and the trash as a user empties and restores it.
 
 import assert from "node:assert/strict";
-import { timeText } from "../../../../../../server/apps/cli/base/terminal.ts";
+import { timeText } from "../../../../../../server/command/terminal.ts";
 import { versionAt } from "../../../../../../server/apps/cli/verbs/version_verbs.ts";
 import { withVerbs } from "../verb_bench.ts";
 

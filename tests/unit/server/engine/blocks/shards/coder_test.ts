@@ -11,7 +11,7 @@ import {
   storedIdOf,
   wholeCidOf,
 } from "../../../../../../shared/blocks/shard_id.ts";
-import { slotOfCid } from "../../../../../../shared/ring/slot.ts";
+import { slotOfCid } from "../../../../../../shared/cluster/ring/slot.ts";
 import {
   decodeLeaf,
   encodeShard,

@@ -1,0 +1,96 @@
+// `backup`: copies a whole pool to a folder or an S3 store, and lists, prunes or restores its runs.
+
+import type { ExitCode } from "../../../command/cli_failure.ts";
+import type { Command, Verb } from "../../../command/command.ts";
+import { type BackupWish, readBackupWish } from "../../../backup/backup_flags.ts";
+import { backUp, failureAt, readSkewMs, requireOwnRuns } from "../../../backup/backup_job.ts";
+import { listRuns } from "./backup_list.ts";
+import { pruneBackup } from "../../../backup/backup_prune.ts";
+import { forgetBackup, Reporter } from "../../../backup/backup_reporter.ts";
+import { restoreBackup } from "../../../backup/backup_restore.ts";
+import { backUpRegularly } from "../../../backup/backup_schedule.ts";
+import {
+  lockBackup,
+  readBackup,
+  type Target,
+  targetFlagHelp,
+  targetFlags,
+  targetOf,
+} from "../../../backup/backup_target.ts";
+
+/** The verb `backup`. */
+export const backupVerb: Verb = {
+  group: "Backup",
+  usage: "backup [--list | --prune | --forget] TARGET | backup --restore TARGET [FOLDER]",
+  help: "backs up the pool to a folder or an S3 store, or restores it",
+  details: "TARGET is a folder or https://HOST/BUCKET/PREFIX. A key file encrypts the backup and" +
+    " is required for S3. Later runs copy only what has changed.",
+  examples: [
+    "backup --new-key --key-file key /mnt/usb/pool",
+    "backup --key-file key --keep 7d,4w,12mo --id ID --secret-file secret https://host/bucket",
+    "backup --restore --replace --at 2d --key-file key /mnt/usb/pool photos",
+  ],
+  operands: [1, 2],
+  flags: {
+    ...targetFlags,
+    "new-key": "switch",
+    keep: "value",
+    every: "value",
+    check: "switch",
+    sample: "value",
+    list: "switch",
+    prune: "switch",
+    force: "switch",
+    forget: "switch",
+    restore: "switch",
+    replace: "switch",
+    at: "value",
+  },
+  flagHelp: {
+    "--new-key": "creates the key file and starts an encrypted backup",
+    ...targetFlagHelp,
+    "--keep RULE": "prunes after the run: 7d,4w,12mo keeps 7 daily, 4 weekly and 12 monthly runs",
+    "--every TIME": "keeps running and repeats at this interval, e.g. 6h",
+    "--check": "verifies the whole backup before the run and recopies corrupt blocks",
+    "--sample SHARE": "verifies only a random sample, such as 5%",
+    "--list": "lists the runs",
+    "--prune": "prunes according to --keep, without a new run",
+    "--force":
+      "backs up even if the target has another pool's runs; with --prune, prunes even if runs " +
+      "are damaged or the pool has shrunk",
+    "--forget": "stops the pool from warning about this backup",
+    "--restore": "restores the pool or one FOLDER; keeps changes made since the backup",
+    "--replace": "also restores changed and deleted files, as new versions",
+    "--at TIME":
+      "restores the last run at or before this time, such as 2026-12-24, 2026-12-24T18:00 or 2h",
+  },
+  waitsForNode: (args) => readBackupWish(args).everyMs !== undefined,
+  run: async (command) => {
+    const { everyMs, ...wish } = readBackupWish(command.args);
+    if (wish.action === "forget") return await forgetBackup(command);
+    const order = { ...wish, everyMs, target: targetOf(command) };
+    if (everyMs !== undefined) return await backUpRegularly(command, { ...order, everyMs });
+    if (wish.action === "run") return await backUp(command, order);
+    return await useRuns(command, order).catch((error) => {
+      throw failureAt(order.target, error);
+    });
+  },
+};
+
+async function useRuns(
+  command: Command,
+  { action, keep, target }: BackupWish & { readonly target: Target },
+): Promise<ExitCode | void> {
+  // If this computer's clock is behind, the newest runs must not count as dated in the future.
+  const now = Date.now() + (action === "list" ? 0 : Math.max(0, await readSkewMs(command)));
+  if (keep !== undefined && target.encrypted !== undefined) {
+    await using locked = await lockBackup(command, { ...target.encrypted, isForPrune: true, now });
+    const reporter = new Reporter(command, { place: target, everyMs: undefined });
+    await requireOwnRuns(command, { backup: locked.backup, reporter, now });
+    command.terminal.give({ pruned: await pruneBackup(command, { ...locked, keep, now }) });
+    return await reporter.pruned();
+  }
+  using backup = await readBackup(target, now);
+  if (action === "list") return await listRuns(command, backup);
+  return await restoreBackup(command, { backup, folder: command.args.operands[1], now });
+}

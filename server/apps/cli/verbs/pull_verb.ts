@@ -1,0 +1,225 @@
+// `pull`: gets files and folders (-r), but only what is not here yet (pull_plan.ts).
+
+import { dirname, resolve } from "node:path";
+import { agreeing } from "../../../../shared/base/plurals.ts";
+import { formatCount, formatSize } from "../../../../shared/base/units.ts";
+import { printable } from "../../../../shared/base/visible.ts";
+import { kindOf } from "../../../../shared/files/file_attributes.ts";
+import { foldersAround } from "../../../../shared/sync/sides.ts";
+import type { Doubts, FileInfo } from "../../../../web/client/file_info.ts";
+import { CliFailure, exitCodes } from "../../../command/cli_failure.ts";
+import {
+  type Command,
+  type FailedFile,
+  requireNoneFailed,
+  transferEach,
+  type Verb,
+} from "../../../command/command.ts";
+import { excludeHelp } from "../../../transfer/local/ignore_rules.ts";
+import { lastSegment, localPath } from "../../../transfer/local/local_name.ts";
+import type { Claims } from "../../../transfer/local/part_file.ts";
+import { guardPatterns } from "../../../transfer/local/pattern_changes.ts";
+import { type Progress, startProgress, unchangedWords } from "../../../command/progress.ts";
+import { bodyOf, type Pulled, pullFile } from "../../../transfer/pull_file.ts";
+import { planPull, type PullPlan, type Wanted } from "../../../transfer/pull_plan.ts";
+import { targetsOf } from "../../../transfer/pull_targets.ts";
+import { someOf } from "../../../command/question.ts";
+import { checkedName, filesBelow, olderVersion, statFile } from "../../../command/remote_file.ts";
+import { decryptionOf } from "../../../command/secrets.ts";
+import { holeWords, newHoles, pastFolderOf } from "../../../command/past_folder.ts";
+import { flushNames } from "../../../platform/disk/flush.ts";
+
+/** The verb `download`. */
+export const pullVerb: Verb = {
+  group: "Files",
+  usage: "download [-r] [--decrypt | --identity KEYS] NAME [FILE]",
+  help: "downloads a file, or a folder with -r",
+  aliases: ["pull"],
+  examples: ["download photo.jpg", "download -r Pictures back", "download letters/monday.txt -"],
+  operands: [1, 2],
+  flags: {
+    "recursive": "switch",
+    "decrypt": "switch",
+    "identity": "value",
+    "force": "switch",
+    "skip-existing": "switch",
+    "exclude": "values",
+  },
+  flagHelp: {
+    "-r FOLDER/@TIME": "downloads the folder as it was at that time, such as Pictures/@2h",
+    "--force": "overwrites differing local files without asking",
+    "--skip-existing": "keeps existing local files that differ",
+    ...excludeHelp,
+  },
+  run: pull,
+};
+
+async function pull(command: Command): Promise<void> {
+  return command.args.flags.has("recursive")
+    ? await pullFolder(command)
+    : await pullSingle(command);
+}
+
+async function pullSingle(command: Command): Promise<void> {
+  const { args, client, terminal, userFolder } = command;
+  const [name = "", target] = args.operands;
+  const file = await statFile(client, name);
+  if (file.stale) terminal.remark(olderVersion);
+  const progress = startProgress({
+    label: printable(file.name),
+    total: file.size,
+    terminal,
+    now: command.now,
+  });
+  try {
+    if (target === "-") {
+      await pullToStdout(command, file, progress);
+      return;
+    }
+    const path = await targetPath(userFolder, target, file);
+    const plan = await planPull(command, [{ file, name: file.name, size: file.size, path }]);
+    if (plan.failed[0] !== undefined) throw plan.failed[0].error;
+    requireNoneKept(plan);
+    const [wanted] = plan.targets;
+    const paths = wanted === undefined ? [] : [path];
+    using _guard = guardPatterns(command, { root: dirname(path), folders: [], paths });
+    const pulled = wanted === undefined
+      ? { name: file.name, path, size: file.size, cid: file.cid, resumed: 0 }
+      : await pullFile(command, { ...wanted, progress, claims: new Set(), root: dirname(path) });
+    await flushNames([path]);
+    progress.end();
+    const resumed = pulled.resumed > 0 ? `, ${formatSize(pulled.resumed)} of it resumed` : "";
+    const size = `${formatSize(pulled.size)}${resumed}`;
+    const verb = wanted === undefined ? "already here:" : `${command.args.verb}ed`;
+    terminal.report(`${verb} ${file.name}  ${size}  ${path}`, pulled);
+    tellUnchanged(command, [pulled]);
+  } finally {
+    progress.end();
+  }
+}
+
+function tellUnchanged({ terminal }: Command, pulled: readonly Pulled[]): void {
+  const keptBytes = pulled.reduce((sum, { unchanged = 0 }) => sum + unchanged, 0);
+  const bytes = pulled.reduce((sum, { size, resumed }) => sum + size - resumed, 0);
+  if (keptBytes > 0) terminal.remark(unchangedWords({ keptBytes, bytes }));
+}
+
+async function pullFolder(command: Command): Promise<void> {
+  const { args, terminal, userFolder } = command;
+  const [operand = "", target] = args.operands;
+  const past = await pastFolderOf(command, operand);
+  const folder = checkedName((past?.folder ?? operand).replace(/\/+$/, ""));
+  const { holes, ...onHoles } = newHoles();
+  const doubted = new Set<string>();
+  const files = await filesBelow(command, folder, () => doubted.add(`the list of ${folder}/`), {
+    at: past?.at,
+    ...onHoles,
+  });
+  const root = target === undefined
+    ? localPath(userFolder, lastSegment(folder))
+    : resolve(userFolder, target);
+  await Deno.mkdir(root, { recursive: true });
+  const placed = await targetsOf(command, { files, folder, root });
+  const plan = await planPull(command, placed.targets);
+  const { targets, same } = plan;
+  using _guard = guardPatterns(command, {
+    root,
+    folders: foldersAround(files.map(({ name }) => name.slice(folder.length + 1))),
+    paths: targets.map(({ path }) => path),
+  });
+  const total = targets.reduce((sum, { file: { size } }) => sum + size, 0);
+  const pulled: Pulled[] = [];
+  const claims: Claims = new Set();
+  const label = () => `${pulled.length} of ${targets.length} files`;
+  const quiet = terminal.quiet || targets.length === 0;
+  const progress = startProgress({
+    label: label(),
+    total,
+    now: command.now,
+    terminal: { ...terminal, quiet },
+  });
+  const work = async (wanted: Wanted) => {
+    const onAnswer = ({ stale }: Doubts) => void (stale && doubted.add(wanted.name));
+    pulled.push(await pullFile(command, { ...wanted, progress, claims, root, onAnswer }));
+    progress.label(label());
+  };
+  let failed: readonly FailedFile[] = [...placed.refused, ...plan.failed];
+  try {
+    // A private folder is closed before files lie in it. Links come last, so that no file of this
+    // pull is written through one.
+    for (const kind of ["folder", "file", "link"]) {
+      const some = targets.filter(({ file }) => kindOf(file) === kind);
+      const isAlone = files.length === 1;
+      failed = failed.concat(await transferEach(some, { work, signal: command.signal, isAlone }));
+    }
+    await flushNames([root, ...[...pulled, ...same].map(({ path }) => path)]);
+  } finally {
+    progress.end();
+  }
+  const bytes = pulled.reduce((sum, { size }) => sum + size, 0);
+  const others = same.length > 0
+    ? `; the other ${same.length} ${agreeing(same.length, "was")} up to date`
+    : "";
+  const said = `${args.verb}ed ${pulled.length} files, ${formatSize(bytes)}, to ${root}${others}`;
+  const kept = plan.kept.map(({ name }) => name);
+  terminal.report(said, { items: pulled, same: same.length, kept });
+  tellUnchanged(command, pulled);
+  const ignored = files.length - placed.targets.length - placed.refused.length;
+  if (ignored > 0) terminal.remark(`skipped by ignore patterns: ${formatCount(ignored, "file")}`);
+  requireNoneFailed(command, { verb: "download", failed, count: files.length - ignored });
+  requireNoneKept(plan);
+  requireSure(root, { doubted, gap: holeWords(holes) });
+}
+
+function requireSure(
+  root: string,
+  { doubted, gap }: {
+    readonly doubted: ReadonlySet<string>;
+    readonly gap: string | undefined;
+  },
+): void {
+  if (gap !== undefined) {
+    throw new CliFailure(exitCodes.failed, `Cannot download all files: ${gap}`);
+  }
+  if (doubted.size === 0) return;
+  const message = `Cannot be sure that ${root} is up to date: too few nodes responded for ` +
+    `${someOf([...doubted])}; run the same command again when they are back`;
+  throw new CliFailure(exitCodes.notEnough, message);
+}
+
+/** A file that nobody agreed to replace is no success, unless --skip-existing says so. */
+function requireNoneKept({ kept, isAllowed }: PullPlan): void {
+  if (kept.length === 0 || isAllowed) return;
+  const paths = someOf(kept.map(({ path }) => path));
+  throw new CliFailure(
+    exitCodes.failed,
+    `Cannot replace ${paths}: the local content differs; use --force to overwrite it`,
+  );
+}
+
+/** Where one file goes: to `target`, or into it under its own name if it is a folder. */
+async function targetPath(
+  userFolder: string,
+  target: string | undefined,
+  { name }: FileInfo,
+): Promise<string> {
+  const path = resolve(userFolder, target ?? ".");
+  const isFolder = target === undefined || target.endsWith("/") ||
+    await Deno.stat(path).then((info) => info.isDirectory, () => false);
+  return isFolder ? localPath(path, lastSegment(name)) : path;
+}
+
+async function pullToStdout(
+  command: Command,
+  file: FileInfo,
+  progress: Progress,
+): Promise<void> {
+  const { client, terminal } = command;
+  const decrypt = decryptionOf(command);
+  // No condition on the version: a node that reaches no majority could not judge it.
+  const content = await client.files.get(file.name, { decrypt });
+  for await (const chunk of bodyOf(content, file)) {
+    await terminal.writeBytes(chunk);
+    progress.add(chunk.length);
+  }
+}

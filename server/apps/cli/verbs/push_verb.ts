@@ -1,0 +1,302 @@
+// `push`: stores files, folders (-r) and standard input. It sends only what the pool lacks
+// (push_plan.ts), streams from disk, and sends several files of a folder at once.
+
+import { basename, resolve } from "node:path";
+import { checkMark, checkName } from "../../../../shared/base/name.ts";
+import { formatCount, formatSize } from "../../../../shared/base/units.ts";
+import { printable } from "../../../../shared/base/visible.ts";
+import { isPrivate } from "../../../../shared/files/file_attributes.ts";
+import { foldersAround, isFolder, topOf } from "../../../../shared/sync/sides.ts";
+import type { FileInfo } from "../../../../web/client/file_info.ts";
+import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
+import {
+  type Command,
+  type FailedFile,
+  operandsMax,
+  requireNoneFailed,
+  transferEach,
+  type Verb,
+} from "../../../command/command.ts";
+import { holdersText } from "../../../command/file_form.ts";
+import { excludeHelp, ignoreRulesOf, litterMatcher } from "../../../transfer/local/ignore_rules.ts";
+import { entryOf, infoAt, reasonOf } from "../../../transfer/local/local_entry.ts";
+import { readTree } from "../../../transfer/local/local_tree.ts";
+import { whyUnsent } from "../../../transfer/local/unsent_list.ts";
+import { type Progress, startProgress, unchangedWords } from "../../../command/progress.ts";
+import { partBytesIn, partSizeHelp, pushLatest, statLocal } from "../../../transfer/push_file.ts";
+import { planPush, type PushPlan, type Source, type Task } from "../../../transfer/push_plan.ts";
+import { someOf } from "../../../command/question.ts";
+import { checkedNewName } from "../../../command/remote_file.ts";
+import { encryptionOf } from "../../../command/secrets.ts";
+
+/** The verb `upload`. */
+export const pushVerb: Verb = {
+  group: "Files",
+  usage: "upload [-r] [--encrypt [--to KEYS]] FILE... | upload FILE NAME",
+  help: "uploads files, or folders with -r, to the pool",
+  aliases: ["push"],
+  examples: ["upload photo.jpg", "upload -r Pictures", "upload notes.txt letters/monday.txt"],
+  operands: [1, operandsMax],
+  // In `upload a.txt "why?.txt"`, the second operand is the name.
+  isPattern: ([first = "", second = "", ...more], index) =>
+    index !== 1 || more.length > 0 || /[*?]/.test(first) || second.includes("*"),
+  flags: {
+    "recursive": "switch",
+    "as": "value",
+    "replicas": "value",
+    "code": "value",
+    "chunk-size": "value",
+    "part-size": "value",
+    "no-overwrite": "switch",
+    "force": "switch",
+    "skip-existing": "switch",
+    "encrypt": "switch",
+    "to": "value",
+    "exclude": "values",
+  },
+  flagHelp: {
+    "--as NAME": "stores the file or folder under this name",
+    "--force": "overwrites differing files without asking",
+    "--skip-existing": "skips files that already exist in the pool with different content",
+    "--replicas N": "keeps this many copies instead of the pool's default",
+    "--code K+M": "overrides the storage policy with this erasure code; `none` stores copies",
+    "--no-overwrite": "fails if the name exists, even if it was created concurrently",
+    "--chunk-size SIZE": "block size, 256KiB or 1MiB; this changes the files' CIDs",
+    ...partSizeHelp,
+    "--encrypt": "encrypts with a passphrase before the upload",
+    "--to KEYS": "encrypts to these age public keys instead of a passphrase",
+    ...excludeHelp,
+  },
+  run: push,
+};
+
+async function push(command: Command): Promise<void> {
+  const { args, terminal } = command;
+  partBytesIn(args.flags); // a wrong value must not fail each file in turn
+  const { sources, skipped, refused, isGuess } = await collect(command);
+  const encrypt = encryptionOf(command);
+  const plan = await planPush(command, { sources, isGuess });
+  const { tasks } = plan;
+  const total = sources.some(({ local }) => local === undefined)
+    ? undefined
+    : tasks.reduce((sum, { source }) => sum + sizeOf(source), 0);
+  const label = (done: number) =>
+    tasks.length === 1 ? printable(tasks[0]?.name ?? "") : `${done} of ${tasks.length} files`;
+  const quiet = terminal.quiet || tasks.length === 0;
+  const progress = startProgress({
+    label: label(0),
+    total,
+    now: command.now,
+    terminal: { ...terminal, quiet },
+  });
+  const pushed: FileInfo[] = [];
+  let failed: readonly FailedFile[] = [];
+  let [unsent, keptBytes] = [0, 0];
+  const grown = new Set<string>();
+  const isBatched = ({ deed }: Task) =>
+    deed === "send" && tasks.length > 1 && encrypt === undefined;
+  const work = async (task: Task) => {
+    const onGrown = () => void grown.add(task.name);
+    const onUnsent = () => unsent++;
+    const onKept = (bytes: number) => void (keptBytes += bytes);
+    const options = {
+      task,
+      encrypt,
+      progress,
+      onUnsent,
+      onKept,
+      onGrown,
+      isBatched: isBatched(task),
+    };
+    const file = await pushLatest(command, options);
+    pushed.push(file);
+    progress.label(label(pushed.length));
+    if (!terminal.quiet && sources.length === 1) tell(command, progress, file);
+  };
+  try {
+    const isAlone = tasks.length + refused.length === 1;
+    failed = await transferEach(tasks, { work, signal: command.signal, isAlone, isBatched });
+  } finally {
+    progress.end();
+    if (skipped.length > 0) {
+      terminal.remark(`skipped special files and Skyring's internal files: ${someOf(skipped)}`);
+    }
+  }
+  if (grown.size > 0) {
+    terminal.warn(
+      "these files grew during the upload, and were stored without the appended data: " +
+        someOf([...grown]),
+    );
+  }
+  if (!terminal.quiet) {
+    tellAll(command, { pushed, unsent, keptBytes, plan, isOne: sources.length === 1 });
+  }
+  terminal.give(
+    args.flags.has("recursive") || sources.length > 1
+      ? { items: pushed, same: plan.same, kept: plan.kept, skipped: skipped.length }
+      : pushed[0] ?? { kept: plan.kept },
+  );
+  const count = tasks.length + refused.length;
+  requireNoneFailed(command, { verb: "upload", failed: [...refused, ...failed], count });
+}
+
+function sizeOf({ local }: Source): number {
+  return local?.size ?? 0;
+}
+
+function tellAll(
+  { terminal, args: { flags, verb } }: Command,
+  { pushed, unsent, keptBytes, plan: { same, kept }, isOne }: {
+    readonly pushed: readonly FileInfo[];
+    readonly unsent: number;
+    readonly keptBytes: number;
+    readonly plan: PushPlan;
+    readonly isOne: boolean;
+  },
+): void {
+  const bytes = pushed.reduce((sum, { size }) => sum + size, 0);
+  if (!isOne) {
+    const others = same > 0 ? `; the pool already has the other ${same}` : "";
+    terminal.say(`${verb}ed ${pushed.length} files, ${formatSize(bytes)}${others}`);
+  }
+  if (keptBytes > 0) terminal.remark(unchangedWords({ keptBytes, bytes }));
+  if (unsent > 0) {
+    const what = isOne ? "this file" : formatCount(unsent, "file");
+    terminal.remark(`no bytes were sent for ${what}: the pool already had the content`);
+  }
+  if (same > 0 && flags.has("encrypt")) {
+    const what = formatCount(same, "unchanged file");
+    terminal.remark(`skipped ${what}; use --force to encrypt with new keys`);
+  }
+  if (kept.length > 0) terminal.remark(`not replaced in the pool: ${someOf(kept)}`);
+}
+
+function tell(command: Command, progress: Progress, file: FileInfo): void {
+  progress.end();
+  command.terminal.say(
+    `${command.args.verb}ed ${file.name}  ${formatSize(file.size)}  ` +
+      `${holdersText(file)}  ${file.cid}`,
+  );
+}
+
+interface Collected {
+  readonly sources: readonly Source[];
+  readonly skipped: readonly string[];
+  /** Files in folders that cannot be read, or that the pool cannot name. */
+  readonly refused: readonly FailedFile[];
+  /** Whether the name is the second operand, which may be a local file that is missing. */
+  readonly isGuess: boolean;
+}
+
+async function collect(command: Command): Promise<Collected> {
+  const { args: { operands, flags }, userFolder } = command;
+  const [first = ""] = operands;
+  const as = flags.get("as");
+  const second = as === undefined ? secondAsName(command) : undefined;
+  const given = as ?? second;
+  if (as !== undefined && operands.length > 1) {
+    throw misuse("Cannot use --as: it works with one file or folder only");
+  }
+  const sources: Source[] = [];
+  const skipped: string[] = [];
+  const refused: FailedFile[] = [];
+  for (const operand of given === undefined ? operands : [first]) {
+    if (operand === "-") {
+      if (given === undefined) {
+        throw misuse("Cannot upload standard input: add a name with --as NAME");
+      }
+      sources.push({ name: checkedNewName(given), local: undefined });
+      continue;
+    }
+    const path = resolve(userFolder, operand);
+    const info = await statLocal(path);
+    const name = (given ?? basename(path)).replace(/\/+$/, "");
+    if (name === "") throw misuse(`Cannot upload ${path}: it has no name; add one with --as NAME`);
+    if (info.isDirectory) {
+      if (!flags.has("recursive")) {
+        throw misuse(`Cannot upload ${operand}: it is a folder; use -r`);
+      }
+      const found = collectFolder(command, { path, name });
+      for (const source of found.sources) sources.push(source);
+      for (const each of found.skipped) skipped.push(each);
+      for (const each of found.refused) refused.push(each);
+    } else if (info.isFile) {
+      const local = entryOf(path, { inner: "", info });
+      sources.push({ name: checkedNewName(given ?? basename(path)), local });
+    } else {
+      throw new CliFailure(exitCodes.failed, `Cannot upload ${operand}: it is not a regular file`);
+    }
+  }
+  requireDistinct(sources);
+  return { sources, skipped, refused, isGuess: second !== undefined && first !== "-" };
+}
+
+function collectFolder(
+  command: Command,
+  { path, name }: { readonly path: string; readonly name: string },
+): Omit<Collected, "isGuess"> {
+  const rules = ignoreRulesOf(command, { hasLitter: false });
+  const { entries, left, unsent } = readTree(path, rules);
+  for (const line of rules.warnings) command.terminal.warn(line);
+  const withheld = new Set(unsent.flatMap(({ above, names }) => names.map((each) => above + each)));
+  for (const list of unsent) {
+    const names = list.names.map((each) => list.above + each);
+    if (names.length > 0) command.terminal.warn(`not sent: ${someOf(names)}: ${whyUnsent(list)}`);
+  }
+  const isWanted = ({ inner }: { readonly inner: string }) => topOf(inner, withheld) === undefined;
+  const all = [...entries, ...left.filter(({ kind }) => kind !== "ignored")];
+  const nameOf = ({ inner }: { readonly inner: string }) => `${name}/${inner === "/" ? "" : inner}`;
+  const filled = foldersAround(all.map(nameOf));
+  const marked = new Set<string>();
+  const sources: Source[] = [];
+  const refused: FailedFile[] = [];
+  const skipped = left.filter(({ kind }) => kind === "own" || kind === "special").map(nameOf);
+  const isLitter = litterMatcher();
+  // Files of the system, such as `Icon\r` and `lost+found`, are skipped if they cannot be sent.
+  const refuse = (place: { readonly inner: string; readonly path: string }, why: string) =>
+    isLitter(place.inner)
+      ? skipped.push(printable(nameOf(place)))
+      : refused.push({ name: place.path, error: new Error(why) });
+  for (const { kind, inner, path, isDirectory, error } of left.filter(isWanted)) {
+    if (kind === "unread") {
+      refuse({ inner: isDirectory ? `${inner}/` : inner, path }, reasonOf(error));
+    }
+  }
+  for (const local of entries.filter(isWanted)) {
+    const whole = nameOf(local);
+    if (isFolder(whole)) {
+      // Only an empty or private folder needs a mark, and two Unicode forms of it share one.
+      if (marked.has(whole) || (filled.has(whole) && !isPrivate(local))) continue;
+      marked.add(whole);
+    }
+    const check = isFolder(whole) ? checkMark(whole) : checkName(whole);
+    if (check.ok) sources.push({ name: check.name, local });
+    else refuse(local, check.message);
+  }
+  return { sources, skipped, refused };
+}
+
+/** Refuses two files with the same name in the pool, because the second would replace the first. */
+function requireDistinct(sources: readonly Source[]): void {
+  const paths = new Map<string, string>();
+  for (const { name, local } of sources) {
+    const path = local?.path ?? "-";
+    const other = paths.get(name);
+    paths.set(name, path);
+    if (other === undefined) continue;
+    const why = other.normalize("NFC") === path.normalize("NFC")
+      ? "; their names differ only in their Unicode form: rename one"
+      : "";
+    const both = printable(`${other} and ${path}: both would be stored as ${name}`);
+    throw misuse(`Cannot upload ${both}${why}`);
+  }
+}
+
+/** `push FILE NAME`: the second operand is a name when no such local file exists. */
+function secondAsName(command: Command): string | undefined {
+  const { args, userFolder } = command;
+  const [first, second] = args.operands;
+  if (args.operands.length !== 2 || second === undefined) return undefined;
+  if (first === "-") return second;
+  return infoAt(resolve(userFolder, second)) === undefined ? second : undefined;
+}

@@ -1,0 +1,354 @@
+// All that one `backup` does, in order: it opens the target, reads some of it back, copies the
+// pool, extends object lock, prunes, and tells the pool how that went.
+
+import { dirname } from "node:path";
+import * as v from "valibot";
+import { clockToleranceMs, runsUpTo, timeOfNewRun } from "../../shared/backup/run_times.ts";
+import { hasCode, messageOf, SkyringError } from "../../shared/base/errors.ts";
+import type { Cid } from "../../shared/base/ids.ts";
+import { formatCount, formatSize } from "../../shared/base/units.ts";
+import { listed, sinceText } from "../../shared/base/words.ts";
+import { readShape } from "../../web/client/answer_shape.ts";
+import {
+  type BackupWriter,
+  isDamage,
+  type RunTotals,
+} from "../engine/upkeep/rescue/backup_port.ts";
+import { isDiskFull } from "../platform/disk/disk_errors.ts";
+import { statIfThere } from "../platform/disk/durable_file.ts";
+import { CliFailure, type ExitCode, exitCodes, failureOf } from "../command/cli_failure.ts";
+import type { Command } from "../command/command.ts";
+import { startProgress } from "../command/progress.ts";
+import { timeText } from "../command/terminal.ts";
+import type { PackBackup } from "./packs/pack_backup.ts";
+import type { Pruned } from "./packs/pack_prune.ts";
+import { PackRun } from "./packs/pack_run.ts";
+import { refusalCauseOf } from "../transfer/s3/store_errors.ts";
+import { proxyWarning } from "../transfer/s3/store_proxy.ts";
+import type { BackupWish } from "./backup_flags.ts";
+import { writePlainBackup } from "./backup_folder.ts";
+import { pruneBackup } from "./backup_prune.ts";
+import { Reporter } from "./backup_reporter.ts";
+import { compareWithPool, runBackup, type RunResult } from "./backup_run.ts";
+import { lockBackup, readBackup, type Target } from "./backup_target.ts";
+import { futureRunsText } from "./chosen_run.ts";
+
+/** What to do, and where. */
+export interface JobOrder extends BackupWish {
+  readonly target: Target;
+  /** The minimum age at which a backup run may be pruned. */
+  readonly keptAgeMs?: number;
+}
+
+/** What a run needs to know of its pool. */
+interface PoolFacts {
+  /** About how many bytes the pool has. */
+  readonly poolBytes: number;
+  readonly lineage: string;
+  /** The start of the run by the pool's clock or this computer's, whichever is later. */
+  readonly latestTime: number;
+}
+
+interface Job extends Command, JobOrder, PoolFacts {
+  readonly reporter: Reporter;
+}
+
+/** A run that was written. */
+interface Written extends RunResult {
+  readonly checkedBytes: number;
+  readonly badBlocks: number;
+  /** What went wrong after that. */
+  readonly faults: CliFailure[];
+  /** A warning about the backup for the pool's health report. It does not affect the exit code. */
+  warning?: string | undefined;
+  pruned?: Pruned;
+  pruneFault?: CliFailure | undefined;
+}
+
+const roomShape = v.object({ room: v.optional(v.object({ used: v.number() })) });
+const lineageShape = v.object({ roster: v.object({ lineage: v.string() }) });
+
+/** Backs the pool up once. @throws {CliFailure} if no run was written */
+export async function backUp(command: Command, order: JobOrder): Promise<ExitCode> {
+  const { terminal } = command;
+  const { target, everyMs } = order;
+  using reporter = new Reporter(command, { place: target, everyMs });
+  const warning = target.inBucket && proxyWarning(target.inBucket.url, Deno.env.get);
+  if (warning) terminal.warn(warning);
+  let written: Written;
+  try {
+    // This also finds a pool that does not answer, before anything is made at the target.
+    const job = { ...command, ...order, reporter, ...await readPoolFacts(command) };
+    if (everyMs !== undefined || target.encrypted && !command.args.flags.has("new-key")) {
+      await requireTarget(job);
+    }
+    written = target.encrypted ? await toEncrypted(job, target.encrypted) : await toFolder(job);
+  } catch (error) {
+    const failure = failureAt(target, error);
+    // The run that has the lock tells its own outcome.
+    const isNews = !command.signal.aborted && (reporter.hasBegun || !hasCode(error, "locked"));
+    if (isNews) await reporter.end({ state: "failed", error: failure.message });
+    throw failure;
+  }
+  const { counts, totals: { files, bytes, failed }, fetched, badBlocks, faults, pruned } = written;
+  const sums = { newBlocks: fetched.blocks, newBytes: fetched.bytes, badBlocks };
+  terminal.give({ ...counts.json(), ...sums, checkedBytes: written.checkedBytes, pruned });
+  const code = counts.exitCode("backed up") || (faults[0]?.exitCode ?? exitCodes.done);
+  for (const { message } of faults) terminal.warn(message);
+  const error = failed > 0
+    ? `${formatCount(failed, "name")} not copied completely`
+    : faults[0]?.message ?? written.warning;
+  const state = failed > 0 ? "incomplete" : "done";
+  const step = faults.length > 0 && faults[0] === written.pruneFault && state === "done" &&
+    { failedStep: "prune" } as const;
+  await reporter.end({
+    state,
+    files,
+    bytes,
+    newBytes: fetched.bytes,
+    ...error && { error },
+    ...step,
+  });
+  return code;
+}
+
+/** An error of a target, in words that say what to do. */
+export function failureAt(
+  { name, inBucket, encrypted }: Omit<Target, "pace">,
+  error: unknown,
+): CliFailure {
+  const cause = error instanceof Error ? error.cause : undefined;
+  const refusal = refusalCauseOf(error);
+  if (refusal !== undefined && refusal !== "full" && error instanceof SkyringError) {
+    const code = error.code === "forbidden" ? exitCodes.notAllowed : failureOf(error).exitCode;
+    return new CliFailure(code, `Cannot use ${name}: ${error.message}`, { cause: error });
+  }
+  const isOfTarget = hasCode(error, "full") && error.data["status"] === undefined;
+  if (!isOfTarget && !isDiskFull(error) && !isDiskFull(cause)) return failureOf(error);
+  const room = inBucket ? "Increase its quota" : "Free some space";
+  const advice = encrypted ? `${room}, or drop old runs with --prune` : room;
+  const text =
+    `Cannot back up to ${name}: it is full${isOfTarget ? ` (${error.message})` : ""}. Earlier ` +
+    `runs are intact. ${advice}. Then run the command again`;
+  return new CliFailure(exitCodes.notEnough, text, { cause: error });
+}
+
+/** The pool's clock minus this computer's, in ms; 0 if the pool does not tell. */
+export async function readSkewMs({ client }: Command): Promise<number> {
+  const status = await client.request("GET", "/api/status").catch(() => undefined);
+  await status?.arrayBuffer();
+  return status === undefined ? 0 : skewIn(status);
+}
+
+function skewIn({ headers }: Pick<Response, "headers">): number {
+  return Date.parse(headers.get("date") ?? "") - Date.now() || 0;
+}
+
+/** @throws {CliFailure} if this computer's clock is ahead, and as the client */
+async function readPoolFacts({ client, terminal }: Command): Promise<PoolFacts> {
+  const { room } = readShape(roomShape, await client.json("GET", "/api/health"));
+  const status = await client.request("GET", "/api/status");
+  const skewMs = skewIn(status);
+  const { roster: { lineage } } = readShape(lineageShape, await status.json());
+  if (skewMs > clockToleranceMs) {
+    terminal.warn(`this computer's clock is ${sinceText(skewMs)} behind the pool's`);
+  }
+  const latestTime = Date.now() + Math.max(0, skewMs);
+  if (skewMs >= -clockToleranceMs) return { poolBytes: room?.used ?? 0, lineage, latestTime };
+  const text = `Cannot back up: this computer's clock is ${sinceText(-skewMs)} ahead of the ` +
+    "pool's, so the run could be dated in the future. Correct whichever clock is wrong";
+  throw new CliFailure(exitCodes.failed, text);
+}
+
+/** A new backup must not fill the place of a disk that is not mounted, or hide a loss. */
+async function requireTarget({ target, reporter, everyMs }: Job): Promise<void> {
+  const { name, inBucket } = target;
+  const question = inBucket ? "" : " Is its disk mounted?";
+  const refusal = (why: string) =>
+    new CliFailure(exitCodes.notFound, `Cannot back up to ${name}: ${why}`);
+  const folder = everyMs === undefined ? dirname(name) : name;
+  if (!inBucket && !await statIfThere(folder)) {
+    const advice = everyMs === undefined ? "" : " To start a new backup, run once without --every";
+    throw refusal(`there is no folder ${folder}.${question}${advice}`);
+  }
+  if (!await reporter.hasSucceeded()) return;
+  using backup = await readBackup(target);
+  if (backup.runs.length > 0) return;
+  throw refusal(
+    `its earlier backup runs are missing.${question} To start a new backup there, ` +
+      "first run backup --forget",
+  );
+}
+
+async function toFolder(job: Job): Promise<Written> {
+  const { target: { name, pace }, latestTime: now } = job;
+  return await copyPool(job, await writePlainBackup(name, { pace, now }));
+}
+
+async function toEncrypted(job: Job, encrypted: Required<Target>["encrypted"]): Promise<Written> {
+  const { keep, terminal, target, signal, latestTime: now } = job;
+  await using locked = await lockBackup(job, { ...encrypted, isForPrune: false, now });
+  const { backup, lock } = locked;
+  await backup.loadIndex();
+  for (const fault of backup.index.faults) terminal.warn(`in ${backup.name}, ${fault}`);
+  const writer = new PackRun(backup, { lock, hasContent: await hadFiles(backup) });
+  const isFaulty = backup.index.faults.length > 0;
+  const written = await copyPool(job, writer, { isFaulty });
+  if (writer.archived !== undefined) {
+    terminal.warn(
+      `older backup data cannot be checked or restored now: ${messageOf(writer.archived)}`,
+    );
+  }
+  const attempt = (work: Promise<unknown>) =>
+    work.then(() => undefined, (error) => {
+      signal.throwIfAborted();
+      return written.faults[written.faults.length] = failureAt(target, error);
+    });
+  await attempt(extendLocks(backup, writer).then((warning) => written.warning = warning));
+  if (written.warning !== undefined) terminal.warn(written.warning);
+  const hasDamage = isFaulty || written.badBlocks > 0;
+  if (job.checkedShare > 0 || hasDamage) await attempt(requireWholeRuns(backup));
+  if (keep === undefined) return written;
+  if (written.totals.failed > 0) terminal.warn("skipped pruning because this run is incomplete");
+  else {
+    const pruning = pruneBackup(job, { backup, lock, keep, now, keptAgeMs: job.keptAgeMs }).then((
+      one,
+    ) => written.pruned = one);
+    written.pruneFault = await attempt(pruning);
+  }
+  return written;
+}
+
+/**
+ * Extends the object locks on older backup data.
+ * @returns a warning if the access key cannot read lock settings or list versions
+ * @throws {CliFailure}
+ */
+async function extendLocks({ store, name }: PackBackup, run: PackRun): Promise<string | undefined> {
+  await run.extendLocks().catch((error) => {
+    const text = `Cannot extend the object lock of older backup data: ${messageOf(error)}`;
+    const code = hasCode(error, "forbidden") ? exitCodes.notAllowed : exitCodes.failed;
+    throw new CliFailure(code, text);
+  });
+  const { versions, objectLock } = await store.blindSpots();
+  const lacks = [
+    objectLock && "s3:GetBucketObjectLockConfiguration, so object locks cannot be extended",
+    versions && "s3:ListBucketVersions, so delete markers can hide the backup",
+  ].filter(Boolean).join(". The key also lacks ");
+  if (lacks === "") return;
+  return `Cannot protect ${name}: its bucket has versioning, and the access key lacks ` +
+    `${lacks}. See "Backup to cloud storage" in the manual for a suitable policy`;
+}
+
+/** The time of a new run, and the last run's totals if that run is of another pool. */
+async function placeAmong(
+  job: Job,
+  earlier: BackupWriter["earlier"],
+): Promise<{ readonly at: number; readonly foreign: RunTotals | undefined }> {
+  const { latestTime: now, terminal } = job;
+  const at = timeOfNewRun(earlier.runs, { startedAt: Date.now(), now });
+  const dated = runsUpTo(earlier.runs, now);
+  if (dated.length < earlier.runs.length) terminal.warn(futureRunsText(earlier.runs, dated));
+  return { at, foreign: await foreignRun(job, earlier) };
+}
+
+/** The last run's totals if another pool made that run, unless `--force` accepts it. */
+async function foreignRun(
+  { reporter, latestTime, lineage, args }: Pick<
+    Job,
+    "reporter" | "latestTime" | "lineage" | "args"
+  >,
+  earlier: BackupWriter["earlier"],
+): Promise<RunTotals | undefined> {
+  const [last] = runsUpTo(earlier.runs, latestTime);
+  if (last === undefined || args.flags.has("force")) return undefined;
+  // A pool that has backed up here before is not new, even if its lineage has changed.
+  if (await reporter.hasSucceeded()) return undefined;
+  const totals = await earlier.totalsOf(last).catch((error) => {
+    if (!isDamage(error)) throw error;
+  });
+  return totals && totals.pool !== lineage ? totals : undefined;
+}
+
+/** Refuses a prune by a pool whose run would be refused as another pool's. @throws {CliFailure} */
+export async function requireOwnRuns(
+  command: Command,
+  { backup, reporter, now }: { backup: PackBackup; reporter: Reporter; now: number },
+): Promise<void> {
+  const { args, client } = command;
+  const { lineage } = readShape(lineageShape, await client.json("GET", "/api/status")).roster;
+  const foreign = await foreignRun({ args, reporter, lineage, latestTime: now }, backup);
+  if (foreign === undefined) return;
+  await backup.loadIndex();
+  const has = (cid: Cid) => backup.index.packOf(cid) !== undefined;
+  const { doubt } = await compareWithPool(command, { foreign, has });
+  if (doubt === undefined) return;
+  const text = `Cannot prune ${backup.name}: its last run ${doubt}. To recover those files, use ` +
+    "--restore. To prune the other pool's runs anyway, add --force";
+  throw new CliFailure(exitCodes.failed, text);
+}
+
+async function hadFiles(backup: PackBackup): Promise<boolean> {
+  const [last] = backup.runs;
+  try {
+    return last !== undefined && (await backup.totalsOf(last)).files > 0;
+  } catch (error) {
+    if (isDamage(error)) return true;
+    throw error;
+  }
+}
+
+/** Reads back, copies, and closes the writer. `isFaulty`: damage was found before. */
+async function copyPool(
+  job: Job,
+  writer: BackupWriter,
+  { isFaulty = false } = {},
+): Promise<Written> {
+  const { terminal, checkedShare, target: { name, encrypted }, poolBytes, lineage, signal } = job;
+  let checkedBytes = 0;
+  let result: RunResult;
+  try {
+    const place = await placeAmong(job, writer.earlier);
+    await job.reporter.begin();
+    const progress = startProgress({ ...job, label: "reading back", total: undefined });
+    await writer.check(checkedShare, (bytes) => {
+      signal.throwIfAborted();
+      checkedBytes += bytes;
+      progress.add(bytes);
+    }).finally(progress.end);
+    result = await runBackup(job, {
+      ...place,
+      writer,
+      name,
+      isEncrypted: !!encrypted,
+      poolBytes,
+      lineage,
+    });
+  } catch (error) {
+    // The first failure is the one that tells what happened.
+    await writer.close().catch(() => undefined);
+    throw error;
+  }
+  await writer.close();
+  const { counts, fetched } = result;
+  const news = `${formatCount(fetched.blocks, "new block")} (${formatSize(fetched.bytes)})`;
+  const sound = writer.badCopies === 0 && !isFaulty ? " without damage" : "";
+  const checked = checkedShare === 0 ? "" : `; read back ${formatSize(checkedBytes)}${sound}`;
+  if (!terminal.quiet) terminal.say(`backed up ${counts.text()} to ${name}: ${news}${checked}`);
+  if (writer.badCopies > 0) {
+    const found = `found ${formatCount(writer.badCopies, "damaged block")} in ${name}`;
+    terminal.warn(`${found}; those still in the pool were copied again`);
+  }
+  return { ...result, checkedBytes, badBlocks: writer.badCopies, faults: [] };
+}
+
+/** @throws {CliFailure} that names the runs which lack something */
+async function requireWholeRuns(backup: PackBackup): Promise<void> {
+  const damaged = (await backup.markNeeded(backup.runs)).map(timeText);
+  if (damaged.length === 0) return;
+  const text =
+    `Cannot repair ${formatCount(damaged.length, "run")} in ${backup.name} (${listed(damaged)}): ` +
+    "the pool no longer has the data to replace the damaged blocks. To list the affected " +
+    "files, use rescue --list --at TIME";
+  throw new CliFailure(exitCodes.notEnough, text);
+}

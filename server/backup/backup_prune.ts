@@ -1,0 +1,93 @@
+// Decides whether an encrypted backup may be pruned now, and which of its runs go. Old runs are
+// worth most when something has just gone wrong, so every doubt stops it.
+
+import * as v from "valibot";
+import {
+  doubtAbout,
+  droppedRuns,
+  type KeepRule,
+  type KeptRun,
+} from "../../shared/backup/keep_rule.ts";
+import { runsUpTo } from "../../shared/backup/run_times.ts";
+import { hasCode } from "../../shared/base/errors.ts";
+import { formatCount, formatSize } from "../../shared/base/units.ts";
+import { dayMs } from "../../shared/files/buckets/lifecycle.ts";
+import { readShape } from "../../web/client/answer_shape.ts";
+import { isDamage } from "../engine/upkeep/rescue/backup_port.ts";
+import { CliFailure, exitCodes } from "../command/cli_failure.ts";
+import type { Command } from "../command/command.ts";
+import type { PackBackup } from "./packs/pack_backup.ts";
+import { type Pruned, prunePacks } from "./packs/pack_prune.ts";
+import { refusalCauseOf } from "../transfer/s3/store_errors.ts";
+import type { LockedBackup } from "./backup_target.ts";
+
+const healthShape = v.object({ problems: v.array(v.object({ code: v.string() })) });
+
+interface PruneRequest extends Pick<LockedBackup, "backup" | "lock"> {
+  readonly keep: KeepRule;
+  readonly keptAgeMs?: number | undefined;
+  /** The latest of all known clocks. */
+  readonly now: number;
+}
+
+/** Prunes by a rule, and says so. @throws {CliFailure} with the reason if it may not, or cannot */
+export async function pruneBackup(
+  command: Command,
+  { backup, lock, keep, now, keptAgeMs = -Infinity }: PruneRequest,
+): Promise<Pruned> {
+  const { args, client, terminal, signal } = command;
+  const isForced = args.flags.has("force");
+  const refusal = (why: string) =>
+    new CliFailure(exitCodes.failed, `Cannot prune ${backup.name}: ${why}`);
+  const { problems } = readShape(healthShape, await client.json("GET", "/api/health"));
+  if (problems.some(({ code }) => code === "mass_change")) {
+    throw refusal(
+      "the pool has a hold after a mass change. Undo or accept the change first; see skyring " +
+        "holds",
+    );
+  }
+  const all = await runsOf(backup);
+  if (all.length === 0) throw refusal("it has no finished run");
+  const dated = runsUpTo(backup.runs, now);
+  const runs = all.filter(({ at }) => dated.includes(at));
+  const judged = runs.length > 0 ? runs : all;
+  const doubt = judged[0]?.isComplete ? doubtAbout(judged, now) : "its last run is incomplete";
+  if (doubt !== undefined && !isForced) {
+    throw refusal(`${doubt}. Use --prune --force to prune anyway`);
+  }
+  const dropped = droppedRuns(runs, keep).filter((at) => now - at >= keptAgeMs);
+  const order = { dropped, lock, isForced, signal };
+  const pruned = await prunePacks(backup, order).catch((error) => {
+    if (hasCode(error, "corrupt")) throw refusal(error.message);
+    if (refusalCauseOf(error) !== "denied") throw error;
+    const first = args.flags.has("prune") ? "Run" : "Leave out --keep, and run";
+    const text = `${error.message}. ${first} --prune with an access key that has delete permission`;
+    throw refusal(text);
+  });
+  const isHidden = (await backup.store.blindSpots()).versions;
+  if (isHidden) {
+    pruned.freedBytes = 0;
+    terminal.warn("the bucket keeps the deleted objects until a lifecycle rule expires them");
+  }
+  const { runs: count, freedBytes, lockedRuns } = pruned;
+  const days = Math.round(await backup.store.retentionMs() / dayMs);
+  const period = days === 0 ? "" : ` (the bucket locks a new run for ${formatCount(days, "day")})`;
+  const locked = lockedRuns === 0 ? "" : `; object lock still keeps ${lockedRuns} more${period}`;
+  const freed = formatSize(Math.max(0, freedBytes));
+  if (!terminal.quiet) terminal.say(`pruned ${formatCount(count, "run")}, freed ${freed}${locked}`);
+  return pruned;
+}
+
+/** A run that cannot be read counts as an incomplete one. */
+async function runsOf(backup: PackBackup): Promise<KeptRun[]> {
+  const runs: KeptRun[] = [];
+  for (const at of backup.runs) {
+    const totals = await backup.totalsOf(at).catch((error) => {
+      if (!isDamage(error)) throw error;
+    });
+    const localAt = at - new Date(at).getTimezoneOffset() * 60_000;
+    const { files = 0, failed, pool } = totals ?? {};
+    runs.push({ at, localAt, files, pool, isComplete: failed === 0 });
+  }
+  return runs;
+}

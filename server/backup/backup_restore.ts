@@ -1,0 +1,305 @@
+// `backup --restore`: fills a pool from a backup. It asks which records the pool lacks, sends their
+// blocks, and then the records. So an interrupted restore goes on where it stopped. A backup has
+// whole leaves. The pool encodes those of coded files, or keeps copies if it has too few nodes.
+
+import { restoredRecordAnswer } from "../../shared/api/access_answers.ts";
+import { restoredAnswer } from "../../shared/api/backup_answers.ts";
+import { shrunkFilesMin } from "../../shared/backup/keep_rule.ts";
+import { isRefusal, type SkyringError } from "../../shared/base/errors.ts";
+import type { Cid } from "../../shared/base/ids.ts";
+import { MiB } from "../../shared/base/limits.ts";
+import { formatCount } from "../../shared/base/units.ts";
+import { decodeEntry } from "../../shared/files/file_entry.ts";
+import type { Version } from "../../shared/files/kept_list.ts";
+import { restoredAtOnceMax } from "../../shared/names/record_json.ts";
+import { type Content, contentsOf } from "../../shared/upkeep/replication/contents.ts";
+import { readShape } from "../../web/client/answer_shape.ts";
+import { type Backup, isDamage } from "../engine/upkeep/rescue/backup_port.ts";
+import { versionsOfPage } from "../engine/upkeep/rescue/rescued_items.ts";
+import {
+  allContentsOf,
+  jsonOfRecord,
+  lacksContent,
+  type SavedRecord,
+  tooFewNodesFor,
+  withNeedUpTo,
+  withVersions,
+  withWidePagesOpened,
+} from "../engine/upkeep/rescue/saved_record.ts";
+import { forEachConcurrent, Semaphore } from "../platform/work/semaphore.ts";
+import { CliFailure, type ExitCode, exitCodes } from "../command/cli_failure.ts";
+import type { Command } from "../command/command.ts";
+import { startProgress } from "../command/progress.ts";
+import { timeText } from "../command/terminal.ts";
+import { chooseRun, type ChosenRun } from "./chosen_run.ts";
+import { RecordCounts } from "./record_counts.ts";
+import { BlockSender, type SenderPorts } from "./restored_blocks.ts";
+
+interface RestoreOptions {
+  /** Whether to keep pool files that changed since the backup, even with `--replace`. */
+  readonly keepsChanged?: boolean;
+  /** Formats the restore's summary line. The default is written for a terminal. */
+  readonly summarize?: (counts: Record<"files" | "equal" | "changed", number>) => string;
+}
+
+interface Run extends Command, SenderPorts, RestoreOptions {
+  readonly counts: RecordCounts;
+  /** The keys, users and settings that it has added, and those that the pool had deleted. */
+  readonly subjects: Record<"added" | "deleted", string[]>;
+  /** Names that the pool had, by how they compare with the saved ones. */
+  readonly states: Record<"equal" | "changed" | "deleted", number>;
+  /** Changed or deleted names that stay so. */
+  left: number;
+  present: number;
+  /** The largest k that the pool can store, by its last answer. */
+  needMax: number;
+  /** Whether some coded file was restored as copies. */
+  hasCopied: boolean;
+}
+
+/** The records of one request, in bytes of their values. */
+const batchBytes = 256 * 1024;
+const batchesAtOnce = 4;
+/** A month of daily runs. */
+const comparedRunsMax = 31;
+const readAheadBytes = 32 * MiB;
+/** The node answers after it has counted the copies of every block of these records. */
+const restoreQuietMs = 3_600_000;
+
+/** Runs `backup --restore`, for the whole pool or one folder. @throws {CliFailure} */
+export async function restoreBackup(
+  command: Command,
+  { backup, folder, now, ...options }: RestoreOptions & {
+    readonly backup: Backup;
+    readonly folder: string | undefined;
+    readonly now: number;
+  },
+): Promise<ExitCode> {
+  const counts = new RecordCounts(command);
+  const onDamage = (what: string, reason: string) => counts.fail(what, reason);
+  const saved = await chooseRun(command, { backup, folder, onDamage, now });
+  const run: Run = {
+    ...command,
+    ...options,
+    blocks: saved.blocks,
+    progress: startProgress({ ...command, label: "restoring", total: undefined }),
+    room: new Semaphore(() => readAheadBytes),
+    counts,
+    subjects: { added: [], deleted: [] },
+    states: { equal: 0, changed: 0, deleted: 0 },
+    left: 0,
+    present: 0,
+    needMax: 1,
+    hasCopied: false,
+  };
+  try {
+    // Revoked access keys are among these. They must be known before there is anything to read.
+    if (folder === undefined) await restoreOwn(run, saved);
+    await restoreRecords(run, saved);
+  } finally {
+    run.progress.end();
+  }
+  const code = tell(run, saved.at);
+  const isDefault = folder === undefined && !command.args.flags.has("at");
+  const larger = isDefault ? await largerRunBefore(backup, saved.at) : undefined;
+  if (larger === undefined) return code;
+  command.terminal.warn(
+    `an earlier run has far more files: ${larger.files}. To restore it, add --at ` +
+      timeText(larger.at),
+  );
+  return code || (counts.json()["files"] === 0 ? exitCodes.failed : exitCodes.done);
+}
+
+/** A recent run with over twice the files, as before a reinstall or a mass deletion. */
+async function largerRunBefore(
+  backup: Backup,
+  chosen: number,
+): Promise<{ readonly at: number; readonly files: number } | undefined> {
+  const totalsOf = (at: number) =>
+    backup.totalsOf(at).catch((error) => isDamage(error) ? undefined : Promise.reject(error));
+  const earlier = backup.runs.filter((at) => at < chosen).slice(0, comparedRunsMax);
+  const last = earlier.length > 0 ? await totalsOf(chosen) : undefined;
+  for (const at of last === undefined ? [] : earlier) {
+    const { files = 0, pool } = await totalsOf(at) ?? {};
+    const isNotable = files >= shrunkFilesMin || pool !== last?.pool;
+    if (isNotable && files > 2 * (last?.files ?? 0)) return { at, files };
+  }
+  return undefined;
+}
+
+function tell(run: Run, at: number): ExitCode {
+  const { terminal, counts, present, left, states, subjects: { added, deleted } } = run;
+  const compared = Object.values(states).every((count) => count === 0)
+    ? ""
+    : `; in the pool, ${states.equal} equal, ${states.changed} changed, ${states.deleted} deleted`;
+  const summary = run.summarize?.({ ...states, files: Number(counts.json()["files"]) }) ??
+    `restored ${counts.text()} from the backup of ${timeText(at)}${compared}`;
+  terminal.report(summary, {
+    ...counts.json(),
+    ...states,
+    present,
+    at,
+    added,
+    leftOut: deleted,
+  });
+  for (const subject of added) terminal.remark(`added ${subject}`);
+  for (const subject of deleted) terminal.warn(`skipped ${subject}: deleted after the backup`);
+  if (run.hasCopied) {
+    terminal.remark(
+      "some files are stored as copies, because this pool cannot use their erasure code",
+    );
+  }
+  if (left > 0) {
+    const advice = run.args.flags.has("replace")
+      ? "A file set that is in use or unfinished is never replaced"
+      : `Add --replace to restore ${left === 1 ? "it as a new version" : "them as new versions"}`;
+    terminal.warn(`${formatCount(left, "changed or deleted name")} not restored. ${advice}`);
+  }
+  return counts.exitCode("restored") || (left > 0 ? exitCodes.failed : exitCodes.done);
+}
+
+async function restoreOwn(run: Run, saved: ChosenRun): Promise<void> {
+  for (const line of await saved.own()) {
+    let name = "the pool's internal records";
+    try {
+      const json = { ...JSON.parse(line), keys: saved.keys };
+      name = String(json.name);
+      const answer = await run.client.json("POST", "/api/records", { json, isRepeatable: true });
+      const { outcome, subject } = readShape(restoredRecordAnswer, answer);
+      if (outcome === "added") run.counts.own++;
+      if (outcome === "present") run.present++;
+      else if (subject !== null) run.subjects[outcome].push(subject);
+    } catch (error) {
+      if (error instanceof SyntaxError) run.counts.fail(name, "a line is damaged");
+      else if (isOfOneRecord(error)) run.counts.fail(name, error.message);
+      else throw error;
+    }
+  }
+}
+
+function isOfOneRecord(error: unknown): error is SkyringError {
+  return isRefusal(error) && !error.retriable &&
+    !["unauthorized", "forbidden", "not_found", "unreachable"].includes(error.code);
+}
+
+/** Only files go side by side: the pages of a set would be removed if they came before the set. */
+async function restoreRecords(run: Run, saved: ChosenRun): Promise<void> {
+  const running: Promise<void>[] = [];
+  try {
+    for await (const batch of batchesOf(saved.records())) {
+      const atOnce = batch[0]?.key.kind === "file" ? batchesAtOnce : 1;
+      while (running.length >= atOnce) await running.shift();
+      const work = restoreBatch(run, batch);
+      // Its failure is thrown when its turn has come.
+      work.catch(() => undefined);
+      running.push(work);
+    }
+    await Promise.all(running);
+  } finally {
+    await Promise.allSettled(running);
+  }
+}
+
+async function* batchesOf(
+  records: Iterable<SavedRecord> | AsyncIterable<SavedRecord>,
+): AsyncGenerator<SavedRecord[]> {
+  let [batch, bytes] = [[] as SavedRecord[], 0];
+  for await (const record of records) {
+    const isFull = batch.length === restoredAtOnceMax || bytes >= batchBytes;
+    if (isFull || batch[0] !== undefined && batch[0].key.kind !== record.key.kind) {
+      yield batch;
+      [batch, bytes] = [[], 0];
+    }
+    batch.push(record);
+    bytes += record.value.body.length + (record.value.content?.length ?? 0);
+  }
+  if (batch.length > 0) yield batch;
+}
+
+async function restoreBatch(run: Run, batch: readonly SavedRecord[]): Promise<void> {
+  const ready: SavedRecord[] = [];
+  const sender = new BlockSender(run);
+  const wanted = await post(run, { records: batch, dryRun: true });
+  await forEachConcurrent(wanted, restoredAtOnceMax, async (record) => {
+    const fitted = await fitToPool(run, record);
+    run.hasCopied ||= fitted !== record;
+    const whole = await sendBlocks(run, { record: fitted, sender });
+    if (whole !== undefined) ready.push(whole);
+  });
+  await sender.flush();
+  // Opened pages may have made the records too large for one request.
+  for await (const records of batchesOf(ready)) {
+    for (const record of await post(run, { records, dryRun: false })) run.counts.add(record);
+  }
+  run.progress.label(run.counts.text());
+}
+
+/** The record with copies in the place of codes that are too wide for the pool. */
+async function fitToPool({ needMax, blocks }: Run, record: SavedRecord): Promise<SavedRecord> {
+  if (record.key.kind !== "file") return record;
+  const pages = new Map<Cid, readonly Version[] | undefined>();
+  for (const item of decodeEntry(record.value).objectVersions) {
+    if (item.kind !== "page" || !item.coded?.some(({ need }) => need > needMax)) continue;
+    pages.set(item.cid, await versionsOfPage(item, blocks));
+  }
+  const opened = withWidePagesOpened(record, { needMax, read: ({ cid }) => pages.get(cid) });
+  return withNeedUpTo(opened, needMax);
+}
+
+/** @returns the records that were restored, or would be */
+async function post(
+  run: Run,
+  { records, dryRun }: { readonly records: readonly SavedRecord[]; readonly dryRun: boolean },
+): Promise<SavedRecord[]> {
+  const replaces = run.args.flags.has("replace");
+  const query = [dryRun && "dry-run=1", replaces && "replace=1"].filter(Boolean).join("&");
+  const answer = await run.client.json("POST", `/api/backup/records?${query}`, {
+    json: { items: records.map(jsonOfRecord) },
+    isRepeatable: true,
+    quietMs: restoreQuietMs,
+  });
+  const { items, needMax = 1, canReplace } = readShape(restoredAnswer, answer);
+  if (replaces && !canReplace) {
+    const text = "Cannot use --replace: the node runs an earlier release; upgrade it first";
+    throw new CliFailure(exitCodes.failed, text);
+  }
+  run.needMax = needMax;
+  return records.filter(({ key }, index) => {
+    const { outcome = "failed", reason = "the node gave no reason", state } = items[index] ?? {};
+    if (outcome === "present") run.present++;
+    if (outcome === "failed") run.counts.fail(key.name, reason);
+    if (dryRun && state !== undefined) {
+      run.states[state]++;
+      if (state === "changed" && run.keepsChanged) return false;
+      if (state !== "equal" && (!replaces || outcome === "present")) run.left++;
+    }
+    return outcome === "restored";
+  });
+}
+
+/** @returns the record without the versions that are damaged; undefined if nothing is left */
+async function sendBlocks(
+  run: Run,
+  { record, sender }: { readonly record: SavedRecord; readonly sender: BlockSender },
+): Promise<SavedRecord | undefined> {
+  const { key: { name }, value: { deleted } } = record;
+  if (lacksContent(record)) {
+    return void run.counts.fail(name, "its value is missing from the backup");
+  }
+  const [present] = deleted ? [] : contentsOf(record);
+  const damaged = new Set<Cid>();
+  const fits = ({ need = 1 }: Content) => need <= run.needMax;
+  const wide = allContentsOf(record).find((content) => !fits(content));
+  if (wide !== undefined) run.counts.fail(name, tooFewNodesFor(wide));
+  for (const content of allContentsOf(record).filter(fits)) {
+    const fault = await sender.send(content);
+    if (fault === undefined) continue;
+    if (record.key.kind !== "file" || content.cid === present?.cid) {
+      return void run.counts.fail(name, fault);
+    }
+    damaged.add(content.cid);
+  }
+  if (damaged.size > 0) run.counts.fail(name, "an earlier version is damaged in the backup");
+  const isWhole = (content: Content) => fits(content) && !damaged.has(content.cid);
+  return withVersions(record, isWhole, isWhole);
+}

@@ -1,0 +1,264 @@
+// One run of `backup`. It writes the list of all records, and fetches only the blocks that the
+// backup lacks.
+
+import * as v from "valibot";
+import { savedRecordListAnswer } from "../../shared/api/access_answers.ts";
+import {
+  type PoolKeys,
+  poolKeysAnswer,
+  savedRecordsAnswer,
+} from "../../shared/api/backup_answers.ts";
+import { hasCode, messageOf } from "../../shared/base/errors.ts";
+import type { Cid } from "../../shared/base/ids.ts";
+import { MiB } from "../../shared/base/limits.ts";
+import { formatCount } from "../../shared/base/units.ts";
+import { codecOf } from "../../shared/blocks/cid.ts";
+import { readShape } from "../../web/client/answer_shape.ts";
+import { batchesOf, blocksOf } from "../engine/blocks/dag_blocks.ts";
+import type { BackupWriter, RunTotals } from "../engine/upkeep/rescue/backup_port.ts";
+import {
+  allContentsOf,
+  lacksContent,
+  recordOfJson,
+  type SavedRecord,
+} from "../engine/upkeep/rescue/saved_record.ts";
+import { forEachConcurrent, Semaphore } from "../platform/work/semaphore.ts";
+import { CliFailure, exitCodes } from "../command/cli_failure.ts";
+import type { Command } from "../command/command.ts";
+import { type Progress, startProgress } from "../command/progress.ts";
+import { isNotOffered, PoolBlocks } from "./pool_blocks.ts";
+import { RecordCounts } from "./record_counts.ts";
+
+/** What a run is to do. */
+export interface RunOrder {
+  readonly writer: BackupWriter;
+  /** The path or URL of the backup. */
+  readonly name: string;
+  readonly isEncrypted: boolean;
+  /** About how many bytes the pool has, for the progress bar. */
+  readonly poolBytes: number;
+  /** The time of the run. */
+  readonly at: number;
+  /** The lineage of the pool. */
+  readonly lineage: string | undefined;
+  /** The totals of the last run, if another pool has made it. */
+  readonly foreign: RunTotals | undefined;
+}
+
+/** What a run has done. */
+export interface RunResult {
+  readonly counts: RecordCounts;
+  readonly totals: RunTotals;
+  readonly fetched: { blocks: number; bytes: number };
+}
+
+interface Run extends Command, RunOrder, RunResult {
+  readonly totals: { files: number; bytes: number; failed: number };
+  readonly pool: PoolBlocks;
+  readonly progress: Progress;
+  /** Blocks on their way, which two files may share. */
+  readonly fetching: Map<Cid, Promise<Uint8Array>>;
+  /** Bytes of those blocks. */
+  readonly room: Semaphore;
+}
+
+/** Enough to fill the requests for small blocks. */
+const recordsAtOnce = 512;
+/** Blocks of one file that are worked on at the same time. */
+const blocksAtOnce = 8;
+const roomBytes = 8 * MiB;
+
+/** Copies the pool. @throws {CliFailure}, and as the client and the writer */
+export async function runBackup(command: Command, order: RunOrder): Promise<RunResult> {
+  await requireRestored(command, order);
+  const keys = await poolKeys(command, order);
+  const own = await ownRecords(command);
+  const run: Run = {
+    ...command,
+    ...order,
+    pool: new PoolBlocks(command.client),
+    progress: startProgress({
+      ...command,
+      label: "backing up",
+      total: order.poolBytes || undefined,
+    }),
+    counts: new RecordCounts(command),
+    totals: { files: 0, bytes: 0, failed: 0 },
+    fetching: new Map(),
+    room: new Semaphore(() => roomBytes),
+    fetched: { blocks: 0, bytes: 0 },
+  };
+  const { counts, fetched } = run;
+  for (const name of own.unreadable) counts.fail(name, "its content is missing from the pool");
+  const totals = () => ({ ...run.totals, failed: counts.failures, pool: order.lineage });
+  await order.writer.write({ at: order.at, pages: savedPages(run), own: own.lines, keys, totals })
+    .finally(run.progress.end);
+  counts.own = own.lines.length;
+  return { counts, totals: totals(), fetched };
+}
+
+/** Whoever reads a folder without encryption must not get what follows from a pool's secret. */
+async function poolKeys(
+  { client, terminal }: Command,
+  { isEncrypted }: RunOrder,
+): Promise<PoolKeys | undefined> {
+  try {
+    const answer = await client.json("POST", "/api/backup/keys", { isRepeatable: true });
+    const { keys, hasSecret } = readShape(poolKeysAnswer, answer);
+    return isEncrypted || !hasSecret ? keys : undefined;
+  } catch (error) {
+    if (isEncrypted && hasCode(error, "forbidden")) {
+      const why = "otherwise users, keys and links could not be restored";
+      throw new CliFailure(exitCodes.notAllowed, `Cannot back up: use the admin token; ${why}`);
+    }
+    if (!isNotOffered(error)) throw error;
+    const needed = "you will need the pool secret to restore users, keys and links";
+    return void terminal.remark(`this node cannot export the pool's keys, so ${needed}`);
+  }
+}
+
+/** The records of the pool, each page after its blocks. */
+async function* savedPages(run: Run): AsyncGenerator<readonly SavedRecord[]> {
+  let count = 0;
+  for await (const answer of answersOf(run, "/api/backup/records")) {
+    const records = readShape(savedRecordsAnswer, answer).items.map(recordOfJson);
+    await forEachConcurrent(records, recordsAtOnce, (record) => saveBlocks(run, record));
+    count += records.length;
+    run.progress.label(run.counts.text());
+    yield records;
+  }
+  // The next restore would take this empty list.
+  if (count === 0 && run.writer.hasContent) {
+    const text =
+      `Cannot back up: the pool is empty, but ${run.name} is not. To restore the pool, run ` +
+      "this command with --restore";
+    throw new CliFailure(exitCodes.failed, text);
+  }
+}
+
+/**
+ * Refuses a new pool that nobody has restored yet, whose run the next restore would take. It comes
+ * before any copying, or a second attempt would find that pool's content in the backup.
+ */
+async function requireRestored(command: Command, order: RunOrder): Promise<void> {
+  const { foreign, writer, name } = order;
+  if (foreign === undefined) return;
+  const has = (cid: Cid) => writer.has(cid);
+  const { doubt, isEmpty } = await compareWithPool(command, { foreign, has });
+  // An empty pool is refused later, whoever made the last run.
+  if (isEmpty || doubt === undefined) return;
+  const text = `Cannot back up: the last run in ${name} ${doubt}. To recover those files, run ` +
+    "this command with --restore. To back up this pool, use a new target, or add --force; a " +
+    "later --keep then prunes the other pool's runs";
+  throw new CliFailure(exitCodes.failed, text);
+}
+
+/** Compares another pool's run with this pool. `doubt` is set if this pool lacks most of it. */
+export async function compareWithPool(
+  command: Command,
+  { foreign, has }: { readonly foreign: RunTotals; readonly has: (cid: Cid) => boolean },
+): Promise<{ readonly isEmpty: boolean; readonly doubt: string | undefined }> {
+  let [isEmpty, files] = [true, 0];
+  for await (const answer of answersOf(command, "/api/backup/records")) {
+    for (const record of readShape(savedRecordsAnswer, answer).items.map(recordOfJson)) {
+      isEmpty = false;
+      if (record.key.kind !== "file" || record.value.deleted) continue;
+      // A run that does not name its pool may be of this one, so then only the number counts.
+      if (allContentsOf(record).some(({ cid }) => has(cid)) || foreign.pool === undefined) files++;
+    }
+  }
+  const count = formatCount(foreign.files, "file");
+  const doubt = `has ${count} from another pool, and this pool lacks ${
+    foreign.files === 1 ? "it" : "most of them"
+  }`;
+  return { isEmpty, doubt: 2 * files < foreign.files ? doubt : undefined };
+}
+
+/** The node makes the next page while the caller works on this one. */
+async function* answersOf({ client }: Command, path: string): AsyncGenerator<unknown> {
+  const ask = (cursor?: string) => {
+    const query = new URLSearchParams({ limit: "1000", ...cursor && { cursor } });
+    const answer = client.json("GET", `${path}?${query}`);
+    // Its failure is thrown when its turn has come.
+    answer.catch(() => undefined);
+    return answer;
+  };
+  for (let coming: ReturnType<typeof ask> | undefined = ask(); coming !== undefined;) {
+    const answer: Record<string, unknown> = await coming;
+    coming = typeof answer["next"] === "string" ? ask(answer["next"]) : undefined;
+    yield answer;
+  }
+}
+
+async function ownRecords(command: Command): Promise<Record<"lines" | "unreadable", string[]>> {
+  const own = { lines: [] as string[], unreadable: [] as string[] };
+  const { unreadable } = savedRecordListAnswer.entries;
+  for await (const answer of answersOf(command, "/api/records")) {
+    const page = readShape(v.object({ items: v.array(v.unknown()), unreadable }), answer);
+    own.lines.push(...page.items.map((item) => JSON.stringify(item)));
+    own.unreadable.push(...page.unreadable);
+  }
+  return own;
+}
+
+async function saveBlocks(run: Run, record: SavedRecord): Promise<void> {
+  const { writer, counts, totals } = run;
+  const { key: { kind, name }, value: { deleted } } = record;
+  if (lacksContent(record)) return counts.fail(name, "its value is missing from the pool");
+  const loadInner = (cid: Cid) => writer.inner(cid) ?? fetchBlock(run, { cid });
+  const contents = allContentsOf(record);
+  let failure: unknown;
+  for (const { cid: root, size } of contents) {
+    try {
+      if (codecOf(root) === "raw") await saveLeaf(run, { cid: root, size });
+      else {
+        for await (const batch of batchesOf(blocksOf({ root, size }, loadInner))) {
+          const leaves = batch.filter((block) => block.kind === "leaf");
+          await forEachConcurrent(leaves, blocksAtOnce, (leaf) => saveLeaf(run, leaf));
+        }
+      }
+    } catch (error) {
+      // A lost block costs one file. A pool that does not answer ends the run.
+      if (!hasCode(error, "unavailable", "not_found", "corrupt", "bad_block")) throw error;
+      failure ??= error;
+    }
+  }
+  if (failure !== undefined) return counts.fail(name, messageOf(failure));
+  counts.add(record);
+  if (kind !== "file" || deleted) return;
+  totals.files++;
+  totals.bytes += contents[0]?.size ?? 0;
+}
+
+async function saveLeaf(
+  run: Run,
+  leaf: { readonly cid: Cid; readonly size: number },
+): Promise<void> {
+  const { writer, progress } = run;
+  if (writer.has(leaf.cid)) return progress.skip(leaf.size);
+  const leave = await run.room.take(leaf.size);
+  try {
+    // Another file may have brought it while this one waited.
+    if (!writer.has(leaf.cid)) await fetchBlock(run, leaf);
+  } finally {
+    leave();
+  }
+}
+
+function fetchBlock(
+  { pool, writer, fetching, fetched, progress }: Run,
+  { cid, size = 0 }: { readonly cid: Cid; readonly size?: number },
+): Promise<Uint8Array> {
+  async function fetchOnce(): Promise<Uint8Array> {
+    const bytes = await pool.fetch(cid, size);
+    if (writer.has(cid)) return bytes;
+    await writer.add(cid, bytes);
+    fetched.blocks++;
+    fetched.bytes += bytes.length;
+    progress.add(bytes.length);
+    return bytes;
+  }
+  const work = fetching.get(cid) ?? fetchOnce().finally(() => fetching.delete(cid));
+  fetching.set(cid, work);
+  return work;
+}

@@ -1,0 +1,90 @@
+// The run of a backup that `--at` chooses, and its records in the order in which they are needed.
+
+import { runsUpTo } from "../../shared/backup/run_times.ts";
+import { formatCount } from "../../shared/base/units.ts";
+import type { Backup, OnDamage, SavedRun } from "../engine/upkeep/rescue/backup_port.ts";
+import { LatestRecords } from "../engine/upkeep/rescue/latest_records.ts";
+import type { SavedRecord } from "../engine/upkeep/rescue/saved_record.ts";
+import { CliFailure, exitCodes } from "../command/cli_failure.ts";
+import type { Command } from "../command/command.ts";
+import { readTime } from "../command/read_time.ts";
+import { timeText } from "../command/terminal.ts";
+import { isStoreUrl } from "../transfer/s3/store_login.ts";
+
+const markerHint =
+  ". If its objects were deleted in a bucket with versioning, use a key with s3:ListBucketVersions";
+
+/** A run, with the time at which it began. */
+export interface ChosenRun extends SavedRun {
+  readonly at: number;
+  /** The files, then the sets before the pages of their members, then the keys. */
+  records(): AsyncIterable<SavedRecord>;
+}
+
+/**
+ * The last run up to `--at`. With `folder`, its records are only the files below that, or the one
+ * of that name. @throws {CliFailure} without such a run, or after the records without such a file
+ */
+export async function chooseRun(
+  { args, terminal }: Command,
+  { backup, folder, onDamage, now = Date.now() }: {
+    readonly backup: Backup;
+    readonly folder: string | undefined;
+    readonly onDamage: OnDamage;
+    /** The latest of all known clocks. */
+    readonly now?: number;
+  },
+): Promise<ChosenRun> {
+  const text = args.flags.get("at");
+  const dated = runsUpTo(backup.runs, now);
+  const latest = text === undefined ? dated[0] ?? Infinity : readTime(text, Date.now());
+  if (text === undefined && dated.length > 0 && dated.length < backup.runs.length) {
+    terminal.warn(futureRunsText(backup.runs, dated));
+  }
+  const at = backup.runs.find((time) => time <= latest);
+  if (at === undefined) throw noRunIn(backup);
+  const run = await backup.open(at, onDamage);
+  // A Mac may write an accent as a character of its own.
+  const name = folder?.normalize("NFC").replace(/^(\.?\/)+|\/+$/g, "");
+  async function* below(): AsyncGenerator<SavedRecord> {
+    let [isFound, isDeleted] = [false, false];
+    for await (const record of run.records()) {
+      if (record.key.kind !== "file") continue;
+      if (name && !`${record.key.name.normalize("NFC")}/`.startsWith(`${name}/`)) continue;
+      if (record.value.deleted && !args.flags.has("versions")) isDeleted = true;
+      else isFound = true;
+      yield record;
+    }
+    if (isFound) return;
+    const why = isDeleted
+      ? ": it was deleted before that run. Use --at to select an earlier run"
+      : "";
+    const message = `Cannot find ${folder} in the backup of ${timeText(at ?? 0)}${why}`;
+    throw new CliFailure(exitCodes.notFound, message);
+  }
+  return { ...run, at, records: () => folder === undefined ? inOrder(run) : below() };
+}
+
+/** The warning about the `runs` that are not among the `dated` ones. */
+export function futureRunsText(runs: readonly number[], dated: readonly number[]): string {
+  return `ignoring ${formatCount(runs.length - dated.length, "run")} dated in the future. Check ` +
+    `this computer's clock. Such runs are kept; --at ${timeText(runs[0] ?? 0)} selects the newest`;
+}
+
+/** The error for a backup that has no run, or only later ones than were asked for. */
+export function noRunIn({ name, runs }: Backup): CliFailure {
+  const first = runs.at(-1);
+  const state = first
+    ? `its first run was at ${timeText(first)}`
+    : "it contains no finished backup" + (isStoreUrl(name) ? markerHint : "");
+  return new CliFailure(exitCodes.notFound, `Cannot read ${name}: ${state}`);
+}
+
+async function* inOrder(run: SavedRun): AsyncGenerator<SavedRecord> {
+  using others = new LatestRecords();
+  for await (const record of run.records()) {
+    if (record.key.kind === "file") yield record;
+    else others.add(record);
+  }
+  yield* others.all();
+}

@@ -1,0 +1,96 @@
+// Where an encrypted backup lies: named objects that are written whole and never change. A folder
+// and a bucket of S3 are its two kinds.
+
+import { waitFor } from "../../../shared/peer/wait.ts";
+import { SkyringError } from "../../../shared/base/errors.ts";
+import type { BackupKey } from "./backup_key.ts";
+
+/** An object that was listed or written. */
+export interface StoredObject {
+  /** Below the target, with slashes. */
+  readonly name: string;
+  readonly bytes: number;
+  /** By the clock of the store, in ms since the epoch. */
+  readonly writtenAt: number;
+  /** In a bucket with versioning, the ids of all its versions and markers, the newest first. */
+  readonly versions?: readonly string[] | undefined;
+  /** The one of them that is read, unless that is the current one. */
+  readonly version?: string | undefined;
+}
+
+/** Bytes [start, end). */
+export interface ByteRange {
+  readonly start: number;
+  readonly end: number;
+}
+
+/** Who wants to change a backup. */
+export interface LockWish {
+  readonly key: BackupKey;
+  /** A prune may begin in a store that has no room even for a lock. */
+  readonly isForPrune: boolean;
+}
+
+/** The right to change a backup. */
+export interface StoreLock {
+  /** Call it before each step that relies on being alone. @throws {SkyringError} locked */
+  confirm(): Promise<void>;
+  release(): Promise<void>;
+}
+
+/** The parts of a bucket with versioning that an access key may not see. */
+export interface BlindSpots {
+  /** Delete markers then hide objects, and deleting an object frees no space. */
+  readonly versions: boolean;
+  /** Locks are then never extended. */
+  readonly objectLock: boolean;
+}
+
+/** Methods throw SkyringError `full` or `forbidden`, and the errors of a disk or a network. */
+export interface ObjectStore {
+  /** Its path or URL. */
+  readonly name: string;
+  /** The objects whose names begin with this text. */
+  list(prefix: string): Promise<readonly StoredObject[]>;
+  /**
+   * Fewer bytes than asked for if it is shorter. `lockedUntil` is 0 without object lock.
+   * @throws {SkyringError} unavailable if it is gone
+   */
+  read(
+    object: StoredObject,
+    range?: ByteRange,
+  ): Promise<{ readonly bytes: Uint8Array; readonly lockedUntil: number }>;
+  write(name: string, bytes: Uint8Array): Promise<StoredObject>;
+  /** Frees its space. @returns false while object lock protects it */
+  remove(object: StoredObject): Promise<boolean>;
+  /** How long object lock protects a new object, in ms; 0 without it. */
+  retentionMs(): Promise<number>;
+  /** Makes object lock protect an object up to a time. */
+  retain(object: StoredObject, until: number): Promise<void>;
+  /** What the store does not show to this access key. Complete only after a write. */
+  blindSpots(): Promise<BlindSpots>;
+  /** Gets an empty place ready for a new backup. @throws {SkyringError} bad_setting */
+  prepare(): Promise<void>;
+  /** @throws {SkyringError} locked */
+  lock(wish: LockWish): Promise<StoreLock>;
+}
+
+/** Waits until so many more bytes fit a rate. */
+export type Pace = (bytes: number) => Promise<void>;
+
+/** One rate for all callers together. Its waits throw the signal's reason. */
+export function paceOf(bytesPerSecond: number, signal: AbortSignal): Pace {
+  let freeAt = 0;
+  return async (bytes) => {
+    const now = performance.now();
+    // Timers are late, so a little of the time before counts too.
+    freeAt = Math.max(freeAt, now - 50) + bytes / bytesPerSecond * 1_000;
+    if (freeAt > now) await waitFor(freeAt - now, signal);
+    signal.throwIfAborted();
+  };
+}
+
+/** The error for an object that was listed, and is gone. */
+export function goneError(name: string): SkyringError {
+  return new SkyringError("unavailable", `${name} is missing`);
+}

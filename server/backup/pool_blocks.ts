@@ -1,0 +1,76 @@
+// Fetches checked blocks from a pool. Small ones that are wanted at the same time share a request.
+
+import { Buffer } from "node:buffer";
+import { blockBatch } from "../../shared/api/backup_answers.ts";
+import { hasCode, SkyringError } from "../../shared/base/errors.ts";
+import type { Cid } from "../../shared/base/ids.ts";
+import type { SkyringClient } from "../../web/client/skyring_client.ts";
+import { matches } from "../engine/blocks/store/verified_store.ts";
+import { Batches } from "../platform/work/batches.ts";
+import { Semaphore } from "../platform/work/semaphore.ts";
+
+/** The node works on one batch while this process works on the other. */
+const lanes = 2;
+const singlesAtOnce = 8;
+
+/** Whether an error says that a node has no such route, or not for this caller. */
+export function isNotOffered(error: unknown): boolean {
+  return hasCode(error, "not_found", "method_not_allowed", "forbidden");
+}
+
+/** The blocks of a pool. */
+export class PoolBlocks {
+  readonly #client: SkyringClient;
+  readonly #batches = new Batches((_, cids: readonly Cid[]) => this.#fetchBatch(cids), {
+    batchMax: blockBatch.blocksMax,
+  });
+  readonly #singles = new Semaphore(() => singlesAtOnce);
+  #asked = 0;
+  #hasBatches = true;
+
+  constructor(client: SkyringClient) {
+    this.#client = client;
+  }
+
+  /** `size` is 0 if it is not known. @throws {SkyringError} bad_block, and as the client */
+  async fetch(cid: Cid, size: number): Promise<Uint8Array> {
+    if (this.#hasBatches && size <= blockBatch.blockBytesMax) {
+      const lane = Math.floor(this.#asked++ / blockBatch.blocksMax) % lanes;
+      const bytes = (await this.#batches.add(String(lane), cid)).get(cid);
+      if (bytes !== undefined && matches(cid, bytes)) return bytes;
+    }
+    // Only the request for one block tells why the pool cannot give it.
+    const leave = await this.#singles.take();
+    try {
+      const answer = await this.#client.request("GET", `/api/blocks/${cid}`);
+      const bytes = new Uint8Array(await answer.arrayBuffer());
+      if (matches(cid, bytes)) return bytes;
+      throw new SkyringError(
+        "bad_block",
+        `Cannot use block ${cid}: its content does not match its hash`,
+      );
+    } finally {
+      leave();
+    }
+  }
+
+  async #fetchBatch(cids: readonly Cid[]): Promise<ReadonlyMap<Cid, Uint8Array>> {
+    const found = new Map<Cid, Uint8Array>();
+    try {
+      const asking = { json: { cids }, isRepeatable: true };
+      const answer = await this.#client.request("POST", "/api/backup/blocks", asking);
+      const bytes = Buffer.from(await answer.arrayBuffer());
+      let at = 0;
+      for (const cid of cids) {
+        if (at + 4 > bytes.length) break;
+        const end = at + 4 + bytes.readUInt32BE(at);
+        found.set(cid, bytes.subarray(at + 4, end));
+        at = end;
+      }
+    } catch (error) {
+      if (!isNotOffered(error)) throw error;
+      this.#hasBatches = false;
+    }
+    return found;
+  }
+}

@@ -1,0 +1,58 @@
+// The sums of a backup or a restore.
+
+import { formatCount } from "../../shared/base/units.ts";
+import type { SavedRecord } from "../engine/upkeep/rescue/saved_record.ts";
+import { type ExitCode, exitCodes } from "../command/cli_failure.ts";
+import type { Command } from "../command/command.ts";
+
+/** Counts the records of a backup or a restore, and names those that failed. */
+export class RecordCounts {
+  /** Records of the pool itself. */
+  own = 0;
+  readonly #terminal: Command["terminal"];
+  readonly #counts = { files: 0, deletedFiles: 0, keys: 0, sets: 0 };
+  readonly #failed: string[] = [];
+
+  constructor({ terminal }: Pick<Command, "terminal">) {
+    this.#terminal = terminal;
+  }
+
+  add({ key: { kind }, value: { deleted } }: SavedRecord): void {
+    if (kind !== "member") this.#counts[deleted ? "deletedFiles" : `${kind}s` as const]++;
+  }
+
+  get failures(): number {
+    return this.#failed.length;
+  }
+
+  fail(name: string, reason: string): void {
+    this.#failed.push(name);
+    this.#terminal.warn(`${name}: ${reason}`);
+  }
+
+  text(): string {
+    const { files, deletedFiles, keys, sets } = this.#counts;
+    const others = {
+      "deleted file": deletedFiles,
+      "key": keys,
+      "set": sets,
+      "pool record": this.own,
+    };
+    const some = Object.entries(others).filter(([, count]) => count > 0);
+    return [["file", files] as const, ...some].map(([noun, count]) => formatCount(count, noun))
+      .join(", ");
+  }
+
+  json(): Readonly<Record<string, unknown>> {
+    return { ...this.#counts, poolRecords: this.own, failed: this.#failed };
+  }
+
+  /** Says how many failed, if any. `done` is what happened to the others. */
+  exitCode(done: string): ExitCode {
+    if (this.#failed.length === 0) return exitCodes.done;
+    this.#terminal.warn(
+      `${formatCount(this.#failed.length, "name")} not ${done} completely: see above`,
+    );
+    return exitCodes.notEnough;
+  }
+}

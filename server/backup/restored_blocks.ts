@@ -1,0 +1,101 @@
+// Sends the blocks of a restore from the backup to the pool, as CARs. Blocks are asked for a window
+// at a time, so that a backup behind a network can read neighbours in one request.
+
+import { Buffer } from "node:buffer";
+import type { Cid } from "../../shared/base/ids.ts";
+import { MiB } from "../../shared/base/limits.ts";
+import { encodeCarHeader, encodeCarSection } from "../../shared/blocks/car.ts";
+import type { Content } from "../../shared/upkeep/replication/contents.ts";
+import { bodyOf } from "../../web/client/sent_body.ts";
+import { blocksOf } from "../engine/blocks/dag_blocks.ts";
+import { type BlockSource, isDamage } from "../engine/upkeep/rescue/backup_port.ts";
+import type { Semaphore } from "../platform/work/semaphore.ts";
+import type { Command } from "../command/command.ts";
+import type { Progress } from "../command/progress.ts";
+
+export interface SenderPorts extends Pick<Command, "client"> {
+  readonly blocks: BlockSource;
+  readonly progress: Progress;
+  /** Bytes that all senders together may hold outside of their CARs. */
+  readonly room: Semaphore;
+}
+
+const carBytes = 8 * MiB;
+const windowBlocksMax = 1_024;
+
+/** Gathers blocks into requests. Methods throw as the client, and the errors of a target. */
+export class BlockSender {
+  readonly #ports: SenderPorts;
+  /** Blocks that wait for their request, by the query that names their form. */
+  readonly #cars = new Map<string, { root: Cid; pieces: Uint8Array[]; bytes: number }>();
+
+  constructor(ports: SenderPorts) {
+    this.#ports = ports;
+  }
+
+  /** Sends content, or keeps its end for flush(). @returns why the backup cannot give it, if so */
+  async send({ cid: root, size, replicas, need }: Content): Promise<string | undefined> {
+    const form = `replicas=${replicas}${need === undefined ? "" : `&need=${need}`}`;
+    const windows = this.#windowsOf({ root, size });
+    for (;;) {
+      let leave = () => {};
+      try {
+        let blocks: (readonly [Cid, Uint8Array])[];
+        try {
+          const { done, value } = await windows.next();
+          if (done) return undefined;
+          leave = await this.#ports.room.take(value.bytes);
+          const read = async (cid: Cid) => [cid, await this.#ports.blocks.require(cid)] as const;
+          blocks = await Promise.all(value.cids.map(read));
+        } catch (error) {
+          if (isDamage(error)) return `in the backup, ${error.message}`;
+          throw error;
+        }
+        await this.#add(form, blocks);
+      } finally {
+        leave();
+      }
+    }
+  }
+
+  /** Sends all that waits. */
+  async flush(): Promise<void> {
+    for (const form of [...this.#cars.keys()]) await this.#post(form);
+  }
+
+  async *#windowsOf(
+    file: { readonly root: Cid; readonly size: number },
+  ): AsyncGenerator<{ cids: Cid[]; bytes: number }, void> {
+    let window = { cids: [] as Cid[], bytes: 0 };
+    const all = blocksOf(file, (cid) => this.#ports.blocks.require(cid));
+    for await (const { cid, size, kind } of all) {
+      window.cids.push(cid);
+      window.bytes += kind === "leaf" ? size : 0;
+      if (window.bytes < carBytes && window.cids.length < windowBlocksMax) continue;
+      yield window;
+      window = { cids: [], bytes: 0 };
+    }
+    if (window.cids.length > 0) yield window;
+  }
+
+  async #add(form: string, blocks: readonly (readonly [Cid, Uint8Array])[]): Promise<void> {
+    for (const [cid, bytes] of blocks) {
+      const car = this.#cars.get(form) ?? { root: cid, pieces: [], bytes: 0 };
+      this.#cars.set(form, car);
+      car.pieces.push(encodeCarSection(cid, bytes.length), bytes);
+      car.bytes += bytes.length;
+      if (car.bytes >= carBytes) await this.#post(form);
+    }
+  }
+
+  async #post(form: string): Promise<void> {
+    const { client, progress } = this.#ports;
+    const car = this.#cars.get(form);
+    if (car === undefined) return;
+    this.#cars.delete(form);
+    const body = bodyOf(Buffer.concat([encodeCarHeader(car.root), ...car.pieces]));
+    const path = `/api/cars?${form}`;
+    await (await client.request("POST", path, { body, isRepeatable: true })).arrayBuffer();
+    progress.add(car.bytes);
+  }
+}

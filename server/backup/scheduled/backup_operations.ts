@@ -1,0 +1,184 @@
+// The operations of a node's backup worker thread. They use the same code as `skyring backup`, so a
+// backup made in the dashboard can also be restored or continued from the command line.
+
+import type { CallInput, CallOutput } from "../../../shared/upkeep/admin/node_calls.ts";
+import { type BackupTask, retentionDelayMs } from "../../../shared/backup/backup_plan.ts";
+import { parseKeepRule } from "../../../shared/backup/keep_rule.ts";
+import { hasCode } from "../../../shared/base/errors.ts";
+import { parseRate } from "../../../shared/base/units.ts";
+import { counted } from "../../../shared/base/words.ts";
+import { SkyringClient } from "../../../web/client/skyring_client.ts";
+import type { Backup } from "../../engine/upkeep/rescue/backup_port.ts";
+import { Semaphore } from "../../platform/work/semaphore.ts";
+import { backUp, failureAt } from "../backup_job.ts";
+import { reportedName } from "../backup_reporter.ts";
+import { restoreBackup } from "../backup_restore.ts";
+import { placeOf, readBackup, storeAt, type Target } from "../backup_target.ts";
+import { misuse } from "../../command/cli_failure.ts";
+import type { Command } from "../../command/command.ts";
+import type { ProgressState } from "../../command/progress.ts";
+import { createTerminal } from "../../command/terminal.ts";
+import { BackupKey } from "../packs/backup_key.ts";
+import { paceOf } from "../packs/object_store.ts";
+import { PackBackup } from "../packs/pack_backup.ts";
+import { isStoreUrl, loginFrom } from "../../transfer/s3/store_login.ts";
+import type { Plan } from "./plan_file.ts";
+import { RunListing } from "./run_listing.ts";
+import { allowedPath, probeBucket, probeFolder } from "./target_probe.ts";
+
+/** The local paths that backups need: the node's data folder, a lock folder, --backup-folder. */
+export interface BackupFolders {
+  readonly dataFolder: string;
+  readonly lockFolder: string;
+  readonly allowedFolder: string | undefined;
+}
+
+/** A backup destination that passed the access test. `exists` is true if it contains a backup. */
+export interface TestedTarget extends Pick<Plan, "name" | "target" | "key" | "login"> {
+  readonly exists: boolean;
+  readonly notes: string[];
+}
+
+type OnPlan = BackupFolders & { readonly plan: Plan };
+
+const testMsMax = 20_000;
+/** How long a backup waits for an unavailable pool, for example during a rolling restart. */
+const patienceMs = 60_000;
+const [linesMax, lineCharactersMax, runsMax] = [12, 1_000, 5_000];
+/** A signal that never aborts, since the node cancels operations by terminating the worker. */
+const { signal } = new AbortController();
+
+/** The operations that a worker thread performs for one configured backup. */
+export class BackupOperations {
+  readonly #onProgress: (progress: ProgressState) => void;
+  readonly #turn = new Semaphore(() => 1);
+  #browsed: { readonly backup: Backup; readonly listing: RunListing } | undefined;
+
+  constructor(onProgress: (progress: ProgressState) => void) {
+    this.#onProgress = onProgress;
+  }
+
+  /**
+   * Tests access to a backup destination, and creates its folder or bucket. If `form.key` is empty,
+   * it generates a new encryption key.
+   */
+  async test(form: BackupFolders & CallInput<"backup.test">): Promise<TestedTarget> {
+    if (!form.isDisk && !isStoreUrl(form.target)) {
+      throw misuse("Cannot use this address: write https://HOST/BUCKET/PREFIX");
+    }
+    const given = form.isDisk ? await allowedPath(form.target, form.allowedFolder) : form.target;
+    const place = placeOf(given, form.dataFolder);
+    const login = place.inBucket && loginFrom(form.credentials, {
+      origin: place.inBucket.url.origin,
+      id: form.keyId || undefined,
+      region: form.region || undefined,
+      source: "the credentials text",
+    });
+    const key = form.key === "" ? new BackupKey() : BackupKey.parse(form.key);
+    const signal = AbortSignal.timeout(testMsMax);
+    using backup = new PackBackup(storeAt(place, { login, signal, pace: undefined }), key);
+    try {
+      const exists = await backup.find();
+      if (!exists) await backup.store.prepare();
+      const notes = form.isDisk
+        ? await probeFolder(backup, form.dataFolder)
+        : await probeBucket(backup, { mustDelete: form.keep !== "all" });
+      return { name: reportedName(place), target: place.name, key: key.hex, login, exists, notes };
+    } catch (error) {
+      const why = signal.aborted
+        ? "it did not respond. Check the address, and that this node can reach it"
+        : hasCode(error, "cannot_decrypt") && form.key === "" &&
+          "it already has a backup. Enter its recovery key, or choose another folder";
+      throw why ? misuse(`Cannot use ${place.name}: ${why}`) : failureAt(place, error);
+    }
+  }
+
+  /**
+   * Runs a backup, verification or restore.
+   * @returns whether the task succeeded, and its output lines
+   * @throws if a backup could not be saved
+   */
+  async perform(
+    { task, ...on }: OnPlan & { readonly task: BackupTask },
+  ): Promise<{ isOk: boolean; lines: string[] }> {
+    const [{ everyMs, keep }, target] = [on.plan, await targetOf(on)];
+    const lines: string[] = [];
+    if (task.kind !== "restore") {
+      const code = await backUp(this.#command({ keep }, lines), {
+        action: "run",
+        target,
+        everyMs,
+        keep: parseKeepRule(keep),
+        keptAgeMs: retentionDelayMs,
+        checkedShare: task.kind === "verify" ? 1 : 0,
+      });
+      return { isOk: code === 0, lines };
+    }
+    using backup = await readBackup(target);
+    const at = new Date(requireRun(backup, task.at)).toISOString();
+    const code = await restoreBackup(this.#command({ at, replace: "" }, lines), {
+      backup,
+      folder: task.name,
+      now: Date.now(),
+      keepsChanged: !task.replaces,
+      summarize: ({ files, equal, changed }) =>
+        [
+          `restored ${counted(files, "file")}`,
+          equal > 0 && `${counted(equal, "file")} already matched the backup`,
+          changed > 0 && !task.replaces && `kept ${counted(changed, "file")} with newer changes`,
+        ].filter(Boolean).join("; "),
+    });
+    return { isOk: code === 0, lines };
+  }
+
+  /** Lists a folder as it was saved by one backup run, by default the newest run. */
+  async browse(place: OnPlan & CallInput<"backup.browse">): Promise<CallOutput<"backup.browse">> {
+    const release = await this.#turn.take();
+    try {
+      const { backup, listing } = this.#browsed ??= {
+        backup: await readBackup(await targetOf(place)),
+        listing: new RunListing(),
+      };
+      const at = requireRun(backup, place.at ?? backup.runs[0]);
+      return {
+        ...await listing.list(backup, { ...place, at }),
+        runs: backup.runs.slice(0, runsMax),
+      };
+    } finally {
+      release();
+    }
+  }
+
+  /** Creates a CLI command context that keeps its last output lines in `lines`. */
+  #command(flags: Readonly<Record<string, string>>, lines: string[]): Command {
+    const say = (line: string): void => {
+      if (lines.push(line.slice(0, lineCharactersMax)) > linesMax) lines.shift();
+    };
+    const terminal = createTerminal({ json: false, quiet: false });
+    return {
+      args: { verb: "backup", operands: [], flags: new Map(Object.entries(flags)) },
+      client: new SkyringClient("http://127.0.0.1", { patienceMs }),
+      terminal: { ...terminal, say, report: say, warn: say, remark() {}, complain() {} },
+      onProgress: this.#onProgress,
+      userFolder: "",
+      signal,
+      now: () => performance.now(),
+    };
+  }
+}
+
+async function targetOf({ plan, dataFolder, lockFolder, allowedFolder }: OnPlan): Promise<Target> {
+  const { login, target, name } = plan;
+  // Check a disk target again, since --backup-folder may have changed after the plan was saved.
+  const place = placeOf(login ? target : await allowedPath(target, allowedFolder), dataFolder);
+  const rate = parseRate(plan.rate);
+  const pace = rate === undefined ? undefined : paceOf(rate, signal);
+  const store = () => storeAt(place, { login, pace, signal, lockFolder });
+  return { ...place, reportedAs: name, pace, encrypted: { key: BackupKey.parse(plan.key), store } };
+}
+
+function requireRun({ runs, name }: Backup, at: number | undefined): number {
+  if (at !== undefined && runs.includes(at)) return at;
+  const why = runs.length === 0 ? "it has no finished run" : "that run has been pruned";
+  throw misuse(`Cannot read ${name}: ${why}`);
+}

@@ -1,0 +1,112 @@
+// What the verbs say about folders: `stat FOLDER`, the question before a rename, and what stays
+// attached to a folder that was deleted.
+
+import { hasCode } from "../../shared/base/errors.ts";
+import { formatCount, formatSize } from "../../shared/base/units.ts";
+import { attachedWithin, attachmentLine } from "../../shared/jobs/folders/attachment.ts";
+import type { FolderAttachment, FolderInfo } from "../../web/client/folders.ts";
+import { CliFailure, exitCodes, misuse } from "./cli_failure.ts";
+import type { Command } from "./command.ts";
+import { agrees } from "./question.ts";
+
+const hiddenText = "other users' access, which only admins can see";
+
+/**
+ * The answer about a folder; undefined if there is none to get. The folder may be missing or
+ * closed, its name encrypted, or the node of an earlier release.
+ */
+export function ifKnown<Answer>(answer: Promise<Answer>): Promise<Answer | undefined> {
+  return answer.catch((error) => {
+    const codes = [
+      "not_found",
+      "forbidden",
+      "method_not_allowed",
+      "bad_setting",
+      "bad_name",
+    ] as const;
+    if (!hasCode(error, ...codes)) throw error;
+    return undefined;
+  });
+}
+
+/** The rows of `stat FOLDER`. */
+export function folderRows(folder: FolderInfo): string[][] {
+  const { name, files, bytes, isWhole, attached, hasHidden, unfinishedRename: rename } = folder;
+  const within = attachedWithin(attached, name);
+  const here = within.filter((item) => item.folder === name).map(({ text }) => text);
+  const groups = {
+    renaming: rename === undefined ? [] : [
+      `${rename.from} to ${rename.to} is not finished`,
+      rename.hasJob
+        ? "a background job will finish the rename; see skyring jobs"
+        : "to finish the rename, run the same mv command again",
+      ...name === rename.to ? [`keys and links may still be listed under ${rename.from}`] : [],
+    ],
+    attached: [...here, ...hasHidden ? [hiddenText] : within.length === 0 ? ["nothing"] : []],
+    below: within.filter((item) => item.folder !== name).map(attachmentLine),
+    above: attached.filter((item) => !within.includes(item)).map(attachmentLine),
+  };
+  return [
+    ["folder", name],
+    ["size", `${isWhole ? "" : "more than "}${formatCount(files, "file")}, ${formatSize(bytes)}`],
+    ...Object.entries(groups).flatMap(([label, lines]) =>
+      lines.map((line, at) => [at === 0 ? label : "", line])
+    ),
+  ];
+}
+
+/**
+ * Runs a rename. If something cannot move, it names that and asks.
+ * @throws {CliFailure} without a yes; what `rename` throws
+ */
+export async function withConfirmation<Result>(
+  command: Command,
+  { from, rename }: {
+    readonly from: string;
+    readonly rename: (confirm: boolean) => Promise<Result>;
+  },
+): Promise<Result> {
+  try {
+    return await rename(false);
+  } catch (error) {
+    const obstacles = hasCode(error, "conflict") ? error.data["obstacles"] : undefined;
+    if (!Array.isArray(obstacles)) throw error;
+    for (const line of obstacles) command.terminal.warn(line);
+    const isConfirmed = command.args.flags.has("yes") ||
+      await agrees(command, `Rename ${from} anyway?`);
+    if (isConfirmed) return await rename(true);
+    const message =
+      `Cannot rename ${from} without confirmation: nothing was moved; use --yes to continue`;
+    throw new CliFailure(exitCodes.failed, message, { cause: error });
+  }
+}
+
+/**
+ * What is attached to a folder or below it, and would hold for a new folder of its name.
+ * @param exceptOf a user whose own attachments are left out
+ */
+export async function lastingAttachments(
+  { client }: Command,
+  folder: string,
+  exceptOf?: string,
+): Promise<readonly string[]> {
+  const info = await ifKnown(client.folders.info(folder));
+  const lasting = (item: FolderAttachment) =>
+    item.kind !== "file-link" && (exceptOf === undefined || item.user !== exceptOf);
+  const lines = attachedWithin(info?.attached ?? [], info?.name ?? folder).filter(lasting);
+  return [...lines.map(attachmentLine), ...info?.hasHidden ? [hiddenText] : []];
+}
+
+/** The choice of --former-access, as a field of a request. */
+export function formerAccessOf({ args: { flags } }: Command): { formerAccess?: string } {
+  const formerAccess = flags.get("former-access");
+  if (formerAccess === undefined) return {};
+  if (formerAccess === "keep" || formerAccess === "end") return { formerAccess };
+  throw misuse("Expected --former-access keep or end");
+}
+
+/** A refusal that needs this choice gets the name of the flag. Any other error stays as it is. */
+export function withFormerAccessFlag(error: unknown): unknown {
+  if (!hasCode(error, "conflict") || error.data["formerAccess"] === undefined) return error;
+  return new CliFailure(exitCodes.failed, `${error.message} with --former-access keep or end`);
+}

@@ -1,0 +1,54 @@
+// Shows the progress of a job that changes a folder. Such a job belongs to the pool, so the user
+// must learn that it continues when the command ends early.
+
+import { hasCode, SkyringError } from "../../shared/base/errors.ts";
+import { counted, whole } from "../../shared/base/words.ts";
+import type { JobProgress, Stayed } from "../../web/client/operations.ts";
+import { type ExitCode, exitCodes } from "./cli_failure.ts";
+import type { Command } from "./command.ts";
+import { startProgress } from "./progress.ts";
+
+/** Runs `work`, which reports its progress. Without a job, it reports only a number of files. */
+export async function withJobProgress<Result>(
+  { terminal, now }: Command,
+  work: (
+    show: (progress: Partial<JobProgress> & { readonly done: number }) => void,
+  ) => Promise<Result>,
+  { startsJob = true }: { readonly startsJob?: boolean } = {},
+): Promise<Result> {
+  const progress = startProgress({ label: "0 files", total: undefined, terminal, now });
+  let job: string | undefined;
+  try {
+    return await work(({ id, done, total }) => {
+      job = id;
+      progress.label(total ? `${whole(done)} of ${counted(total, "file")}` : counted(done, "file"));
+    }).finally(progress.end);
+  } catch (error) {
+    const hasEnded = hasCode(error, "conflict", "forbidden", "unauthorized", "full", "internal");
+    if (job !== undefined && !hasEnded) {
+      terminal.warn(`job ${job} continues in the pool; skyring jobs shows its progress`);
+    }
+    // The node may have started a job before it could send its first response.
+    const isUnanswered = !(error instanceof SkyringError) ||
+      hasCode(error, "unreachable", "timeout");
+    if (job === undefined && startsJob && isUnanswered) {
+      terminal.warn("if the job has started, it continues in the pool; check with skyring jobs");
+    }
+    throw error;
+  }
+}
+
+/** Warns of the files that a job left as they were. @returns the exit code if there are any */
+export function warnOfStayed(
+  { terminal }: Command,
+  { stayed, failed = stayed.length }: {
+    readonly stayed: readonly Stayed[];
+    readonly failed?: number | undefined;
+  },
+): ExitCode | undefined {
+  for (const { name, detail } of stayed) {
+    terminal.warn(detail.includes(` ${name}:`) ? detail : `skipped ${name}: ${detail}`);
+  }
+  if (failed > stayed.length) terminal.warn(`and ${whole(failed - stayed.length)} more`);
+  return failed === 0 ? undefined : exitCodes.failed;
+}

@@ -1,0 +1,45 @@
+// What `skyring login` stores: the addresses of one pool, and their tokens. Only its user reads it.
+
+import { dirname, join } from "node:path";
+import * as v from "valibot";
+import { removeIfThere, writeDurably } from "../platform/disk/durable_file.ts";
+import { readTextFile } from "../platform/disk/text_file.ts";
+import { misuse } from "./cli_failure.ts";
+import { flushNames } from "../platform/disk/flush.ts";
+
+const loginShape = v.object({
+  urls: v.pipe(v.array(v.pipe(v.string(), v.url())), v.minLength(1)),
+  tokens: v.record(v.string(), v.optional(v.string())),
+});
+
+/** Origins of nodes or gateways, and the token of each: a node that was given none made its own. */
+export type Login = v.InferOutput<typeof loginShape>;
+
+/** The file, in the folder that also holds `data/`. */
+export function loginPath(home: string): string {
+  return join(home, "login.json");
+}
+
+/** The stored login, if there is one. @throws {SkyringError} bad_setting */
+export function readLogin(home: string): Login | undefined {
+  const path = loginPath(home);
+  const text = readTextFile(path);
+  if (text === undefined) return undefined;
+  const read = v.safeParse(v.pipe(v.string(), v.parseJson(), loginShape), text);
+  if (read.success) return read.output;
+  throw misuse(`Cannot read ${path}: it is damaged; run skyring login URL or skyring logout`);
+}
+
+/** Replaces the stored login. @throws {SkyringError} disk_failed */
+export async function writeLogin(home: string, login: Login): Promise<void> {
+  const path = loginPath(home);
+  await Deno.mkdir(dirname(path), { recursive: true, mode: 0o700 });
+  const bytes = new TextEncoder().encode(`${JSON.stringify(login, undefined, 2)}\n`);
+  await writeDurably(path, bytes, { mode: 0o600 });
+  await flushNames([path]);
+}
+
+/** Deletes the stored login, if there is one. */
+export async function removeLogin(home: string): Promise<void> {
+  if (await removeIfThere(loginPath(home))) await flushNames([loginPath(home)]);
+}

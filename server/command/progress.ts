@@ -1,0 +1,196 @@
+// Shows the progress of a transfer. A terminal gets a moving bar with rate and time left, other
+// outputs a line every few seconds. The rate is smoothed, so that the time left does not jump.
+// Bytes from an earlier pull count as done, but not for the rate. Unchanged blocks do not count
+// for the rate either, but they do for the time left, since the rest is probably unchanged too.
+
+import { formatRate, formatSize, formatTimeLeft } from "../../shared/base/units.ts";
+import type { Terminal } from "./terminal.ts";
+
+const redrawMs = 100;
+const plainLineMs = 5_000;
+/** A sample this old weighs e times less than a new one. */
+const smoothingMs = 4_000;
+
+/** One transfer, of one file or many. */
+export interface Progress {
+  /** Bytes that were just transferred. */
+  add(bytes: number): void;
+  /** Bytes that were here before. */
+  skip(bytes: number): void;
+  /** Bytes that were just compared, and need no transfer. */
+  keep(bytes: number): void;
+  /** What is done now, such as `3 of 120 files`. */
+  label(text: string): void;
+  /** Why nothing moves. It replaces the label until the next bytes or the next label. */
+  wait(text: string): void;
+  /** Clears the bar. May be called twice. */
+  end(): void;
+}
+
+/** How far a transfer is, in bytes. */
+export interface ProgressState {
+  readonly label: string;
+  readonly done: number;
+  readonly total: number | undefined;
+}
+
+export interface ProgressOptions {
+  /** Receives progress updates. If it is set, no progress bar is drawn. */
+  readonly onProgress?: (state: ProgressState) => void;
+  readonly label: string;
+  /** All bytes; undefined when unknown (standard input). */
+  readonly total: number | undefined;
+  readonly terminal: Pick<Terminal, "errorIsTerminal" | "columns" | "quiet" | "json" | "complain">;
+  /** Milliseconds of any steady clock. */
+  readonly now: () => number;
+}
+
+/** Shows nothing with --quiet, or with --json outside a terminal. @throws never */
+export function startProgress(options: ProgressOptions): Progress {
+  const { terminal, total, now } = options;
+  const hidden = terminal.quiet || (terminal.json && !terminal.errorIsTerminal);
+  const [meter, pace] = [createMeter(now), createMeter(now)];
+  let { label } = options;
+  let waiting: string | undefined;
+  let ended = false;
+  const isLive = terminal.errorIsTerminal || options.onProgress !== undefined;
+  let shownAt = isLive ? -Infinity : now();
+  let delayed: ReturnType<typeof setTimeout> | undefined;
+  const show = (force: boolean): void => {
+    if (hidden || ended) return;
+    if (!force && now() - shownAt < (isLive ? redrawMs : plainLineMs)) {
+      // Show a throttled update later, because it may be the last one before a long wait.
+      if (isLive) delayed ??= setTimeout(() => show(true), redrawMs);
+      return;
+    }
+    clearTimeout(delayed);
+    delayed = undefined;
+    shownAt = now();
+    const reading = { ...meter.read(), donePerSecond: pace.read().bytesPerSecond };
+    if (options.onProgress) return options.onProgress({ label, total, done: reading.done });
+    const line = progressLine({ label: waiting ?? label, total, ...reading }, terminal);
+    terminal.complain(terminal.errorIsTerminal ? `\r\x1b[K${line}` : `${line}\n`);
+  };
+  show(terminal.errorIsTerminal);
+  return {
+    add: (bytes) => {
+      meter.add(bytes);
+      pace.add(bytes);
+      waiting = undefined;
+      show(false);
+    },
+    skip: (bytes) => {
+      meter.skip(bytes);
+      show(false);
+    },
+    keep: (bytes) => {
+      meter.skip(bytes);
+      pace.add(bytes);
+      show(false);
+    },
+    label: (text) => {
+      [label, waiting] = [text, undefined];
+      show(false);
+    },
+    wait: (text) => {
+      waiting = text;
+      show(terminal.errorIsTerminal);
+    },
+    end: () => {
+      if (!ended && !hidden && terminal.errorIsTerminal) terminal.complain("\r\x1b[K");
+      ended = true;
+      clearTimeout(delayed);
+    },
+  };
+}
+
+/** What a summary says about a transfer of `bytes` that skipped unchanged blocks. */
+export function unchangedWords(
+  { keptBytes, bytes }: { readonly keptBytes: number; readonly bytes: number },
+): string {
+  return `only ${formatSize(bytes - keptBytes)} transferred; ${formatSize(keptBytes)} unchanged`;
+}
+
+interface Reading {
+  readonly done: number;
+  readonly bytesPerSecond: number;
+  /** Includes unchanged bytes. */
+  readonly donePerSecond?: number;
+}
+
+function createMeter(now: () => number) {
+  const startedAt = now();
+  let done = 0;
+  let moved = 0;
+  let rate: number | undefined;
+  let sampledAt = startedAt;
+  let sampledMoved = 0;
+  const sample = () => {
+    const elapsed = now() - sampledAt;
+    if (elapsed < redrawMs) return;
+    const latest = ((moved - sampledMoved) / elapsed) * 1_000;
+    const weight = 1 - Math.exp(-elapsed / smoothingMs);
+    rate = rate === undefined ? latest : rate + (latest - rate) * weight;
+    [sampledAt, sampledMoved] = [now(), moved];
+  };
+  return {
+    add: (bytes: number) => {
+      done += bytes;
+      moved += bytes;
+      sample();
+    },
+    skip: (bytes: number) => {
+      done += bytes;
+    },
+    read: (): Reading => {
+      sample();
+      return { done, bytesPerSecond: rate ?? 0 };
+    },
+  };
+}
+
+/**
+ * One line: label, bar, bytes, rate, time left. If it is too long, it loses the bar first, then the
+ * percentage, then the rate. @throws never
+ */
+export function progressLine(
+  state: Reading & { readonly label: string; readonly total: number | undefined },
+  terminal: { readonly errorIsTerminal: boolean; readonly columns: number },
+): string {
+  const { done, total, bytesPerSecond, donePerSecond = bytesPerSecond, label } = state;
+  const rate = formatRate(bytesPerSecond);
+  const width = Math.max(10, terminal.columns - 1);
+  if (total === undefined) {
+    const line = done === 0 ? label : `${label}  ${formatSize(done)}  ${rate}`;
+    return cut(line, terminal, width);
+  }
+  const parts = [
+    label,
+    ...(terminal.errorIsTerminal ? [bar(done, total)] : []),
+    `${percent(done, total)} %`,
+    `${formatSize(done)} of ${formatSize(total)}`,
+    rate,
+    formatTimeLeft(total - done, donePerSecond),
+  ];
+  const shown = [parts, without(parts, 1), without(parts, 1, 2), without(parts, 1, 2, 4)]
+    .map((some) => some.join("  "));
+  const line = shown.find((text) => text.length <= width) ?? shown.at(-1) ?? label;
+  return terminal.errorIsTerminal ? cut(line, terminal, width) : parts.join("  ");
+}
+
+const without = (parts: readonly string[], ...places: readonly number[]) =>
+  parts.filter((_, place) => !places.includes(place));
+
+const cut = (line: string, terminal: { readonly errorIsTerminal: boolean }, width: number) =>
+  terminal.errorIsTerminal ? line.slice(0, width) : line;
+
+/** Whole percent; 100 only when everything is done. */
+function percent(done: number, total: number): number {
+  return total === 0 ? 100 : Math.min(100, Math.floor((done / total) * 100));
+}
+
+function bar(done: number, total: number): string {
+  const cells = 20;
+  const filled = Math.floor((percent(done, total) / 100) * cells);
+  return `[${"=".repeat(filled)}${" ".repeat(cells - filled)}]`;
+}

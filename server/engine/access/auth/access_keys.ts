@@ -1,0 +1,338 @@
+// Makes, finds, lists and revokes access keys. There are three kinds, looked up in this order:
+//
+//   derived  works by its id alone (derived_keys.ts), unless a record says that it is revoked; its
+//            own record lists it, and says whether it is an admin's
+//   root     from this node's settings, with all rights
+//   stored   has a record with its secret (stored_keys.ts)
+//
+// A key that a user has made ends when they cease to be an admin, and with the key with which they
+// asked for it.
+
+import { randomBytes } from "node:crypto";
+import * as v from "valibot";
+import { checkedLabel, makerShape, randomKey } from "./credentials.ts";
+import {
+  asGrant,
+  checkedGrants,
+  folderOfGrant,
+} from "../../../../shared/access/people/key_grants.ts";
+import {
+  type Caller,
+  expiryWithin,
+  type Grant,
+  type Maker,
+  makerOf,
+} from "../../../../shared/access/people/rights.ts";
+import { SkyringError } from "../../../../shared/base/errors.ts";
+import {
+  chosenIdRule,
+  chosenSecretRule,
+  isChosenId,
+  isChosenSecret,
+} from "../../../../shared/files/buckets/key_forms.ts";
+import { isBucketName } from "../../../../shared/names/bucket_name.ts";
+import { ownFolders } from "../../../../shared/names/own_names.ts";
+import type { OwnRecords } from "../../files/own/own_records.ts";
+import {
+  type AccessKey,
+  type AccessRights,
+  makeAccessKey,
+  rightsOf,
+  secretOf,
+} from "./derived_keys.ts";
+import { chosenKeys, openSecret, sealSecret } from "./stored_keys.ts";
+import { restoredSecrets } from "./restored_secrets.ts";
+import { type OwnRecord, type RecordIndex, sortedById } from "../../files/own/record_index.ts";
+
+/** All about a key but its secret. */
+export interface KeyFacts extends AccessRights {
+  readonly label?: string | undefined;
+  readonly maker?: Maker | undefined;
+}
+
+/** A key in a list. Times in ms since the epoch. */
+export interface MadeKey extends KeyFacts {
+  readonly id: string;
+  readonly madeAt: number;
+}
+
+/** A key that works now. During a change of the group's secret, a derived key has two secrets. */
+export interface LiveKey {
+  readonly caller: Caller;
+  readonly secrets: readonly string[];
+}
+
+/** A wish for a key. Without `chosen`, its id and secret are new. */
+export interface KeyWish extends Omit<KeyFacts, "maker"> {
+  readonly chosen?: AccessKey | undefined;
+}
+
+const madeKeys = {
+  folder: ownFolders.access,
+  shape: v.object({
+    isAdmin: v.optional(v.boolean()),
+    label: v.optional(v.string()),
+    maker: v.optional(makerShape),
+  }),
+  isUrgent: true,
+  keysOf: ({ maker }: Partial<KeyFacts>, id: string): string[] =>
+    searchKeysOf({ ...rightsOf(id), maker }),
+};
+const indexedChosenKeys = { ...chosenKeys, keysOf: searchKeysOf };
+const revokedKeys = { folder: ownFolders.revoked, shape: v.object({}), isUrgent: true };
+const allRights: AccessRights = {
+  buckets: undefined,
+  mayWrite: true,
+  isAdmin: true,
+  expiresAt: undefined,
+};
+
+export interface KeyPorts {
+  readonly own: OwnRecords;
+  readonly accounts: {
+    findMaker(maker: Maker): Promise<{ readonly isSuspended: boolean } | undefined>;
+  };
+  /** The pool's keys for access keys, the newest first. */
+  readonly poolKeys: () => readonly Uint8Array[];
+  readonly now: () => number;
+  readonly rootKey?: AccessKey | undefined;
+  /** Runs the write that creates or revokes a key, and records it in the audit log. */
+  readonly audited?: (
+    key: { readonly verb: "create" | "revoke"; readonly id: string },
+    change: () => Promise<void>,
+  ) => Promise<void>;
+}
+
+/**
+ * Makes a key. A chosen one takes the place of one with that id.
+ * @throws {SkyringError} bad_setting; conflict beside a node that knows no grants; as Pool.push()
+ */
+export async function makeKey(
+  ports: KeyPorts,
+  { wish: { chosen, ...wish }, caller }: { readonly wish: KeyWish; readonly caller: Caller },
+): Promise<AccessKey & { readonly expiresAt: number | undefined }> {
+  checkRights(wish, ports.now());
+  const { buckets = [], isAdmin = false, grants } = wish;
+  const facts: KeyFacts = {
+    ...wish,
+    // An older node reads only these two fields, and so finds no right.
+    ...grants && { buckets: [], mayWrite: false },
+    label: wish.label === undefined ? undefined : checkedLabel(wish.label),
+    expiresAt: expiryWithin(caller, wish.expiresAt),
+    maker: makerOf(caller, ports.now()),
+  };
+  const isDerived = chosen === undefined && grants === undefined && buckets.length <= 1;
+  const [poolKey = new Uint8Array(0)] = ports.poolKeys();
+  const key = chosen ?? (isDerived ? makeAccessKey(facts, poolKey) : randomAccessKey());
+  const value = { ...isAdmin && { isAdmin }, label: facts.label, maker: facts.maker };
+  const store = () =>
+    isDerived
+      ? ports.own.change(madeKeys, { id: key.id, edit: () => value })
+      : storeKey(ports, { key, facts });
+  await (ports.audited?.({ verb: "create", id: key.id }, store) ?? store());
+  return { ...key, expiresAt: facts.expiresAt };
+}
+
+/** S3 looks for an id with `SKY` among the keys of users, so this one begins otherwise. */
+function randomAccessKey(): AccessKey {
+  return { id: randomKey().id.replace(/^SKY/, "KEY"), secret: randomBytes(20).toString("hex") };
+}
+
+async function storeKey(
+  ports: KeyPorts,
+  { key: { id, secret }, facts }: { readonly key: AccessKey; readonly facts: KeyFacts },
+): Promise<void> {
+  if (!isChosenId(id)) {
+    throw new SkyringError("bad_setting", `Cannot use id: expected ${chosenIdRule}`);
+  }
+  if (!isChosenSecret(secret)) {
+    throw new SkyringError("bad_setting", `Cannot use secret: expected ${chosenSecretRule}`);
+  }
+  if (id === ports.rootKey?.id) throw inSettings("store", id);
+  const { buckets, mayWrite, isAdmin = false, expiresAt, grants, label, maker } = facts;
+  const value = {
+    buckets: buckets && [...buckets],
+    mayWrite,
+    grants: grants && checkedGrants(grants),
+    isAdmin,
+    label,
+    maker,
+    expiresAt,
+    sealed: sealSecret({ id, secret }, ports.poolKeys()),
+  };
+  await ports.own.prepareForValue(chosenKeys, value);
+  await ports.own.change(chosenKeys, { id, edit: () => value });
+}
+
+function checkRights({ buckets, expiresAt, grants }: AccessRights, now: number): void {
+  if (expiresAt !== undefined && expiresAt <= now) {
+    throw new SkyringError("bad_setting", "Cannot use expires: expected a time in the future");
+  }
+  if (grants !== undefined && buckets !== undefined) {
+    throw new SkyringError(
+      "bad_setting",
+      "Cannot use both buckets and grants: each grant specifies its own bucket",
+    );
+  }
+  if (buckets !== undefined && (buckets.length === 0 || !buckets.every(isBucketName))) {
+    throw new SkyringError(
+      "bad_setting",
+      "Cannot use bucket: expected 3 to 255 characters from A-Z a-z 0-9 . _ -",
+    );
+  }
+}
+
+/** The derived keys that work now, then the stored ones. @throws as Pool.entries() */
+export async function listKeys(
+  ports: KeyPorts,
+  { after, limit }: { readonly after: string | undefined; readonly limit: number },
+): Promise<{
+  readonly items: readonly MadeKey[];
+  readonly next: string | null;
+  readonly stale: boolean;
+}> {
+  // The folder of the derived keys comes first, so one cursor serves both.
+  const made = await ports.own.list(madeKeys, { after, limit });
+  const room = limit - made.items.length;
+  const chosen = made.next === null
+    ? await ports.own.list(chosenKeys, { after, limit: Math.max(1, room) })
+    : undefined;
+  const isFull = room === 0 && chosen?.items.length !== 0;
+  const items: MadeKey[] = [];
+  for (const { id, madeAt } of [...made.items, ...isFull ? [] : chosen?.items ?? []]) {
+    const key = await workingKey(ports, id);
+    if (key !== undefined) items.push({ id, madeAt, ...key.facts });
+  }
+  const next = isFull ? madeKeys.folder + made.items.at(-1)?.id : chosen?.next ?? null;
+  return { items, next, stale: made.stale || chosen?.stale === true };
+}
+
+/**
+ * Finds the valid access keys with a permission on `folder`, on one of its ancestors, or anywhere
+ * in `subtrees`.
+ * @throws as Pool.entries()
+ */
+export function keysNear(
+  ports: KeyPorts,
+  { folder, subtrees }: { readonly folder: string; readonly subtrees: readonly string[] },
+): Promise<MadeKey[]> {
+  return findKeys(ports, (index) => [
+    ...index.above(`folder/${folder}`),
+    ...index.at(`folder/${folder}`),
+    ...subtrees.flatMap((subtree) => [...index.below(`folder/${subtree}`)]),
+  ]);
+}
+
+/** The working keys that a user has created. @throws as Pool.entries() */
+export function keysMadeBy(ports: KeyPorts, user: string): Promise<MadeKey[]> {
+  return findKeys(ports, (index) => index.at(`maker/${user}`));
+}
+
+async function findKeys(
+  ports: KeyPorts,
+  query: (index: RecordIndex<unknown>) => Iterable<OwnRecord<unknown>>,
+): Promise<MadeKey[]> {
+  const keys: MadeKey[] = [];
+  for (const index of [await ports.own.index(madeKeys), await ports.own.index(indexedChosenKeys)]) {
+    for (const { id, madeAt } of sortedById(query(index))) {
+      const key = await workingKey(ports, id);
+      if (key !== undefined) keys.push({ id, madeAt, ...key.facts });
+    }
+  }
+  return keys;
+}
+
+/** A key that works now; undefined when it is unknown, expired or revoked. It needs no quorum. */
+export async function liveKey(ports: KeyPorts, id: string): Promise<LiveKey | undefined> {
+  const key = await workingKey(ports, id);
+  if (key === undefined || key.isSuspended) return undefined;
+  const grants = grantsOfKey(key.facts);
+  const caller: Caller = {
+    kind: "access-key",
+    keyId: id,
+    role: "member",
+    grants,
+    maySeed: false,
+    mayWrite: grants.some(({ access }) => access === "write"),
+    isBucketAdmin: key.facts.isAdmin,
+  };
+  return { caller, secrets: key.secrets };
+}
+
+/** The rights of a key in one form, however they are stored. */
+export function grantsOfKey({ buckets, mayWrite, grants }: Partial<AccessRights>): Grant[] {
+  const folders = buckets?.map((bucket) => `${bucket}/`) ?? [""];
+  return grants?.map(asGrant) ??
+    folders.map((folder) => ({ folder, access: mayWrite ? "write" : "read" }));
+}
+
+function searchKeysOf({ maker, ...rights }: Partial<KeyFacts>): string[] {
+  const folders = grantsOfKey(rights).map((grant) => `folder/${folderOfGrant(grant)}`);
+  return maker === undefined ? folders : [...folders, `maker/${maker.name}`];
+}
+
+interface FoundKey {
+  readonly facts: KeyFacts;
+  readonly secrets: readonly string[];
+  /**
+   * Whether the key's creator is suspended. Such a key is refused, but is still listed and follows
+   * folder renames.
+   */
+  readonly isSuspended?: boolean;
+}
+
+async function workingKey(ports: KeyPorts, id: string): Promise<FoundKey | undefined> {
+  const key = await findKey(ports, id);
+  const { expiresAt = Infinity, maker } = key?.facts ?? {};
+  if (ports.now() >= expiresAt) return undefined;
+  if (key === undefined || maker === undefined) return key;
+  const found = await ports.accounts.findMaker(maker);
+  return found && { ...key, isSuspended: found.isSuspended };
+}
+
+async function findKey(
+  { own, poolKeys, rootKey }: KeyPorts,
+  id: string,
+): Promise<FoundKey | undefined> {
+  const rights = rightsOf(id);
+  if (rights !== undefined) {
+    if (await own.peek(revokedKeys, id) !== undefined) return undefined;
+    const noted = (await own.peek(madeKeys, id))?.value;
+    const facts = { ...noted, ...rights, isAdmin: rights.mayWrite && noted?.isAdmin === true };
+    const secrets = poolKeys().map((key) => secretOf(id, key));
+    return { facts, secrets: [...secrets, ...await restoredSecrets({ own, poolKeys }, id)] };
+  }
+  if (id === rootKey?.id) return { facts: allRights, secrets: [rootKey.secret] };
+  const stored = isChosenId(id) ? (await own.peek(chosenKeys, id))?.value : undefined;
+  const secret = stored && openSecret({ id, ...stored }, poolKeys());
+  if (stored === undefined || secret === undefined) return undefined;
+  const { sealed: _sealed, buckets, expiresAt, ...facts } = stored;
+  return { facts: { ...facts, buckets, expiresAt }, secrets: [secret] };
+}
+
+/** Ends a key at once, on every node. @throws {SkyringError} not_found, and as Pool.push() */
+export async function revokeKey(ports: KeyPorts, id: string): Promise<void> {
+  const revoke = () => revokeUnaudited(ports, id);
+  await (ports.audited?.({ verb: "revoke", id }, revoke) ?? revoke());
+}
+
+/** Revokes a key without an audit entry. @throws {SkyringError} not_found, conflict */
+export async function revokeUnaudited(
+  { own, rootKey }: Pick<KeyPorts, "own" | "rootKey">,
+  id: string,
+): Promise<void> {
+  if (rightsOf(id) !== undefined) {
+    await own.change(revokedKeys, { id, edit: () => ({}) });
+    return await own.remove(madeKeys, id);
+  }
+  if (isChosenId(id) && await own.get(chosenKeys, id)) return await own.remove(chosenKeys, id);
+  if (id === rootKey?.id) throw inSettings("revoke", id);
+  throw new SkyringError("not_found", `Cannot revoke ${id}: it is not an access key`);
+}
+
+function inSettings(verb: string, id: string): SkyringError {
+  return new SkyringError(
+    "conflict",
+    `Cannot ${verb} ${id}: it is set by this node's --access-key`,
+  );
+}

@@ -1,0 +1,115 @@
+// Access keys that lie in a record: those with grants, and those whose id and secret the operator
+// chose, so that programs keep theirs. The secret is encrypted with the pool's key.
+
+import { Buffer } from "node:buffer";
+import { createHmac } from "node:crypto";
+import { xchacha20poly1305 } from "@noble/ciphers/chacha.js";
+import { managedNonce } from "@noble/ciphers/utils.js";
+import * as v from "valibot";
+import { ownFolders } from "../../../../shared/names/own_names.ts";
+import type { OwnRecords } from "../../files/own/own_records.ts";
+import { makerShape } from "./credentials.ts";
+import { keyGrantShape } from "../../../../shared/access/people/key_grants.ts";
+import { type AccessKey, rememberedSecret } from "./derived_keys.ts";
+
+const shape = v.object({
+  buckets: v.optional(v.array(v.string())),
+  mayWrite: v.boolean(),
+  grants: v.optional(v.array(keyGrantShape)),
+  isAdmin: v.boolean(),
+  label: v.optional(v.string()),
+  maker: v.optional(makerShape),
+  expiresAt: v.optional(v.number()),
+  /** One for each of the pool's keys: during a change of the group's secret, nodes differ. */
+  sealed: v.array(v.string()),
+});
+
+/** The kind of these records. The id of one is that of its key. */
+export const chosenKeys = {
+  folder: `${ownFolders.secret}keys/`,
+  shape,
+  isUrgent: true,
+  endsForGood: true,
+} as const;
+
+/** The secret of a key, sealed with each of the pool's keys. */
+export function sealSecret({ id, secret }: AccessKey, poolKeys: readonly Uint8Array[]): string[] {
+  return poolKeys.map((poolKey) => {
+    const sealed = Buffer.from(cipherOf(id, poolKey).encrypt(Buffer.from(secret)));
+    return `${markOf(poolKey)}.${sealed.toString("base64url")}`;
+  });
+}
+
+/** The secret of a stored key; undefined if it was sealed with a key that this node lacks. */
+export function openSecret(
+  { id, sealed }: { readonly id: string; readonly sealed: readonly string[] },
+  poolKeys: readonly Uint8Array[],
+): string | undefined {
+  for (const poolKey of poolKeys) {
+    const make = () => {
+      const [, text] = sealed.find((one) => one.startsWith(`${markOf(poolKey)}.`))?.split(".") ??
+        [];
+      if (text === undefined) return "";
+      return Buffer.from(cipherOf(id, poolKey).decrypt(Buffer.from(text, "base64url"))).toString();
+    };
+    const secret = rememberedSecret(poolKey, { from: `${id} ${sealed}`, make });
+    if (secret !== "") return secret;
+  }
+  return undefined;
+}
+
+/**
+ * Seals all secrets with the pool's present keys, so that they outlive a change of its secret.
+ * Every node does so. One that has not got the new secret yet leaves the seals of the others alone.
+ */
+export async function resealSecrets(
+  own: OwnRecords,
+  poolKeys: readonly Uint8Array[],
+): Promise<void> {
+  for await (const { id, value } of own.all(chosenKeys)) {
+    if (resealed({ id, ...value }, poolKeys) === undefined) continue;
+    await own.changeIfThere(chosenKeys, {
+      id,
+      edit: (key) => ({ ...key, sealed: resealed({ id, ...key }, poolKeys) ?? key.sealed }),
+    });
+  }
+}
+
+/** The seals that a secret should have now; undefined if it keeps those that it has. */
+export function resealed(
+  { id, sealed }: { readonly id: string; readonly sealed: readonly string[] },
+  poolKeys: readonly Uint8Array[],
+): string[] | undefined {
+  const marks = poolKeys.map(markOf);
+  const has = marksIn(sealed);
+  const at = has.indexOf(marks[0] ?? "");
+  const isDue = at === -1 || (at === 0 && has.some((mark) => !marks.includes(mark)));
+  const secret = isDue ? openSecret({ id, sealed }, poolKeys) : undefined;
+  return secret === undefined ? undefined : sealSecret({ id, secret }, poolKeys);
+}
+
+/** The ids of the keys that the newest of the pool's keys does not open. */
+export async function keysOfOldSecrets(
+  own: OwnRecords,
+  [newest]: readonly Uint8Array[],
+): Promise<string[]> {
+  const mark = newest === undefined ? "" : markOf(newest);
+  const all = await Array.fromAsync(own.all(chosenKeys));
+  return all.filter(({ value }) => !marksIn(value.sealed).includes(mark)).map(({ id }) => id);
+}
+
+function marksIn(sealed: readonly string[]): string[] {
+  return sealed.map((one) => one.split(".")[0] ?? "");
+}
+
+function derived(poolKey: Uint8Array, purpose: string): Buffer {
+  return createHmac("sha256", poolKey).update(`skyring chosen key\n${purpose}`).digest();
+}
+
+function markOf(poolKey: Uint8Array): string {
+  return derived(poolKey, "mark").toString("hex", 0, 8);
+}
+
+function cipherOf(id: string, poolKey: Uint8Array) {
+  return managedNonce(xchacha20poly1305)(derived(poolKey, `secret of ${id}`));
+}

@@ -1,0 +1,333 @@
+// Lists links, changes their expiry and revokes them. Callers see the links that they may revoke.
+
+import { versionKey } from "../../../../shared/files/linked_versions.ts";
+import { isRefusal, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import { asCid, type Cid } from "../../../../shared/base/ids.ts";
+import { shareLifetimeMsMax } from "../../../../shared/base/limits.ts";
+import { liveLinksFeature } from "../../../../shared/base/version.ts";
+import {
+  type Caller,
+  controls,
+  expiryWithin,
+  may,
+  mayRevokeLink,
+} from "../../../../shared/access/people/rights.ts";
+import type { OwnPage } from "../../files/own/own_records.ts";
+import { isUnlisted, linkIdIn, linkPath } from "./link_grant.ts";
+import {
+  expiryOf,
+  folderOfLink,
+  linkKeys,
+  linkLists,
+  type LinkPorts,
+  type LinkRecord,
+  linkRecords,
+  linksFeature,
+  makerOfLink,
+} from "./link_records.ts";
+import { dropUnfinished } from "./link_uploads.ts";
+import { topOf } from "../../../../shared/jobs/folders/attachment.ts";
+import { type OwnRecord, sortedById } from "../../files/own/record_index.ts";
+import { readLinkList } from "./open_link.ts";
+
+/** A link as its maker sees it. */
+export interface ListedLink extends Omit<LinkRecord, "password"> {
+  readonly id: string;
+  /** Its path; "" for a caller who may revoke it, but not open all its files. */
+  readonly url: string;
+  readonly expiresAt: number;
+  readonly hasPassword: boolean;
+  /** True if the link tracks a file that is now deleted. Restoring the file revives the link. */
+  readonly isFileDeleted?: boolean;
+}
+
+/** Who lists or revokes links. */
+export interface LinkOwner {
+  readonly caller: Caller;
+}
+
+/** The link of a record. */
+export async function listedLink(
+  { keyOf }: LinkPorts,
+  { id, value: { password, ...record } }: { readonly id: string; readonly value: LinkRecord },
+): Promise<ListedLink> {
+  const url = linkPath({ ...record, id }, await keyOf(id));
+  return {
+    ...record,
+    id,
+    url,
+    expiresAt: expiryOf(id, record),
+    hasPassword: password !== undefined,
+  };
+}
+
+/** A page of links, sorted by initial expiry. @throws {SkyringError} as OwnRecords.list() */
+export async function listLinks(
+  ports: LinkPorts,
+  { caller, after, limit }: LinkOwner & {
+    readonly after: string | undefined;
+    readonly limit: number;
+  },
+): Promise<Omit<OwnPage<never>, "items"> & { readonly items: readonly ListedLink[] }> {
+  const stale = after === undefined && !await ports.own.refresh();
+  const index = await ports.own.index(linkRecords);
+  const owned = [`${caller.name}/`, ...caller.inherited ?? []].map((folder) => `${topOf(folder)}/`);
+  const keys = caller.role === "admin"
+    ? [linkKeys.all]
+    : [caller.id, ...owned].map((revoker) => linkKeys.revoker + revoker);
+  const items: ListedLink[] = [];
+  let last = after?.slice(linkRecords.folder.length) ?? "";
+  const isListed = ({ id, value }: OwnRecord<LinkRecord>): boolean =>
+    id !== last && expiryOf(id, value) > ports.now() && mayRevoke(value, { caller });
+  while (items.length < limit) {
+    const wanted = limit - items.length;
+    const found = sortedById(
+      keys.flatMap((key) => [...index.at(key, last).filter(isListed).take(wanted + 1)]),
+    );
+    const links = await Promise.all(found.slice(0, wanted).map((one) => listedLink(ports, one)));
+    for (const link of await working(ports, links)) {
+      items.push(await withCurrentName(ports, { caller, link: shownTo(caller, link) }));
+    }
+    if (found.length <= wanted) return { items, next: null, stale };
+    last = links.at(-1)?.id ?? last;
+  }
+  return { items, next: linkRecords.folder + last, stale };
+}
+
+/** Lists the links to the named files, even deleted ones. Omits links the caller cannot revoke. */
+export async function linksToFiles(
+  ports: LinkPorts,
+  { caller, names }: LinkOwner & { readonly names: readonly string[] },
+): Promise<ListedLink[]> {
+  const index = await ports.own.index(linkRecords);
+  const records = names.filter((name) => may(caller, "read", name)).flatMap((name) => {
+    if (name.endsWith("/")) return [...index.below(linkKeys.pick + name)];
+    const fileId = ports.files.idOf(name);
+    const unkeyed = index.at(linkKeys.pick + name).filter(({ value }) =>
+      !value.versions && !value.fileId
+    );
+    return [...unkeyed, ...fileId ? index.below(linkKeys.version + versionKey(fileId)) : []];
+  }).filter(({ id, value }) => expiryOf(id, value) > ports.now() && mayRevoke(value, { caller }));
+  const links = await Promise.all(sortedById(records).map((one) => listedLink(ports, one)));
+  const active = await working(ports, links);
+  return await Promise.all(
+    active.map((link) => withCurrentName(ports, { caller, link: shownTo(caller, link) })),
+  );
+}
+
+/** Refuses an expiry in the past, or more than a year ahead. @throws {SkyringError} bad_setting */
+export function checkExpiry(expiresAt: number, now: number): void {
+  const latest = now + shareLifetimeMsMax;
+  if (expiresAt > now && expiresAt <= latest) return;
+  const text = "Cannot use expires: a link must expire in the future, within 366 days";
+  throw new SkyringError("bad_setting", text, { data: { latest } });
+}
+
+/**
+ * Changes when an active link expires. Its URL stays the same.
+ * @throws {SkyringError} not_found, forbidden, bad_setting, conflict (a node is too old)
+ */
+export async function changeExpiry(
+  ports: LinkPorts,
+  { link, signal, caller, expiresAt: requested }: LinkOwner & {
+    readonly link: string;
+    readonly expiresAt: number;
+    readonly signal: AbortSignal;
+  },
+): Promise<ListedLink> {
+  checkExpiry(requested, ports.now());
+  const old = await findLink(ports, { id: linkIdIn(link) ?? "", caller });
+  if (old.expiresAt <= ports.now()) throw unknownLink();
+  const [{ id }, expiresAt] = [old, Math.floor(expiryWithin(caller, requested))];
+  // A link grants access with its creator's permissions, so only the creator or an admin may extend
+  // it. The owner of the shared folder may only make it expire sooner.
+  if (expiresAt > old.expiresAt && caller.role !== "admin" && old.maker?.id !== caller.id) {
+    throw new SkyringError(
+      "forbidden",
+      "Cannot extend that link: only its creator or an admin can",
+    );
+  }
+  await ports.useFeature(liveLinksFeature, signal);
+  const cids = await fixedContentsOf(ports, { id, record: old, signal });
+  await ports.audited({ ...old, expiresAt, verb: "change" }, async () => {
+    const edit = (record: LinkRecord) => ({ ...record, expiresAt });
+    if (!await ports.own.changeIfThere(linkRecords, { id, edit })) throw unknownLink();
+  });
+  await ports.files.updateRetention(cids, { old: old.expiresAt, new: expiresAt });
+  return { ...old, expiresAt };
+}
+
+/** One link that has not ended. @throws {SkyringError} not_found */
+export async function findLink(
+  ports: LinkPorts,
+  { id, ...owner }: LinkOwner & { readonly id: string },
+): Promise<ListedLink> {
+  const record = linkIdIn(id) === id ? await ports.own.get(linkRecords, id) : undefined;
+  if (record === undefined || record.value.endedAt !== undefined || !isOf(record.value, owner)) {
+    throw unknownLink();
+  }
+  const link = await withCurrentName(ports, { ...owner, link: await listedLink(ports, record) });
+  if (link.url === "") throw unknownLink();
+  return link;
+}
+
+/**
+ * Ends a link, which is named by its id or its address.
+ * @throws {SkyringError} not_found, conflict (an old node would go on serving it)
+ */
+export async function endLink(
+  ports: LinkPorts,
+  { link, signal, ...owner }: LinkOwner & { readonly link: string; readonly signal: AbortSignal },
+): Promise<void> {
+  const id = linkIdIn(link);
+  if (id === undefined) throw unknownLink();
+  const record = await requireRecord(ports, id);
+  if (!mayRevoke(record, owner)) {
+    const isShown = record.endedAt === undefined && may(owner.caller, "read", folderOfLink(record));
+    const text = "Cannot revoke that link: only its creator, the folder's owner or an admin can";
+    throw isShown ? new SkyringError("forbidden", text) : unknownLink();
+  }
+  await ports.useFeature(linksFeature, signal);
+  await ports.audited({ ...record, verb: "end", id }, () => markRevoked(ports, { id, record }));
+  await dropUnfinished(ports, { id, ...record });
+  await tryToUpdateRetention(ports, { id, record, signal }, { old: expiryOf(id, record) });
+}
+
+/**
+ * After a link is created or revoked, updates how long the file versions that it serves are kept.
+ * This is best effort.
+ */
+export async function tryToUpdateRetention(
+  ports: LinkPorts,
+  link: Parameters<typeof fixedContentsOf>[1],
+  expiry: { readonly old?: number } = {},
+): Promise<void> {
+  try {
+    const cids = await fixedContentsOf(ports, link);
+    if (cids.length > 0) {
+      await ports.files.whenIndexed(() => ports.files.updateRetention(cids, expiry));
+    }
+  } catch (error) {
+    if (!isRefusal(error)) throw error;
+  }
+}
+
+/**
+ * Finishes a revocation that endLink() has authorized. The link's unfinished uploads expire.
+ * @throws {SkyringError} not_found
+ */
+export async function finishLinkRevocation(ports: RecordPorts, id: string): Promise<void> {
+  await markRevoked(ports, { id, record: await requireRecord(ports, id) });
+}
+
+type RecordPorts = Pick<LinkPorts, "own" | "now">;
+
+/** An unlisted link has no record until it is revoked. @throws {SkyringError} not_found */
+async function requireRecord({ own, now }: RecordPorts, id: string): Promise<LinkRecord> {
+  const stored = (await own.get(linkRecords, id))?.value;
+  if (stored !== undefined) return stored;
+  if (!isUnlisted(id)) throw unknownLink();
+  const none = { subject: "", name: "", folder: "", names: [], files: 0, bytes: 0 };
+  return { kind: "files", ...none, createdAt: now() };
+}
+
+function markRevoked(
+  { own, now }: RecordPorts,
+  { id, record }: { readonly id: string; readonly record: LinkRecord },
+): Promise<void> {
+  const endedAt = now();
+  return own.change(linkRecords, { id, edit: (last = record) => ({ ...last, endedAt }) });
+}
+
+function isOf(
+  link: Pick<LinkRecord, "maker" | "kind" | "folder" | "names">,
+  { caller }: LinkOwner,
+): boolean {
+  const isOwn = link.maker !== undefined && link.maker.id === caller.id;
+  return mayRevokeLink(caller, { folder: folderOfLink(link), isOwn });
+}
+
+/** The owner of any of its files may revoke a link. Records of 0.5.0 name only the first few. */
+function mayRevoke(link: LinkRecord, { caller }: LinkOwner): boolean {
+  return isOf(link, { caller }) ||
+    placesOf(link).some((folder) => mayRevokeLink(caller, { folder, isOwn: false }));
+}
+
+function placesOf(
+  { folder, names, topFolders = [], location }: Omit<LinkRecord, "password">,
+): string[] {
+  return [
+    ...names.filter((name) => name.startsWith(folder)),
+    ...topFolders,
+    ...location ? [location] : [],
+  ];
+}
+
+/** The owner of only some of a link's files gets neither its address nor the other names. */
+function shownTo(caller: Caller, link: ListedLink): ListedLink {
+  if (isOf(link, { caller })) return link;
+  const own = placesOf(link).filter((place) => controls(caller, place));
+  const names = own.filter((place) => !own.some((one) => one !== place && one.startsWith(place)));
+  return { ...link, url: "", names };
+}
+
+/** Leaves out the links of removed users and keys, and those whose only file is gone. */
+async function working(ports: LinkPorts, links: readonly ListedLink[]): Promise<ListedLink[]> {
+  const rights = await Promise.all(links.map((link) => ports.rightsOf(makerOfLink(link))));
+  const single = links.flatMap((link, at) =>
+    link.kind !== "files" || link.files > 1 || link.fileId !== undefined ? [] : {
+      linkId: link.id,
+      cid: asCid(link.subject),
+      name: link.folder + link.name,
+      versions: link.versions,
+      since: link.createdAt,
+      // A link stays in the list while its maker lacks a right, since that may come back.
+      mayRead: (name: string) =>
+        name === link.folder + link.name || !!rights[at]?.may("read", name),
+    }
+  );
+  const gone = new Set(single.map(({ linkId }) => linkId));
+  // While the file index is being built, it may be unknown whether a link's file still exists. Keep
+  // such links in the list, so that they can be revoked.
+  const found = await undefinedIf("not_ready", ports.findContents(single)) ?? single;
+  for (const { linkId } of found) gone.delete(linkId);
+  return links.filter(({ id }, at) => rights[at] !== undefined && !gone.has(id));
+}
+
+/** For a link that tracks a file, fills in the file's current name if the caller may read it. */
+async function withCurrentName(
+  { files }: LinkPorts,
+  { caller, link }: LinkOwner & { readonly link: ListedLink },
+): Promise<ListedLink> {
+  const { fileId, location = link.names[0] ?? "" } = link;
+  if (fileId === undefined) return link;
+  const current = await files.nameOf(link);
+  const [name, isFileDeleted] = [current ?? location, current === undefined];
+  if (may(caller, "read", name)) return { ...link, names: [name], isFileDeleted };
+  // The caller cannot read the file's current location, so hide the link's URL, except from admins
+  // and the link's creator.
+  const mayOpen = caller.role === "admin" || link.maker?.id === caller.id;
+  return { ...link, url: mayOpen ? link.url : "", isFileDeleted };
+}
+
+async function fixedContentsOf(
+  { own }: LinkPorts,
+  { id, record, signal }: {
+    readonly id: string;
+    readonly record: LinkRecord;
+    readonly signal: AbortSignal;
+  },
+): Promise<Cid[]> {
+  if (record.kind !== "files" || record.fileId !== undefined || record.files === 0) return [];
+  if (record.files === 1) return [asCid(record.subject)];
+  return (await readLinkList(await own.files.open(linkLists.folder + id), signal)).map(({ cid }) =>
+    cid
+  );
+}
+
+function unknownLink(): SkyringError {
+  return new SkyringError(
+    "not_found",
+    "Cannot find that link: it may have expired or been revoked",
+  );
+}

@@ -1,0 +1,204 @@
+// The record of a link: what it opens, who created it, and whether it was ended. A record stays
+// until its link has expired. It holds no secret: the address needs the pool's key, and so does a
+// guess at the password.
+
+import type { Cid } from "../../../../shared/base/ids.ts";
+import type { Maker } from "../../../../shared/access/people/rights.ts";
+import * as v from "valibot";
+import { linkKinds } from "../../../../shared/api/link_answers.ts";
+import { versionKey } from "../../../../shared/files/linked_versions.ts";
+import { linkFolder, ownFolders } from "../../../../shared/names/own_names.ts";
+import type { Pool } from "../../files/pool.ts";
+import type { OwnRecords } from "../../files/own/own_records.ts";
+import type { FindContents } from "./kept_contents.ts";
+import { topOf } from "../../../../shared/jobs/folders/attachment.ts";
+import { expiryOfId } from "./link_grant.ts";
+
+/** A record names at most this many of the picked files and folders. */
+export const linkNamesMax = 3;
+
+const shape = v.object({
+  kind: v.picklist(linkKinds),
+  /** As in its grant. */
+  subject: v.string(),
+  name: v.string(),
+  /** The folder that it opens, or to which the names of its files are relative. */
+  folder: v.string(),
+  /** The first few of the files and folders that were picked. */
+  names: v.array(v.string()),
+  /** If its files are in several top folders: those. The owner of each may revoke it. */
+  topFolders: v.optional(v.array(v.string())),
+  /** What it opens, or what was uploaded so far. */
+  files: v.number(),
+  bytes: v.number(),
+  bytesMax: v.optional(v.number()),
+  /**
+   * The unfinished uploads in parts. Their whole sizes count for `bytesMax` already. One that is
+   * being completed since `at` has the size 0, because `bytes` and `files` include it.
+   */
+  unfinished: v.optional(v.array(v.object({
+    id: v.string(),
+    size: v.number(),
+    at: v.number(),
+    isCounted: v.optional(v.boolean()),
+  }))),
+  /** The ID of the file whose current version the link serves. Absent for fixed versions. */
+  fileId: v.optional(v.string()),
+  /** The linked file's last known name, if it has moved. */
+  location: v.optional(v.string()),
+  /** The old name of a rename that may be unfinished. See link_locations.ts. */
+  formerLocation: v.optional(v.string()),
+  /** The versionKey() of each file version that the link is pinned to. Absent before 0.7.0. */
+  versions: v.optional(v.array(v.string())),
+  /** The link's expiry time, if it was changed. It overrides the time encoded in the link's ID. */
+  expiresAt: v.optional(v.number()),
+  createdAt: v.number(),
+  /**
+   * The logical time since which a folder link has shown its folder, if later than `createdAt`.
+   * It is set if the link moves to a folder with trash, or if a node with a fast clock dated an
+   * earlier deletion or overwrite after `createdAt`.
+   */
+  movedAt: v.optional(v.number()),
+  /** None for the admin token. */
+  maker: v.optional(v.object({ id: v.string(), name: v.string() })),
+  /** The key with which it was made. An older node would drop it from `maker`. */
+  makerKey: v.optional(v.string()),
+  password: v.optional(v.string()),
+  /** Whether visitors in the same network pass its files to each other. */
+  crowd: v.optional(v.boolean()),
+  endedAt: v.optional(v.number()),
+});
+
+export type LinkRecord = v.InferOutput<typeof shape>;
+
+/** The maker of a link; undefined for the admin token. */
+export function makerOfLink(
+  { maker, makerKey: key }: Pick<LinkRecord, "maker" | "makerKey">,
+): Maker | undefined {
+  return maker && { ...maker, key };
+}
+
+/** When a link expires, in ms since the epoch. */
+export function expiryOf(id: string, record: Pick<LinkRecord, "expiresAt"> | undefined): number {
+  return record?.expiresAt ?? expiryOfId(id);
+}
+
+/** The folder that contains all that a link opens. */
+export function folderOfLink(
+  { kind, folder, names: [first = "", ...others] }: Pick<LinkRecord, "kind" | "folder" | "names">,
+): string {
+  return kind === "files" && others.length === 0 && first.endsWith("/") ? first : folder;
+}
+
+/** The records, by the ids of their links. */
+export const linkRecords = { folder: linkFolder, shape, keysOf } as const;
+
+/** The prefixes of the keys under which a link is indexed until it is revoked. */
+export const linkKeys = {
+  /** Indexes folder links and upload links by their folder. */
+  folder: "folder/",
+  /** Indexes file links by the folder that contains their files. */
+  files: "files/",
+  /** Indexes, by folder, the file links whose stored list of names may be truncated. */
+  truncated: "truncated/",
+  /** Indexes links by the versionKey() of each version or file that they serve. */
+  version: "version/",
+  /** Indexes links by the name of each file or folder that was selected for sharing. */
+  pick: "pick/",
+  /** Indexes links by who may revoke them: by creator ID, and by top folder for folder owners. */
+  revoker: "revoker/",
+  /** The index key that all links share, for listing them. */
+  all: "all",
+} as const;
+
+function keysOf(link: LinkRecord): string[] {
+  const { kind, location, topFolders = [], maker, endedAt } = link;
+  const names = location === undefined ? link.names : [location];
+  if (endedAt !== undefined) return [];
+  const folder = folderOfLink(link);
+  const tops = [folder, ...names, ...topFolders].map((name) => `${topOf(name)}/`);
+  const revokers = [...tops, ...maker ? [maker.id] : []].map((one) => linkKeys.revoker + one);
+  const places = kind !== "files" ? [linkKeys.folder + folder] : [
+    linkKeys.files + folder,
+    ...(link.fileId ? [versionKey(link.fileId)] : link.versions ?? []).map((key) =>
+      linkKeys.version + key
+    ),
+    ...names.map((name) => linkKeys.pick + name),
+    ...names.length >= linkNamesMax ? [linkKeys.truncated + folder] : [],
+  ];
+  return [linkKeys.all, ...revokers, ...places];
+}
+
+/** The lists behind links to several files. Their ids begin with the expiry, too. */
+export const linkLists = { folder: ownFolders.shares, shape: v.object({}) } as const;
+
+/** The feature of all that a node of 0.1.0 would serve wrongly, or not at all. */
+export const linksFeature = "links";
+
+/** The feature of crowd links. An older node would drop `crowd` when it rewrites a record. */
+export const crowdsFeature = "crowds";
+
+/** What somebody may do now. */
+export interface MakerRights {
+  /** A suspended user's links do not open, but can still be listed and revoked. */
+  readonly isSuspended?: boolean;
+  /** The pool as this person sees it. */
+  readonly pool: Pool;
+  may(action: "read" | "create", name: string): boolean;
+}
+
+/**
+ * Finds the files that share links point to, and keeps the linked versions from expiring. It does
+ * not check permissions. See linked_files.ts.
+ */
+export interface LinkedFiles {
+  /** Fetches the other nodes' latest changes to files. Returns false if some may be missing. */
+  refresh(): Promise<boolean>;
+  /** The name of a link's file in the local catalog; undefined if the file was deleted. */
+  nameOf(link: FollowedFile): Promise<string | undefined>;
+  /** The ID of the file at this path or, if there is none, of the file last deleted there. */
+  idOf(name: string): string | undefined;
+  /**
+   * Runs an update that needs the file index. If the index is still being built, it returns at
+   * once, runs the update when the build ends, and ignores its errors.
+   */
+  whenIndexed(work: () => Promise<void>): Promise<void>;
+  /**
+   * Updates the retention of a link's file versions when the link's expiry changes. Omit
+   * `expiry.old` for a new link, and `expiry.new` for a revoked one.
+   */
+  updateRetention(
+    cids: readonly Cid[],
+    expiry: { readonly old?: number; readonly new?: number },
+  ): Promise<void>;
+}
+
+/** What a node has for links alone. */
+export interface LinkEngine {
+  readonly useFeature: (name: string, signal: AbortSignal) => Promise<void>;
+  readonly findContents: FindContents;
+  readonly files: LinkedFiles;
+  /** Opens content without checking permissions. Pass only CIDs that a checked link grants. */
+  readonly openContent: Pool["openCid"];
+}
+
+export interface LinkPorts extends LinkEngine {
+  readonly own: OwnRecords;
+  /** The key of a link: the pool's, unless the link was restored from another pool. */
+  readonly keyOf: (id: string) => Promise<Uint8Array>;
+  readonly now: () => number;
+  readonly isUser: (name: string) => Promise<boolean>;
+  /** Runs the write that creates, changes or revokes a link, and records it in the audit log. */
+  readonly audited: (
+    link: { readonly verb: "create" | "change" | "end"; readonly id: string } & LinkRecord,
+    change: () => Promise<void>,
+  ) => Promise<void>;
+  /** The rights of a maker, or of the admin token; undefined once that user or key has ended. */
+  readonly rightsOf: (maker: Maker | undefined) => Promise<MakerRights | undefined>;
+}
+
+/** The fields by which a link finds the file that it follows. */
+export type FollowedFile = Pick<
+  LinkRecord,
+  "fileId" | "location" | "folder" | "name"
+>;

@@ -1,0 +1,82 @@
+// Connects share links with file records. It finds a linked file, even after a rename. It
+// also tells file writes which versions to keep for links (shared/files/linked_versions.ts).
+
+import { decodeEntry, type FileEntry } from "../../../../shared/files/file_entry.ts";
+import { lastFileIdOf } from "../../../../shared/files/file_ids.ts";
+import { type ExpiringVersion, fileKey } from "../../../../shared/files/file_record.ts";
+import { type LinkedUntil, versionKey } from "../../../../shared/files/linked_versions.ts";
+import { Histories, type HistoryPorts } from "../../files/history_changes.ts";
+import { recordsByContent } from "../../files/indexed_reads.ts";
+import type { PoolPorts } from "../../files/pool_service.ts";
+import type { OwnRecords } from "../../files/own/own_records.ts";
+import { locateFile, relocateLinks } from "./link_locations.ts";
+import { expiryOf, type LinkedFiles, linkKeys, linkRecords } from "./link_records.ts";
+
+/**
+ * Creates the hooks through which file writes read and update links. `own` is a getter, because the
+ * record store is created after the hooks.
+ */
+export function linkHooksOf(
+  own: () => OwnRecords,
+): Required<Pick<HistoryPorts, "linkedUntil" | "relocateLinks">> {
+  return {
+    linkedUntil: linkedUntilIn(own),
+    relocateLinks: (catalog, relocation) => relocateLinks({ own: own(), catalog }, relocation),
+  };
+}
+
+function linkedUntilIn(own: () => OwnRecords): LinkedUntil {
+  return ({ name, fileId, cid }) => {
+    const index = own().localIndex(linkRecords);
+    // Also search by file name, because links created before 0.7.0 have no file ID.
+    const byName = index.at(linkKeys.pick + name).filter(({ value }) => value.subject === cid);
+    return [...index.at(linkKeys.version + versionKey(fileId, cid)), ...byName]
+      .reduce((latest, { id, value }) => Math.max(latest, expiryOf(id, value)), 0);
+  };
+}
+
+/** Creates the functions that find and retain linked files. They throw the same errors as Pool. */
+export function createLinkedFiles(ports: PoolPorts): LinkedFiles {
+  const { catalog } = ports;
+  const entryOf = (name: string) => decodeEntry(catalog.getAny(fileKey(name))?.value);
+  const namesWith = (key: string) =>
+    Array.fromAsync(recordsByContent(catalog.index, { prefixes: [""], key }), ({ name }) => name);
+  const isIndexed = () => catalog.index.tryRead("", () => Promise.resolve(true));
+  const idOf = (name: string) => lastFileIdOf(name, entryOf(name));
+  return {
+    idOf,
+    refresh: () => ports.freshCatalog(),
+    async nameOf(link) {
+      const found = await locateFile(catalog, link);
+      return found?.cid === undefined ? undefined : found.name;
+    },
+    async updateRetention(cids, expiry) {
+      await ports.freshCatalog();
+      const isAffected = ({ cid, linkedUntil = 0 }: ExpiringVersion) =>
+        linkedUntil === expiry.old && cids.includes(cid);
+      // Set the version's retention (`linkedUntil`) to this link's new expiry, even if that is
+      // earlier. If another link needs the version for longer, saving the file's record raises
+      // `linkedUntil` again.
+      const edit = (entry: FileEntry) => ({
+        ...entry,
+        expiring: entry.expiring.map((one) =>
+          isAffected(one) ? { ...one, linkedUntil: expiry.new } : one
+        ),
+      });
+      for (const cid of new Set(cids)) {
+        for (const name of await namesWith(cid)) {
+          const version = entryOf(name).expiring.find((one) => one.cid === cid);
+          const needed = ports.linkedUntil?.({ name, fileId: idOf(name) ?? "", cid }) ?? 0;
+          if (
+            version === undefined || !isAffected(version) && needed <= (version.linkedUntil ?? 0)
+          ) continue;
+          await new Histories(ports).change(name, { edit, keepsTime: true });
+        }
+      }
+    },
+    async whenIndexed(work) {
+      if (await isIndexed()) return await work();
+      void Promise.allSettled([catalog.index.readComplete([""], work, Infinity)]);
+    },
+  };
+}

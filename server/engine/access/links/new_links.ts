@@ -1,0 +1,217 @@
+// Creates links: to fixed versions of files, to a file or folder as it changes, and for uploads.
+//
+// A link to several files opens a small file of the pool itself, which lists them. The name in such
+// a link ends with a slash, so a link to one file never opens as a list.
+
+import { liveLinksFeature } from "../../../../shared/base/version.ts";
+import { expiryWithin, type Maker } from "../../../../shared/access/people/rights.ts";
+import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import { formatCount } from "../../../../shared/base/units.ts";
+import { versionKey } from "../../../../shared/files/linked_versions.ts";
+import { isOwnName, isOwnRecord, ownNameRefused } from "../../../../shared/names/own_names.ts";
+import { keepFolder } from "../../files/folder_marks.ts";
+import { expiryOfId, linkIdIn, linkPath, newLinkId } from "./link_grant.ts";
+import { checkExpiry, type ListedLink, listedLink, tryToUpdateRetention } from "./link_list.ts";
+import { hashLinkPassword } from "./link_passwords.ts";
+import {
+  crowdsFeature,
+  expiryOf,
+  linkLists,
+  linkNamesMax,
+  type LinkPorts,
+  type LinkRecord,
+  linkRecords,
+  linksFeature,
+  type MakerRights,
+} from "./link_records.ts";
+import {
+  currentFiles,
+  lastPart,
+  type Picked,
+  pickedAs,
+  sharedFilesMax,
+  titleOf,
+} from "./picked_files.ts";
+
+/** A wish for a link. A slash ends the names of folders. */
+export interface LinkWish {
+  readonly kind: LinkRecord["kind"];
+  readonly names: readonly string[];
+  /** In ms since the epoch. */
+  readonly expiresAt: number;
+  readonly password?: string | undefined;
+  /** All that may be uploaded through it, in bytes. */
+  readonly bytesMax?: number | undefined;
+  readonly crowd?: boolean | undefined;
+  /** For a link to one file: serves its current version instead of a fixed one. */
+  readonly follow?: boolean | undefined;
+}
+
+/** Who asks for a link, with the rights of that request. */
+export interface LinkMaker extends MakerRights {
+  readonly user: Maker | undefined;
+  /** When the key of the request expires. */
+  readonly expiresAt?: number | undefined;
+  readonly signal: AbortSignal;
+}
+
+type Target = Pick<
+  LinkRecord,
+  "subject" | "name" | "folder" | "topFolders" | "files" | "bytes" | "fileId" | "versions"
+>;
+
+const cleanedAtOnce = 100;
+
+/** Creates a link. @throws {SkyringError} bad_setting, not_found, conflict (an old node) */
+export async function createLink(
+  ports: LinkPorts,
+  { wish, maker }: { readonly wish: LinkWish; readonly maker: LinkMaker },
+): Promise<ListedLink> {
+  const { kind, password, bytesMax, crowd, follow = false } = wish;
+  const expiresAt = expiryWithin(maker, wish.expiresAt);
+  const createdAt = ports.now();
+  checkWish(wish, createdAt);
+  const picked = pickedAs(wish.names);
+  const id = newLinkId(expiresAt);
+  const target = kind === "files"
+    ? await sharedFiles(ports, { picked, maker, id, follow })
+    : await liveFolder(kind, { picked, maker });
+  const isPlain = kind === "files" && password === undefined && !crowd && !follow;
+  if (follow) await ports.useFeature(liveLinksFeature, maker.signal);
+  if (crowd) await ports.useFeature(crowdsFeature, maker.signal);
+  if (!isPlain) await ports.useFeature(linksFeature, maker.signal);
+  if (kind === "upload") await keepFolder(target.folder.slice(0, -1), maker.pool);
+  const showsSince = kind === "folder"
+    ? await ports.own.facts.exposureTime(target.folder, createdAt)
+    : createdAt;
+  const record: LinkRecord = {
+    kind,
+    ...target,
+    names: picked.picks.slice(0, linkNamesMax),
+    bytesMax,
+    crowd: crowd || undefined,
+    createdAt,
+    ...showsSince > createdAt && { movedAt: showsSince },
+    maker: maker.user && { id: maker.user.id, name: maker.user.name },
+    makerKey: maker.user?.key,
+    password: password && await hashLinkPassword(password, { id, key: await ports.keyOf(id) }),
+  };
+  try {
+    const store = () => ports.own.change(linkRecords, { id, edit: () => record });
+    await ports.audited({ ...record, verb: "create", id }, store);
+  } catch (error) {
+    const mayLackRecord = isPlain && maker.user === undefined;
+    if (!mayLackRecord || !hasCode(error, "full", "metadata_full", "read_only")) throw error;
+    // A pool that can store nothing still gives out its files, by a link as 0.1.0 made them.
+    const url = linkPath({ ...target, id: id.replace(/-.*/, "") }, await ports.keyOf(id));
+    return { ...await listedLink(ports, { id: linkIdIn(url) ?? id, value: record }), url };
+  }
+  // Another node may have overwritten a linked file before it learned of this link. Make sure that
+  // the overwritten version is kept for the link.
+  await tryToUpdateRetention(ports, { id, record, signal: maker.signal });
+  await removeExpired(ports);
+  return { ...await listedLink(ports, { id, value: record }), expiresAt };
+}
+
+function checkWish(
+  { kind, names, expiresAt, password, bytesMax, crowd, follow }: LinkWish,
+  now: number,
+): void {
+  checkExpiry(expiresAt, now);
+  if (follow && (kind !== "files" || names.length !== 1 || names[0]?.endsWith("/"))) {
+    throw new SkyringError("bad_setting", "Cannot use follow: it applies only to a single file");
+  }
+  if (password === "") throw new SkyringError("bad_setting", "Cannot use password: it is empty");
+  if (crowd && kind === "upload") {
+    throw new SkyringError("bad_setting", "Cannot use crowd: it applies only to downloads");
+  }
+  if (kind === "upload" ? Number.isSafeInteger(bytesMax) && bytesMax !== 0 : !bytesMax) return;
+  const why = kind === "upload"
+    ? "an upload link needs a size limit"
+    : "only an upload link has a size limit";
+  throw new SkyringError("bad_setting", `Cannot create link: ${why}`);
+}
+
+async function sharedFiles(
+  { own }: LinkPorts,
+  { picked, maker, id, follow }: { picked: Picked; maker: LinkMaker; id: string; follow: boolean },
+): Promise<Target> {
+  const all = await currentFiles(maker.pool, picked).catch((error) => {
+    if (!hasCode(error, "too_large")) throw error;
+    const text =
+      `Cannot share more than ${formatCount(sharedFilesMax, "file")} in one link: a live view ` +
+      "of a folder (--follow) has no such limit";
+    throw new SkyringError("too_large", text, { data: error.data });
+  });
+  const files = all.filter((file) => !file.name.endsWith("/"));
+  const record = picked.picks.find(isOwnRecord);
+  if (record !== undefined) throw ownNameRefused(record);
+  const unread = files.find(({ name }) => !maker.may("read", picked.folder + name));
+  if (unread) {
+    throw new SkyringError("forbidden", `Cannot create link: you may not read ${unread.name}`);
+  }
+  const [only] = files;
+  if (only === undefined) throw new SkyringError("bad_request", "Cannot share an empty folder");
+  const sum = { files: files.length, bytes: files.reduce((sum, { size }) => sum + size, 0) };
+  const versions = files.flatMap(({ fileId, cid }) => fileId ? versionKey(fileId, cid) : []);
+  if (files.length === 1) {
+    const name = lastPart(only.name);
+    const folder = (picked.folder + only.name).slice(0, -name.length);
+    const what = follow
+      ? { subject: "file", fileId: only.fileId }
+      : { subject: only.cid, versions };
+    return { ...what, name, folder, ...sum };
+  }
+  const list = new Blob([JSON.stringify(files.map(({ fileId: _, ...file }) => file))]);
+  const { info } = await own.files.push(list.stream(), {
+    name: linkLists.folder + id,
+    contentLength: list.size,
+  });
+  const name = `${titleOf(picked) ?? formatCount(files.length, "file")}/`;
+  const tops = picked.folder === "" ? files.map((file) => file.name.replace(/\/.*/s, "/")) : [];
+  const topFolders = [...new Set(tops)].filter((top) => top.endsWith("/"));
+  const spread = topFolders.length > 0 && { topFolders };
+  return { subject: info.cid, name, folder: picked.folder, ...spread, ...sum, versions };
+}
+
+async function liveFolder(
+  kind: "folder" | "upload",
+  { picked: { picks: [folder = "", ...others] }, maker }: { picked: Picked; maker: LinkMaker },
+): Promise<Target> {
+  if (others.length > 0 || !folder.endsWith("/")) {
+    const text =
+      "Cannot create link: specify exactly one folder, with a slash at the end of its name";
+    throw new SkyringError("bad_setting", text);
+  }
+  if (isOwnName(folder)) throw ownNameRefused(folder);
+  if (!maker.may(kind === "upload" ? "create" : "read", folder)) {
+    const action = kind === "upload" ? "write" : "read";
+    throw new SkyringError("forbidden", `Cannot create link: you may not ${action} ${folder}`);
+  }
+  if (kind === "folder") {
+    const { items } = await maker.pool.entries({ prefix: folder, limit: 1, fresh: true });
+    if (items.length === 0) throw new SkyringError("not_found", `Cannot find folder ${folder}`);
+  }
+  return { subject: kind, name: "", folder, files: 0, bytes: 0 };
+}
+
+/**
+ * Deletes some expired links. It scans links in the order of their original expiry, which is
+ * encoded in their IDs, and skips those that are still valid because their expiry was extended.
+ */
+async function removeExpired({ own, now }: LinkPorts): Promise<void> {
+  for (const { folder } of [linkRecords, linkLists]) {
+    let after: string | undefined;
+    for (let removed = 0; removed < cleanedAtOnce;) {
+      const { items: [item] } = await own.files.entries({ prefix: folder, after, limit: 1 });
+      after = item?.kind === "file" ? item.info.name : folder;
+      const id = after.slice(folder.length);
+      if (!(expiryOfId(id) < now())) break;
+      const isExpired = async (read: "peek" | "get") =>
+        expiryOf(id, (await undefinedIf("corrupt", own[read](linkRecords, id)))?.value) < now();
+      if (!await isExpired("peek") || !await isExpired("get")) continue;
+      await own.remove({ folder }, id);
+      removed++;
+    }
+  }
+}

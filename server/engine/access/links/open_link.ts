@@ -1,0 +1,143 @@
+// What a visitor gets through a link.
+//
+// Invariant: a link gives only what its maker may read now, and only what the pool still keeps.
+
+import * as v from "valibot";
+import { joined } from "../../../../shared/base/bytes.ts";
+import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
+import { asCid } from "../../../../shared/base/ids.ts";
+import { topFolderOf } from "../../../../shared/files/quota.ts";
+import type { OpenFile } from "../../files/pool.ts";
+import { openIfThere } from "../../files/pool_reads.ts";
+import { type Grant, isUnlisted, type LinkFault, linkRefused } from "./link_grant.ts";
+import {
+  expiryOf,
+  type LinkPorts,
+  type LinkRecord,
+  linkRecords,
+  makerOfLink,
+  type MakerRights,
+} from "./link_records.ts";
+import type { PickedFile } from "./picked_files.ts";
+
+/** A link that has not ended. Its password is not checked yet. */
+export interface OpenLink extends Grant {
+  /** Links of 0.1.0 have none. */
+  readonly record: LinkRecord | undefined;
+  readonly maker: MakerRights;
+  readonly expiresAt: number;
+}
+
+const listShape = v.array(v.object({
+  name: v.string(),
+  cid: v.pipe(v.string(), v.transform(asCid)),
+  size: v.number(),
+  changedAt: v.number(),
+}));
+
+/** The link of a grant that was checked. @throws {SkyringError} forbidden when it has ended */
+export async function openLink(ports: LinkPorts, grant: Grant): Promise<OpenLink> {
+  const { id } = grant;
+  const record = (await ports.own.get(linkRecords, id).catch((error) => {
+    // A pool that is read-only still serves its files.
+    if (hasCode(error, "no_quorum")) return ports.own.peek(linkRecords, id);
+    throw error;
+  }))?.value;
+  const expiresAt = expiryOf(id, record);
+  if (ports.now() >= expiresAt) throw linkRefused("expired", { expires: expiresAt });
+  const isEnded = record === undefined ? !isUnlisted(id) : record.endedAt !== undefined;
+  const maker = isEnded ? undefined : await ports.rightsOf(record && makerOfLink(record));
+  if (maker === undefined || maker.isSuspended) throw linkRefused("ended");
+  const isLive = record !== undefined && record.kind !== "files";
+  if (isLive && !maker.may(record.kind === "upload" ? "create" : "read", record.folder)) {
+    throw linkRefused("ended");
+  }
+  return { ...grant, record, maker, expiresAt };
+}
+
+/** The version behind a link to one file. @throws {SkyringError} not_found, and as openCid() */
+export async function fileOfLink(
+  ports: LinkPorts,
+  { link, signal }: { readonly link: OpenLink; readonly signal: AbortSignal },
+): Promise<OpenFile> {
+  if (link.record?.fileId !== undefined) {
+    return await openFollowed(ports, {
+      ...link.record,
+      fileId: link.record.fileId,
+      rights: link.maker,
+    });
+  }
+  const cid = asCid(link.subject);
+  await stillKept(ports, { link, files: [{ cid, name: link.name }] });
+  return await ports.openContent(cid, signal, { bySums: true });
+}
+
+/** The versions behind a link to several files, without deleted ones. @throws as fileOfLink() */
+export async function filesOfLink(
+  ports: LinkPorts,
+  { link, signal }: { readonly link: OpenLink; readonly signal: AbortSignal },
+): Promise<readonly PickedFile[]> {
+  const opened = await ports.openContent(asCid(link.subject), signal);
+  return await stillKept(ports, { link, files: await readLinkList(opened, signal) });
+}
+
+/** Reads the stored list of a link to several files. @throws {SkyringError} not_found */
+export async function readLinkList(opened: OpenFile, signal: AbortSignal): Promise<PickedFile[]> {
+  const pieces = await Array.fromAsync(opened.read({ start: 0, end: opened.info.size }, signal));
+  const list = v.safeParse(listShape, JSON.parse(new TextDecoder().decode(joined(pieces))));
+  if (list.success) return list.output;
+  throw new SkyringError("not_found", "Cannot open link: its list of files cannot be read");
+}
+
+/**
+ * Opens the file of a link that always serves the file's current version.
+ * @throws {SkyringError} not_found, forbidden
+ */
+async function openFollowed(
+  ports: LinkPorts,
+  link: LinkRecord & { readonly fileId: string; readonly rights: MakerRights },
+): Promise<OpenFile> {
+  const { fileId, rights } = link;
+  let fault: LinkFault = "deleted";
+  for (const isRetry of [false, true]) {
+    // Refresh the catalog before retrying, since another node may have moved or restored the file.
+    if (isRetry) await ports.files.refresh();
+    const name = await ports.files.nameOf(link);
+    if (name === undefined) continue;
+    if (!rights.may("read", name) || await isInForeignHome(ports, link, name)) {
+      fault = "ended";
+      continue;
+    }
+    const file = await openIfThere(name, rights.pool);
+    if (file?.info.id === fileId) return file;
+  }
+  throw linkRefused(fault);
+}
+
+/**
+ * Whether a linked file has moved into another user's home folder. That user can neither see nor
+ * revoke the link.
+ */
+async function isInForeignHome(
+  { isUser }: LinkPorts,
+  { folder, maker }: LinkRecord,
+  name: string,
+): Promise<boolean> {
+  const top = topFolderOf(name);
+  return top !== undefined && top !== topFolderOf(folder) && top !== maker?.name &&
+    await isUser(top);
+}
+
+async function stillKept<File extends Pick<PickedFile, "cid" | "name">>(
+  { findContents }: LinkPorts,
+  { link: { id, record, maker }, files }: { link: OpenLink; files: readonly File[] },
+): Promise<File[]> {
+  const mayRead = (name: string) => maker.may("read", name);
+  const { folder = "", versions, createdAt: since = 0 } = record ?? {};
+  const sought = files.map((file) => (
+    { file, linkId: id, cid: file.cid, name: folder + file.name, versions, since, mayRead }
+  ));
+  const kept = await findContents(sought);
+  if (kept.length > 0) return kept.map(({ file }) => file);
+  throw linkRefused(sought.some(({ name }) => mayRead(name)) ? "deleted" : "ended");
+}

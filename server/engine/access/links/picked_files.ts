@@ -1,0 +1,130 @@
+// The files behind names and folders that somebody picked, for a link or an archive.
+
+import { SkyringError } from "../../../../shared/base/errors.ts";
+import type { Cid } from "../../../../shared/base/ids.ts";
+import { allowed, checkMark, checkOldName } from "../../../../shared/base/name.ts";
+import { requireCurrent } from "../../files/pool_reads.ts";
+import { dateOf } from "../../../../shared/files/file_attributes.ts";
+import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
+import type { FileInfo, Pool } from "../../files/pool.ts";
+import { requireWhole } from "../../files/pool_reads.ts";
+
+const pageFiles = 200;
+const readAtOnce = 8;
+/** Files behind a link to fixed versions, however they were picked. Its page lists them all. */
+export const sharedFilesMax = 1_000;
+/** Files of one archive. Its directory is built in memory. */
+export const archiveFilesMax = 50_000;
+
+/** One version of a file, under the name that it has in the list or in the archive. */
+export interface PickedFile {
+  readonly name: string;
+  readonly fileId?: string | undefined;
+  readonly cid: Cid;
+  readonly size: number;
+  /** In ms since the epoch. */
+  readonly changedAt: number;
+}
+
+/** Files and folders that somebody picked. A slash ends the names of folders. */
+export interface Picked {
+  readonly picks: readonly string[];
+  /** The folder in which they were picked, with its slash; "" at the top. */
+  readonly folder: string;
+}
+
+/**
+ * All picked files after those of `first`, with their names in the folder.
+ * @throws {SkyringError} too_large: there are more than `limit`; and as Pool.list()
+ */
+export async function filesUnder(
+  pool: Pool,
+  { picks, folder, limit, first = [] }: Picked & {
+    readonly limit: number;
+    readonly first?: readonly PickedFile[];
+  },
+): Promise<PickedFile[]> {
+  const files = [...first];
+  for await (const some of pickedFiles(pool, picks)) {
+    files.push(...some.map((file) => pickedFrom(folder, file)));
+    assertAtMost(files.length, limit);
+  }
+  return files;
+}
+
+function assertAtMost(count: number, limit: number): void {
+  if (count <= limit) return;
+  const text = `Cannot select all these files at once: there are more than ${limit}. ` +
+    "Select fewer files or a subfolder";
+  throw new SkyringError("too_large", text, { data: { limit } });
+}
+
+async function* pickedFiles(
+  pool: Pool,
+  picks: readonly string[],
+): AsyncGenerator<readonly FileInfo[]> {
+  const uncounted = { after: undefined, limit: pageFiles, counted: false };
+  const names = picks.filter((pick) => !pick.endsWith("/"));
+  // Fail unless the catalog is up to date. Otherwise a downloaded archive could silently lack
+  // files. This one refresh also serves the folder listings below.
+  const named = await pool.list({ ...uncounted, prefix: "", names, fresh: true });
+  requireWhole(named);
+  yield named.items;
+  for (const prefix of picks.filter((pick) => pick.endsWith("/"))) {
+    let after: string | undefined;
+    do {
+      const { items, next } = await pool.list({ ...uncounted, prefix, after });
+      yield items;
+      after = next ?? undefined;
+    } while (after !== undefined);
+  }
+}
+
+/** A file as somebody sees it in a folder. */
+export function pickedFrom(
+  folder: string,
+  { name, id, cid, size, ...dates }: FileInfo,
+): PickedFile {
+  const inner = name.startsWith(folder) ? name.slice(folder.length) : name;
+  return { cid, size, changedAt: dateOf(dates), name: inner, fileId: id };
+}
+
+/** The name of the only pick, else of the folder; undefined at the top. */
+export function titleOf({ picks: [only = "", ...others], folder }: Picked): string | undefined {
+  return lastPart(others.length === 0 ? only : folder) || undefined;
+}
+
+/** The name of a file or folder without the folders above it. */
+export function lastPart(name: string): string {
+  return name.replace(/\/$/, "").split("/").at(-1) ?? "";
+}
+
+/** These names as if somebody had picked them in the folder that has all of them. */
+export function pickedAs(names: readonly string[]): Picked {
+  const all = new Set(
+    names.map((name) => allowed(name.endsWith("/") ? checkMark(name) : checkOldName(name))),
+  );
+  const folders = [...all].filter((name) => name.endsWith("/"));
+  const picks = [...all].filter((name) =>
+    !folders.some((outer) => outer !== name && name.startsWith(outer))
+  );
+  let [folder = ""] = picks;
+  while (!picks.every((pick) => pick !== folder && pick.startsWith(folder))) {
+    folder = folder.slice(0, folder.lastIndexOf("/", folder.length - 2) + 1);
+  }
+  return { picks, folder };
+}
+
+/** Reads each file's own record, since a list may not have the newest files yet. */
+export async function currentFiles(pool: Pool, { picks, folder }: Picked): Promise<PickedFile[]> {
+  assertAtMost(picks.length, sharedFilesMax);
+  const first: PickedFile[] = [];
+  await forEachConcurrent(picks.filter((pick) => !pick.endsWith("/")), readAtOnce, async (name) => {
+    const file = await pool.stat(name);
+    requireCurrent(file);
+    first.push(pickedFrom(folder, file));
+  });
+  const folders = picks.filter((pick) => pick.endsWith("/"));
+  const files = await filesUnder(pool, { picks: folders, folder, limit: sharedFilesMax, first });
+  return files.sort((one, other) => one.name < other.name ? -1 : 1);
+}

@@ -1,0 +1,210 @@
+// The records of users and groups. A user's keys and groups lie in the user's own record, so one
+// write ends all that they may do. A removed user keeps an empty record: the restore of a backup
+// adds only what a pool lacks, and must not bring them back.
+
+import * as v from "valibot";
+import { ssoSettingShape } from "../../../../shared/api/sso_answers.ts";
+import {
+  accountFolder,
+  loginPolicyFolder,
+  ownFolders,
+  sharingFolder,
+  ssoFolder,
+} from "../../../../shared/names/own_names.ts";
+import { makerShape } from "../auth/credentials.ts";
+import { keyGrantShape } from "../../../../shared/access/people/key_grants.ts";
+import { syncReportShape } from "../../../../shared/team/computers/sync_report.ts";
+import { accessLevels, roles } from "../../../../shared/access/people/rights.ts";
+import { loginPolicyShape } from "../../../../shared/access/people/login_policy.ts";
+
+const access = v.picklist(accessLevels);
+const grants = v.array(v.looseObject({
+  folder: v.string(),
+  access,
+  /** The owner of the folder gave it, and no admin. An older node takes it for an admin's. */
+  isShared: v.optional(v.boolean()),
+  /** Its holder has inherited the folder. A node of 0.5.0 takes it for a plain permission. */
+  isInherited: v.optional(v.boolean()),
+}));
+
+const key = v.looseObject({
+  id: v.string(),
+  label: v.string(),
+  access,
+  folder: v.optional(v.string()),
+  grants: v.optional(v.array(keyGrantShape)),
+  /** None if the admin token made it, or its user in the dashboard. */
+  maker: v.optional(makerShape),
+  expiresAt: v.optional(v.number()),
+  madeAt: v.number(),
+  /** SHA-256 of the secret, for requests that send it. */
+  hash: v.string(),
+  /** The secret itself, for signatures of S3 (stored_keys.ts). */
+  sealed: v.array(v.string()),
+});
+
+const user = v.looseObject({
+  id: v.string(),
+  displayName: v.optional(v.string()),
+  role: v.picklist(roles),
+  madeAt: v.number(),
+  password: v.optional(v.string()),
+  /** Seals the user's sessions. A new one ends them all. */
+  sessionKey: v.string(),
+  secondFactor: v.optional(v.looseObject({
+    /**
+     * The TOTP secret. It is unencrypted, since a reader of this record can forge sessions anyway.
+     */
+    secret: v.string(),
+    /** The time step of the last accepted code. Only later steps are valid. */
+    lastStep: v.number(),
+    /**
+     * A random ID chosen by the request that last redeemed a code. If two requests submit the same
+     * code, only the one that finds its own ID here succeeds.
+     */
+    lastUse: v.optional(v.string()),
+    recoveryHashes: v.array(v.string()),
+  })),
+  requiresSecondFactor: v.optional(v.boolean()),
+  suspendedAt: v.optional(v.number()),
+  invitation: v.optional(
+    v.object({ hash: v.string(), expiresAt: v.number() }),
+  ),
+  /** Who made the invitation with this hash. An older node would drop it from `invitation`. */
+  inviter: v.optional(v.object({ hash: v.string(), maker: v.optional(makerShape) })),
+  /** When they last ceased to be an admin. A later promotion revives nothing that they had made. */
+  demotedAt: v.optional(v.number()),
+  /** Who they are at a provider, when it last vouched for them, and the groups that it gave. */
+  sso: v.optional(v.object({
+    issuer: v.string(),
+    subject: v.string(),
+    seenAt: v.number(),
+    groups: v.array(v.string()),
+    /** The admin who has linked them. Until the first login, the link ends with that admin. */
+    maker: v.optional(makerShape),
+  })),
+  /** Set when the provider refuses them, or their link ends during a pause. A login clears it. */
+  keysPaused: v.optional(v.boolean()),
+  /** The id of the last removed user whose folders they inherited. */
+  inheritedFrom: v.optional(v.string()),
+  maySeed: v.boolean(),
+  grants,
+  /** Their ids. */
+  groups: v.array(v.string()),
+  keys: v.array(key),
+  /**
+   * The IDs and labels of the user's most recently revoked keys. A ransomware recovery uses the
+   * label to show which computer made a change, even after its key was revoked.
+   */
+  revokedKeys: v.optional(v.array(v.object({ id: v.string(), label: v.string() }))),
+});
+
+const group = v.looseObject({
+  id: v.string(),
+  grants,
+  /** The provider groups whose members join it. Default, and at a node of 0.5.0: its own name. */
+  follows: v.optional(v.array(v.string())),
+});
+
+const sso = v.looseObject({
+  ...ssoSettingShape.entries,
+  /** The client's secret (stored_keys.ts). */
+  sealed: v.array(v.string()),
+  /** Signs the cookie of a login that has begun, so that any node can finish it. */
+  stateKey: v.string(),
+});
+
+export type StoredSso = v.InferOutput<typeof sso>;
+export type StoredKey = v.InferOutput<typeof key>;
+export type StoredUser = v.InferOutput<typeof user>;
+export type StoredGroup = v.InferOutput<typeof group>;
+
+/** The id of such a record is the name of its user. */
+export const userRecords = {
+  folder: `${accountFolder}users/`,
+  shape: v.object({ user: v.nullable(user) }),
+  isUrgent: true,
+} as const;
+
+/** The id of such a record is the name of its group. */
+export const groupRecords = {
+  folder: `${accountFolder}groups/`,
+  shape: v.object({ group: v.nullable(group) }),
+  isUrgent: true,
+} as const;
+
+/** There is one such record, with the id `ssoId`. A removed setting keeps an empty one too. */
+export const ssoRecords = {
+  folder: ssoFolder,
+  shape: v.object({ sso: v.nullable(sso) }),
+  isUrgent: true,
+} as const;
+
+/** The id of that record, and of the secret in it. */
+export const ssoId = "provider";
+
+/** Whether members may share. There is at most one such record, with the id `sharingId`. */
+export const sharingRecords = {
+  folder: sharingFolder,
+  shape: v.object({ isOn: v.boolean() }),
+  isUrgent: true,
+} as const;
+
+/** The id of that record. */
+export const sharingId = "members";
+
+/** The storage schema of the login policy, a single record with the ID `loginPolicyId`. */
+export const loginPolicyRecords = {
+  folder: loginPolicyFolder,
+  shape: v.object({
+    ...loginPolicyShape.entries,
+    /** When the session timeout was last enabled or shortened. Earlier inactivity is ignored. */
+    idleSince: v.number(),
+  }),
+  isUrgent: true,
+} as const;
+export type StoredLoginPolicy = v.InferOutput<typeof loginPolicyRecords.shape>;
+
+/** The id of the login policy's record. */
+export const loginPolicyId = "pool";
+
+/** The policy of a pool whose admins have never changed it. */
+export const defaultLoginPolicy: StoredLoginPolicy = {
+  secondFactor: "optional",
+  idleMinutes: null,
+  idleSince: 0,
+};
+
+/** When a key was last used, by its id. These change often, and decide nothing. */
+export const keyUseRecords = {
+  folder: `${ownFolders.secret}key-uses/`,
+  shape: v.object({ at: v.number() }),
+} as const;
+
+/** What the dashboard remembers for a user, by the user's id. It affects no permission. */
+export const activityRecords = {
+  folder: `${ownFolders.secret}user-activity/`,
+  shape: v.object({
+    /** The user's sync status reports, as stored by 0.6.0. Later releases use computerRecords. */
+    syncs: v.optional(v.array(v.object({ ...syncReportShape.entries, at: v.number() }))),
+    /** Hashes of the shared folders that the user has seen listed. */
+    seenShares: v.optional(v.array(v.string())),
+    /** The time of the last upload through a link that the user has seen listed. */
+    seenUploadsAt: v.optional(v.number()),
+    /** How many files each of the listed changes had then, by the hash of its key. */
+    seenUploads: v.optional(v.record(v.string(), v.number())),
+  }),
+} as const;
+
+const revokedKeysMax = 10;
+
+/**
+ * Returns a copy of the user's record with the key `id` revoked, or with all keys revoked if `id`
+ * is omitted. The IDs and labels of those keys are added to `revokedKeys`.
+ */
+export function withKeysRevoked(user: StoredUser, id?: string): StoredUser {
+  const revoked = user.keys.filter((key) => id === undefined || key.id === id);
+  const labels = [...user.revokedKeys ?? [], ...revoked.map(({ id, label }) => ({ id, label }))];
+  const keys = user.keys.filter((key) => !revoked.includes(key));
+  return { ...user, keys, revokedKeys: labels.slice(-revokedKeysMax) };
+}

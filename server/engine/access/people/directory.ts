@@ -1,0 +1,155 @@
+// All users and groups as this node's catalog has them, in memory. So a request finds its caller
+// without a quorum and without the disk.
+
+import { limitedBy } from "../../../../shared/access/people/key_grants.ts";
+import {
+  type Caller,
+  controls,
+  type Grant,
+  type Maker,
+  may,
+} from "../../../../shared/access/people/rights.ts";
+import type { OwnRecords } from "../../files/own/own_records.ts";
+import {
+  defaultLoginPolicy,
+  groupRecords,
+  loginPolicyId,
+  loginPolicyRecords,
+  sharingId,
+  sharingRecords,
+  ssoId,
+  ssoRecords,
+  type StoredGroup,
+  type StoredKey,
+  type StoredLoginPolicy,
+  type StoredSso,
+  type StoredUser,
+  userRecords,
+} from "./account_records.ts";
+
+/** A user with the rights of their groups. */
+export interface KnownUser {
+  readonly name: string;
+  readonly stored: StoredUser;
+  readonly caller: Caller;
+}
+
+/** A user's name and record. */
+export type NamedUser = Pick<KnownUser, "name" | "stored">;
+
+export interface Directory {
+  /** By name, in the order of the names. */
+  readonly users: ReadonlyMap<string, KnownUser>;
+  readonly groups: ReadonlyMap<string, StoredGroup>;
+  /** By id, also the expired ones. */
+  readonly keys: ReadonlyMap<string, { readonly user: KnownUser; readonly key: StoredKey }>;
+  readonly sso: StoredSso | undefined;
+  readonly membersShare: boolean;
+  readonly loginPolicy: StoredLoginPolicy;
+  /** Whether the pool has ever had a user. */
+  readonly isUsed: boolean;
+}
+
+/** Compares who reaches two names, for the pool's moves (AccessRules in file_removal.ts). */
+export function accessRules(
+  accounts: { directory(): Promise<Directory> },
+): Record<"losesReaders" | "gainsOwner", (from: string, to: string) => Promise<boolean>> {
+  const someUser = async (test: (caller: Caller) => boolean) =>
+    (await accounts.directory()).users.values().some(({ caller }) => test(caller));
+  return {
+    losesReaders: (from, to) =>
+      someUser((user) => may(user, "read", from) && !may(user, "read", to)),
+    gainsOwner: (from, to) => someUser((user) => controls(user, to) && !controls(user, from)),
+  };
+}
+
+/**
+ * The maker of something, with the rights that they have now through the key that they used. This
+ * is the one rule by which what a credential makes ends with it. @returns undefined once it has
+ */
+export function callerOfMaker(
+  directory: Directory,
+  { maker, now }: { readonly maker: Maker; readonly now: number },
+): Caller | undefined {
+  const user = directory.users.get(maker.name);
+  if (user?.stored.id !== maker.id) return undefined;
+  const { role, demotedAt = 0 } = user.stored;
+  if (maker.adminAt !== undefined && (role !== "admin" || maker.adminAt <= demotedAt)) {
+    return undefined;
+  }
+  return maker.key === undefined ? user.caller : callerOfKey(directory, { id: maker.key, now });
+}
+
+/** Who comes with the key of a user; undefined if it does not work. */
+export function callerOfKey(
+  directory: Directory,
+  { id, now }: { readonly id: string; readonly now: number },
+): Caller | undefined {
+  const { user, key } = directory.keys.get(id) ?? {};
+  if (user === undefined || key === undefined || now >= (key.expiresAt ?? Infinity)) {
+    return undefined;
+  }
+  if (!hasItsMaker(directory, { key, now })) return undefined;
+  return { ...limitedBy(user.caller, key), keyId: id, expiresAt: key.expiresAt };
+}
+
+/** Whether the key of a user has not ended with its maker. */
+export function hasItsMaker(
+  directory: Directory,
+  { key: { maker }, now }: { readonly key: StoredKey; readonly now: number },
+): boolean {
+  return maker === undefined || callerOfMaker(directory, { maker, now }) !== undefined;
+}
+
+/** Whether a user is suspended, or acts through a key that a suspended user has created. */
+export function isSuspended(
+  directory: Directory,
+  { name, key }: Pick<Maker, "name" | "key">,
+): boolean {
+  if (directory.users.get(name)?.stored.suspendedAt !== undefined) return true;
+  const maker = directory.keys.get(key ?? "")?.key.maker;
+  return maker !== undefined && isSuspended(directory, maker);
+}
+
+/** The login policy in this node's catalog. */
+export async function readLoginPolicy(own: OwnRecords): Promise<StoredLoginPolicy> {
+  return (await own.peek(loginPolicyRecords, loginPolicyId))?.value ?? defaultLoginPolicy;
+}
+
+/** Stored rights as callers and answers have them. */
+export function plainGrants(grants: readonly Grant[]): Pick<Grant, "folder" | "access">[] {
+  return grants.map(({ folder, access }) => ({ folder, access }));
+}
+
+/** Reads all of it. @throws as OwnRecords.all() */
+export async function readDirectory(own: OwnRecords): Promise<Directory> {
+  const groups = new Map<string, StoredGroup>();
+  for await (const { id, value: { group } } of own.all(groupRecords)) {
+    if (group !== null) groups.set(id, group);
+  }
+  const sso = (await own.peek(ssoRecords, ssoId))?.value.sso ?? undefined;
+  const records = await Array.fromAsync(own.all(userRecords));
+  const homes = records.flatMap(({ id, value }) => value.user === null ? [] : `${id}/`);
+  const users = records.flatMap(({ id: name, value: { user: stored } }): KnownUser[] => {
+    if (stored === null) return [];
+    const { id, role, maySeed } = stored;
+    const joined = [...groups.values()].filter((group) => stored.groups.includes(group.id));
+    const grants = [stored, ...joined].flatMap((holder) => plainGrants(holder.grants));
+    const rights = { role, grants, maySeed: maySeed || role === "admin", mayWrite: true };
+    // The folder of a user has no other owner, even if its name once belonged to a removed one.
+    const inherited = stored.grants.filter(({ folder, isInherited }) =>
+      isInherited && !homes.some((home) => folder.startsWith(home))
+    ).map(({ folder }) => folder);
+    const heir = inherited.length > 0 && { inherited };
+    return [{ name, stored, caller: { kind: "user", name, id, ...rights, ...heir } }];
+  });
+  return {
+    users: new Map(users.map((user) => [user.name, user])),
+    groups,
+    keys: new Map(users.flatMap((user) => user.stored.keys.map((key) => [key.id, { user, key }]))),
+    sso,
+    membersShare: (await own.peek(sharingRecords, sharingId))?.value.isOn ?? true,
+    loginPolicy: await readLoginPolicy(own),
+    isUsed: records.length > 0 || sso !== undefined,
+  };
+}

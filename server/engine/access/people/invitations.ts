@@ -1,0 +1,136 @@
+// How people choose their own password: by an invitation from an admin, or with their old one.
+
+import { expiryWithin, makerOf } from "../../../../shared/access/people/rights.ts";
+import {
+  assertPasswordFits,
+  tidyDisplayName,
+} from "../../../../shared/access/people/account_forms.ts";
+import { isSame } from "../auth/signing.ts";
+import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import type { StoredUser } from "./account_records.ts";
+import { withAudit } from "./pending_commands.ts";
+import { hashOf, nameIn, randomId } from "../auth/credentials.ts";
+import {
+  assertAdmin,
+  editUser,
+  editUserAndKeys,
+  type PeoplePorts,
+  requireUser,
+} from "./user_changes.ts";
+import { isOpenInvitation, newPassword } from "./users.ts";
+import type { PasswordReset } from "../../../../shared/api/login_answers.ts";
+import type { NamedUser } from "./directory.ts";
+import { changeOwnLogin, type Confirmation, confirmIdentity } from "./second_factor.ts";
+
+const invitationMs = 7 * 24 * 3_600_000;
+
+/**
+ * Creates an invitation, replacing the last one. Without `revokeSessions`, the current password
+ * works until the invitation is used.
+ * @returns its path, and when it expires in ms @throws {SkyringError} not_found, forbidden
+ */
+export async function inviteUser(
+  ports: PeoplePorts,
+  name: string,
+  { revokeSessions, revokeKeys }: PasswordReset = {},
+): Promise<{ readonly path: string; readonly expires: number }> {
+  assertAdmin(ports.caller);
+  if ((await ports.accounts.directory()).sso?.passwords === false) {
+    const text =
+      `Cannot invite ${name}: passwords are disabled. Link them to the single sign-on provider ` +
+      "instead";
+    throw new SkyringError("conflict", text);
+  }
+  const code = `${name}~${randomId()}`;
+  const expiresAt = expiryWithin(ports.caller, ports.now() + invitationMs);
+  const invitation = { hash: hashOf(code), expiresAt };
+  // Revoking a key also revokes the invitations created with it. So do not tie this invitation to
+  // the caller's key if the caller is revoking their own keys.
+  const isOwnKeyRevoked = revokeKeys && ports.caller.name === name;
+  const creator = isOwnKeyRevoked ? { ...ports.caller, keyId: undefined } : ports.caller;
+  const inviter = { hash: invitation.hash, maker: makerOf(creator, ports.now()) };
+  const revoked = revokeSessions && { password: undefined, sessionKey: randomId() };
+  const edit = (user: StoredUser) => ({ ...user, ...revoked, invitation, inviter });
+  const detail = [revokeSessions && "password and sessions revoked", revokeKeys && "keys revoked"]
+    .filter(Boolean).join(", ");
+  await withAudit(
+    ports,
+    { action: "user.invite", subject: name, detail },
+    () => editUserAndKeys(ports.own, { name, edit, revokeKeys }),
+  );
+  return { path: `/invitation/${code}`, expires: invitation.expiresAt };
+}
+
+/** The name of the user whom a code invites; undefined if it is wrong, used or expired. */
+export async function invitedBy(ports: PeoplePorts, code: string): Promise<string | undefined> {
+  const name = nameIn(code);
+  const user = await undefinedIf("not_found", requireUser(ports.own, name));
+  if (user === undefined || !isInvited(user, { code, now: ports.now() })) return undefined;
+  return await isOpenInvitation(user, ports) ? name : undefined;
+}
+
+/** Sets the password. Anybody may. @throws {SkyringError} not_found, bad_setting */
+export async function acceptInvitation(
+  ports: PeoplePorts,
+  { code, password, displayName = "" }: {
+    readonly code: string;
+    readonly password: string;
+    readonly displayName?: string;
+  },
+): Promise<NamedUser> {
+  const ended = new SkyringError(
+    "not_found",
+    "Cannot use this invitation: it has been used or has expired",
+  );
+  const name = await invitedBy(ports, code);
+  if (name === undefined) throw ended;
+  await ports.accounts.assertPasswordsOn();
+  const fields = await newPassword(password);
+  const deed = { action: "user.password", subject: name, detail: "by invitation" };
+  const stored = await withAudit({ ...ports, caller: { name } }, deed, () =>
+    editUser(ports.own, {
+      name,
+      edit(user) {
+        if (!isInvited(user, { code, now: ports.now() })) throw ended;
+        if (user.suspendedAt !== undefined) {
+          throw new SkyringError(
+            "forbidden",
+            "Cannot use this invitation: the account is suspended",
+          );
+        }
+        return {
+          ...user,
+          ...fields,
+          displayName: tidyDisplayName(displayName) ?? user.displayName,
+        };
+      },
+    }));
+  return { name, stored };
+}
+
+/**
+ * Changes the caller's password, which ends their sessions.
+ * @throws {SkyringError} forbidden, bad_setting, busy
+ */
+export async function changePassword(
+  ports: PeoplePorts,
+  { old, password, revokeKeys, ...given }: Confirmation & {
+    readonly old: string;
+    readonly revokeKeys?: boolean | undefined;
+  },
+): Promise<NamedUser> {
+  // Validate the new password first, so that an invalid one does not waste a second-factor code.
+  assertPasswordFits(password);
+  const user = await confirmIdentity(ports, { ...given, password: old });
+  const fields = await newPassword(password);
+  const change = { user, action: "user.password", revokeKeys, edit: () => fields };
+  return await changeOwnLogin(ports.accounts, change);
+}
+
+function isInvited(
+  { invitation }: StoredUser,
+  { code, now }: { readonly code: string; readonly now: number },
+): boolean {
+  return invitation !== undefined && now < invitation.expiresAt &&
+    isSame(hashOf(code), invitation.hash);
+}

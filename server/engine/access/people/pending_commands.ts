@@ -1,0 +1,261 @@
+// Records of commands that change accounts, keys, links, nodes or settings and have not finished.
+// A command stores its record before its first write, and deletes it after its audit entry.
+//
+// The record lets a repeated command tell an interrupted run from a wrong name, and lets any node
+// finish a command whose node has crashed (folders/interrupted_commands.ts).
+//
+// Invariant: access never depends on such a record, so a command also runs if the pool refuses it.
+
+import * as v from "valibot";
+import { type ErrorCode, hasCode, isRefusal, undefinedIf } from "../../../../shared/base/errors.ts";
+import { sha256Text, toHex } from "../../../../shared/base/hash.ts";
+import { commandFolder } from "../../../../shared/names/own_names.ts";
+import {
+  audit,
+  auditEntryShape,
+  type AuditPorts,
+  type Deed,
+  hasAuditLog,
+  newAuditEntry,
+  storeAuditEntry,
+} from "./audit.ts";
+
+/** A command counts as interrupted once no node has worked on it for this long. */
+const claimMs = 30_000;
+/** A command that the pool could not finish can be repeated for this long. */
+const keepMs = 30 * 86_400_000;
+
+const finalCodes: readonly ErrorCode[] = [
+  "bad_name",
+  "bad_request",
+  "bad_setting",
+  "conflict",
+  "exists",
+  "forbidden",
+  "not_found",
+  "precondition_failed",
+  "too_large",
+];
+
+const bequestShape = v.object({
+  heir: v.string(),
+  heirId: v.string(),
+  userId: v.string(),
+  folders: v.array(v.string()),
+});
+
+/** Who inherits which folders when a user is removed. */
+export type Bequest = v.InferOutput<typeof bequestShape>;
+
+const shape = v.object({
+  /** The action and its target, such as `["group.remove", "office"]`. */
+  key: v.array(v.string()),
+  auditId: v.string(),
+  entry: auditEntryShape,
+  /** What finishing needs to know once the target has changed, such as ids or folder names. */
+  cleanup: v.array(v.string()),
+  bequest: v.optional(bequestShape),
+  /** Identifies the permission that a revocation removes, if names are reused. Since 0.7.0. */
+  grant: v.optional(v.object({
+    /** The ID of the user or group that loses access. */
+    holderId: v.string(),
+    /**
+     * A logical time at which the folder had the name in this record. If the revocation is
+     * interrupted, the pool finds the folder by following the renames since that time.
+     */
+    namedAt: v.number(),
+  })),
+  /** When a node last worked on it, in ms since the epoch. */
+  claimedAt: v.number(),
+  /** Set if the pool tried to finish it and was refused. It does not try again. */
+  hasFailed: v.optional(v.boolean()),
+});
+
+const pendingRecords = { folder: commandFolder, shape } as const;
+
+/** A command that has started, with the audit entry to write when it has taken effect. */
+export type PendingCommand = v.InferOutput<typeof shape>;
+
+/** Records a command, replacing an earlier run with this key. Call it before the first write. */
+export async function beginCommand(
+  ports: AuditPorts,
+  { key, deed, cleanup = [], bequest, grant }: Pick<PendingCommand, "bequest" | "grant"> & {
+    readonly key: readonly string[];
+    readonly deed: Deed;
+    readonly cleanup?: readonly string[];
+  },
+): Promise<PendingCommand> {
+  const { own, now } = ports.accounts.options;
+  const prepared = newAuditEntry(ports, deed);
+  const intent = { key: [...key], cleanup: [...cleanup], ...bequest && { bequest } };
+  const pending = { ...intent, ...grant && { grant }, ...prepared, claimedAt: now() };
+  await logRefusal(ports, own.change(pendingRecords, { id: idOf(key), edit: () => pending }));
+  return pending;
+}
+
+/** The unfinished command with this key, if any. @throws {SkyringError} no_quorum */
+export async function findCommand(
+  { accounts }: AuditPorts,
+  key: readonly string[],
+): Promise<PendingCommand | undefined> {
+  return (await accounts.options.own.get(pendingRecords, idOf(key)))?.value;
+}
+
+/** All unfinished commands with one action, including those that are still running. */
+export async function listCommands(
+  { accounts }: AuditPorts,
+  action: string,
+): Promise<PendingCommand[]> {
+  const list = (fresh: boolean) =>
+    Array.fromAsync(accounts.options.own.all(pendingRecords, { fresh }));
+  // A command must not fail because some node cannot confirm that the list is complete.
+  const all = await undefinedIf("no_quorum", list(true)) ?? await list(false);
+  return all.map(({ value }) => value).filter(({ entry }) => entry.action === action);
+}
+
+/** Changes the record of a command, unless the command has finished. */
+export async function amendCommand(
+  { accounts }: AuditPorts,
+  { key }: PendingCommand,
+  change: Partial<PendingCommand>,
+): Promise<void> {
+  const edit = (record: PendingCommand) => ({ ...record, ...change });
+  await accounts.options.own.changeIfThere(pendingRecords, { id: idOf(key), edit });
+}
+
+/** Writes the audit entry of a command, optionally with another detail, and deletes its record. */
+export async function finishCommand(
+  ports: AuditPorts,
+  { key, auditId, entry }: PendingCommand,
+  detail: string = entry.detail,
+): Promise<void> {
+  await storeAuditEntry(ports.accounts, { auditId, entry: { ...entry, detail } });
+  await discardCommand(ports, key);
+}
+
+/** Deletes the record of a command without writing an audit entry. */
+export async function discardCommand(ports: AuditPorts, key: readonly string[]): Promise<void> {
+  await logRefusal(ports, ports.accounts.options.own.remove(pendingRecords, idOf(key)));
+}
+
+/** Awaits a step of a command. If the step is rejected for certain, the command is discarded. */
+export async function discardIfRejected<Result>(
+  ports: AuditPorts,
+  { pending, step, refusals = [] }: Pick<AuditedChange<Result>, "refusals"> & {
+    readonly pending: PendingCommand;
+    readonly step: Promise<Result>;
+  },
+): Promise<Result> {
+  try {
+    return await step;
+  } catch (error) {
+    if (isFinalRefusal(error) || hasCode(error, ...refusals)) {
+      await discardCommand(ports, pending.key);
+    }
+    throw error;
+  }
+}
+
+/** The audit entry of a change. */
+export interface AuditedChange<Result> extends Deed {
+  /** Whether the result needs an entry. By default, every result does. */
+  readonly isLogged?: (result: Result) => boolean;
+  /** The detail of the entry, if only the result tells it. */
+  readonly detailOf?: (result: Result) => string;
+  /** Further codes with which this change is rejected before its first write. */
+  readonly refusals?: readonly ErrorCode[];
+  /** What the pool needs to finish the change after a crash. */
+  readonly cleanup?: readonly string[];
+}
+
+/** Makes a change and writes its audit entry. A crash in between leaves a record of the attempt. */
+export async function withAudit<Result>(
+  ports: AuditPorts,
+  { detailOf, isLogged = () => true, refusals = [], cleanup = [], ...deed }: AuditedChange<Result>,
+  change: () => Promise<Result>,
+): Promise<Result> {
+  if (!await undefinedIf("not_ready", hasAuditLog(ports.accounts))) {
+    const result = await change();
+    // The change may have created the first group.
+    if (isLogged(result)) {
+      await audit(ports, { ...deed, ...detailOf && { detail: detailOf(result) } });
+    }
+    return result;
+  }
+  const key = [deed.action, deed.subject, deed.detail ?? ""];
+  const pending = await beginCommand(ports, { key, deed, cleanup });
+  const result = await discardIfRejected(ports, { pending, refusals, step: change() });
+  if (isLogged(result)) await finishCommand(ports, pending, detailOf?.(result));
+  else await discardCommand(ports, key);
+  return result;
+}
+
+/**
+ * Awaits a long step of a command, and keeps other nodes from taking the command over. If the step
+ * is cancelled or refused, only a person can repeat the command.
+ */
+export async function keepClaimed(
+  ports: AuditPorts,
+  { pending, step }: { readonly pending: PendingCommand; readonly step: Promise<void> },
+): Promise<void> {
+  const { now, log } = ports.accounts.options;
+  const note = (change: Partial<PendingCommand>) =>
+    amendCommand(ports, pending, change)
+      .catch((error) => log.warn("command_claim_not_renewed", { error }));
+  const timer = setInterval(() => note({ claimedAt: now() }), claimMs / 3);
+  await step.finally(() => clearInterval(timer)).catch(async (error) => {
+    if (isFinalRefusal(error)) await note({ hasFailed: true });
+    throw error;
+  });
+}
+
+/**
+ * Calls `finish` for each interrupted command that this node can claim, and deletes expired
+ * records. @returns how many commands were finished @throws as OwnRecords.change()
+ */
+export async function takeOverCommands(
+  ports: AuditPorts,
+  finish: (pending: PendingCommand) => Promise<void>,
+): Promise<number> {
+  const { own, now, log } = ports.accounts.options;
+  const isIdle = ({ claimedAt }: PendingCommand) => Math.abs(now() - claimedAt) > claimMs;
+  let finished = 0;
+  for (const { id, value } of await Array.fromAsync(own.all(pendingRecords))) {
+    if (value.hasFailed && now() - value.claimedAt > keepMs) await own.remove(pendingRecords, id);
+    if (value.hasFailed || !isIdle(value)) continue;
+    const claim: { won?: PendingCommand | undefined } = {};
+    const edit = (record: PendingCommand) => {
+      claim.won = isIdle(record) ? { ...record, claimedAt: now() } : undefined;
+      return claim.won ?? record;
+    };
+    if (!await own.changeIfThere(pendingRecords, { id, edit }) || !claim.won) continue;
+    try {
+      await finish(claim.won);
+      finished++;
+    } catch (error) {
+      if (!isRefusal(error)) throw error;
+      log.warn("command_not_finished", { action: value.entry.action, error });
+      if (!isFinalRefusal(error)) continue;
+      await amendCommand(ports, value, { hasFailed: true });
+    }
+  }
+  return finished;
+}
+
+/** After any other error, the write may have taken effect, or may succeed later. */
+function isFinalRefusal(error: unknown): boolean {
+  return hasCode(error, ...finalCodes) && !error.retriable;
+}
+
+async function logRefusal({ accounts }: AuditPorts, write: Promise<void>): Promise<void> {
+  try {
+    await write;
+  } catch (error) {
+    if (!isRefusal(error)) throw error;
+    accounts.options.log.warn("command_record_not_written", { error });
+  }
+}
+
+function idOf(key: readonly string[]): string {
+  return toHex(sha256Text(JSON.stringify(key))).slice(0, 32);
+}

@@ -1,0 +1,20 @@
+// Keeps what is made for a caller, such as their pool, for as long as their rights stay the same.
+
+import { RecentMap } from "../../../../shared/base/recent_map.ts";
+import type { Caller } from "../../../../shared/access/people/rights.ts";
+
+/** More people than this at one node only make it slower. */
+const callersMax = 128;
+
+/** `make`, called once for each user and set of rights. */
+export function perCaller<Made>(make: (caller: Caller) => Made): (caller: Caller) => Made {
+  const kept = new RecentMap<string, Made>(callersMax);
+  return (caller) => {
+    const key = JSON.stringify(caller);
+    const known = kept.get(key);
+    if (known !== undefined) return known;
+    const made = make(caller);
+    kept.set(key, made);
+    return made;
+  };
+}

@@ -1,0 +1,98 @@
+// Which content a member may have by its CID: that of the files which they may read. A CID is no
+// secret, since anybody who guesses a file can compute it. So foreign content gets the same answer
+// as content that the pool does not have.
+//
+// Mostly a CID comes from an answer that this member got a moment ago, and those are remembered.
+// All others are looked up in the file index, so a download can continue on another node.
+
+import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
+import type { Cid } from "../../../../shared/base/ids.ts";
+import { RecentMap } from "../../../../shared/base/recent_map.ts";
+import { codecOf, isCid, parseCidBytes } from "../../../../shared/blocks/cid.ts";
+import { readDagNode } from "../../../../shared/blocks/dag_node.ts";
+import { blocksOf } from "../../blocks/dag_blocks.ts";
+import type { Pool } from "../../files/pool.ts";
+import type { FileRecord } from "../../../../shared/files/file_record.ts";
+import { deepFilesKey } from "../../names/index/record_facts.ts";
+
+/** A few pages of a list, or the links of a few inner blocks. */
+const rememberedMax = 4_096;
+
+/** The content of one member. */
+export class ReadableContent {
+  readonly #pool: Pick<Pool, "filesByContent" | "block">;
+  readonly #known = new RecentMap<Cid, true>(rememberedMax);
+
+  /**
+   * @param pool `pool.filesByContent` must return only files that the user may read, whereas
+   * `pool.block` must read any block without checking permissions
+   */
+  constructor(pool: Pick<Pool, "filesByContent" | "block">) {
+    this.#pool = pool;
+  }
+
+  /** Remembers the CIDs in an answer that the member was given. */
+  note(items: readonly object[]): void {
+    for (const item of items) {
+      const cid: unknown = Reflect.get(item, "cid");
+      if (typeof cid === "string" && isCid(cid)) this.#known.set(cid, true);
+    }
+  }
+
+  /** Whether it is known without a search that the member may have this. */
+  knows(cid: Cid): boolean {
+    return this.#known.get(cid) === true;
+  }
+
+  /** Returns the CIDs that belong to files which the member may read. @throws as Pool */
+  async among(cids: readonly Cid[]): Promise<ReadonlySet<Cid>> {
+    const missing = new Set(cids.filter((cid) => !this.knows(cid)));
+    const found = (cid: Cid) => missing.delete(cid) && this.#known.set(cid, true);
+    await Promise.all([...missing].map(async (cid) => {
+      for await (const _ of this.#pool.filesByContent([""], cid)) return found(cid);
+      return false;
+    }));
+    const wantsInner = () => [...missing].some((cid) => codecOf(cid) === "dag-pb");
+    for await (const file of wantsInner() ? this.#pool.filesByContent([""], deepFilesKey) : []) {
+      (await this.#innerOf(file)).forEach(found);
+      if (!wantsInner()) break;
+    }
+    return new Set(cids.filter((cid) => !missing.has(cid)));
+  }
+
+  /**
+   * Refuses foreign content. `look` reads the name that most likely has it, or had it.
+   * @throws {SkyringError} not_found
+   */
+  async require(cid: Cid, look?: () => Promise<{ readonly cid: Cid | null }>): Promise<void> {
+    if (this.knows(cid)) return;
+    const present = await look?.().catch((error) => {
+      if (!hasCode(error, "not_found")) throw error;
+    });
+    if (present?.cid === cid || (await this.among([cid])).has(cid)) return;
+    throw new SkyringError("not_found", `Cannot find ${cid} in your folders`, { data: { cid } });
+  }
+
+  /** A block. Who may have it may have those below it. @throws as require() and Pool.block() */
+  async block(cid: Cid, signal: AbortSignal | undefined): Promise<Uint8Array> {
+    await this.require(cid);
+    const bytes = await this.#pool.block(cid, signal);
+    const links = codecOf(cid) === "dag-pb" ? readDagNode(bytes)?.hashes ?? [] : [];
+    this.note(links.map(parseCidBytes));
+    return bytes;
+  }
+
+  /** The inner blocks of a file that has more of them than its root. */
+  async #innerOf({ cid: root, size }: FileRecord): Promise<readonly Cid[]> {
+    const inner: Cid[] = [];
+    try {
+      for await (const { cid } of blocksOf({ root, size }, (cid) => this.#pool.block(cid))) {
+        if (codecOf(cid) === "dag-pb") inner.push(cid);
+      }
+    } catch (error) {
+      // One lost file must not hide the others.
+      if (!hasCode(error, "unavailable", "not_found")) throw error;
+    }
+    return inner;
+  }
+}

@@ -1,0 +1,52 @@
+// Who has asked for the ticket of a browser tab. A ticket is only signed, and lets its tab read
+// every block. So a record names the user, and nodes drop the tab once that user may not seed.
+
+import * as v from "valibot";
+import { makerShape } from "../auth/credentials.ts";
+import { Accounts } from "./accounts.ts";
+import type { PeoplePorts } from "./user_changes.ts";
+import { makerOf } from "../../../../shared/access/people/rights.ts";
+import { hasCode } from "../../../../shared/base/errors.ts";
+import { ticketLifeMs } from "../../../../shared/base/limits.ts";
+import { ownFolders } from "../../../../shared/names/own_names.ts";
+
+/** The id of such a record is the tab's peer id. */
+const seederRecords = {
+  folder: `${ownFolders.secret}seeders/`,
+  shape: v.object({ maker: makerShape, at: v.number() }),
+  isUrgent: true,
+} as const;
+
+/** A tab shows its ticket only when it connects, and may stay connected for long after that. */
+const keepMs = 90 * ticketLifeMs;
+
+/** Call it before a caller gets a ticket. @throws as OwnRecords.change() */
+export async function noteSeeder(
+  { own, caller, now }: Pick<PeoplePorts, "own" | "caller" | "now">,
+  peer: string,
+): Promise<void> {
+  const [maker, at] = [makerOf(caller), now()];
+  const known = (await own.peek(seederRecords, peer))?.value;
+  if (maker === undefined) return known && await own.remove(seederRecords, peer);
+  const isNoted = known?.maker.id === maker.id && known.maker.key === maker.key;
+  if (isNoted && at - known.at < keepMs / 2) return;
+  await own.change(seederRecords, { id: peer, edit: () => ({ maker, at }) });
+}
+
+/** Whether the ticket of a tab has ended with the right of its user, or cannot be checked yet. */
+export async function isBarred(accounts: Accounts, peer: string): Promise<boolean> {
+  try {
+    const maker = (await accounts.options.own.peek(seederRecords, peer))?.value.maker;
+    return maker !== undefined && (await accounts.callerOf(maker))?.maySeed !== true;
+  } catch (error) {
+    if (hasCode(error, "not_ready")) return true;
+    throw error;
+  }
+}
+
+/** Deletes the records of tabs that have not asked for long. @throws as OwnRecords.remove() */
+export async function dropOldSeeders({ options: { own, now } }: Accounts): Promise<void> {
+  for await (const { id, value } of own.all(seederRecords)) {
+    if (now() - value.at > keepMs) await own.remove(seederRecords, id);
+  }
+}

@@ -1,0 +1,180 @@
+// The keys of users. One key serves S3, WebDAV and the API. It has no rights of its own: at each
+// request it gets the present ones of its user, less its limits.
+
+import { keyRightsText } from "../../../../shared/words/key_words.ts";
+import { type KeyRow, madeByOf, type NewKey } from "../../../../shared/api/people_answers.ts";
+import { type Directory, hasItsMaker } from "./directory.ts";
+import {
+  allowsChanges,
+  checkedGrants,
+  grantsOfUserKey,
+} from "../../../../shared/access/people/key_grants.ts";
+import { SkyringError } from "../../../../shared/base/errors.ts";
+import { folderOfRight } from "../../../../shared/access/people/account_forms.ts";
+import {
+  expiryWithin,
+  type Grant,
+  makerOf,
+  may,
+  sees,
+} from "../../../../shared/access/people/rights.ts";
+import { resealed, sealSecret } from "../auth/stored_keys.ts";
+import {
+  keyUseRecords,
+  type StoredKey,
+  type StoredUser,
+  userRecords,
+  withKeysRevoked,
+} from "./account_records.ts";
+import { Accounts } from "./accounts.ts";
+import { beginCommand, findCommand, finishCommand, withAudit } from "./pending_commands.ts";
+import { checkedLabel, hashOf, randomKey } from "../auth/credentials.ts";
+import {
+  assertSelfOrAdmin,
+  editUser,
+  makeFolders,
+  type PeoplePorts,
+  requireUser,
+} from "./user_changes.ts";
+
+/** All keys of a user must fit into one record. */
+const keysMax = 50;
+
+/** The keys of a user, for that user or an admin. @throws {SkyringError} not_found, forbidden */
+export async function listUserKeys(ports: PeoplePorts, name: string): Promise<readonly KeyRow[]> {
+  assertSelfOrAdmin(ports.caller, name, "read");
+  const keys = keptKeys(
+    await requireUser(ports.own, name),
+    await ports.accounts.directory(),
+    ports,
+  );
+  return await Promise.all(keys.map((key) => userKeyRow(key, ports.accounts)));
+}
+
+/** Creates a key. @throws {SkyringError} bad_setting, not_found, forbidden, too_large, conflict */
+export async function makeUserKey(
+  ports: PeoplePorts,
+  { name, ...wish }: NewKey & { readonly name: string },
+): Promise<KeyRow & { readonly secret: string }> {
+  const { accounts, caller, own, now } = ports;
+  assertSelfOrAdmin(caller, name);
+  const { id, secret } = randomKey();
+  const isOwnLogin = caller.name === name && caller.keyId === undefined;
+  const key: StoredKey = {
+    id,
+    label: checkedLabel(wish.label),
+    ...limitsOf(wish),
+    maker: isOwnLogin ? undefined : makerOf(caller, caller.name === name ? undefined : now()),
+    expiresAt: expiryWithin(caller, wish.expires ?? undefined),
+    madeAt: now(),
+    hash: hashOf(secret),
+    sealed: sealSecret({ id, secret }, ports.accessKeys()),
+  };
+  if ((key.expiresAt ?? Infinity) <= now()) {
+    throw new SkyringError("bad_setting", "Cannot use expires: expected a time in the future");
+  }
+  const directory = await accounts.directory();
+  const owner = directory.users.get(name)?.caller;
+  const grants = grantsOfUserKey(key);
+  const foreign = grants.find(({ folder, isPattern }) =>
+    owner && !isPattern && !sees(owner, folder)
+  );
+  if (foreign !== undefined) {
+    const text = `Cannot create this key: ${name} cannot read ${foreign.folder}`;
+    throw new SkyringError("forbidden", text);
+  }
+  await own.prepareForValue(userRecords, { user: { keys: [key] } });
+  const rights = key.grants
+    ? keyRightsText(grants)
+    : `${key.access} on ${key.folder ?? "all own folders"}`;
+  const detail = `${id} "${key.label}", ${rights}`;
+  await withAudit(ports, { action: "key.create", subject: name, detail }, () =>
+    editUser(own, {
+      name,
+      edit(user) {
+        const others = keptKeys(user, directory, ports).filter((other) => other.id !== id);
+        if (others.length < keysMax) return { ...user, keys: [...others, key] };
+        // Drop expired keys only at the key limit. Until then, users can see why such a key fails.
+        const working = others.filter(({ expiresAt = Infinity }) => expiresAt > now());
+        if (working.length < keysMax) return { ...user, keys: [...working, key] };
+        const text = `Cannot create a key: ${name} already has ${keysMax} keys. Revoke one first`;
+        throw new SkyringError("too_large", text, { data: { limit: keysMax } });
+      },
+    }));
+  const isFolder = ({ folder, isPattern }: Grant) => !isPattern && folder.endsWith("/");
+  await makeFolders(
+    ports.pool,
+    grants.filter((grant) => isFolder(grant) && owner && may(owner, "write", grant.folder)),
+  );
+  return { ...await userKeyRow(key, accounts), secret };
+}
+
+function limitsOf(
+  { access = "write", folder, grants }: NewKey,
+): Pick<StoredKey, "access" | "folder" | "grants"> {
+  if (grants === undefined) return { access, folder: folderOfRight(folder ?? "") || undefined };
+  if (!folder && (access === "write" || !allowsChanges(grants))) {
+    return { access: allowsChanges(grants) ? "write" : "read", grants: checkedGrants(grants) };
+  }
+  const text =
+    "Cannot use grants together with folder or access: each grant has its own folder and access";
+  throw new SkyringError("bad_setting", text);
+}
+
+/** Leaves out the keys that have ended with their maker. Expired ones stay in the list. */
+function keptKeys(
+  stored: StoredUser,
+  directory: Directory,
+  { now }: Pick<PeoplePorts, "now">,
+): StoredKey[] {
+  // This node's directory may lack a key that was made a moment ago, and with it that key's maker.
+  return stored.keys.filter((key) =>
+    !directory.keys.has(key.id) || hasItsMaker(directory, { key, now: now() })
+  );
+}
+
+/** Ends a key at all nodes. @throws {SkyringError} not_found, forbidden */
+export async function revokeUserKey(
+  ports: PeoplePorts,
+  { name, id }: { readonly name: string; readonly id: string },
+): Promise<void> {
+  assertSelfOrAdmin(ports.caller, name);
+  const key = (await requireUser(ports.own, name)).keys.find((one) => one.id === id);
+  const command = ["key.revoke", name, id];
+  const deed = { action: "key.revoke", subject: name, detail: `${id} "${key?.label}"` };
+  const pending = key === undefined
+    ? await findCommand(ports, command)
+    : await beginCommand(ports, { key: command, deed });
+  if (!pending) throw new SkyringError("not_found", `Cannot find key ${id} of ${name}`);
+  await editUser(ports.own, {
+    name,
+    edit: (user) => withKeysRevoked(user, id),
+  });
+  await ports.own.remove(keyUseRecords, id);
+  await finishCommand(ports, pending);
+}
+
+/** Seals all secrets with the pool's present keys, so that they outlive a change of its secret. */
+export async function resealUserKeys(
+  accounts: Accounts,
+  poolKeys: readonly Uint8Array[],
+): Promise<void> {
+  for (const { name, stored } of (await accounts.directory()).users.values()) {
+    if (stored.keys.every((key) => resealed(key, poolKeys) === undefined)) continue;
+    await editUser(accounts.options.own, {
+      name,
+      edit: (user) => ({
+        ...user,
+        keys: user.keys.map((key) => ({ ...key, sealed: resealed(key, poolKeys) ?? key.sealed })),
+      }),
+    });
+  }
+}
+
+/** A key without its secret. */
+export async function userKeyRow(key: StoredKey, accounts: Accounts): Promise<KeyRow> {
+  const { id, label, access, folder = null, expiresAt: expires = null, madeAt } = key;
+  const usedAt = await accounts.usedAt(id) ?? null;
+  const more = { ...key.grants && { grants: key.grants }, ...madeByOf(key.maker) };
+  return { id, label, access, folder, expires, madeAt, usedAt, ...more };
+}

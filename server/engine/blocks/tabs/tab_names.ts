@@ -1,0 +1,56 @@
+// What seeding tabs have told this node about themselves, for the picture of the ring. Nothing else
+// depends on it, so it is taken on trust and kept in memory.
+
+import {
+  type NamedTab,
+  reportedTabCharactersMax,
+  reportedTabsMax,
+} from "../../../../shared/cluster/membership/node_report.ts";
+import { tabsMax } from "../../../../shared/base/tab_limits.ts";
+import { tabMark } from "../../../../shared/cluster/membership/tab_count.ts";
+
+/** A tab tells its blocks at least once a minute. A browser may delay that in the background. */
+const keptMs = 5 * 60_000;
+/** The first that fits counts: each browser also names those that it descends from. */
+const browsers = [
+  ["Edge", /Edg\w*\//],
+  ["Firefox", /Firefox\/|FxiOS\//],
+  ["Chrome", /Chrom\w*\/|CriOS\//],
+  ["Safari", /Safari\//],
+] as const;
+
+/** What one tab has told, with the user and the User-Agent of its request. */
+export interface TabNews {
+  readonly peer: string;
+  readonly blocks: number;
+  readonly user: string | undefined;
+  readonly userAgent: string;
+}
+
+/** The tabs whose pages come from this node. */
+export class TabNames {
+  readonly #now: () => number;
+  /** The one that told longest ago comes first. */
+  readonly #tabs = new Map<string, NamedTab & { readonly at: number }>();
+
+  constructor(now: () => number) {
+    this.#now = now;
+  }
+
+  note({ peer, blocks, user, userAgent }: TabNews): void {
+    const browser = browsers.find(([, pattern]) => pattern.test(userAgent))?.[0] ?? "Browser";
+    const owner = user?.slice(0, reportedTabCharactersMax - browser.length - 3).toWellFormed();
+    const name = owner === undefined ? browser : `${owner}'s ${browser}`;
+    this.#tabs.delete(peer);
+    this.#tabs.set(peer, { mark: tabMark(peer), name, blocks, at: this.#now() });
+    for (const old of [...this.#tabs.keys()].slice(0, -tabsMax)) this.#tabs.delete(old);
+  }
+
+  /** Those with the most blocks, as many as a report has room for. */
+  largest(): NamedTab[] {
+    return [...this.#tabs.values()].filter(({ at }) => this.#now() - at < keptMs)
+      .map(({ mark, name, blocks }) => ({ mark, name, blocks }))
+      .sort((one, other) => other.blocks - one.blocks || one.mark - other.mark)
+      .slice(0, reportedTabsMax);
+  }
+}

@@ -1,0 +1,124 @@
+// Compares this node's clock with the members' now and then. If it differs from more than half of
+// the clocks that answer, this node changes nothing. Other nodes would refuse its stamps, or place
+// them before older ones. A jump of the clock is noticed before the next change. When two nodes
+// differ, both refuse, since nobody can tell which one is wrong.
+
+import { counted } from "../../../../shared/base/words.ts";
+import { SkyringError } from "../../../../shared/base/errors.ts";
+import type { NodeId } from "../../../../shared/base/ids.ts";
+import { stampAheadMsMax } from "../../../../shared/base/limits.ts";
+import { formatDuration } from "../../../../shared/base/units.ts";
+import type { StepReport, Workers } from "../../../platform/work/workers.ts";
+
+export interface ClockWatchOptions {
+  /** Other members that this node can ask now. */
+  readonly peers: () => readonly NodeId[];
+  /** A member's time in ms since the epoch; undefined when it did not answer. */
+  readonly ask: (peer: NodeId, signal: AbortSignal) => Promise<number | undefined>;
+  readonly workers: Pick<Workers, "start">;
+  /** Milliseconds since the epoch, and milliseconds that never go back. */
+  readonly now: () => number;
+  readonly monotonic: () => number;
+}
+
+const everyMs = 5_000;
+/**
+ * The interval between clock comparisons while the nodes agree. It can be long, because a jump of
+ * the local clock is detected without a request.
+ */
+const agreedRestMs = 60_000;
+const askedMax = 7;
+/** Half of the difference that others refuse, so this node notices first. */
+const offMsMin = stampAheadMsMax / 2;
+
+/** Compares the clocks in a loop. fault() tells what is wrong. */
+export class ClockWatch {
+  readonly #options: ClockWatchOptions;
+  #wake: () => void = () => undefined;
+  /** Wall clock minus monotonic clock at the last comparison; undefined before the first. */
+  #base: number | undefined;
+  /** How far this clock is ahead of the others, if that is too far. */
+  #aheadMs: number | undefined;
+
+  constructor(options: ClockWatchOptions) {
+    this.#options = options;
+  }
+
+  start(): void {
+    const step = (signal: AbortSignal) => this.#step(signal);
+    this.#wake = this.#options.workers.start({ name: "clock watch", everyMs, step }).wake;
+  }
+
+  /** Compares soon, since a member came. @throws never */
+  wake(): void {
+    this.#wake();
+  }
+
+  /** What is wrong with the clock, in plain words; undefined when it seems right. */
+  fault(): string | undefined {
+    if (this.#aheadMs !== undefined) {
+      const by = formatDuration(Math.abs(this.#aheadMs));
+      const way = this.#aheadMs > 0 ? "ahead of" : "behind";
+      return `clock off: it is ${by} ${way} the other nodes' clocks`;
+    }
+    if (this.#options.peers().length === 0) return undefined;
+    if (this.#base === undefined) {
+      // The first comparison often precedes the connections, and writes wait for the next one.
+      this.#wake();
+      return "this node's clock is still being compared with the other nodes' clocks";
+    }
+    const jump = this.#drift() - this.#base;
+    if (Math.abs(jump) < offMsMin) return undefined;
+    this.#wake();
+    return `clock off: it jumped by ${formatDuration(Math.abs(jump))} and is being checked ` +
+      "against the other nodes";
+  }
+
+  /** How far this clock is ahead while it is wrong, in steps of ten seconds. */
+  report(): { readonly aheadMs: number } | undefined {
+    if (this.#aheadMs === undefined) return undefined;
+    return { aheadMs: Math.round(this.#aheadMs / 10_000) * 10_000 };
+  }
+
+  /** @throws {SkyringError} not_ready before the first comparison; clock_off */
+  assertRight(): void {
+    const fault = this.fault();
+    if (fault === undefined) return;
+    if (this.#base === undefined) {
+      const text = "Cannot make changes yet: this node is starting";
+      throw new SkyringError("not_ready", text, { retriable: true });
+    }
+    throw new SkyringError("clock_off", `Cannot change anything through this node: ${fault}`, {
+      data: { aheadMs: Math.round(this.#aheadMs ?? 0), limit: stampAheadMsMax },
+      retriable: true,
+    });
+  }
+
+  #drift(): number {
+    return this.#options.now() - this.#options.monotonic();
+  }
+
+  async #step(signal: AbortSignal): Promise<StepReport> {
+    const { peers, ask, now, monotonic } = this.#options;
+    const asked = peers().slice(0, askedMax);
+    const ahead = (await Promise.all(asked.map(async (peer) => {
+      const from = monotonic();
+      const at = await ask(peer, signal);
+      // Nobody knows at which moment of a long wait the member read its clock.
+      if (at === undefined || monotonic() - from > offMsMin) return undefined;
+      return now() - at - (monotonic() - from) / 2;
+    }))).filter((one) => one !== undefined).sort((one, other) => one - other);
+    if (ahead.length === 0) {
+      if (asked.length === 0) this.#base = this.#drift();
+      return { more: false, progress: "no other node is responding" };
+    }
+    const off = ahead.filter((ms) => Math.abs(ms) > offMsMin);
+    const median = ahead[Math.floor(ahead.length / 2)] ?? 0;
+    this.#aheadMs = off.length * 2 > ahead.length ? median : undefined;
+    this.#base = this.#drift();
+    const way = median < 0 ? "behind" : "ahead of";
+    const progress = `${Math.round(Math.abs(median))} ms ${way} ${counted(ahead.length, "other")}`;
+    const isAgreed = off.length === 0 && ahead.length === asked.length;
+    return { more: false, progress, restMs: isAgreed ? agreedRestMs : everyMs };
+  }
+}

@@ -1,0 +1,387 @@
+// Register rows in SQLite, for the consensus machine. The machine must see its own last step, so
+// reads also show rows and floors whose transaction is not committed yet. The end of a chain hides
+// its rows at once. Installed and dropped slots show only when committed: the machine does not read
+// them before. The last rows are also kept in memory (row_cache.ts).
+//
+// Keys are UTF-8 blobs, since they contain NUL. The bytes of ballots sort like ballots, so that one
+// statement can keep the greater of two.
+
+import { Buffer } from "node:buffer";
+import { BusyMap } from "../../../../shared/base/busy_map.ts";
+import { utf8Of } from "../../../../shared/base/bytes.ts";
+import { asSlot, type Slot } from "../../../../shared/base/ids.ts";
+import type {
+  ConsensusWrite,
+  RegisterRow,
+  RegisterRows,
+} from "../../../../shared/cluster/consensus/consensus_port.ts";
+import { TableFilter } from "../../../../shared/base/table_filter.ts";
+import type { AcceptedRow } from "../../../../shared/cluster/consensus/register_message.ts";
+import { type Ballot, expires, type Value } from "../../../../shared/cluster/consensus/value.ts";
+import { decodeValue, encodeValue } from "../../../../shared/cluster/consensus/value_codec.ts";
+import { readInBackground } from "../../../platform/disk/background_read.ts";
+import type { Database, SqlValue, Statement } from "../../../platform/disk/database.ts";
+import { ballotBytes, ballotOf } from "./ballot_bytes.ts";
+import { RowCache } from "./row_cache.ts";
+import { WrittenRows } from "./written_rows.ts";
+
+/** The writes that change these tables. */
+export type RegisterWrite = Extract<
+  ConsensusWrite,
+  {
+    kind:
+      | "row"
+      | "drop row"
+      | "floor"
+      | "stage"
+      | "unstage"
+      | "install"
+      | "drop slot";
+  }
+>;
+
+/** The rows on disk, with uncommitted writes on top. */
+export interface RegisterTable {
+  readonly rows: RegisterRows;
+  /** Notes every write that show() gets. */
+  readonly written: WrittenRows;
+  /** Shows the rows and floors of a transaction until `settled` gets its number. */
+  show(writes: readonly ConsensusWrite[], transaction: number): void;
+  /** All transactions up to this one are committed. */
+  settled(transaction: number): void;
+}
+
+interface Pending<Shown> {
+  readonly slot: Slot;
+  readonly shown: Shown;
+  readonly transaction: number;
+}
+
+/** An uncommitted row; undefined is shown for one that is being deleted. */
+type PendingRow = Pending<RegisterRow | undefined> & { readonly key: string };
+
+interface Overlay {
+  /** The last uncommitted write of each key, and of each slot's floor. */
+  readonly rows: BusyMap<string, PendingRow>;
+  readonly newFloors: Map<Slot, Pending<Ballot>>;
+  /** Committed rows by key. */
+  readonly recent: RowCache;
+  /** Keys of all rows, staged ones included. */
+  readonly known: TableFilter;
+  /** All committed floors. They are few, and each vote on a new key asks for one. */
+  floors: Map<Slot, Ballot> | undefined;
+  /** The last transaction that changes whole slots: no row is kept before it is committed. */
+  sweptBy: number;
+  committed: number;
+  /** The uncommitted transaction that ends a chain. Rows on disk are hidden until then. */
+  endedBy: number | undefined;
+}
+
+/** How many keys each query reads when loading the keys of all consensus registers on disk. */
+const keysPerRead = 500;
+
+interface StoredRow {
+  readonly promised: Uint8Array | null;
+  readonly accepted: Uint8Array | null;
+  readonly value: Uint8Array | null;
+}
+
+interface KeyedRow extends StoredRow {
+  readonly key: Uint8Array;
+}
+
+/** The rows of a database. @throws {SkyringError} in reads: corrupt */
+export function createRegisterTable(database: Database): RegisterTable {
+  const overlay: Overlay = {
+    rows: new BusyMap(),
+    newFloors: new Map(),
+    endedBy: undefined,
+    recent: new RowCache(),
+    known: new TableFilter(keyPages(database)),
+    floors: undefined,
+    sweptBy: 0,
+    committed: 0,
+  };
+  const written = new WrittenRows();
+  return {
+    rows: shownRows(database, overlay),
+    written,
+    show(writes, transaction) {
+      written.note(writes);
+      for (const write of writes) {
+        if (write.kind === "row") {
+          const { slot, row } = write;
+          overlay.known.add(row.key);
+          overlay.rows.set(row.key, { slot, key: row.key, shown: row, transaction });
+        } else if (write.kind === "drop row") {
+          const { slot, key } = write;
+          overlay.rows.set(key, { slot, key, shown: undefined, transaction });
+        } else if (write.kind === "floor") {
+          overlay.newFloors.set(write.slot, { slot: write.slot, shown: write.floor, transaction });
+        } else if (write.kind === "stage") {
+          for (const { key } of write.rows) overlay.known.add(key);
+        } else if (["install", "drop slot", "end"].includes(write.kind)) {
+          overlay.recent.clear();
+          overlay.floors = undefined;
+          overlay.sweptBy = transaction;
+          if (write.kind !== "end") continue;
+          overlay.rows.takeAll();
+          overlay.newFloors.clear();
+          overlay.endedBy = transaction;
+        }
+      }
+    },
+    settled(transaction) {
+      overlay.committed = transaction;
+      if ((overlay.endedBy ?? Infinity) <= transaction) overlay.endedBy = undefined;
+      for (const row of overlay.rows.items()) {
+        if (row.transaction > transaction) continue;
+        overlay.rows.take(row.key);
+        if (row.shown === undefined) overlay.recent.delete(row.key);
+        else if (row.transaction > overlay.sweptBy) keep(overlay, row.shown);
+      }
+      for (const floor of overlay.newFloors.values()) {
+        if (floor.transaction > transaction) continue;
+        overlay.newFloors.delete(floor.slot);
+        overlay.floors?.set(floor.slot, floor.shown);
+      }
+    },
+  };
+}
+
+/** The keys of all rows on disk. Staged rows come first, since they move to the others. */
+function* keyPages(database: Database): Generator<readonly string[]> {
+  let keys: string[] = [];
+  let isFirstPage = true;
+  for (const table of ["register_stage", "register_row"]) {
+    const sql = `SELECT slot, key FROM ${table} WHERE (slot, key) > (?, ?)
+                 ORDER BY slot, key LIMIT ?`;
+    let last = { slot: -1, key: new Uint8Array(0) };
+    while (true) {
+      const params: SqlValue[] = [last.slot, last.key, keysPerRead];
+      const rows: (typeof last)[] = isFirstPage
+        ? database.read(sql, ...params)
+        : yield* readInBackground(database, { sql, params });
+      for (last of rows) keys.push(keyText(last.key));
+      if (rows.length < keysPerRead) break;
+      yield keys;
+      [keys, isFirstPage] = [[], false];
+    }
+  }
+  yield keys;
+}
+
+/** Keeps a committed row in memory. */
+function keep({ recent, sweptBy, committed }: Overlay, row: RegisterRow): void {
+  if (sweptBy <= committed) recent.set(row);
+}
+
+function shownRows(database: Database, overlay: Overlay): RegisterRows {
+  const columns = "promised, accepted, value FROM register_row";
+  const read = <Row>(sql: string, ...params: SqlValue[]): Row[] =>
+    overlay.endedBy === undefined ? database.read<Row>(sql, ...params) : [];
+  const floors = (where = "", ...params: SqlValue[]) =>
+    new Map(
+      read<{ slot: Slot; floor: Uint8Array }>(
+        `SELECT slot, floor FROM register_floor ${where}`,
+        ...params,
+      ).map(({ slot, floor }) => [slot, ballotOf(floor)]),
+    );
+  return {
+    get(slot, key) {
+      const over = overlay.rows.get(key);
+      if (over !== undefined) return over.shown;
+      if (overlay.endedBy !== undefined || !overlay.known.mayHave(key)) return undefined;
+      const recent = overlay.recent.get(key);
+      if (recent !== undefined) return recent;
+      const sql = `SELECT ${columns} WHERE slot = ? AND key = ?`;
+      const stored = database.readOne<StoredRow>(sql, slot, keyBytes(key));
+      const row = stored && rowOf(stored, key);
+      if (row !== undefined) keep(overlay, row);
+      return row;
+    },
+    scan(slot, { after, limit }) {
+      const where = "WHERE slot = ? AND key > ? ORDER BY key LIMIT ?";
+      const over = overlay.rows.items().filter((row) => row.slot === slot);
+      const rows: RegisterRow[] = [];
+      // Rows that are being deleted shorten a page. It must not look like the last one.
+      for (let from = after;;) {
+        const sql = `SELECT key, ${columns} ${where}`;
+        const stored = read<KeyedRow>(sql, slot, keyBytes(from), limit)
+          .map((row) => rowOf(row, keyText(row.key)));
+        const last = stored.length < limit ? undefined : stored[stored.length - 1]?.key;
+        rows.push(...merged(stored, { over, after: from, last }));
+        if (last === undefined || rows.length >= limit) return rows.slice(0, limit);
+        from = last;
+      }
+    },
+    occupied(slots) {
+      const sql = `SELECT asked.value AS slot FROM json_each(?) AS asked
+                   WHERE EXISTS (SELECT 1 FROM register_row WHERE slot = asked.value)`;
+      const stored = read<{ slot: number }>(sql, JSON.stringify(slots));
+      const all = [...stored, ...overlay.rows.items(), ...overlay.newFloors.values()];
+      return new Set(all.map(({ slot }) => asSlot(slot)));
+    },
+    empty() {
+      return overlay.rows.items().every(({ shown }) => shown === undefined) &&
+        read("SELECT 1 AS one FROM register_row LIMIT 1").length === 0;
+    },
+    offers: () =>
+      overlay.endedBy !== undefined ||
+      database.readMemoized("SELECT 1 AS one FROM offer LIMIT 1").length > 0,
+    floor(slot) {
+      const over = overlay.newFloors.get(slot);
+      if (over !== undefined) return over.shown;
+      const isSwept = overlay.sweptBy > overlay.committed;
+      const all = isSwept ? floors("WHERE slot = ?", slot) : overlay.floors ??= floors();
+      return all.get(slot) ?? null;
+    },
+    tombstones({ beforeMs, limit }) {
+      const sql = `SELECT slot, key FROM register_row
+                   WHERE tomb_ms IS NOT NULL AND tomb_ms < ? ORDER BY tomb_ms LIMIT ?`;
+      return read<{ slot: number; key: Uint8Array }>(sql, Math.floor(beforeMs), limit)
+        .map(({ slot, key }) => ({ slot: asSlot(slot), key: keyText(key) }));
+    },
+  };
+}
+
+/** Stored rows with keys in (after, last], changed by the uncommitted ones. */
+function merged(
+  stored: readonly RegisterRow[],
+  { over, after, last }: {
+    readonly over: readonly PendingRow[];
+    readonly after: string;
+    readonly last: string | undefined;
+  },
+): RegisterRow[] {
+  if (over.length === 0) return [...stored];
+  const rows = new Map(stored.map((row) => [row.key, row]));
+  for (const { key, shown } of over) {
+    if (compareKeys(key, after) <= 0) continue;
+    if (last !== undefined && compareKeys(key, last) > 0) continue;
+    if (shown === undefined) rows.delete(key);
+    else rows.set(key, shown);
+  }
+  return [...rows.values()].sort((left, right) => compareKeys(left.key, right.key));
+}
+
+/** The statements for writes of one kind. Whole slots share statements. @throws never */
+export function registerStatements(writes: readonly RegisterWrite[]): Statement[] {
+  const [first] = writes;
+  if (first === undefined) return [];
+  if (first.kind === "unstage" || first.kind === "install" || first.kind === "drop slot") {
+    const slots = writes.flatMap((write) => "slot" in write ? [write.slot] : []);
+    return wholeSlots(first, slots);
+  }
+  return writes.length === 1 ? rowStatements(first) : writes.flatMap(rowStatements);
+}
+
+/** Whether two writes can share a statement: same kind, whole slots. @throws never */
+export function joins(left: ConsensusWrite, right: ConsensusWrite): boolean {
+  return left.kind === right.kind && ["unstage", "install", "drop slot"].includes(left.kind);
+}
+
+function rowStatements(write: RegisterWrite): Statement[] {
+  switch (write.kind) {
+    case "row": {
+      const { promised, accepted, value, key } = write.row;
+      if (write.isPromise === true && promised !== null) {
+        const sql = `INSERT INTO register_row (slot, key, promised) VALUES (?, ?, ?)
+                     ON CONFLICT (slot, key) DO UPDATE SET promised = excluded.promised`;
+        return [{ sql, params: [write.slot, keyBytes(key), ballotBytes(promised)] }];
+      }
+      // An update in place changes one page. A replaced row would change three.
+      const sql = `INSERT INTO register_row (slot, key, promised, accepted, value, tomb_ms)
+                   VALUES (?, ?, ?, ?, ?, ?)
+                   ON CONFLICT (slot, key) DO UPDATE SET promised = excluded.promised,
+                     accepted = excluded.accepted, value = excluded.value,
+                     tomb_ms = excluded.tomb_ms`;
+      const ballots = [promised && ballotBytes(promised), accepted && ballotBytes(accepted)];
+      const params = [write.slot, keyBytes(key), ...ballots, ...valueParams(value)];
+      return [{ sql, params }];
+    }
+    case "drop row":
+      return [{
+        sql: "DELETE FROM register_row WHERE slot = ? AND key = ?",
+        params: [write.slot, keyBytes(write.key)],
+      }];
+    case "floor":
+      return [{
+        sql: "INSERT OR REPLACE INTO register_floor (slot, floor) VALUES (?, ?)",
+        params: [write.slot, ballotBytes(write.floor)],
+      }];
+    case "stage":
+      if (write.completes === true) return write.rows.flatMap((row) => completion(write.slot, row));
+      return write.rows.map(({ key, accepted, value }) => ({
+        sql: `INSERT INTO register_stage (slot, key, accepted, value, tomb_ms)
+              VALUES (?, ?, ?, ?, ?)
+              ON CONFLICT (slot, key) DO UPDATE SET accepted = excluded.accepted,
+                value = excluded.value, tomb_ms = excluded.tomb_ms
+              WHERE excluded.accepted > accepted`,
+        params: [
+          write.slot,
+          keyBytes(key),
+          ballotBytes(accepted),
+          ...valueParams(value),
+        ],
+      }));
+    case "unstage":
+    case "install":
+    case "drop slot":
+      return wholeSlots(write, [write.slot]);
+    default:
+      return write satisfies never;
+  }
+}
+
+/** A copy from the catalog was staged under its version. */
+function completion(slot: Slot, { key, value }: AcceptedRow): Statement[] {
+  if (value?.content === undefined) return [];
+  const sql = "UPDATE register_stage SET value = ? WHERE slot = ? AND key = ? AND accepted = ?";
+  return [{ sql, params: [encodeValue(value), slot, keyBytes(key), ballotBytes(value.version)] }];
+}
+
+function wholeSlots(
+  write: Extract<RegisterWrite, { kind: "unstage" | "install" | "drop slot" }>,
+  slots: readonly Slot[],
+): Statement[] {
+  const where = "WHERE slot IN (SELECT value FROM json_each(?))";
+  const params = [JSON.stringify(slots)];
+  const clear = (table: string) => ({ sql: `DELETE FROM ${table} ${where}`, params });
+  const stage = clear("register_stage");
+  if (write.kind === "unstage") return [stage];
+  const rows = [clear("register_row"), clear("register_floor")];
+  if (write.kind === "drop slot") return [...rows, stage];
+  const copy = `INSERT INTO register_row (slot, key, promised, accepted, value, tomb_ms)
+                SELECT slot, key, accepted, accepted, value, tomb_ms
+                FROM register_stage ${where}`;
+  return [...rows, { sql: copy, params }, stage];
+}
+
+function valueParams(value: Value | null): SqlValue[] {
+  if (value === null) return [null, null];
+  return [encodeValue(value), expires(value) ? value.stamp[0] : null];
+}
+
+function rowOf({ promised, accepted, value }: StoredRow, key: string): RegisterRow {
+  return {
+    key,
+    promised: promised === null ? null : ballotOf(promised),
+    accepted: accepted === null ? null : ballotOf(accepted),
+    value: value === null ? null : decodeValue(value),
+  };
+}
+
+/** A key as the tables store it. @throws never */
+export function keyBytes(key: string): Uint8Array {
+  return utf8Of(key);
+}
+
+/** The key of such bytes. @throws never */
+export function keyText(bytes: Uint8Array): string {
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("utf8");
+}
+
+function compareKeys(left: string, right: string): number {
+  return Buffer.compare(keyBytes(left), keyBytes(right));
+}

@@ -1,0 +1,53 @@
+// Looks at the pool once a second and remembers what has happened, so that pages opened later can
+// tell it.
+
+import { counted } from "../../../../shared/base/words.ts";
+import { copyBasis, poolCopies } from "../../../../shared/upkeep/replication/copy_count.ts";
+import type { PoolHistory } from "../../../../shared/cluster/membership/pool_history.ts";
+import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
+import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
+import type { Workers } from "../../../platform/work/workers.ts";
+
+const everyMs = 1_000;
+
+/** Starts the loop. @throws as Workers.start() */
+export function startHistory(options: {
+  readonly history: PoolHistory;
+  readonly nodes: () => readonly NodeSnapshot[];
+  readonly roster: () => Pick<Roster, "lineage" | "epoch"> | undefined;
+  /** Whether this node has heard from the others since its start. */
+  readonly settled: () => boolean;
+  readonly workers: Pick<Workers, "start">;
+  readonly now: () => number;
+}): void {
+  const { history, nodes, roster, settled, workers, now } = options;
+  let isSettled = false;
+  workers.start({
+    name: "history",
+    everyMs,
+    step: () => {
+      const at = roster();
+      isSettled ||= settled();
+      if (at === undefined || !isSettled) {
+        return Promise.resolve({ more: false, progress: "waiting for the other nodes" });
+      }
+      const rows = nodes();
+      const isGone = ({ state }: NodeSnapshot) => state === "dead" || state === "left";
+      const basis = copyBasis({ ...at, gone: rows.filter(isGone).map(({ id }) => id) });
+      const counts = rows.filter((row) => !isGone(row)).map(({ copies }) => copies);
+      const pool = poolCopies(counts, basis);
+      const least = pool?.blocks.findIndex((blocks) => blocks > 0) ?? -1;
+      history.look({
+        now: now(),
+        nodes: rows.map(({ id, name, state, phase }) => ({
+          id,
+          name,
+          state,
+          isLeaving: phase.phase === "leaving",
+        })),
+        copies: pool === undefined || least < 0 ? null : { short: pool.short, least },
+      });
+      return Promise.resolve({ more: false, progress: `${counted(rows.length, "node")} seen` });
+    },
+  });
+}

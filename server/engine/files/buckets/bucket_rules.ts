@@ -1,0 +1,100 @@
+// Gives the pool what the settings of buckets ask of each write, and changes those settings. The
+// pool applies them, so they hold through every API.
+
+import { RecentMap } from "../../../../shared/base/recent_map.ts";
+import { bucketRecords } from "../../../../shared/files/buckets/bucket_settings.ts";
+import {
+  assertLockable,
+  assertRetainable,
+  lengthOf,
+  type VersioningSettings,
+} from "../../../../shared/files/buckets/versioning.ts";
+import { sameBallot } from "../../../../shared/cluster/consensus/ballot.ts";
+import type { Ballot } from "../../../../shared/cluster/consensus/value.ts";
+import { bucketOf } from "../../../../shared/names/bucket_name.ts";
+import { fileKey } from "../../../../shared/files/file_record.ts";
+import type { BucketRules } from "../new_versions.ts";
+import type { Catalog } from "../../names/catalog.ts";
+import type { OwnRecords } from "../own/own_records.ts";
+import { BucketUsage } from "../quotas/bucket_usage.ts";
+import { Quotas } from "../quotas/quotas.ts";
+import { currentSettings, knownSettings } from "./settings.ts";
+
+export interface BucketRulesPorts {
+  readonly catalog: Catalog;
+  /** A function, since the store of own records is made from a pool that has these rules. */
+  readonly own: () => OwnRecords;
+  readonly useFeature: (name: string, signal: AbortSignal) => Promise<void>;
+  readonly lockMsMax: number;
+}
+
+/** Neither setting can be removed. */
+export type VersioningChange = {
+  readonly [Name in "versioning" | "lock"]?: NonNullable<VersioningSettings[Name]>;
+};
+
+/** What routes ask about buckets and other top folders. Methods throw as those of Pool. */
+export interface Buckets extends Pick<BucketRules, "lockMsMax"> {
+  /** The bytes that count for a quota. */
+  usedBy(bucket: string): Promise<number>;
+  /** The bytes that are used and left of a quota; undefined without one. */
+  quotaOf(bucket: string): Promise<{ readonly used: number; readonly left: number } | undefined>;
+  /**
+   * Checks new settings, and makes the pool ready for them. @returns the edit for changeSettings(),
+   * which throws `conflict` if a lock would be without versioning
+   */
+  editFor(
+    change: VersioningChange & { readonly bucket: string; readonly signal: AbortSignal },
+  ): Promise<(settings: VersioningSettings) => VersioningSettings>;
+}
+
+const cachedBucketsMax = 1_000;
+
+/** The rules of a node's buckets. */
+export function createBucketRules(ports: BucketRulesPorts): BucketRules & Buckets {
+  const { catalog, own, lockMsMax } = ports;
+  const usage = new BucketUsage(catalog);
+  const cache = new RecentMap<string, readonly [Ballot, VersioningSettings]>(cachedBucketsMax);
+  const known = async (bucket: string): Promise<VersioningSettings> => {
+    const version =
+      (await catalog.whenCached(() => catalog.get(fileKey(bucketRecords.folder + bucket))))?.value
+        .version;
+    if (version === undefined) return {};
+    const [cachedAt, cached] = cache.get(bucket) ?? [];
+    if (cachedAt && cached && sameBallot(cachedAt, version)) return cached;
+    const settings = await knownSettings(own(), bucket);
+    cache.set(bucket, [version, settings]);
+    return settings;
+  };
+  const useVersions = (signal = new AbortController().signal) =>
+    ports.useFeature("versions", signal);
+  return {
+    lockMsMax,
+    quotas: new Quotas({ catalog, usage, settingsOf: known }),
+    usedBy: async (bucket) => (await usage.of(bucket)).bytes,
+    async quotaOf(bucket) {
+      const { quota } = await known(bucket);
+      if (quota === undefined) return undefined;
+      const { bytes: used } = await usage.of(bucket);
+      return { used, left: Math.max(0, quota - used) };
+    },
+    async settingsFor(name, signal) {
+      const bucket = bucketOf(name);
+      if (bucket === undefined || name === `${bucket}/`) return {};
+      const settings = await known(bucket);
+      // Settings may come from a backup, into a pool that never had versions.
+      if (settings.versioning !== undefined) await useVersions(signal);
+      // A version that misses its default retention could not be protected afterwards.
+      return settings.lock === undefined ? settings : await currentSettings(own(), bucket);
+    },
+    async editFor({ bucket, signal, ...change }) {
+      const retention = change.lock?.retention;
+      if (retention !== undefined) assertRetainable(lengthOf(retention), lockMsMax);
+      if (change.versioning !== undefined) await useVersions(signal);
+      return (settings) => {
+        assertLockable(bucket, { ...settings, ...change });
+        return change;
+      };
+    },
+  };
+}

@@ -1,0 +1,62 @@
+// Reads and changes the settings of buckets (shared/files/buckets/bucket_settings.ts).
+
+import {
+  bucketRecords,
+  type BucketSettings,
+} from "../../../../shared/files/buckets/bucket_settings.ts";
+import { addsGrant, checkOpening } from "../../../../shared/files/buckets/public_access.ts";
+import { timeAfter } from "../../../../shared/files/history_time.ts";
+import type { OwnRecords } from "../own/own_records.ts";
+
+/**
+ * The settings as this node's catalog has them; `{}` without any. Requests use these: a quorum
+ * for each would stop some buckets whenever two nodes are away.
+ */
+export async function knownSettings(own: OwnRecords, bucket: string): Promise<BucketSettings> {
+  return (await own.peek(bucketRecords, bucket))?.value ?? {};
+}
+
+/** The present settings, read through a quorum. @throws {SkyringError} no_quorum */
+export async function currentSettings(own: OwnRecords, bucket: string): Promise<BucketSettings> {
+  return (await own.get(bucketRecords, bucket))?.value ?? {};
+}
+
+/** Gives the fields that change; `undefined` removes one. It may run several times, and throw. */
+export type SettingsEdit = (settings: BucketSettings) => BucketSettings;
+
+/** Changes settings, so that no other change is lost. @throws as `edit` and OwnRecords.change() */
+export async function changeSettings(
+  { own, now }: { readonly own: OwnRecords; readonly now: () => number },
+  { bucket, edit }: { readonly bucket: string; readonly edit: SettingsEdit },
+): Promise<void> {
+  const first = { createdAt: now() };
+  const lastAt = (await own.files.peek(bucketRecords.folder + bucket))?.modifiedAt;
+  const store = (exposedAt?: number): Promise<void> =>
+    own.change(bucketRecords, {
+      id: bucket,
+      edit(settings = first) {
+        const changed = edit(settings);
+        checkOpening(changed, { bucket, settings });
+        const next = { ...settings, ...changed };
+        if (next.policy === undefined && next.acl === undefined) return next;
+        if (!addsGrant(next, { bucket, settings })) {
+          return { ...next, accessChangedAt: settings.accessChangedAt ?? lastAt };
+        }
+        if (exposedAt === undefined) throw new NeedsExposureTime();
+        return { ...next, accessChangedAt: timeAfter([next.accessChangedAt ?? 0], exposedAt) };
+      },
+    });
+  try {
+    await store();
+  } catch (error) {
+    if (!(error instanceof NeedsExposureTime)) throw error;
+    await own.refresh();
+    await store(await own.facts.exposureTime(`${bucket}/`, now()));
+  }
+}
+
+/**
+ * Aborts a settings edit that turns out to extend public access. Such a change must be dated after
+ * the bucket's deletions, and an edit cannot look them up, because it runs inside consensus.
+ */
+class NeedsExposureTime extends Error {}

@@ -1,0 +1,217 @@
+// The state of uploads in parts. Requests of one upload reach different nodes, so it is in records:
+//
+//   .skyring/uploads/BUCKET/ID/00000      the key with its headers; no content
+//   .skyring/uploads/BUCKET/ID/00001 ...  the parts, as ordinary files
+//
+// S3 and the HTTP API (part_uploads.ts) share these records.
+
+import { nothing } from "../../../../shared/base/bytes.ts";
+import { ownFolders } from "../../../../shared/names/own_names.ts";
+import { randomWord } from "../../../platform/work/random_word.ts";
+import { allInOrder } from "../../../platform/work/all_in_order.ts";
+import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
+import { entryPages, filePages, openIfThere } from "../pool_reads.ts";
+import type { ChangeCaller, FileInfo, KnownFile } from "../pool.ts";
+import type { OwnRecords } from "../own/own_records.ts";
+
+const removedAtOnce = 16;
+const openedAtOnce = 16;
+const hourMs = 3_600_000;
+/**
+ * An upload without a new part for so long is deleted. People cannot see those of the HTTP API,
+ * which take from their quota, so these go sooner. `ended` is for receipts and late parts.
+ */
+const idleMsMax = { s3: 7 * 24 * hourMs, http: 24 * hourMs, ended: hourMs } as const;
+/** In the first record of an upload: the key that it is for, its terms, or else its receipt. */
+const keyHeader = "skyring-key";
+const termsHeader = "skyring-terms";
+const receiptHeader = "skyring-receipt";
+
+/** An unfinished upload. */
+export interface Upload {
+  readonly id: string;
+  readonly key: string;
+  /** The headers that the object will have. */
+  readonly headers: Readonly<Record<string, string>>;
+  /** What the HTTP API has agreed with its client. An upload by S3 has none. */
+  readonly terms?: string | undefined;
+  /** In ms since the epoch. */
+  readonly begunAt: number;
+  /** The folder of its records. */
+  readonly place: string;
+}
+
+/** The name of a part's record; 0 is the upload itself. */
+export function partName({ place }: Pick<Upload, "place">, number: number): string {
+  return place + String(number).padStart(5, "0");
+}
+
+/** The folder of an upload's records. */
+export function placeOfUpload(
+  { bucket, id }: { readonly bucket: string; readonly id: string },
+): string {
+  return `${folderOf(bucket)}${id}/`;
+}
+
+/** Begins an upload, and deletes those that nobody continues. @returns its id */
+export async function beginUpload(
+  { own, now }: { readonly own: OwnRecords; readonly now: () => number },
+  { bucket, key, headers, terms, id = randomWord(24), ...caller }:
+    & Pick<Upload, "key" | "headers" | "terms">
+    & ChangeCaller
+    & { readonly bucket: string; readonly id?: string },
+): Promise<string> {
+  await dropIdleUploads(own, now());
+  const all = { ...headers, [keyHeader]: key, ...terms && { [termsHeader]: terms } };
+  await writeFirst(own, { place: placeOfUpload({ bucket, id }), headers: all, ...caller });
+  return id;
+}
+
+/** Finds an unfinished upload. `isLocal` reads only the local catalog, which may be outdated. */
+export async function findUpload(
+  own: OwnRecords,
+  { bucket, id }: { readonly bucket: string; readonly id: string },
+  { isLocal = false }: { readonly isLocal?: boolean } = {},
+): Promise<Upload | undefined> {
+  if (!/^[\w-]{32}$/.test(id)) return undefined;
+  const name = partName({ place: placeOfUpload({ bucket, id }) }, 0);
+  const first = isLocal ? await own.files.peek(name) : (await openIfThere(name, own.files))?.info;
+  return first && uploadOf(first);
+}
+
+/** The uploads to a bucket. No part is read. */
+export async function* uploadsTo(own: OwnRecords, bucket: string): AsyncGenerator<Upload> {
+  for await (const { first } of foldersIn(own, folderOf(bucket))) {
+    const upload = uploadOf(first);
+    if (upload !== undefined) yield upload;
+  }
+}
+
+/** All records of an upload, as the local catalog has them. `fresh` first asks other nodes. */
+export async function recordsOf(
+  own: OwnRecords,
+  { place }: Pick<Upload, "place">,
+  { fresh = false }: { readonly fresh?: boolean } = {},
+): Promise<readonly FileInfo[]> {
+  // A node that does not answer must not stop an upload, so a list that may lack a part will do.
+  if (fresh) await own.files.entries({ prefix: place, limit: 1, fresh });
+  return (await Array.fromAsync(filePages(own.files, { prefix: place }))).flat();
+}
+
+/**
+ * The parts that a client names at the end. What the local catalog lacks is read through its
+ * register. @throws the `refusal` of a part that is not there as named
+ */
+export async function findParts<Named extends { readonly number: number }>(
+  own: OwnRecords,
+  { upload, named, isAsNamed, refusal }: {
+    readonly upload: Pick<Upload, "place">;
+    readonly named: readonly Named[];
+    readonly isAsNamed: (info: FileInfo, part: Named) => boolean;
+    readonly refusal: (part: Named) => Error;
+  },
+): Promise<readonly FileInfo[]> {
+  const known = new Map((await recordsOf(own, upload)).map((info) => [info.name, info]));
+  const parts: FileInfo[] = [];
+  await forEachConcurrent([...named.entries()], openedAtOnce, async ([index, part]) => {
+    const name = partName(upload, part.number);
+    let info = known.get(name);
+    if (!info || !isAsNamed(info, part)) info = (await openIfThere(name, own.files))?.info;
+    if (!info || !isAsNamed(info, part)) throw refusal(part);
+    parts[index] = info;
+  });
+  return parts;
+}
+
+/** Deletes the records of an upload, the first one first: without it, the upload has ended. */
+export async function dropUpload(
+  own: OwnRecords,
+  upload: Pick<Upload, "place">,
+  { keepsFirst = false }: { readonly keepsFirst?: boolean } = {},
+): Promise<void> {
+  const folder = ownFolders.uploads;
+  const handled = new Set(keepsFirst ? [partName(upload, 0)] : []);
+  const remove = (records: readonly FileInfo[]) =>
+    forEachConcurrent(
+      records.filter(({ name }) => !handled.has(name)),
+      removedAtOnce,
+      ({ name }) => {
+        handled.add(name);
+        return own.remove({ folder }, name.slice(folder.length));
+      },
+    );
+  // Delete the upload's parts that this node knows, and meanwhile fetch an up-to-date list from
+  // other nodes. Then delete any further parts on that list, or they would keep using quota.
+  const [, latest] = await allInOrder([
+    recordsOf(own, upload).then(remove),
+    recordsOf(own, upload, { fresh: true }),
+  ]);
+  await remove(latest);
+}
+
+/** Ends an upload, and leaves a receipt for a client that did not get the answer. */
+export async function closeUpload(
+  own: OwnRecords,
+  { place, receipt }: Pick<Upload, "place"> & { readonly receipt: string },
+): Promise<void> {
+  await writeFirst(own, { place, headers: { [receiptHeader]: receipt } });
+  await dropUpload(own, { place }, { keepsFirst: true });
+}
+
+/** What closeUpload() has left, if that was lately. */
+export async function receiptOf(
+  own: OwnRecords,
+  upload: Pick<Upload, "place">,
+): Promise<string | undefined> {
+  return (await openIfThere(partName(upload, 0), own.files))?.info.headers?.[receiptHeader];
+}
+
+/** Deletes the unfinished uploads to a bucket. */
+export async function dropUploadsTo(own: OwnRecords, bucket: string): Promise<void> {
+  await dropUpload(own, { place: folderOf(bucket) });
+}
+
+/** Deletes the uploads that nobody continues. @param now ms since the epoch */
+export async function dropIdleUploads(own: OwnRecords, now: number): Promise<void> {
+  for await (const bucket of foldersIn(own, ownFolders.uploads)) {
+    for await (const { prefix: place, first } of foldersIn(own, bucket.prefix)) {
+      const upload = uploadOf(first);
+      const kind = upload === undefined ? "ended" : upload.terms === undefined ? "s3" : "http";
+      const isIdle = ({ modifiedAt }: FileInfo) => now - modifiedAt > idleMsMax[kind];
+      // Only an old upload can be idle: the parts of others are not read.
+      const isOld = isIdle(first) &&
+        (await recordsOf(own, { place }, { fresh: true })).every(isIdle);
+      if (isOld) await dropUpload(own, { place });
+    }
+  }
+}
+
+async function writeFirst(
+  own: OwnRecords,
+  { place, headers, ...caller }: Pick<Upload, "place" | "headers"> & ChangeCaller,
+): Promise<void> {
+  const name = partName({ place }, 0);
+  await own.files.push(nothing(), {
+    name,
+    contentLength: 0,
+    ...caller,
+    labels: () => ({ headers }),
+  });
+}
+
+function folderOf(bucket: string): string {
+  return `${ownFolders.uploads}${bucket}/`;
+}
+
+function uploadOf({ name, headers: all = {}, modifiedAt }: KnownFile): Upload | undefined {
+  const { [keyHeader]: key, [termsHeader]: terms, ...headers } = all;
+  const place = name.slice(0, name.lastIndexOf("/") + 1);
+  const id = place.split("/").at(-2) ?? "";
+  return key === undefined ? undefined : { id, key, headers, terms, begunAt: modifiedAt, place };
+}
+
+async function* foldersIn(own: OwnRecords, prefix: string) {
+  for await (const page of entryPages(own.files, { prefix, delimiter: "/" })) {
+    yield* page.filter((entry) => entry.kind === "prefix");
+  }
+}

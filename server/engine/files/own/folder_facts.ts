@@ -1,0 +1,187 @@
+// Read-only questions about users' folders, answered regardless of the caller's permissions. A
+// rename must detect a target that its caller cannot list, and a key that may only upload must
+// learn that its bucket exists. No answer contains a CID, content or headers.
+
+import { SkyringError } from "../../../../shared/base/errors.ts";
+import { decodeEntry } from "../../../../shared/files/file_entry.ts";
+import { isImplied, moveHeader } from "../../../../shared/files/file_labels.ts";
+import { clockSkewMsMax, timeAfter } from "../../../../shared/files/history_time.ts";
+import { isLocked } from "../../../../shared/files/object_lock.ts";
+import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
+import { systemClock } from "../../../platform/work/clock.ts";
+import type { FileInfo, Pool } from "../pool.ts";
+import { filePages, openIfThere, requireWhole } from "../pool_reads.ts";
+import { versionPages } from "../version_lists.ts";
+import type { Catalog } from "../../names/catalog.ts";
+import { scanCatalog } from "../../names/catalog_scan.ts";
+import { type ChangedScanPorts, scanChanged } from "../../names/changed_scan.ts";
+
+export type FactsCatalog = ChangedScanPorts["catalog"] & Pick<Catalog, "settled">;
+
+/** What a folder contains, as the target of a rename. */
+export interface FolderUsage {
+  /** An implied marker does not count: the pool keeps one for every shared folder. */
+  readonly exists: boolean;
+  /** True if it has more than its own marker, or is the target of an unfinished rename. */
+  readonly hasFiles: boolean;
+}
+
+/** The names of files whose versions cannot move with their folder. */
+export interface KeptExamples {
+  readonly lockedFile: string | undefined;
+  readonly fileWithVersions: string | undefined;
+}
+
+/** Folder names end with a slash. All methods throw as those of Pool. */
+export class FolderFacts {
+  readonly #pool: Pool;
+  readonly #catalog: FactsCatalog;
+
+  /** @param pool a pool that reaches every name */
+  constructor(pool: Pool, catalog: FactsCatalog) {
+    this.#pool = pool;
+    this.#catalog = catalog;
+  }
+
+  /** Whether this node's catalog has the folder. With `isSure`, a quorum must confirm it. */
+  async existsLocally(folder: string, { isSure }: { readonly isSure: boolean }): Promise<boolean> {
+    // Every upload asks this. The marker is in memory, whereas a listing queries the database.
+    const first = await this.#pool.peek(folder) ?? await this.#firstIn(folder, { fresh: false });
+    if (first === undefined) return false;
+    return !isSure || await openIfThere(first.name, this.#pool) !== undefined;
+  }
+
+  /** Whether the folder exists, even if another node has only just created it. */
+  async exists(folder: string): Promise<boolean> {
+    return await this.#firstIn(folder, { fresh: true }) !== undefined;
+  }
+
+  /** Whether a file or a folder has this name, which is given without a trailing slash. */
+  async isTaken(name: string): Promise<boolean> {
+    const { items } = await this.#pool.find([name]);
+    const below = await this.#pool.entries({ prefix: `${name}/`, limit: 1 });
+    return items.length + below.items.length > 0;
+  }
+
+  /** Whether the folder exists and has files. */
+  async usageOf(folder: string): Promise<FolderUsage> {
+    let exists = false;
+    for await (const page of filePages(this.#pool, { prefix: folder })) {
+      for (const file of page) {
+        const isAwaitingFiles = file.headers?.[moveHeader] !== undefined;
+        if (isImplied(file) && !isAwaitingFiles) continue;
+        exists = true;
+        if (file.name !== folder || isAwaitingFiles) return { exists, hasFiles: true };
+      }
+    }
+    return { exists, hasFiles: false };
+  }
+
+  /** The total size of the current files below the folder. */
+  async bytesIn(folder: string): Promise<number> {
+    let bytes = 0;
+    for await (const page of filePages(this.#pool, { prefix: folder })) {
+      for (const { size } of page) bytes += size;
+    }
+    return bytes;
+  }
+
+  /** Whether it is certain that nothing in the folder exists or can be restored. */
+  async isPurged(folder: string): Promise<boolean> {
+    const isUnused = async (): Promise<boolean> =>
+      !(await this.usageOf(folder)).exists && await this.lastDeletedAt(folder) === undefined;
+    // Check the local catalog first, which is cheap. Only if the folder looks unused, fetch the
+    // other nodes' changes and check again.
+    return await isUnused() && !await this.hasVersions(folder, { isSure: true }) &&
+      await isUnused();
+  }
+
+  /** The bytes that replacing a file frees; undefined if it is absent or its version is kept. */
+  async bytesFreedByReplacing(name: string): Promise<number | undefined> {
+    const file = await this.#pool.peek(name);
+    return file?.versionId === undefined ? file?.size : undefined;
+  }
+
+  /** When the newest file in the folder's trash was deleted, in ms; undefined without trash. */
+  async lastDeletedAt(folder: string): Promise<number | undefined> {
+    const { items: [last] } = await this.#pool.deleted({ prefix: folder, limit: 1 });
+    return last?.deletedAt;
+  }
+
+  /**
+   * Whether a file in the folder has taken the name of a deleted file. The trash no longer lists
+   * the deleted file, but it can still be restored as an earlier version. Scans the local catalog.
+   */
+  async hasCoveredTrash(folder: string): Promise<boolean> {
+    await this.#catalog.settled();
+    const ports = { catalog: this.#catalog, clock: systemClock };
+    for await (const page of scanCatalog(ports, { kind: "file", prefix: folder })) {
+      for (const { key, value } of page) {
+        if (value.deleted || key.name.endsWith("/")) continue;
+        if (decodeEntry(value).expiring.some(({ fate }) => fate !== "replaced")) return true;
+      }
+    }
+    return false;
+  }
+
+  /**
+   * Returns the logical start time for a new link or public access to a folder: `now`, or just
+   * after the folder's latest deletion or overwrite if that is later. This reads the local
+   * catalog, so fetch the other nodes' changes first.
+   */
+  async exposureTime(folder: string, now: number): Promise<number> {
+    // Changes that were just fetched from other nodes may not be committed to the catalog yet.
+    await this.#catalog.settled();
+    let time = now;
+    // Clock skew is bounded, so only recently written records can contain a future time.
+    const recent = { prefix: folder, since: now - clockSkewMsMax };
+    for await (const page of scanChanged({ catalog: this.#catalog, clock: systemClock }, recent)) {
+      for (const { value } of page) {
+        const entry = decodeEntry(value);
+        // The oldest state of a timeline is the file's creation, which replaced nothing.
+        const changes = timelineOf(entry).slice(0, -1).map(({ from }) => from);
+        const replacements = entry.expiring.map(({ replacedAt }) => replacedAt);
+        time = Math.max(time, timeAfter([...changes, ...replacements], now));
+      }
+    }
+    return time;
+  }
+
+  /**
+   * Whether any name below the folder has a version or a delete marker.
+   * @throws {SkyringError} no_quorum with `isSure`, if a node that may know more does not answer
+   */
+  async hasVersions(folder: string, { isSure }: { readonly isSure: boolean }): Promise<boolean> {
+    const query = { prefix: folder, after: { name: folder }, limit: 1, fresh: isSure };
+    const page = await this.#pool.kept.list(query);
+    if (isSure) requireWhole(page);
+    return page.items.length > 0;
+  }
+
+  /** Finds a file with a version that is locked at `now`, and one with a noncurrent version. */
+  async findKeptVersions(folder: string, now: number): Promise<KeptExamples> {
+    let fileWithVersions: string | undefined;
+    for await (const page of versionPages(this.#pool.kept, { prefix: folder })) {
+      for (const { name, file, isLatest } of page) {
+        if (file === undefined) continue;
+        if (isLocked(file, now)) return { lockedFile: name, fileWithVersions };
+        if (!isLatest && !name.endsWith("/")) fileWithVersions ??= name;
+      }
+    }
+    return { lockedFile: undefined, fileWithVersions };
+  }
+
+  async #firstIn(
+    folder: string,
+    { fresh }: { readonly fresh: boolean },
+  ): Promise<FileInfo | undefined> {
+    const { items: [first], stale } = await this.#pool.entries({ prefix: folder, limit: 1, fresh });
+    if (first === undefined && stale) {
+      throw new SkyringError(
+        "no_quorum",
+        "Cannot tell whether this bucket exists: too few nodes responded; try again",
+      );
+    }
+    return first?.kind === "file" ? first.info : undefined;
+  }
+}

@@ -1,0 +1,160 @@
+// The pool's own records in a backup. Those with secrets leave a node only sealed with the pool's
+// key, so they can be restored only where that key is known or given. A restore adds what a pool
+// has never had. It replaces no record, and brings back none that was deleted, such as a revoked
+// key. Unfinished uploads, jobs and commands, and the reports of backups and syncs are left out.
+
+import { Buffer } from "node:buffer";
+import { createHmac } from "node:crypto";
+import { managedNonce } from "@noble/ciphers/utils.js";
+import { xchacha20poly1305 } from "@noble/ciphers/chacha.js";
+import * as v from "valibot";
+import { hasCode, messageOf, SkyringError } from "../../../../shared/base/errors.ts";
+import { MiB } from "../../../../shared/base/limits.ts";
+import { allowed, checkOldName } from "../../../../shared/base/name.ts";
+import { requireWhole } from "../pool_reads.ts";
+import { dateOf, mtimeMax } from "../../../../shared/files/file_attributes.ts";
+import { subjectOfRecord } from "../../../../shared/names/own_subjects.ts";
+import type { RestoredRecord } from "../../../../shared/api/access_answers.ts";
+import {
+  backupFolder,
+  commandFolder,
+  computerFolder,
+  isOwnRecord,
+  isSecretName,
+  jobFolder,
+  ownFolders,
+  valueHeader,
+} from "../../../../shared/names/own_names.ts";
+import type { FileInfo } from "../pool.ts";
+import type { OwnRecords } from "./own_records.ts";
+
+/** A page ends after the record with which it has so many bytes. */
+const pageBytes = 4 * MiB;
+/** In the order of their names. */
+const savedFolders = Object.values(ownFolders).filter((one) => one !== ownFolders.uploads).sort();
+const unsavedFolders = [backupFolder, jobFolder, commandFolder, computerFolder];
+
+const plainShape = v.object({
+  name: v.string(),
+  madeAt: v.pipe(v.number(), v.integer(), v.minValue(0), v.maxValue(mtimeMax)),
+  headers: v.record(v.string(), v.string()),
+  content: v.pipe(v.string(), v.base64()),
+});
+
+/** A record in a backup. */
+export const savedRecordShape = v.union([
+  plainShape,
+  v.object({ name: v.literal(ownFolders.secret), sealed: v.string() }),
+]);
+
+/** A record in a backup. */
+export type SavedRecord = v.InferOutput<typeof savedRecordShape>;
+/** Such a record without its seal. */
+export type OpenedRecord = v.InferOutput<typeof plainShape>;
+
+interface BackupPorts {
+  readonly own: OwnRecords;
+  /** The newest first. */
+  readonly poolKeys: () => readonly Uint8Array[];
+}
+
+/**
+ * One page of records. The cursor is sealed too, because it may name a secret record. `unreadable`
+ * has the names whose content no node has. @throws {SkyringError} no_quorum, bad_setting
+ */
+export async function saveRecords(
+  ports: BackupPorts,
+  { cursor, limit }: { readonly cursor: string | undefined; readonly limit: number },
+): Promise<{ items: SavedRecord[]; unreadable: string[]; next: string | null }> {
+  const after = cursor === undefined ? undefined : unsealed(cursor, ports);
+  const [items, unreadable]: [SavedRecord[], string[]] = [[], []];
+  let [count, bytes] = [0, 0];
+  for (const prefix of savedFolders) {
+    const page = await ports.own.files.entries({ prefix, after, limit, fresh: true });
+    requireWhole(page);
+    for (const { info } of page.items.filter((entry) => entry.kind === "file")) {
+      try {
+        const isSaved = !unsavedFolders.some((folder) => info.name.startsWith(folder));
+        if (isSaved) items.push(await savedRecordOf(info, ports));
+      } catch (error) {
+        // A record that was deleted after the listing is left out.
+        if (!hasCode(error, "unavailable", "not_found")) throw error;
+        if (hasCode(error, "unavailable")) unreadable.push(info.name);
+      }
+      bytes += info.size + JSON.stringify(info.headers ?? {}).length;
+      if (++count < limit && bytes < pageBytes) continue;
+      return { items, unreadable, next: sealed(info.name, ports) };
+    }
+  }
+  return { items, unreadable, next: null };
+}
+
+/** Opens a record with any of these keys. @throws {SkyringError} bad_setting, bad_name */
+export function openRecord(saved: SavedRecord, ports: Pick<BackupPorts, "poolKeys">): OpenedRecord {
+  const isSealed = "sealed" in saved;
+  const record = isSealed ? v.parse(plainShape, JSON.parse(unsealed(saved.sealed, ports))) : saved;
+  const name = allowed(checkOldName(record.name));
+  if (isOwnRecord(name) && isSecretName(name) === isSealed) return { ...record, name };
+  throw new SkyringError("bad_name", `Cannot restore ${name}: it is not a backup record`);
+}
+
+/**
+ * Adds a record, unless the pool has it or has deleted it.
+ * @throws {SkyringError} conflict beside a node that is too old for it
+ */
+export async function addRecord(
+  ports: Pick<BackupPorts, "own">,
+  record: OpenedRecord,
+): Promise<RestoredRecord> {
+  const { name } = record;
+  await ports.own.prepareFor(name, record.headers);
+  const subject = subjectOfRecord(name, record.headers[valueHeader]);
+  const content = new Blob([Buffer.from(record.content, "base64")]);
+  try {
+    await ports.own.files.push(content.stream(), {
+      name,
+      contentLength: content.size,
+      mtime: record.madeAt,
+      condition: { kind: "unused" },
+      labels: () => ({ headers: record.headers }),
+    });
+    return { outcome: "added", subject };
+  } catch (error) {
+    if (!hasCode(error, "precondition_failed")) throw error;
+    return { outcome: error.data["cid"] === "" ? "deleted" : "present", subject };
+  }
+}
+
+async function savedRecordOf(info: FileInfo, ports: BackupPorts): Promise<SavedRecord> {
+  const { name, size, headers = {} } = info;
+  const file = size === 0 ? undefined : await ports.own.files.openContent(info);
+  const pieces = await Array.fromAsync(file?.read({ start: 0, end: size }) ?? []);
+  const content = Buffer.concat(pieces).toString("base64");
+  const record = { name, madeAt: dateOf(info), headers, content };
+  if (!isSecretName(name)) return record;
+  return { name: ownFolders.secret, sealed: sealed(JSON.stringify(record), ports) };
+}
+
+function cipherOf(poolKey: Uint8Array) {
+  const key = createHmac("sha256", poolKey).update("skyring backup").digest();
+  return managedNonce(xchacha20poly1305)(key);
+}
+
+function sealed(text: string, { poolKeys }: BackupPorts): string {
+  const [poolKey = new Uint8Array(0)] = poolKeys();
+  return Buffer.from(cipherOf(poolKey).encrypt(Buffer.from(text))).toString("base64url");
+}
+
+function unsealed(text: string, { poolKeys }: Pick<BackupPorts, "poolKeys">): string {
+  let reason = "";
+  for (const poolKey of poolKeys()) {
+    try {
+      return Buffer.from(cipherOf(poolKey).decrypt(Buffer.from(text, "base64url"))).toString();
+    } catch (error) {
+      reason = messageOf(error);
+    }
+  }
+  const message =
+    "Cannot decrypt this backup record: it is damaged, or from a pool with a different secret";
+  throw new SkyringError("bad_setting", message, { data: { reason } });
+}

@@ -1,0 +1,308 @@
+// The one store for the pool's own records. A record is a file below `.skyring/` (own_names.ts).
+// Its value is JSON in a header of that file and not in its content. So each node has all values in
+// its catalog, a change is exact, and no value has a CID by which it could be fetched.
+//
+// Nodes that came before this store serve every header. So the first secret record switches the
+// feature `secrets` on, which keeps such nodes out of the pool.
+
+import * as v from "valibot";
+import { nothing, utf8Of } from "../../../../shared/base/bytes.ts";
+import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import { allowed, checkOldName } from "../../../../shared/base/name.ts";
+import { RecentMap } from "../../../../shared/base/recent_map.ts";
+import { openIfThere, requireCurrent, requireWhole } from "../pool_reads.ts";
+import { dateOf } from "../../../../shared/files/file_attributes.ts";
+import { ownFolder, type ownFolders, valueHeader } from "../../../../shared/names/own_names.ts";
+import { featuresOfOwnRecord } from "../../../../shared/files/record_features.ts";
+import type { EntryQuery, HeaderEdit, KnownFile, Pool } from "../pool.ts";
+import { type FactsCatalog, FolderFacts } from "./folder_facts.ts";
+import { type OwnFiles, ownFilesOf } from "./own_files.ts";
+import {
+  type FollowedCatalog,
+  type IndexedKind,
+  type OwnRecord,
+  RecordIndex,
+  sortedById,
+} from "./record_index.ts";
+
+/** Every catalog has every value. */
+const valueBytesMax = 64 * 1024;
+/** The JSON of the values that are kept parsed, since each request peeks at some. */
+const parsedCharactersMax = 2 ** 20;
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** A kind of records. Its folder decides whether it is secret. */
+export interface OwnKind<Value extends Fields> extends IndexedKind<Value> {
+  readonly folder: `${typeof ownFolders[keyof typeof ownFolders]}${string}`;
+  /** Requests peek at it. So a change ends only when every member that answers has it. */
+  readonly isUrgent?: boolean;
+  /** It gives access. So its delete leaves a marker that never expires, which stops a restore. */
+  readonly endsForGood?: boolean;
+}
+
+export interface OwnPage<Value> {
+  readonly items: readonly OwnRecord<Value>[];
+  /** The `after` of the next page. */
+  readonly next: string | null;
+  readonly stale: boolean;
+}
+
+/** What the store needs of a node that is part of a pool. */
+export interface OwnPorts {
+  readonly catalog: FollowedCatalog & FactsCatalog;
+  /** Gives the record of a name to the catalogs of the other members. */
+  readonly spread?: (name: string) => Promise<void>;
+  readonly useFeature?: (name: string, signal: AbortSignal) => Promise<void>;
+}
+
+/** All methods throw as those of Pool, and `corrupt` when a value does not have its shape. */
+export class OwnRecords {
+  /** The same records as files, for those that have content: parts of uploads, lists of links. */
+  readonly files: OwnFiles;
+  /** Answers questions about users' folders, regardless of the caller's permissions. */
+  readonly facts: FolderFacts;
+
+  readonly #ports: OwnPorts;
+  readonly #pool: Pool;
+  #indexes = new Map<object, RecordIndex<Fields>>();
+  #parsed = new RecentMap<
+    string,
+    { readonly json: string; readonly shape: unknown; readonly value: Fields }
+  >(parsedCharactersMax);
+
+  /** @param pool a pool that reaches every name. It is not exposed. */
+  constructor(pool: Pool, ports: OwnPorts) {
+    this.files = ownFilesOf(pool);
+    this.facts = new FolderFacts(pool, ports.catalog);
+    this.#ports = ports;
+    this.#pool = pool;
+  }
+
+  /** Returns a record store that shares this one's caches, but uses a decorated Pool. */
+  through(decorator: { wrap(pool: Pool): Pool }): OwnRecords {
+    const records = new OwnRecords(decorator.wrap(this.#pool), this.#ports);
+    [records.#indexes, records.#parsed] = [this.#indexes, this.#parsed];
+    return records;
+  }
+
+  /** The present record, read through a quorum. */
+  async get<Value extends Fields>(
+    kind: OwnKind<Value>,
+    id: string,
+  ): Promise<OwnRecord<Value> | undefined> {
+    const info = (await openIfThere(kind.folder + id, this.files))?.info;
+    if (info !== undefined) requireCurrent(info);
+    return info && recordOf(kind, info);
+  }
+
+  /**
+   * The record as this node knows it. That needs no quorum, and may be a moment late. Its value is
+   * the same object until it changes, so nobody may edit it.
+   */
+  async peek<Value extends Fields>(
+    kind: OwnKind<Value>,
+    id: string,
+  ): Promise<OwnRecord<Value> | undefined> {
+    const info = await this.files.peek(kind.folder + id);
+    if (info === undefined) return undefined;
+    const json = info.headers?.[valueHeader] ?? "";
+    let parsed = this.#parsed.get(info.name);
+    if (parsed?.json !== json || parsed.shape !== kind.shape) {
+      parsed = { json, shape: kind.shape, value: valueIn(kind, info).value };
+      this.#parsed.set(info.name, parsed, info.name.length + json.length);
+    }
+    return { id, value: parsed.value as Value, madeAt: dateOf(info) };
+  }
+
+  /** Records in the order of their ids. */
+  async list<Value extends Fields>(
+    kind: OwnKind<Value>,
+    { after, limit }: Pick<EntryQuery, "after" | "limit">,
+  ): Promise<OwnPage<Value>> {
+    const query = { prefix: kind.folder, after, limit, fresh: after === undefined };
+    const { items, next, stale } = await this.files.entries(query);
+    const records = items.flatMap((one) => one.kind === "file" ? [recordOf(kind, one.info)] : []);
+    return { items: records, next, stale };
+  }
+
+  /** Yields all records of one kind, sorted by ID. They are cached, so do not modify them. */
+  async *all<Value extends Fields>(
+    kind: OwnKind<Value>,
+    options: Pick<EntryQuery, "fresh"> = {},
+  ): AsyncGenerator<OwnRecord<Value>> {
+    yield* sortedById((await this.index(kind, options)).all());
+  }
+
+  /**
+   * Returns this node's copy of all internal records of one type, such as links. With `fresh`, it
+   * first asks the other nodes for changes. The records stay in memory, so use list() for a type
+   * that grows without limit.
+   */
+  async index<Value extends Fields>(
+    kind: OwnKind<Value>,
+    { fresh = false }: Pick<EntryQuery, "fresh"> = {},
+  ): Promise<RecordIndex<Value>> {
+    if (fresh) requireWhole({ stale: !await this.refresh() });
+    else await this.files.peek(kind.folder); // This waits until the node can serve reads.
+    const index = this.localIndex(kind);
+    await index.preload();
+    const id = index.findUnreadable();
+    if (id !== undefined) throw unreadable(kind.folder + id);
+    return index;
+  }
+
+  /** Like index(), but synchronous: it skips the readiness check and omits corrupt records. */
+  localIndex<Value extends Fields>(kind: OwnKind<Value>): RecordIndex<Value> {
+    const index = this.#indexes.get(kind) ?? new RecordIndex(this.#ports.catalog, kind);
+    this.#indexes.set(kind, index);
+    return index as RecordIndex<Value>;
+  }
+
+  /**
+   * Fetches the other nodes' latest changes to the pool's internal records. Changes to files may
+   * become visible later. Returns false if some may be missing.
+   */
+  async refresh(): Promise<boolean> {
+    return !(await this.files.entries({ prefix: ownFolder, limit: 0, fresh: true })).stale;
+  }
+
+  /**
+   * Makes or changes a record, so that no other change is lost. `edit` may run several times.
+   * Fields that the shape does not know stay: a later release may have written them.
+   * @throws {SkyringError} conflict for a secret record, while a member is of an older release
+   */
+  async change<Value extends Fields>(
+    kind: OwnKind<Value>,
+    { id, edit, isLikelyNew = false }: {
+      readonly id: string;
+      readonly edit: (value: Value | undefined) => Value;
+      /** If true, tries to create the record without reading it first, to save a round trip. */
+      readonly isLikelyNew?: boolean;
+    },
+  ): Promise<void> {
+    const name = allowed(checkOldName(kind.folder + id));
+    await this.prepareFor(name);
+    for (; isLikelyNew || !await this.changeIfThere(kind, { id, edit }); isLikelyNew = false) {
+      const headers = headersOf(edit(undefined));
+      const made = { name, contentLength: 0, condition: { kind: "absent" } } as const;
+      try {
+        await this.files.push(nothing(), {
+          ...made,
+          skipsEarlyRead: true,
+          labels: () => ({ headers }),
+        });
+        return await this.#changed(kind, id);
+      } catch (error) {
+        if (!hasCode(error, "exists", "precondition_failed")) throw error;
+      }
+    }
+  }
+
+  /** Switches on what a new record needs. Call it before a write to `files`. @throws as change() */
+  async prepareFor(name: string, headers?: KnownFile["headers"]): Promise<void> {
+    for (const feature of featuresOfOwnRecord(name, headers)) {
+      await this.#ports.useFeature?.(feature, new AbortController().signal);
+    }
+  }
+
+  /** The same for a value that change() is about to store. @throws as change() */
+  prepareForValue(
+    { folder }: Omit<OwnKind<Fields>, "shape" | "keysOf">,
+    value: Fields,
+  ): Promise<void> {
+    return this.prepareFor(folder, { [valueHeader]: JSON.stringify(value) });
+  }
+
+  /** Changes a record as change() does. @returns false when there is none */
+  async changeIfThere<Value extends Fields>(
+    kind: OwnKind<Value>,
+    { id, edit }: { readonly id: string; readonly edit: (value: Value) => Value },
+  ): Promise<boolean> {
+    const name = kind.folder + id;
+    let refusal: unknown;
+    const editHeaders: HeaderEdit = (headers) => {
+      try {
+        const { stored, value } = valueIn(kind, { name, headers });
+        const unknown = Object.entries(stored).filter(([field]) => !(field in value));
+        return headersOf({ ...Object.fromEntries(unknown), ...edit(value) });
+      } catch (error) {
+        refusal = error; // The edit runs inside of consensus, where nothing may throw.
+        return undefined;
+      }
+    };
+    try {
+      if (!await undefinedIf("not_found", this.files.setHeaders(name, editHeaders))) return false;
+    } catch (error) {
+      throw refusal ?? error;
+    }
+    await this.#changed(kind, id);
+    return true;
+  }
+
+  /** Deletes a record, which may be gone already. It does not go to the trash. */
+  async remove(kind: Omit<OwnKind<Fields>, "shape" | "keysOf">, id: string): Promise<void> {
+    const removal = { isOwn: true, isForGood: kind.endsForGood };
+    await undefinedIf("not_found", this.files.remove(kind.folder + id, removal));
+    await this.#changed(kind, id);
+  }
+
+  /** Deletes a record if its value passes a test, in one atomic step. @returns whether it did */
+  async removeIf<Value extends Fields>(
+    kind: OwnKind<Value>,
+    { id, test }: { readonly id: string; readonly test: (value: Value) => boolean },
+  ): Promise<boolean> {
+    const allows = (file: KnownFile | undefined) =>
+      file !== undefined && test(valueIn(kind, file).value);
+    const condition = { kind: "judged", allows } as const;
+    try {
+      await this.files.remove(kind.folder + id, {
+        isOwn: true,
+        isForGood: kind.endsForGood,
+        condition,
+      });
+    } catch (error) {
+      if (hasCode(error, "not_found", "precondition_failed")) return false;
+      throw error;
+    }
+    await this.#changed(kind, id);
+    return true;
+  }
+
+  async #changed(
+    { folder, isUrgent }: Omit<OwnKind<Fields>, "shape" | "keysOf">,
+    id: string,
+  ): Promise<void> {
+    if (isUrgent) await this.#ports.spread?.(folder + id);
+  }
+}
+
+function recordOf<Value extends Fields>(kind: OwnKind<Value>, info: KnownFile): OwnRecord<Value> {
+  const { value } = valueIn(kind, info);
+  return { id: info.name.slice(kind.folder.length), value, madeAt: dateOf(info) };
+}
+
+function valueIn<Value extends Fields>(
+  { shape }: OwnKind<Value>,
+  { name, headers }: Pick<KnownFile, "name" | "headers">,
+): { readonly stored: Fields; readonly value: Value } {
+  const json = v.safeParse(v.pipe(v.string(), v.parseJson()), headers?.[valueHeader] ?? "{}");
+  const read = v.safeParse(shape, json.output);
+  if (json.success && read.success) return { stored: json.output as Fields, value: read.output };
+  throw unreadable(name);
+}
+
+function unreadable(name: string): SkyringError {
+  return new SkyringError(
+    "corrupt",
+    `Cannot read internal record ${name}: it has an unknown format`,
+  );
+}
+
+function headersOf(value: Fields): Record<string, string> {
+  const json = JSON.stringify(value);
+  if (utf8Of(json).length <= valueBytesMax) return json === "{}" ? {} : { [valueHeader]: json };
+  throw new SkyringError("too_large", `Cannot store record: it exceeds ${valueBytesMax} bytes`, {
+    data: { limit: valueBytesMax },
+  });
+}

@@ -1,0 +1,194 @@
+// The internal records of one kind, parsed and held in memory, with a sorted index of search keys.
+// The first query reads them from the catalog. After that, each change is applied as it commits, so
+// a request pays only for the records that it finds.
+
+import * as v from "valibot";
+import { dateOf } from "../../../../shared/files/file_attributes.ts";
+import { decodeCurrent } from "../../../../shared/files/file_entry.ts";
+import type { CatalogEntry } from "../../../../shared/names/catalog_entry.ts";
+import { valueHeader } from "../../../../shared/names/own_names.ts";
+import { compareAsListed } from "../../../../shared/access/people/rights.ts";
+import { knownOf } from "../file_info.ts";
+import type { Catalog } from "../../names/catalog.ts";
+
+export interface OwnRecord<Value> {
+  readonly id: string;
+  readonly value: Value;
+  /** When the record was created, in ms since the epoch. */
+  readonly madeAt: number;
+}
+
+/** Where the records of a kind are stored, and how to find them. */
+export interface IndexedKind<Value> {
+  readonly folder: string;
+  readonly shape: v.GenericSchema<unknown, Value>;
+  /** The search keys of a record, such as the folders that it applies to. */
+  keysOf?(value: Value, id: string): readonly string[];
+}
+
+/** The catalog methods with which a RecordIndex loads its records and follows their changes. */
+export type FollowedCatalog = Pick<Catalog, "names" | "whenCached" | "onChange" | "cleared">;
+
+interface Posting {
+  readonly key: string;
+  readonly id: string;
+}
+
+const pageRows = 256;
+
+/**
+ * An in-memory index of the internal records of one kind. Callers must not modify the records, or
+ * use an iterator across an `await`. Queries can throw catalog read errors.
+ */
+export class RecordIndex<Value> {
+  readonly #catalog: FollowedCatalog;
+  readonly #kind: IndexedKind<Value>;
+  readonly #records = new Map<string, OwnRecord<Value>>();
+  readonly #unreadable = new Set<string>();
+  /** The index entries, sorted by search key and then by record ID. */
+  #postings: Posting[] = [];
+  /**
+   * The catalog's `cleared` counter when this index was loaded. If the counter changes, the catalog
+   * has been emptied, and the index must be reloaded.
+   */
+  #loadedAt: number | undefined;
+
+  constructor(catalog: FollowedCatalog, kind: IndexedKind<Value>) {
+    this.#catalog = catalog;
+    this.#kind = kind;
+    catalog.onChange((changes) => {
+      if (this.#loadedAt !== catalog.cleared) return;
+      for (const { entry } of changes) {
+        if (entry.key.kind === "file" && entry.key.name.startsWith(kind.folder)) this.#apply(entry);
+      }
+    });
+  }
+
+  /** Loads the index. Call this at startup, so that synchronous queries need not wake the disk. */
+  load(): this {
+    this.#load();
+    return this;
+  }
+
+  /** Brings the records into the page cache, so that the first query does not block on the disk. */
+  async preload(): Promise<void> {
+    const [catalog, prefix] = [this.#catalog, this.#kind.folder];
+    let after: string | undefined;
+    while (this.#loadedAt !== catalog.cleared) {
+      const query = { prefix, after, limit: pageRows };
+      const page: CatalogEntry[] = await catalog.whenCached(() => catalog.names("file", query));
+      if (page.length < pageRows) return;
+      after = page.at(-1)?.key.name;
+    }
+  }
+
+  /** The id of any record that does not match the schema. Queries omit such records. */
+  findUnreadable(): string | undefined {
+    this.#load();
+    return this.#unreadable.values().next().value;
+  }
+
+  /** All records, in no particular order. */
+  *all(): Generator<OwnRecord<Value>> {
+    this.#load();
+    yield* this.#records.values();
+  }
+
+  /** The records that have this key, in the order of their ids, starting at `fromId`. */
+  at(key: string, fromId = ""): Generator<OwnRecord<Value>> {
+    return this.#range({ key, id: fromId }, (found) => found === key);
+  }
+
+  /** The records with a key that starts with `prefix`, once for each such key. */
+  below(prefix: string): Generator<OwnRecord<Value>> {
+    return this.#range({ key: prefix, id: "" }, (found) => found.startsWith(prefix));
+  }
+
+  /** Yields the records keyed by an ancestor folder of `path`, including the root folder "". */
+  *above(path: string): Generator<OwnRecord<Value>> {
+    for (let end = 0; end < path.length; end = path.indexOf("/", end) + 1 || path.length) {
+      yield* this.at(path.slice(0, end));
+    }
+  }
+
+  *#range(start: Posting, matches: (key: string) => boolean): Generator<OwnRecord<Value>> {
+    this.#load();
+    for (let index = this.#lowerBound(start);; index++) {
+      const posting = this.#postings[index];
+      const record = posting && matches(posting.key) && this.#records.get(posting.id);
+      if (!record) return;
+      yield record;
+    }
+  }
+
+  #load(): void {
+    const [catalog, prefix] = [this.#catalog, this.#kind.folder];
+    if (this.#loadedAt === catalog.cleared) return;
+    this.#records.clear();
+    this.#unreadable.clear();
+    let page: CatalogEntry[] = [];
+    do {
+      page = catalog.names("file", { prefix, after: page.at(-1)?.key.name, limit: pageRows });
+      for (const entry of page) this.#store(entry);
+    } while (page.length === pageRows);
+    this.#postings = [...this.#records.keys()].flatMap((id) => this.#postingsOf(id)).sort(compare);
+    this.#loadedAt = catalog.cleared;
+  }
+
+  #apply(entry: CatalogEntry): void {
+    const id = entry.key.name.slice(this.#kind.folder.length);
+    for (const old of this.#postingsOf(id)) this.#postings.splice(this.#lowerBound(old), 1);
+    this.#records.delete(id);
+    this.#unreadable.delete(id);
+    if (!entry.value.deleted) this.#store(entry);
+    for (const added of this.#postingsOf(id)) {
+      this.#postings.splice(this.#lowerBound(added), 0, added);
+    }
+  }
+
+  #store({ key: { name }, value: stored }: CatalogEntry): void {
+    const file = decodeCurrent(stored.body);
+    if (file === undefined) return;
+    const id = name.slice(this.#kind.folder.length);
+    const value = parseOwnRecord(this.#kind, stored.body);
+    const madeAt = dateOf(knownOf(name, { file, value: stored }));
+    if (value === undefined) this.#unreadable.add(id);
+    else this.#records.set(id, { id, value, madeAt });
+  }
+
+  #postingsOf(id: string): Posting[] {
+    const record = this.#records.get(id);
+    const keys = new Set(record && this.#kind.keysOf?.(record.value, id));
+    return [...keys].map((key) => ({ key, id }));
+  }
+
+  #lowerBound(wanted: Posting): number {
+    let [low, high] = [0, this.#postings.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (compare(this.#postings[middle] ?? wanted, wanted) < 0) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+}
+
+/** Removes duplicate records and sorts the rest by ID. Use it to merge query results. */
+export function sortedById<Value>(records: Iterable<OwnRecord<Value>>): OwnRecord<Value>[] {
+  return [...new Set(records)].sort((one, other) => compareAsListed(one.id, other.id));
+}
+
+/** The value in the body of a live record; undefined if it does not match the schema. */
+export function parseOwnRecord<Value>(
+  { shape }: IndexedKind<Value>,
+  body: Uint8Array,
+): Value | undefined {
+  const json = decodeCurrent(body)?.headers?.[valueHeader] ?? "{}";
+  const parsed = v.safeParse(v.pipe(v.string(), v.parseJson(), shape), json);
+  return parsed.success ? parsed.output : undefined;
+}
+
+function compare(one: Posting, other: Posting): number {
+  if (one.key !== other.key) return one.key < other.key ? -1 : 1;
+  return compareAsListed(one.id, other.id);
+}

@@ -1,0 +1,58 @@
+// The thread that decodes pictures. It gets the bytes of a file, and answers with those of its
+// thumbnail, or with none. Deno's decoder turns the picture as its EXIF data says.
+
+import {
+  type PictureHeader,
+  readPictureHeader,
+} from "../../../../shared/files/thumbnails/picture_header.ts";
+import { blockPixels, reducedJpeg } from "../../../../shared/files/thumbnails/reduced_jpeg.ts";
+import { thumbnailWidth } from "../../../../shared/files/thumbnails/thumbnail_rules.ts";
+
+const jpegQuality = 0.75;
+
+/** A picture's file, and the most bytes that it may take when it is decoded. */
+export interface ThumbnailOrder {
+  readonly file: Uint8Array;
+  readonly decodedBytes: number;
+}
+
+const port = self as unknown as {
+  onmessage: (event: MessageEvent<ThumbnailOrder>) => void;
+  postMessage(thumbnail: Uint8Array): void;
+};
+port.onmessage = async ({ data }) => {
+  port.postMessage(await thumbnailOf(data).catch(() => new Uint8Array(0)));
+};
+
+async function thumbnailOf({ file, decodedBytes }: ThumbnailOrder): Promise<Uint8Array> {
+  const header = readPictureHeader(file);
+  const bitmap = header && await (reduced(header, decodedBytes) ?? whole(header, decodedBytes));
+  if (header === undefined || bitmap === undefined) return new Uint8Array(0);
+  const canvas = new OffscreenCanvas(bitmap.width, bitmap.height);
+  const context = canvas.getContext("bitmaprenderer") as ImageBitmapRenderingContext;
+  context.transferFromImageBitmap(bitmap);
+  const type = header.mayBeTransparent ? "image/png" : "image/jpeg";
+  return await (await canvas.convertToBlob({ type, quality: jpegQuality })).bytes();
+}
+
+/** A large JPEG has enough blocks to make its thumbnail from their means. */
+function reduced(header: PictureHeader, decodedBytes: number): Promise<ImageBitmap> | undefined {
+  const wanted = thumbnailWidth({ ...header, pixelBytes: 0 });
+  const isLarge = wanted !== undefined && header.width >= wanted * blockPixels;
+  const pixels = isLarge && header.bytes[0] === 0xff ? reducedJpeg(header.bytes) : undefined;
+  const resizeWidth = pixels && thumbnailWidth({ ...pixels, pixelBytes: 4 }, decodedBytes);
+  if (pixels === undefined || resizeWidth === undefined) return undefined;
+  const picture = new ImageData(pixels.data, pixels.width, pixels.height);
+  return createImageBitmap(picture, { resizeWidth, resizeQuality: "low" });
+}
+
+function whole(header: PictureHeader, decodedBytes: number): Promise<ImageBitmap> | undefined {
+  const resizeWidth = thumbnailWidth(header, decodedBytes);
+  if (resizeWidth === undefined) return undefined;
+  return createImageBitmap(new Blob([header.bytes as Uint8Array<ArrayBuffer>]), {
+    resizeWidth,
+    resizeQuality: "low",
+    // A colour profile would go to a parser in C, inside the node's process.
+    colorSpaceConversion: "none",
+  });
+}

@@ -1,0 +1,189 @@
+// The records of bulk jobs in the pool. A record holds a job's parameters, its checkpoint, and the
+// node that runs it, so that any other node can show, finish or cancel the job.
+
+import * as v from "valibot";
+import { isStartedBy, type PoolJob } from "../../../../shared/upkeep/admin/pool_job.ts";
+import { joined, utf8Of } from "../../../../shared/base/bytes.ts";
+import { undefinedIf } from "../../../../shared/base/errors.ts";
+import { undoKeptMs } from "../../../../shared/files/move_leftovers.ts";
+import { jobFolder, ownFolders } from "../../../../shared/names/own_names.ts";
+import type { Caller } from "../../../../shared/access/people/rights.ts";
+import { openIfThere } from "../../files/pool_reads.ts";
+import {
+  type FollowedCatalog,
+  type OwnRecord,
+  RecordIndex,
+  sortedById,
+} from "../../files/own/record_index.ts";
+import type { OwnKind, OwnRecords } from "../../files/own/own_records.ts";
+
+const recordShape = v.object({
+  kind: v.string(),
+  what: v.string(),
+  /** Absent if they are too large for the record. They are then stored in a file. */
+  params: v.optional(v.record(v.string(), v.string())),
+  node: v.string(),
+  /** A logical timestamp. Until the job ends, every node dates its file changes after it. */
+  startedAt: v.optional(v.number(), 0),
+  /** The id of the user who started it, and of the key that they used. */
+  user: v.optional(v.string()),
+  keyId: v.optional(v.string()),
+  /** Identical requests have the same key, by which a repeated one finds its job. */
+  key: v.optional(v.string()),
+  /** The UndoOffer that reverses the job, as JSON. */
+  undo: v.optional(v.string()),
+  mark: v.optional(v.string()),
+  progress: v.optional(v.object({ done: v.number(), total: v.number() })),
+  /** What the job has left behind, for a cancellation that its node does not see. */
+  note: v.optional(v.string()),
+  /** A client will ask for the result, so the record outlives the job for a while. */
+  isPolled: v.optional(v.boolean()),
+  ended: v.optional(v.object({
+    at: v.number(),
+    error: v.optional(v.object({ code: v.string(), detail: v.string() })),
+  })),
+});
+
+/** A job as the pool stores it. */
+export type JobRecord = v.InferOutput<typeof recordShape>;
+/** The parameters of a job. */
+export type BulkParams = Readonly<Record<string, string>>;
+
+const records: OwnKind<JobRecord> = { folder: `${jobFolder}running/`, shape: recordShape };
+const undoRecords = {
+  folder: `${ownFolders.secret}job-undo/`,
+  shape: v.pick(recordShape, ["user", "keyId", "startedAt", "undo"]),
+} as const;
+const undoSampleSize = 8;
+const paramsFolder = `${jobFolder}params/`;
+/** A record has 64 KiB. The rest is for the checkpoint. */
+const inlineBytesMax = 16 * 1024;
+
+/** Returns the unfinished jobs of all nodes, as this node's catalog has them. */
+export function followJobs(catalog: FollowedCatalog): () => PoolJob[] {
+  const index = new RecordIndex(catalog, records);
+  return () =>
+    sortedById(index.all()).flatMap(({ id, value }) => value.ended ? [] : [{ ...value, id }]);
+}
+
+/** Returns the start times of the unfinished jobs in this node's catalog. */
+export function jobStartTimes(own: OwnRecords): number[] {
+  return [...own.localIndex(records).all()].flatMap(({ value }) =>
+    value.ended ? [] : value.startedAt
+  );
+}
+
+/** The name under which the record of a job is stored. */
+export function jobRecordName(id: string): string {
+  return records.folder + id;
+}
+
+/** The store of job records. Its methods throw as those of OwnRecords. */
+export class JobRecords {
+  readonly #own: OwnRecords;
+
+  constructor(own: OwnRecords) {
+    this.#own = own;
+  }
+
+  /** Stores a new job. The record comes first, so that a crash leaves no file without one. */
+  async create(id: string, record: JobRecord & { readonly params: BulkParams }): Promise<void> {
+    const bytes = utf8Of(JSON.stringify(record.params));
+    const isLarge = bytes.length > inlineBytesMax;
+    const stored = isLarge ? { ...record, params: undefined } : record;
+    await this.#own.change(records, { id, edit: () => stored, isLikelyNew: true });
+    if (!isLarge) return;
+    const file = { name: paramsFolder + id, contentLength: bytes.length };
+    await this.#own.files.push(ReadableStream.from([bytes]), file);
+  }
+
+  /**
+   * Stores a job's undo data so that it outlives the job, and deletes some expired undo records.
+   * Never throws.
+   */
+  async keepUndo(id: string, { user, keyId, startedAt, undo }: JobRecord): Promise<void> {
+    if (undo === undefined) return;
+    try {
+      await this.#own.change(undoRecords, { id, edit: () => ({ user, keyId, startedAt, undo }) });
+      // Check the few undo records that follow this job's ID, and delete the expired ones. Job IDs
+      // are random, so over many jobs every record gets checked.
+      const sample = { after: undoRecords.folder + id, limit: undoSampleSize };
+      for (const old of (await this.#own.list(undoRecords, sample)).items) {
+        if (startedAt - old.value.startedAt > undoKeptMs) {
+          await this.#own.remove(undoRecords, old.id);
+        }
+      }
+    } catch {
+      // Ignore a failure to save the undo data: jobs must run and be cancellable in a full pool.
+    }
+  }
+
+  /** Returns the data needed to undo a job, if this caller started the job. */
+  async undoOf(id: string, caller: Caller): Promise<string | undefined> {
+    const found = await this.#own.peek(undoRecords, id) ?? await this.#own.peek(records, id);
+    return found && isStartedBy(found.value, caller) ? found.value.undo : undefined;
+  }
+
+  /** Reads a record through a quorum. */
+  async get(id: string): Promise<JobRecord | undefined> {
+    return (await this.#own.get(records, id))?.value;
+  }
+
+  /** All records. With `fresh`, the list includes every job that any node has started. */
+  all({ fresh = false } = {}): Promise<OwnRecord<JobRecord>[]> {
+    return Array.fromAsync(this.#own.all(records, { fresh }));
+  }
+
+  /** The parameters of a job; undefined if its node failed before it had stored them. */
+  async paramsOf(id: string, record: JobRecord): Promise<BulkParams | undefined> {
+    if (record.params !== undefined) return record.params;
+    const file = await openIfThere(paramsFolder + id, this.#own.files);
+    if (file === undefined) return undefined;
+    const pieces = await Array.fromAsync(file.read({ start: 0, end: file.info.size }));
+    return JSON.parse(new TextDecoder().decode(joined(pieces))) as BulkParams;
+  }
+
+  /**
+   * Changes a record. With `node`, it does so only if the job belongs to that node.
+   * @returns the new record; undefined if there is none, or if it belongs to another node
+   */
+  async update(
+    id: string,
+    { node, change }: { readonly node?: string; readonly change: Partial<JobRecord> },
+  ): Promise<JobRecord | undefined> {
+    let updated: JobRecord | undefined;
+    const edit = (record: JobRecord): JobRecord => {
+      updated = node === undefined || record.node === node ? { ...record, ...change } : undefined;
+      return updated ?? record;
+    };
+    return await this.#own.changeIfThere(records, { id, edit }) ? updated : undefined;
+  }
+
+  /** Ends a job from outside. @returns false if it has already ended */
+  async end(id: string, ended: JobRecord["ended"]): Promise<boolean> {
+    let wasRunning = false;
+    const edit = (record: JobRecord): JobRecord => {
+      wasRunning = record.ended === undefined;
+      return wasRunning ? { ...record, ended } : record;
+    };
+    return await this.#own.changeIfThere(records, { id, edit }) && wasRunning;
+  }
+
+  /**
+   * Removes the record of a finished job that ran on `node`. The record is kept if a client polls
+   * for the result, or if the job's parameters are stored in a separate file.
+   */
+  removeIfUnneeded(id: string, node: string): Promise<boolean> {
+    const test = (record: JobRecord) =>
+      record.node === node && !record.isPolled && record.params !== undefined;
+    return this.#own.removeIf(records, { id, test });
+  }
+
+  /** Removes a record, which may be gone already. */
+  async remove(id: string, record: JobRecord): Promise<void> {
+    if (record.params === undefined) {
+      await undefinedIf("not_found", this.#own.files.remove(paramsFolder + id, { isOwn: true }));
+    }
+    await this.#own.remove(records, id);
+  }
+}

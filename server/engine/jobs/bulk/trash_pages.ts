@@ -1,0 +1,157 @@
+// Restores or purges one page of the trash. `/api/trash` runs one page for each request, and a job
+// runs all of them.
+
+import { assert } from "../../../../shared/base/assert.ts";
+import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
+import { waitFor } from "../../../../shared/peer/wait.ts";
+import { trashFilter, type TrashSelection } from "../../../../shared/files/trash_level.ts";
+import { mayPurge } from "../../../../shared/files/purge_rights.ts";
+import { allowedBelow } from "../../../../shared/access/people/rights.ts";
+import { assertNoFailure, newTally } from "../../../../shared/files/tally.ts";
+import type { DeletedFile, Pool, TrashCursor, TrashPage } from "../../files/pool.ts";
+import { nameTaken } from "./file_transfer.ts";
+import { assertMay } from "../../access/people/guarded_pool.ts";
+import { purgeFiles, type Purger } from "./purges.ts";
+import { changeEach, isCounted, type Work } from "./work.ts";
+import { requireWhole } from "../../files/pool_reads.ts";
+
+/** What to do with which page. */
+export interface TrashPageChange extends TrashSelection {
+  readonly kind: "restore" | "purge";
+  readonly prefix: string;
+  /** Needed for a purge. */
+  readonly purger?: Purger;
+  /** Whether held files are kept even if the purger is an admin. */
+  readonly obeysHolds?: boolean | undefined;
+  readonly after?: TrashCursor | undefined;
+  /** Whether a file was deleted after the job began. It then stays in the trash. */
+  readonly isLater?: (name: string) => boolean;
+  /** Whether a file must stay in the trash, because restoring it needs a confirmation. */
+  readonly isWithheld?: ((file: DeletedFile) => Promise<boolean>) | undefined;
+  /** Gets the names that other files have now. Without it, they count as failures. */
+  readonly onTaken?: (name: string) => void;
+}
+
+/** What became of the files of one page. */
+interface TrashPageResult {
+  readonly files: number;
+  readonly bytes: number;
+  /** Names that were not restored, because other files have them now. */
+  readonly taken: readonly string[];
+  /** Files that were not purged, because a hold keeps them. */
+  readonly held?: number;
+  /** Files that were not purged, because the caller does not own their folder. */
+  readonly foreign?: number;
+  readonly next: TrashCursor | null;
+}
+
+/**
+ * Restores or purges the files of a page, except those that were deleted after the work began.
+ * @returns the next `after`
+ */
+export async function changeTrashPage(
+  work: Pick<Work, "pool" | "tally" | "signal" | "pageSize" | "retry">,
+  change: TrashPageChange,
+): Promise<TrashCursor | null> {
+  const { kind, prefix, purger, obeysHolds, after, onTaken, isLater, isWithheld } = change;
+  const { pool, tally, signal, pageSize: limit } = work;
+  const { items, next, stale = false } = await pool.deleted({ prefix, limit, after, fresh: true });
+  const restore = async ({ name, cid }: DeletedFile): Promise<boolean> => {
+    try {
+      await pool.restore(name, { cid }, { condition: { kind: "absent" }, signal });
+      return true;
+    } catch (error) {
+      if (!hasCode(error, "exists", "precondition_failed")) throw error;
+      // A repeated attempt may find the file that the first one has restored.
+      if ((await pool.peek(name))?.cid === cid) return true;
+      if (onTaken === undefined) throw nameTaken(name);
+      onTaken(name);
+      return false;
+    }
+  };
+  const due = items.filter(trashFilter(change)).filter(({ name }) => !isLater?.(name));
+  if (kind === "purge") {
+    assert(purger !== undefined, "a purge has a caller");
+    const { caller } = purger;
+    // A caller who can delete nothing here gets a refusal instead of a count.
+    const canDelete = allowedBelow(caller, { action: "delete", prefix }).length > 0;
+    if (!canDelete && due[0] !== undefined) assertMay(caller, "delete", due[0].name);
+    const files = due.filter((file) => mayPurge(caller, file.name))
+      .map(({ name, size, deletedAt }) => ({ name, size, until: deletedAt }));
+    await purgeFiles(work, { purger, prefix, files, obeysHolds });
+    // Report an incomplete listing only after the purge, so that the listed files are freed.
+    requireWhole({ stale });
+    tally.foreign = (tally.foreign ?? 0) + due.length - files.length;
+    return next;
+  }
+  requireWhole({ stale });
+  await changeEach(work, due, async (file) => {
+    if (await isWithheld?.(file) || !await restore(file)) return;
+    // "Undo" compares its count with that of the deletion, which leaves out folder markers.
+    if ((change.by ?? change.operation) === undefined || isCounted(file)) tally.files++;
+    tally.bytes += file.size;
+  });
+  return next;
+}
+
+/**
+ * Changes one page without a job. The client continues after `next`, and repeats a failed page.
+ * @throws {SkyringError} as Pool.restore() and Pool.giveUp()
+ */
+export async function changeOnePage(
+  pool: Pool,
+  { limit: pageSize, signal, ...page }: TrashPageChange & {
+    readonly limit: number;
+    readonly signal: AbortSignal;
+  },
+): Promise<TrashPageResult> {
+  const [tally, taken] = [newTally(Infinity), new Array<string>()];
+  const retry = <Result>(work: () => Promise<Result>): Promise<Result> => work();
+  const onTaken = (name: string): void => void taken.push(name);
+  const next = await changeTrashPage({ pool, tally, pageSize, retry, signal }, {
+    ...page,
+    onTaken,
+  });
+  assertNoFailure(tally.failures);
+  const { files, bytes, held, foreign = 0 } = tally;
+  return { files, bytes, taken, ...held > 0 && { held }, ...foreign > 0 && { foreign }, next };
+}
+
+/** The last deleted files below a prefix, about `limit` at most. @throws as Pool.deleted() */
+export async function readTrash(
+  pool: Pool,
+  { prefix, limit }: { readonly prefix: string; readonly limit: number },
+): Promise<{ readonly files: DeletedFile[]; readonly isWhole: boolean }> {
+  const files: DeletedFile[] = [];
+  for await (const { items, next } of trashPages(pool, prefix)) {
+    if (files.push(...items) >= limit) return { files, isWhole: next === null };
+  }
+  return { files, isWhole: true };
+}
+
+/** All deleted files below a prefix, the last deleted first. @throws as Pool.deleted() */
+export async function* trashPages(pool: Pool, prefix: string): AsyncGenerator<TrashPage> {
+  let after: TrashCursor | undefined;
+  do {
+    const page = await pool.deleted({ prefix, limit: 1_000, after, fresh: true });
+    yield page;
+    after = page.next ?? undefined;
+    await waitFor(0);
+  } while (after !== undefined);
+}
+
+/** A cursor as text. */
+export function trashCursorText(cursor: TrashCursor | null): string | null {
+  return cursor?.join(" ") ?? null;
+}
+
+/** Reads a cursor. @throws {SkyringError} bad_request */
+export function parseTrashCursor(text: string | undefined): TrashCursor | undefined {
+  if (text === undefined) return undefined;
+  const [, ms, name] = /^(\d{1,15}) (.*)$/s.exec(text) ?? [];
+  if (ms !== undefined && name !== undefined) return [Number(ms), name];
+  throw new SkyringError(
+    "bad_request",
+    "Cannot read cursor: it is not valid for this listing; start again without it",
+  );
+}

@@ -1,0 +1,212 @@
+// What the passes of an operation share: the caller's pool, the tally, and the rule that a job
+// never overrides what somebody did after it started.
+
+import { isRefusal, type SkyringError } from "../../../../shared/base/errors.ts";
+import { kindOf } from "../../../../shared/files/file_attributes.ts";
+import { decodeEntry, type FileEntry } from "../../../../shared/files/file_entry.ts";
+import { fileKey } from "../../../../shared/files/file_record.ts";
+import { clockSkewMsMax, timeAfter } from "../../../../shared/files/history_time.ts";
+import { changedAtOf, isChangedAfter } from "../../../../shared/files/later_changes.ts";
+import { addFailure, type Failure, type Tally } from "../../../../shared/files/tally.ts";
+import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
+import { type ChangedScanPorts, scanChanged } from "../../names/changed_scan.ts";
+import { conditionHolds } from "../../files/file_info.ts";
+import type { RenameRules } from "../../files/past_files.ts";
+import type { FileInfo, KnownFile, Pool, WriteCondition } from "../../files/pool.ts";
+import { openIfThere, requireCurrent, requireWhole } from "../../files/pool_reads.ts";
+import { scanCatalog } from "../../names/catalog_scan.ts";
+
+/** An old and a new name. Both are files, or both are folders, which end with a slash. */
+export interface Pair {
+  readonly from: string;
+  readonly to: string;
+}
+
+/** The names of this node, regardless of permissions. They must not reach the caller. */
+export interface NamePorts extends ChangedScanPorts {
+  readonly renames: Pick<RenameRules, "lineage" | "pending">;
+  /** In ms since the epoch. */
+  readonly now: () => number;
+}
+
+/** Whether WebDAV's locks allow a change of this record. */
+export type Unlocks = (current: KnownFile) => boolean;
+
+/** An operation in progress. */
+export interface Work {
+  /** It applies the permissions that the caller has for the current page. */
+  readonly pool: Pool;
+  readonly names: NamePorts;
+  readonly tally: Tally;
+  readonly signal: AbortSignal;
+  /** Permissions are checked, and progress is saved, between pages. */
+  readonly pageSize: number;
+  /** Whether an earlier run may have done some of the work. */
+  readonly isResumed: boolean;
+  readonly unlocks: Unlocks | undefined;
+  /** Repeats work for as long as the pool is not ready for it. */
+  retry<Result>(work: () => Promise<Result>): Promise<Result>;
+}
+
+/** One page of a folder. */
+export interface Page {
+  readonly files: readonly FileInfo[];
+  readonly next: string | null;
+}
+
+/** Changes that wait at the same time share their messages and their writes to disk. */
+const changesAtOnce = 64;
+
+/** Changes several names at once, and notes those that the pool refuses. */
+export async function changeEach<Item extends { readonly name: string }>(
+  work: Pick<Work, "tally" | "signal" | "retry"> & { readonly concurrency?: number },
+  items: readonly Item[],
+  change: (item: Item) => Promise<unknown>,
+): Promise<void> {
+  await forEachConcurrent(items, work.concurrency ?? changesAtOnce, async (item) => {
+    work.signal.throwIfAborted();
+    try {
+      await work.retry(() => change(item));
+    } catch (error) {
+      work.signal.throwIfAborted();
+      if (!isRefusal(error)) throw error;
+      addFailure(work.tally, failureOf(item.name, error));
+    }
+  });
+}
+
+/** The failure of one name. */
+export function failureOf(name: string, error: SkyringError): Failure {
+  const { code, message: detail, data, retriable } = error;
+  return { name, code, detail, data, retriable };
+}
+
+/** The records of a folder after a name, including its markers. */
+export async function listPage(
+  { pool, pageSize: limit }: Pick<Work, "pool" | "pageSize">,
+  { folder, after }: { readonly folder: string; readonly after: string | undefined },
+): Promise<Page> {
+  const page = await pool.entries({ prefix: folder, after, limit, fresh: true });
+  requireWhole(page);
+  const files = page.items.flatMap((entry) => entry.kind === "file" ? [entry.info] : []);
+  const bare = after === undefined ? await bareMarker(pool, folder) : undefined;
+  return { files: bare === undefined ? files : [bare, ...files], next: page.next };
+}
+
+/** Whether a folder has a file or a marker. */
+export async function hasFolder(pool: Pool, folder: string): Promise<boolean> {
+  return (await listPage({ pool, pageSize: 1 }, { folder, after: undefined })).files.length > 0;
+}
+
+/** Earlier releases stored an empty folder under its name without a slash. */
+async function bareMarker(pool: Pool, folder: string): Promise<FileInfo | undefined> {
+  const name = folder.slice(0, -1);
+  return kindOf(await pool.peek(name) ?? {}) === "folder" ? await currentOf(pool, name) : undefined;
+}
+
+/** A file by its exact name, read through a quorum. */
+export async function currentOf(pool: Pool, name: string): Promise<FileInfo | undefined> {
+  const info = (await openIfThere(name, pool))?.info;
+  if (info !== undefined) requireCurrent(info);
+  return info?.name === name ? info : undefined;
+}
+
+/** The entry of a name as this node knows it, also if it is deleted. */
+export function entryOf({ catalog }: NamePorts, name: string): FileEntry {
+  return decodeEntry(catalog.getAny(fileKey(name))?.value);
+}
+
+/** Whether somebody has written or deleted a name since the operation started. */
+export function isLater({ tally, names }: Work, entry: FileEntry | undefined): boolean {
+  return entry !== undefined && isChangedAfter(entry, { at: tally.begunAt, now: names.now() });
+}
+
+/**
+ * Counts the files under some names, and finds the time at which an operation on them begins. That
+ * is after their last change, even if the clock of the node that made it is ahead.
+ */
+export async function survey(
+  ports: NamePorts,
+  names: readonly string[],
+  counts: (name: string) => boolean,
+): Promise<
+  {
+    readonly total: number;
+    readonly begunAt: number;
+    readonly lastStamp: number;
+    readonly hasVersions: boolean;
+  }
+> {
+  const startedAt = ports.now();
+  const found = { total: 0, begunAt: startedAt, lastStamp: startedAt, hasVersions: false };
+  const note = (name: string, entry: FileEntry): void => {
+    const { current } = entry;
+    if (current && isCounted({ name, mode: current.mode }) && counts(name)) found.total++;
+    found.begunAt = Math.max(found.begunAt, changedAtOf(entry, startedAt));
+    found.hasVersions ||= entry.expiring.length > 0;
+    found.lastStamp = Math.max(found.lastStamp, entry.changedAt);
+  };
+  for (const prefix of names) {
+    if (!isFolder(prefix)) note(prefix, entryOf(ports, prefix));
+    else {
+      for await (const page of scanCatalog(ports, { kind: "file", prefix })) {
+        for (const { key, value } of page) note(key.name, decodeEntry(value));
+      }
+    }
+  }
+  return found;
+}
+
+/**
+ * Returns the same times as survey(), without reading every record. Clock skew is bounded, so only
+ * recently written records can be dated in the future.
+ */
+export async function surveyRecent(
+  ports: NamePorts,
+  prefix: string,
+): Promise<{ readonly begunAt: number; readonly lastStamp: number }> {
+  const now = ports.now();
+  let [begunAt, lastStamp] = [now, now];
+  for await (const page of scanChanged(ports, { prefix, since: now - 3 * clockSkewMsMax })) {
+    for (const { value } of page) {
+      begunAt = Math.max(begunAt, changedAtOf(decodeEntry(value), now));
+      lastStamp = Math.max(lastStamp, value.stamp[0]);
+    }
+  }
+  return { begunAt, lastStamp };
+}
+
+/** A timestamp no earlier than `begunAt`, and after every rename that affects the folders. */
+export async function timeAfterRenames(
+  ports: NamePorts,
+  { folders, begunAt }: { readonly folders: readonly string[]; readonly begunAt: number },
+): Promise<number> {
+  const lineage = await ports.renames.lineage();
+  const moveTimes = folders.flatMap((folder) => lineage.touching(folder)).map(({ movedAt }) =>
+    movedAt
+  );
+  return Math.max(begunAt, timeAfter(moveTimes, ports.now()));
+}
+
+/** A write condition that also respects the WebDAV locks of other clients. */
+export function guarded(
+  { unlocks }: { readonly unlocks?: Unlocks | undefined },
+  asked?: WriteCondition,
+): WriteCondition | undefined {
+  if (unlocks === undefined) return asked;
+  const allows = (current: KnownFile | undefined, entry?: FileEntry): boolean =>
+    conditionHolds(asked, current, entry) && (current === undefined || unlocks(current));
+  return { kind: "judged", allows };
+}
+
+/** Folder markers do not count as files. */
+export function isCounted(
+  file: { readonly name: string; readonly mode?: number | undefined },
+): boolean {
+  return !isFolder(file.name) && kindOf(file) !== "folder";
+}
+
+/** Whether a name stands for a folder with everything below it. */
+export function isFolder(name: string): boolean {
+  return name.endsWith("/");
+}

@@ -1,0 +1,149 @@
+// Answers "what is attached to this folder, below it and above it?". Renames, deletions, the
+// removal of a user and the views of a folder all ask here, so a new kind of attachment is added in
+// this file and in attachment_changes.ts.
+
+import { bucketRecords } from "../../../../shared/files/buckets/bucket_settings.ts";
+import { type Attachment, topOf } from "../../../../shared/jobs/folders/attachment.ts";
+import { settingAttachments } from "../../../../shared/jobs/folders/folder_settings.ts";
+import { formText, formWords } from "../../../../shared/upkeep/policies/form.ts";
+import { policyRecords } from "../../../../shared/upkeep/policies/policy.ts";
+import { folderOfGrant, grantsOfUserKey } from "../../../../shared/access/people/key_grants.ts";
+import { type Grant, prefixAt } from "../../../../shared/access/people/rights.ts";
+import { rightsOf } from "../../access/auth/derived_keys.ts";
+import {
+  grantsOfKey,
+  type KeyPorts,
+  keysNear,
+  type MadeKey,
+} from "../../access/auth/access_keys.ts";
+import { type LinkEngine, linkRecords } from "../../access/links/link_records.ts";
+import { callerOfKey, type Directory } from "../../access/people/directory.ts";
+import type { PeoplePorts } from "../../access/people/user_changes.ts";
+import { FolderLinks } from "./folder_links.ts";
+
+/** A node's records, and who asks. `pool` applies the caller's rights. */
+export interface FolderPorts extends PeoplePorts, Pick<KeyPorts, "rootKey"> {
+  readonly links: Pick<LinkEngine, "useFeature">;
+}
+
+interface AttachmentQuery {
+  readonly folder: string;
+  readonly isSure: boolean;
+  /** The subfolders to search for access keys. By default, all of `folder` is searched. */
+  readonly subtrees?: readonly string[];
+  /** Selects which of the folder's share links to include. By default, all are included. */
+  readonly selectLinks?: (links: FolderLinks) => Iterable<Attachment>;
+}
+
+/**
+ * All attachments of a folder, of those below it and of those above it, the outermost first. The
+ * caller's rights are not applied. With `isSure`, no change that any node has confirmed is missing.
+ * @throws {SkyringError} no_quorum with `isSure`
+ */
+export async function attachmentsOf(
+  ports: FolderPorts,
+  { folder, isSure, subtrees = [folder], selectLinks = (links) => links.within(folder) }:
+    AttachmentQuery,
+): Promise<Attachment[]> {
+  const { own, accounts, now } = ports;
+  // Read the links first. With `isSure`, this read fetches the other nodes' latest changes, so the
+  // lookups below see those changes too.
+  const index = await own.index(linkRecords, { fresh: isSure });
+  const directory = await accounts.directory();
+  const bucket = topOf(folder);
+  const settings = bucket === "" ? undefined : await own.peek(bucketRecords, bucket);
+  // A record of 0.5.0 does not say when the bucket became public, but it was by its last change.
+  const publicAt = settings?.value.accessChangedAt ??
+    (settings && await own.files.peek(bucketRecords.folder + bucket))?.modifiedAt;
+  const policies = await Array.fromAsync(own.all(policyRecords));
+  const links = new FolderLinks(index, { directory, now: now() });
+  const selected = new Map(
+    [...links.above(folder), ...selectLinks(links)].map((link) => [link.id, link]),
+  );
+  const all: Attachment[] = [
+    ...ofPeople(directory, { folder, now: now() }),
+    ...ofAccessKeys(await keysNear(keyPortsFor(ports), { folder, subtrees }), folder),
+    ...[...selected.values()].sort((one, other) => one.id < other.id ? -1 : 1),
+    ...settingAttachments(settings?.value ?? {}, bucket)
+      .map((item) => item.id === "public" ? { ...item, showsSince: publicAt } : item),
+    ...policies.filter(({ value }) => !value.isUnset).map(({ value }): Attachment => ({
+      kind: "storage-policy",
+      folder: value.folder,
+      id: formText(value),
+      text: `files are stored as ${formWords(value)}`,
+    })),
+  ];
+  return all.filter((item) =>
+    item.folder.startsWith(folder) || item.kind !== "file-link" && folder.startsWith(item.folder)
+  ).sort((one, other) => one.folder < other.folder ? -1 : Number(one.folder > other.folder));
+}
+
+/** What the functions for access keys need. */
+export function keyPortsFor(
+  { accessKeys: poolKeys, accounts, own, now, rootKey }: FolderPorts,
+): KeyPorts {
+  return { own, accounts, poolKeys, now, rootKey };
+}
+
+function* ofPeople(
+  directory: Directory,
+  { folder: asked, now }: { readonly folder: string; readonly now: number },
+): Generator<Attachment> {
+  const { users, groups } = directory;
+  const isNear = (folder: string): boolean => folder.startsWith(asked) || asked.startsWith(folder);
+  for (const { name, stored, caller } of users.values()) {
+    const user = { id: name, users: [name] };
+    if (isNear(`${name}/`)) {
+      yield { ...user, kind: "own-folder", folder: `${name}/`, text: `home folder of ${name}` };
+    }
+    for (const { folder, access, isShared } of stored.grants) {
+      // The right on one's own folder is a part of it, and does not end by itself.
+      if (folder === `${name}/` || !isNear(folder)) continue;
+      const isHeir = caller.inherited?.includes(folder) === true;
+      const text = `user ${name} may ${access}${isHeir ? " as its owner" : ""}`;
+      yield { ...user, kind: "user-right", folder, access, isShared, text };
+    }
+    for (const key of stored.keys) {
+      const { id, label } = key;
+      const grants = grantsOfUserKey(key).filter(({ folder }) => folder !== "");
+      if (grants.length === 0 || callerOfKey(directory, { id, now }) === undefined) continue;
+      for (const place of placesOf(grants, { holder: `key "${label}" of ${name}`, asked })) {
+        yield { ...user, kind: "user-key", id, ...place };
+      }
+    }
+  }
+  for (const [id, group] of groups) {
+    if (!group.grants.some(({ folder }) => isNear(folder))) continue;
+    const members = [...users.values()].filter(({ stored }) => stored.groups.includes(group.id))
+      .map(({ name }) => name);
+    for (const { folder, access, isShared } of group.grants) {
+      const text = `group ${id} may ${access}`;
+      yield { kind: "group-right", id, users: members, folder, access, isShared, text };
+    }
+  }
+}
+
+/**
+ * Where the grants of a key are attached. A pattern belongs to no folder, so it counts as attached
+ * to the pool, if it fits the folder that was asked for.
+ */
+function placesOf(
+  grants: readonly Grant[],
+  { holder, asked }: { readonly holder: string; readonly asked: string },
+): Pick<Attachment, "folder" | "access" | "text">[] {
+  return grants.filter((grant) => asked === "" || prefixAt(grant, asked) !== undefined)
+    .map((grant) => {
+      const folder = folderOfGrant(grant);
+      const rest = grant.folder.slice(folder.length);
+      const what = (grant.actions?.join(", ") ?? grant.access) + (rest && ` below ${rest}`);
+      return { folder, access: grant.access, text: `${holder} may ${what}` };
+    });
+}
+
+function ofAccessKeys(keys: readonly MadeKey[], asked: string): Attachment[] {
+  return keys.flatMap(({ id, ...rights }) => {
+    const kind = rightsOf(id) === undefined ? "stored-key" : "derived-key";
+    const places = placesOf(grantsOfKey(rights), { holder: `access key ${id}`, asked });
+    return places.map((place): Attachment => ({ kind, id, ...place }));
+  });
+}

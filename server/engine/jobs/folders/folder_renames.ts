@@ -1,0 +1,336 @@
+// Takes the attachments of a folder along when it is renamed (shared/jobs/folders/rename_plan.ts).
+// folder_moves.ts says in which order. Each step reads both names again, because people may grant
+// or revoke access while a large folder is moving.
+
+import { SkyringError } from "../../../../shared/base/errors.ts";
+import { listed } from "../../../../shared/base/words.ts";
+import {
+  attachedWithin,
+  type Attachment,
+  attachmentLine,
+  isKnownTo,
+  isRight,
+  parentOf,
+  renamed,
+  topOf,
+} from "../../../../shared/jobs/folders/attachment.ts";
+import {
+  attachmentHash,
+  changesOfCopies,
+  planRename,
+  type RenameFacts,
+  type RenamePlan,
+  targetContents,
+} from "../../../../shared/jobs/folders/rename_plan.ts";
+import { knownSettings } from "../../files/buckets/settings.ts";
+import { type Pair, survey, timeAfterRenames } from "../bulk/work.ts";
+import { newAuditEntry, type PreparedEntry, storeAuditEntry } from "../../access/people/audit.ts";
+import { assertMay, authorOf } from "../../access/people/guarded_pool.ts";
+import {
+  auditWords,
+  copyAttachments,
+  releaseAccess,
+  releaseSettings,
+} from "./attachment_changes.ts";
+import { attachmentsOf, type FolderPorts } from "./attachments.ts";
+import { dropMovedVersions } from "./old_versions.ts";
+import type { FolderWork } from "./operation_kind.ts";
+import { lastRename, noteRename, type RenameRecord } from "./rename_records.ts";
+import { contentsAround } from "./upward_moves.ts";
+
+/** What the checks of a rename have found, and what its user has confirmed. Names are in NFC. */
+export interface RenameCheck extends Pair, Pick<RenameFacts, "targetHeld"> {
+  /** Whether the folder that has the new name is deleted first. */
+  readonly replaces: boolean;
+  readonly obstacles: readonly string[];
+  /** Hashes of what was attached to the old name. */
+  readonly planned: readonly string[];
+  readonly hasAttachments: boolean;
+  /** One line for each attachment that the caller may know, and for a trash with new readers. */
+  readonly carried: readonly string[];
+  readonly ended: readonly string[];
+  readonly audit: PreparedEntry | undefined;
+  /** When an earlier request began this rename, in ms since the epoch. */
+  readonly resumesFrom: number | undefined;
+}
+
+/** A message names so many obstacles. Its data has all. */
+const obstaclesShown = 5;
+
+/**
+ * Plans the rename of one folder. @returns undefined if only its Unicode form changes
+ * @throws {SkyringError} forbidden, conflict
+ */
+export async function checkRename(
+  ports: FolderPorts,
+  { hasBegun, sharesTarget, replaces, ...given }: Pair & {
+    readonly hasBegun: boolean;
+    /** Whether the request moves another folder to the same name. */
+    readonly sharesTarget: boolean;
+    readonly replaces: boolean;
+  },
+): Promise<RenameCheck | undefined> {
+  const { own, caller } = ports;
+  // Attachments name their folders in NFC, and apply to both Unicode forms.
+  const pair = { from: given.from.normalize("NFC"), to: given.to };
+  const { from, to } = pair;
+  if (from === to) return undefined;
+  for (const name of [from, to]) assertMay(caller, "write", name);
+  const begun = hasBegun ? await recordOf(own, pair) : undefined;
+  const found = await factsOf(ports, { ...pair, hasBegun, begun, replaces });
+  const facts: RenameFacts = sharesTarget ? { ...found, targetHeld: "files" } : found;
+  const { moves, ends, obstacles } = planRename(facts);
+  const hasAttachments = moves.length + ends.length > 0;
+  const lines = (items: readonly Attachment[], move: (name: string) => string): string[] =>
+    items.filter((item) => isKnownTo(caller, item))
+      .map((item) => attachmentLine({ ...item, folder: move(item.folder) }));
+  const detail = [`to ${to}`, auditWords("moved", moves), auditWords("ended", ends)];
+  const deed = {
+    action: "folder.rename",
+    subject: from,
+    detail: detail.filter(Boolean).join("; "),
+  };
+  return {
+    ...pair,
+    replaces,
+    targetHeld: facts.targetHeld,
+    obstacles,
+    planned: attachedWithin(facts.source, from).map((item) => attachmentHash(item, from)),
+    hasAttachments,
+    carried: [...lines(moves, (name) => renamed(name, pair)), ...await exposedTrash(ports, facts)],
+    ended: lines(ends, (name) => name),
+    audit: hasAttachments && !hasBegun ? newAuditEntry(ports, deed) : undefined,
+    resumesFrom: begun?.begunAt,
+  };
+}
+
+/** Whoever moves a folder sees its files, but may not think of those that were deleted in it. */
+async function exposedTrash(
+  { own }: FolderPorts,
+  { from, to, source, target }: RenameFacts,
+): Promise<string[]> {
+  const readersOf = (items: readonly Attachment[], folder: string) =>
+    new Set(
+      items.filter((item) => isRight(item) || item.kind === "own-folder")
+        .flatMap((item) => folder.startsWith(item.folder) ? item.users ?? [] : []),
+    );
+  const isExposed = !readersOf(target, to).isSubsetOf(readersOf(source, from)) &&
+    await own.facts.lastDeletedAt(from) !== undefined;
+  return isExposed ? [`the folder's trash, which more people can now read (${to})`] : [];
+}
+
+/** The steps of a rename that concern attachments. Each can be repeated. */
+export class FolderRename {
+  readonly #work: FolderWork;
+  readonly #check: RenameCheck & { readonly begunAt: number };
+  readonly #pair: Pair;
+  #hadVersioning: boolean | undefined;
+
+  constructor(work: FolderWork, check: RenameCheck & { readonly begunAt: number }) {
+    this.#work = work;
+    this.#check = check;
+    this.#pair = { from: check.from, to: check.to };
+  }
+
+  /** Records the rename. @throws {SkyringError} conflict if it now needs another confirmation */
+  async begin(): Promise<void> {
+    const { ports, id: job } = this.#work;
+    const { replaces, planned, begunAt, targetHeld: expected } = this.#check;
+    const found = await factsOf(ports, { ...this.#pair, hasBegun: false, replaces });
+    const targetHeld =
+      targetContents.findLast((one) => [expected, found.targetHeld].includes(one)) ??
+        expected;
+    const { obstacles } = planRename({ ...found, targetHeld, planned });
+    if (obstacles.length > this.#check.obstacles.length) {
+      throw needsConfirmation([this.#pair], obstacles);
+    }
+    const name = authorOf(ports.caller);
+    const author = name === undefined ? undefined : { name, begunAt };
+    await noteRename(ports.own, { ...this.#pair, targetHeld, begunAt, job, author });
+  }
+
+  /** Opens the new name to the same people as the old one. */
+  async copyAttachments(): Promise<void> {
+    await this.#updateCopies();
+    const { audit } = this.#check;
+    if (audit !== undefined) await storeAuditEntry(this.#work.ports.accounts, audit);
+  }
+
+  /** Revokes the copies of permissions that the old name has lost. */
+  async revokeStaleCopies(): Promise<void> {
+    const { moves, facts, record: { copied = [] } } = await this.#plan();
+    const { stale } = changesOfCopies(facts, { moves, copied });
+    await releaseAccess(this.#work.ports, { from: this.#pair.to, items: stale });
+  }
+
+  /** Records that all files have their new names, so that the new folder counts from now on. */
+  async commit(): Promise<void> {
+    const record = { ...await this.#updateCopies(), copied: undefined };
+    await noteRename(this.#work.ports.own, { ...record, movedAt: await this.#nextTimestamp() });
+  }
+
+  /** Whether this or any other request has committed the rename. */
+  async isCommitted(): Promise<boolean> {
+    const last = await lastRename(this.#work.ports.own, this.#pair.from);
+    const moves = [...last?.earlier ?? [], ...last === undefined ? [] : [last]];
+    return moves.some(({ to, movedAt = 0 }) =>
+      to === this.#pair.to && movedAt >= this.#check.begunAt
+    );
+  }
+
+  /** Moves keys and links, and revokes all other access to the old name. */
+  async releaseAccess(): Promise<void> {
+    const { ports } = this.#work;
+    const { moves, ends, record } = await this.#plan();
+    await releaseAccess(ports, { from: this.#pair.from, items: ends });
+    const isReusedName = record.targetHeld !== "nothing";
+    await releaseAccess(ports, { ...this.#pair, items: moves, isReusedName });
+  }
+
+  /** Handles one page of the old names in a bucket that keeps versions. */
+  async dropVersions(after: string | undefined): Promise<string | null> {
+    this.#hadVersioning ??= (await this.#settings()).some(({ kind, id }) =>
+      kind === "setting" && id === "versioning"
+    );
+    if (!this.#hadVersioning) return null;
+    const { wholePool: pool, ports: { now }, pageSize } = this.#work;
+    return await dropMovedVersions({ pool, now }, { ...this.#pair, after, pageSize });
+  }
+
+  /** Removes the settings and policies of the old name, once its files are gone. */
+  async releaseSettings(): Promise<void> {
+    const { ports } = this.#work;
+    await releaseSettings(ports, { folder: this.#pair.from, items: await this.#settings() });
+  }
+
+  /** Records the end, so that what the move has left in the trash counts as the old folder's. */
+  async recordEnd(): Promise<void> {
+    const { ports: { own }, names } = this.#work;
+    const begun = await this.#record();
+    const { begunAt: lastChangeAt, hasVersions } = await survey(names, [begun.from], () => false);
+    const record = { ...begun, movedAt: Math.max(lastChangeAt, await this.#nextTimestamp()) };
+    // Another pending rename could still move deleted files into this folder's trash. If there is
+    // such a rename, assume that the trash must be moved, even if it is empty now.
+    const hasTrash = (await names.renames.pending()).length !== 1 ||
+      hasVersions;
+    const trash = hasTrash ? {} : { trashMovedUntil: record.movedAt };
+    await noteRename(own, { ...record, ...trash }, { isFinal: true });
+  }
+
+  #nextTimestamp(): Promise<number> {
+    const { names, tally: { begunAt } } = this.#work;
+    return timeAfterRenames(names, { folders: [this.#pair.from, this.#pair.to], begunAt });
+  }
+
+  async #settings(): Promise<Attachment[]> {
+    const { moves, ends, leftovers } = await this.#plan();
+    return [...moves, ...ends, ...leftovers];
+  }
+
+  async #updateCopies(): Promise<RenameRecord> {
+    const { ports } = this.#work;
+    const { moves, facts, record } = await this.#plan();
+    const { stale, missing, copied } = changesOfCopies(facts, {
+      moves,
+      copied: record.copied ?? [],
+    });
+    await releaseAccess(ports, { from: this.#pair.to, items: stale });
+    await copyAttachments(ports, { ...this.#pair, items: missing });
+    if (missing.length > 0) await noteRename(ports.own, { ...record, copied });
+    return record;
+  }
+
+  async #plan(): Promise<
+    RenamePlan & { readonly facts: RenameFacts; readonly record: RenameRecord }
+  > {
+    const { replaces, planned } = this.#check;
+    const begun = await this.#record();
+    const found = await factsOf(this.#work.ports, {
+      ...this.#pair,
+      hasBegun: true,
+      begun,
+      replaces,
+    });
+    const facts = { ...found, planned };
+    return { ...planRename(facts), facts, record: begun };
+  }
+
+  /** Without a record, a node of an earlier release has begun the rename, perhaps as a merge. */
+  async #record(): Promise<RenameRecord> {
+    const { ports: { own }, id: job } = this.#work;
+    const assumed = { ...this.#pair, targetHeld: "files", begunAt: this.#check.begunAt } as const;
+    return { ...await recordOf(own, this.#pair) ?? assumed, job };
+  }
+}
+
+async function recordOf(
+  own: FolderPorts["own"],
+  { from, to }: Pair,
+): Promise<RenameRecord | undefined> {
+  const last = await lastRename(own, from);
+  return last?.to === to ? last : undefined;
+}
+
+async function factsOf(
+  ports: FolderPorts,
+  { hasBegun, begun, replaces, ...pair }: Pair & {
+    readonly replaces: boolean;
+    readonly hasBegun: boolean;
+    readonly begun?: RenameRecord | undefined;
+  },
+): Promise<RenameFacts> {
+  const { own, caller } = ports;
+  const { from, to } = pair;
+  const source = await attachmentsOf(ports, { folder: from, isSure: true });
+  const target = (await attachmentsOf(ports, { folder: to, isSure: false })).filter(({ folder }) =>
+    !folder.startsWith(from)
+  );
+  const settings = {
+    source: await knownSettings(own, topOf(from)),
+    target: await knownSettings(own, topOf(to)),
+  };
+  const hasAllFiles = begun?.movedAt !== undefined;
+  const common = { ...pair, caller, source, target, settings, hasAllFiles };
+  if (hasBegun) return { ...common, targetHeld: begun?.targetHeld ?? "files", start: undefined };
+  const { exists, hasFiles } = await own.facts.usageOf(to);
+  const hasQuota = parentOf(from) === "" && settings.source.quota !== undefined;
+  const start = {
+    targetExists: exists && !replaces,
+    usedBytes: hasQuota ? await own.facts.bytesIn(from) : 0,
+    ...settings.source.versioning === undefined
+      ? { lockedFile: undefined, fileWithVersions: undefined }
+      : await own.facts.findKeptVersions(from, ports.now()),
+  };
+  if (from.startsWith(to)) {
+    return { ...common, start, targetHeld: await contentsAround(ports.pool, common) };
+  }
+  const hasDeleted = !hasFiles && await hasForeignDeleted(ports, pair);
+  return { ...common, start, targetHeld: hasFiles ? "files" : hasDeleted ? "deleted" : "nothing" };
+}
+
+/** Whether the new name has deleted files, other than those that this folder has left there. */
+async function hasForeignDeleted({ own }: FolderPorts, { from, to }: Pair): Promise<boolean> {
+  const deletedAt = await own.facts.lastDeletedAt(to);
+  if (deletedAt === undefined && !await own.facts.hasVersions(to, { isSure: false })) return false;
+  const away = await lastRename(own, to);
+  return away?.to !== from || (deletedAt ?? 0) > (away.movedAt ?? 0);
+}
+
+/** The error that asks for a confirmation. */
+export function needsConfirmation(
+  folders: readonly Pair[],
+  obstacles: readonly string[],
+): SkyringError {
+  const names = listed(folders.map(({ from }) => from));
+  const text = `Cannot rename ${names} without confirmation: ${someObstacles(obstacles)}. ` +
+    "Confirm it in the dashboard, or with `mv --yes` (release 0.5.0 or later)";
+  return new SkyringError("conflict", text, { data: { obstacles } });
+}
+
+/** The first obstacles, for a message. */
+export function someObstacles(obstacles: readonly string[]): string {
+  const more = obstacles.length - obstaclesShown;
+  return [...obstacles.slice(0, obstaclesShown), ...more > 0 ? [`and ${more} more`] : []].join(
+    "; ",
+  );
+}

@@ -1,0 +1,186 @@
+// What a caller may know about a folder: its size, its attachments, and where it was moved.
+
+import type { FolderView } from "../../../../shared/api/folder_answers.ts";
+import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import {
+  attachedWithin,
+  type Attachment,
+  isKnownTo,
+  mayEnd,
+  topOf,
+} from "../../../../shared/jobs/folders/attachment.ts";
+import { settingAttachments } from "../../../../shared/jobs/folders/folder_settings.ts";
+import { bucketRecords } from "../../../../shared/files/buckets/bucket_settings.ts";
+import { may, sees } from "../../../../shared/access/people/rights.ts";
+import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
+import { within } from "../../../platform/work/until_aborted.ts";
+import { JobRecords } from "../bulk/job_records.ts";
+import { linkLists, linkNamesMax } from "../../access/links/link_records.ts";
+import { readLinkList } from "../../access/links/open_link.ts";
+import { assertMay } from "../../access/people/guarded_pool.ts";
+import { attachmentsOf, type FolderPorts } from "./attachments.ts";
+import { otherNamesOf, presentName } from "./rename_records.ts";
+import type { FolderLinks } from "./folder_links.ts";
+
+/** A list of files must appear even if the nodes that store the lists of links are offline. */
+const listsMsMax = 2_000;
+const listsAtOnce = 8;
+
+/**
+ * Reads the permissions, keys, links and settings of a folder that the caller may see, from this
+ * node's catalog. At most `linksMax` of the links inside the folder are included.
+ */
+export async function knownAttachments(
+  ports: FolderPorts,
+  folder: string,
+  { linksMax = Infinity }: { readonly linksMax?: number } = {},
+): Promise<Pick<FolderView, "attached" | "hasHidden"> & { readonly mayEndSome: boolean }> {
+  const { caller } = ports;
+  function* selectLinks(links: FolderLinks): Generator<Attachment> {
+    let known = 0;
+    for (const link of links.shownWithin(folder)) {
+      if (isKnownTo(caller, link) && ++known > linksMax) return;
+      yield link;
+    }
+  }
+  const all = await attachmentsOf(ports, { folder, isSure: false, selectLinks });
+  const isHidden = attachedWithin(all, folder).some((item) => !isKnownTo(caller, item));
+  return {
+    attached: all.filter((item) => isKnownTo(caller, item))
+      .map(attachmentRow),
+    // Whoever can rename or delete a folder needs to know that this concerns others.
+    hasHidden: isHidden && may(caller, "write", folder),
+    mayEndSome: may(caller, "write", folder) &&
+      attachedWithin(all, folder).some((item) => item.kind !== "file-link" && mayEnd(caller, item)),
+  };
+}
+
+/** The attachments that the caller may know, for a list with these subfolders and files. */
+export async function attachmentsOfRows(
+  ports: FolderPorts,
+  { folder, folders, files }: {
+    readonly folder: string;
+    readonly folders: readonly string[];
+    readonly files: readonly string[];
+  },
+): Promise<Attachment[]> {
+  const isShown = (link: Attachment): boolean =>
+    link.folder.startsWith(folder) && isKnownTo(ports.caller, link);
+  function* selectLinks(links: FolderLinks): Generator<Attachment> {
+    for (const name of [folder, ...folders, ...files]) yield* links.to(name);
+    // One link per subfolder is enough: the listing only shows whether a subfolder has any links.
+    for (const name of folders) yield* links.into(name).filter(isShown).take(1);
+    const parents = files.map((name) => name.slice(0, name.lastIndexOf("/") + 1));
+    for (const parent of new Set([folder, ...parents])) yield* links.truncated(parent);
+  }
+  const all = await attachmentsOf(ports, { folder, isSure: false, subtrees: folders, selectLinks });
+  // Each top-level folder is a bucket with its own settings. Concurrent reads share one round trip
+  // to the database thread.
+  const settingsOf = async (bucket: string) =>
+    settingAttachments((await ports.own.peek(bucketRecords, bucket))?.value ?? {}, bucket);
+  if (folder === "") all.push(...(await Promise.all(folders.map(topOf).map(settingsOf))).flat());
+  // A link that follows a deleted file does not share a new file of the same name.
+  const isOfOtherFile = await Promise.all(
+    all.map(async ({ fileId, picks: [name = ""] = [] }) =>
+      fileId !== undefined && files.includes(name) && may(ports.caller, "read", name) &&
+      (await ports.pool.peek(name))?.id !== fileId
+    ),
+  );
+  const known = all.filter((item, at) => isKnownTo(ports.caller, item) && !isOfOtherFile[at]);
+  const partial = known.filter(({ picks = [], folder: base }) =>
+    picks.length >= linkNamesMax && (base === folder || files.some((name) => name.startsWith(base)))
+  );
+  const linked = await readLinkedNames(ports, partial);
+  return known.map((item) => {
+    const names = linked.get(item);
+    return names ? { ...item, picks: [...item.picks ?? [], ...names] } : item;
+  });
+}
+
+/** The names of all files of some links. A list that cannot be read in time is left out. */
+async function readLinkedNames(
+  { own }: FolderPorts,
+  links: readonly Attachment[],
+): Promise<Map<Attachment, string[]>> {
+  const linked = new Map<Attachment, string[]>();
+  const stop = new AbortController();
+  const reading = forEachConcurrent(links, listsAtOnce, async (link) => {
+    if (stop.signal.aborted) return;
+    try {
+      const files = await readLinkList(
+        await own.files.open(linkLists.folder + link.id),
+        stop.signal,
+      );
+      linked.set(link, files.map(({ name }) => link.folder + name));
+    } catch (error) {
+      if (!(error instanceof SkyringError)) throw error;
+    }
+  });
+  await within(reading, listsMsMax).finally(() => stop.abort());
+  return linked;
+}
+
+/** An attachment as the API shows it: without the members of its group. */
+export function attachmentRow(
+  { kind, folder, id, text, access, isShared, users: [user] = [] }: Attachment,
+): FolderView["attached"][number] {
+  const holder = kind !== "group-right" && user !== undefined && { user };
+  return {
+    kind,
+    folder,
+    id,
+    text,
+    ...holder,
+    ...access && { access },
+    ...isShared && { isShared },
+  };
+}
+
+/**
+ * A folder with its attachments. A name without files is a folder while something is attached.
+ * @throws {SkyringError} forbidden, not_found
+ */
+export async function viewFolder(ports: FolderPorts, folder: string): Promise<FolderView> {
+  const { pool, caller } = ports;
+  if (!sees(caller, folder)) assertMay(caller, "read", folder);
+  // This list also brings the records of attachments up to date.
+  const { items } = await pool.entries({ prefix: folder, limit: 1, fresh: true });
+  const { mayEndSome: _mayEndSome, ...known } = await knownAttachments(ports, folder);
+  if (items.length + attachedWithin(known.attached, folder).length === 0 && !known.hasHidden) {
+    const text = `Cannot find folder ${folder}: it has no files`;
+    throw new SkyringError("not_found", text, { data: { name: folder } });
+  }
+  const { files, bytes, isPartial } = await pool.totals(folder);
+  const unfinishedRename = await findUnfinishedRename(ports, folder);
+  const size = { files, bytes, isWhole: !isPartial };
+  return { name: folder, ...size, ...known, ...unfinishedRename && { unfinishedRename } };
+}
+
+/** The other name is private, so the caller learns of the rename only if they may read it. */
+async function findUnfinishedRename(
+  ports: FolderPorts,
+  folder: string,
+): Promise<FolderView["unfinishedRename"]> {
+  const names = await undefinedIf("no_quorum", otherNamesOf(ports, folder));
+  const other = names?.find((name) => may(ports.caller, "read", name.folder));
+  if (other === undefined) return undefined;
+  const [from, to] = other.isNew ? [folder, other.folder] : [other.folder, folder];
+  const job = other.job === undefined
+    ? undefined
+    : await undefinedIf("no_quorum", new JobRecords(ports.own).get(other.job));
+  return { from, to, ...job !== undefined && job.ended === undefined && { hasJob: true } };
+}
+
+/**
+ * Whether the folder that had a name at a time was moved since. The caller must be able to read one
+ * of the two names. @throws {SkyringError} forbidden
+ */
+export async function findMove(
+  { own, caller }: FolderPorts,
+  { folder, at }: { readonly folder: string; readonly at: number },
+): Promise<{ readonly isMoved: boolean; readonly to: string | null }> {
+  const to = await presentName(own, { folder, at });
+  if (to !== folder && may(caller, "read", to)) return { isMoved: true, to };
+  assertMay(caller, "read", folder);
+  return { isMoved: to !== folder, to: null };
+}

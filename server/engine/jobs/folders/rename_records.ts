@@ -1,0 +1,402 @@
+// The last rename of each folder, by its old name. A rename that broke off reads there what its new
+// name held before, `sync` reads where its folder went, and the past follows these records.
+
+import * as v from "valibot";
+import { utf8Of } from "../../../../shared/base/bytes.ts";
+import { sha256Text, toHex } from "../../../../shared/base/hash.ts";
+import { tombstoneAgeMs } from "../../../../shared/base/limits.ts";
+import { dayMs } from "../../../../shared/files/buckets/lifecycle.ts";
+import {
+  type FolderMove,
+  foldersOf,
+  inTimeOrder,
+  Lineage,
+  movedName,
+} from "../../../../shared/files/lineage.ts";
+import { renamed } from "../../../../shared/jobs/folders/attachment.ts";
+import { targetContents } from "../../../../shared/jobs/folders/rename_plan.ts";
+import { renameFolder } from "../../../../shared/names/own_names.ts";
+import { type Caller, may } from "../../../../shared/access/people/rights.ts";
+import { isMoveUnfinished } from "../bulk/move_marks.ts";
+import type { Pool } from "../../files/pool.ts";
+import type { RenameRules } from "../../files/past_files.ts";
+import type { Catalog } from "../../names/catalog.ts";
+import type { OwnRecords } from "../../files/own/own_records.ts";
+import {
+  type OwnRecord,
+  parseOwnRecord,
+  type RecordIndex,
+  sortedById,
+} from "../../files/own/record_index.ts";
+
+const shape = v.object({
+  from: v.string(),
+  to: v.string(),
+  targetHeld: v.picklist(targetContents),
+  begunAt: v.number(),
+  /**
+   * Who renamed the folder. It is valid only if `author.begunAt` equals the record's `begunAt`,
+   * because a 0.6.0 node can carry the field over from an earlier rename.
+   */
+  author: v.optional(v.object({ name: v.string(), begunAt: v.number() })),
+  /** The id of the job that runs it, or that ran it last. */
+  job: v.optional(v.string()),
+  /** Since when the new name counts, in ms since the epoch. Absent while files still get it. */
+  movedAt: v.optional(v.number()),
+  /** Short hashes of the attachments that it has copied, until all files have their new names. */
+  copied: v.optional(v.array(v.string())),
+  /** Where earlier folders of this name went, the oldest first. */
+  earlier: v.optional(
+    v.array(v.object({ to: v.string(), movedAt: v.number(), by: v.optional(v.string()) })),
+  ),
+  /** The time of the last rename that no longer fits into `earlier`. */
+  forgottenUntil: v.optional(v.number()),
+  /** The trash has followed the renames of this name up to this time. */
+  trashMovedUntil: v.optional(v.number()),
+});
+
+/** A rename that has begun or ended. */
+export type RenameRecord = v.InferOutput<typeof shape>;
+
+/** Prefixes of secondary index keys. The leading slash keeps them apart from folder names. */
+const [targetKey, pendingKey, recentKey, arrivalKey] = ["/to/", "/pending", "/recent/", "/into/"];
+/** Indexes a rename record by its latest time, under each ancestor of its old and new names. */
+const latestKey = "/latest/";
+
+/** Where the records are, and their shape. */
+export const renameRecords = {
+  folder: renameFolder,
+  shape,
+  isUrgent: true,
+  keysOf,
+} as const;
+
+/** A computer that syncs a folder may be switched off for months. */
+const keepMs = 366 * dayMs;
+const checkedForAge = 8;
+/** These limits keep a rename record within the maximum record size. */
+const [earlierBytesMax, authorsMax, copiedMax] = [20_000, 20, 3_000];
+/** Where a forgotten rename leads. Otherwise the next folder of that name would get its past. */
+const nowhere = `${renameRecords.folder}forgotten/`;
+
+interface KnownRenamesPorts {
+  readonly catalog: Pick<Catalog, "onChange" | "cleared">;
+  /** A function, since the store of own records is made from a pool that has these ports. */
+  readonly own: () => OwnRecords;
+  /** In ms since the epoch. */
+  readonly now: () => number;
+  /** How long replaced and deleted files stay. */
+  readonly keepVersionsMs: number;
+}
+
+interface Known {
+  readonly cleared: number;
+  readonly lineage: Lineage;
+  readonly pending: readonly FolderMove[];
+}
+
+/** The recent folder renames in this node's catalog. Their records are read on demand. */
+export class KnownRenames implements RenameRules {
+  readonly #ports: KnownRenamesPorts;
+  #known: Known | undefined;
+  #changes = 0;
+
+  constructor(ports: KnownRenamesPorts) {
+    this.#ports = ports;
+    ports.catalog.onChange((changes) => {
+      if (!changes.some(({ entry }) => entry.key.name.startsWith(renameRecords.folder))) return;
+      [this.#known, this.#changes] = [undefined, this.#changes + 1];
+    });
+  }
+
+  async lineage(): Promise<Lineage> {
+    return (await this.#read()).lineage;
+  }
+
+  intactLineage(): Lineage {
+    return lineageOf(this.#ports.own().localIndex(renameRecords), this.#horizon());
+  }
+
+  async pending(): Promise<readonly FolderMove[]> {
+    return (await this.#read()).pending;
+  }
+
+  originsOf(folder: string): Promise<string[]> {
+    return originsOf(this.#ports.own(), { folder, since: this.#horizon() });
+  }
+
+  /** The time before which renames can be ignored, since no version or tombstone is that old. */
+  #horizon(): number {
+    return this.#ports.now() - Math.max(this.#ports.keepVersionsMs, tombstoneAgeMs);
+  }
+
+  async noteTrashMoved({ from, movedAt }: FolderMove): Promise<void> {
+    await this.#ports.own().changeIfThere(renameRecords, {
+      id: idOf(from),
+      edit: (last) => ({ ...last, trashMovedUntil: Math.max(movedAt, last.trashMovedUntil ?? 0) }),
+    });
+  }
+
+  async #read(): Promise<Known> {
+    const { catalog: { cleared }, own } = this.#ports;
+    if (this.#known?.cleared === cleared) return this.#known;
+    const [changes, since] = [this.#changes, this.#horizon()];
+    const records = await own().index(renameRecords);
+    const pending = [...records.at(pendingKey)].flatMap(({ value }) =>
+      movesIn(value).filter(({ movedAt }) => movedAt > Math.max(since, value.trashMovedUntil ?? 0))
+        .map((move) => ({ ...move, from: value.from }))
+    );
+    const known = { cleared, lineage: lineageOf(records, since), pending: inTimeOrder(pending) };
+    if (changes === this.#changes) this.#known = known;
+    return known;
+  }
+}
+
+/** All recorded renames, including those older than the retention period of earlier versions. */
+export async function allRenames(own: OwnRecords, { fresh = false } = {}): Promise<Lineage> {
+  return lineageOf(await own.index(renameRecords, { fresh }), 0);
+}
+
+/** For each folder, returns at least the `limit` newest renames into it. The result is unsorted. */
+export async function newestRenames(
+  own: OwnRecords,
+  { folders, limit }: { readonly folders: readonly string[]; readonly limit: number },
+): Promise<FolderMove[]> {
+  const index = await own.index(renameRecords);
+  return sortedById(
+    folders.flatMap((folder) => [...index.below(`${recentKey}${folder}\0`).take(limit)]),
+  )
+    .flatMap(({ value }) => movesIn(value).map((move) => ({ ...move, from: value.from })));
+}
+
+/**
+ * Lists a folder's current and former names, and the former names of folders moved into it. Only
+ * renames after `since` count.
+ */
+async function originsOf(
+  own: OwnRecords,
+  { folder, since }: { readonly folder: string; readonly since: number },
+): Promise<string[]> {
+  const index = await own.index(renameRecords);
+  const lineage = lineageOf(index, since);
+  const [folders, origins] = [new Set([folder]), new Set<string>()];
+  for (const name of folders.values().flatMap((one) => lineage.formerNames(one))) {
+    origins.add(name);
+    for (const { value } of index.at(arrivalKey + name)) {
+      if (movesIn(value).some(({ to, movedAt }) => movedAt > since && to.startsWith(name))) {
+        folders.add(value.from);
+      }
+    }
+  }
+  return [...origins];
+}
+
+function lineageOf(records: RecordIndex<RenameRecord>, since: number): Lineage {
+  const loaded = new Map<string, readonly FolderMove[]>();
+  const movesOf = (found: Iterable<OwnRecord<RenameRecord>>) =>
+    [...new Set(found)].flatMap(({ value }) => {
+      const { from, forgottenUntil = 0 } = value;
+      const moves = loaded.get(from) ??
+        inTimeOrder(
+          [{ to: nowhere, movedAt: forgottenUntil }, ...movesIn(value)]
+            .filter(({ movedAt }) => movedAt > Math.max(since, 0)).map((move) => ({
+              ...move,
+              from,
+            })),
+        );
+      loaded.set(from, moves);
+      return moves;
+    });
+  return new Lineage({
+    from: (folder) =>
+      loaded.get(folder) ??
+        movesOf(records.at(folder).filter(({ value }) => value.from === folder)),
+    to: (folder) =>
+      inTimeOrder(movesOf(records.at(targetKey + folder)).filter(({ to }) => to === folder)),
+    below: (prefix, newerThan = 0) =>
+      movesOf(recordsBelow(records, { prefix, since: newerThan })).filter((
+        { from, to },
+      ) => from.startsWith(prefix) || to.startsWith(prefix)),
+  });
+}
+
+/** Finds the records of renames from or to a prefix. It may skip those older than `since`. */
+function* recordsBelow(
+  records: RecordIndex<RenameRecord>,
+  { prefix, since }: { readonly prefix: string; readonly since: number },
+): Generator<OwnRecord<RenameRecord>> {
+  if (since <= 0) return yield* [...records.below(prefix), ...records.below(targetKey + prefix)];
+  for (const record of records.below(`${latestKey}${foldersOf(prefix).at(-1) ?? ""}\0`)) {
+    if (latestTimeOf(record.value) < since) return;
+    yield record;
+  }
+}
+
+function latestTimeOf(record: RenameRecord): number {
+  return Math.ceil(
+    Math.max(record.forgottenUntil ?? 0, ...movesIn(record).map(({ movedAt }) => movedAt)),
+  );
+}
+
+/** Builds an index key with an inverted time, so that a folder's newest rename sorts first. */
+function timeKey(folder: string, at: number): string {
+  return `${folder}\0${Number.MAX_SAFE_INTEGER - at}`;
+}
+
+function keysOf(record: RenameRecord): string[] {
+  const moves = movesIn(record);
+  const isPending = moves.some(({ movedAt }) => movedAt > (record.trashMovedUntil ?? 0));
+  const ancestors = ["", ...foldersOf(record.from), ...moves.flatMap(({ to }) => foldersOf(to))];
+  const latest = latestTimeOf(record);
+  return [
+    record.from,
+    record.to,
+    ...ancestors.map((folder) => latestKey + timeKey(folder, latest)),
+    ...moves.map(({ to }) => targetKey + to),
+    ...moves.flatMap(({ to, movedAt }) =>
+      ["", ...foldersOf(to)].flatMap((folder) => [
+        recentKey + timeKey(folder, movedAt),
+        ...record.from.startsWith(folder) ? [] : [arrivalKey + folder],
+      ])
+    ),
+    ...isPending ? [pendingKey] : [],
+  ];
+}
+
+/**
+ * Returns a function that fingerprints the renames from or to the ancestor folders of `name`, using
+ * only the local catalog. The fingerprint is "" if there are none, and changes whenever one starts
+ * or commits.
+ */
+export async function renameFingerprinter(own: OwnRecords, name: string): Promise<() => string> {
+  const index = own.localIndex(renameRecords);
+  await index.preload();
+  const keys = foldersOf(name).flatMap((folder) => [folder, targetKey + folder]);
+  return () =>
+    keys.flatMap((key) => [...index.at(key)])
+      .map(({ id, value }) => [id, value.to, value.begunAt, value.movedAt === undefined]).join();
+}
+
+/** The last rename of a folder, including one that another node has just recorded. */
+export async function lastRename(own: OwnRecords, from: string): Promise<RenameRecord | undefined> {
+  const read = await own.refresh() ? "peek" : "get";
+  return (await own[read](renameRecords, idOf(from)))?.value;
+}
+
+/**
+ * Stores a folder rename, and deletes some expired rename records. With `isFinal`, it waits until
+ * every reachable node has the new record.
+ */
+export async function noteRename(
+  own: OwnRecords,
+  rename: RenameRecord,
+  { isFinal = false } = {},
+): Promise<void> {
+  const id = idOf(rename.from);
+  const edit = (last: RenameRecord | undefined): RenameRecord => {
+    const isSame = last?.to === rename.to && last.begunAt === rename.begunAt;
+    const all = isSame ? last.earlier ?? [] : movesIn(last);
+    let bytes = 0;
+    const dropped = all.findLastIndex(({ to, movedAt }) =>
+      (bytes += utf8Of(JSON.stringify({ to, movedAt })).length + 1) > earlierBytesMax
+    );
+    return {
+      ...rename,
+      movedAt: rename.movedAt ?? (isSame ? last.movedAt : undefined),
+      copied: rename.copied?.slice(0, copiedMax),
+      earlier: all.map((move, index) => ({
+        ...move,
+        by: index < all.length - authorsMax ? undefined : move.by,
+      })).slice(dropped + 1),
+      forgottenUntil: all[dropped]?.movedAt ?? last?.forgottenUntil,
+      trashMovedUntil: Math.max(rename.trashMovedUntil ?? 0, last?.trashMovedUntil ?? 0),
+    };
+  };
+  const isLikelyNew = await own.peek(renameRecords, id) === undefined;
+  await own.change({ ...renameRecords, isUrgent: isFinal }, { id, edit, isLikelyNew });
+  if (rename.movedAt !== undefined) return;
+  // Ids are hashes, so the neighbours of each new record are a sample of all.
+  const after = renameRecords.folder + id;
+  for (const old of (await own.list(renameRecords, { after, limit: checkedForAge })).items) {
+    if (rename.begunAt - old.value.begunAt > keepMs) await own.remove(renameRecords, old.id);
+  }
+}
+
+/** The present name of the folder that had this name at a time, also after a rename above it. */
+export async function presentName(
+  own: OwnRecords,
+  { folder, at }: { readonly folder: string; readonly at: number },
+): Promise<string> {
+  const path = (await allRenames(own, { fresh: true })).pathOf(folder, at);
+  return path.some(({ to }) => to === nowhere) ? folder : path.reduce(movedName, folder);
+}
+
+/** The second name that a folder has while it, or a folder above it, is being renamed. */
+export interface OtherName {
+  readonly folder: string;
+  /** Whether this is the name that the folder is getting, rather than the one it is losing. */
+  readonly isNew: boolean;
+  /** Whether all files have their new names, so that the old name is losing its permissions. */
+  readonly hasAllFiles: boolean;
+  /** The id of the job that ran the rename last. */
+  readonly job?: string | undefined;
+}
+
+/**
+ * The other names of a folder in unfinished renames, which hold copies of its permissions. Merges
+ * are left out, since they copy no permissions. @throws {SkyringError} no_quorum
+ */
+export async function otherNamesOf(
+  { own, pool, caller }: { readonly own: OwnRecords; readonly pool: Pool; readonly caller: Caller },
+  folder: string,
+): Promise<OtherName[]> {
+  const names: OtherName[] = [];
+  const index = await own.index(renameRecords, { fresh: true });
+  for (const { value } of sortedById([...index.above(folder), ...index.at(folder)])) {
+    const { from, to, targetHeld, movedAt, job } = value;
+    const isNew = folder.startsWith(from);
+    if (targetHeld === "files") continue;
+    // The folder marks are exact, but a member may not be allowed to read both.
+    const isUnfinished = may(caller, "read", from) && may(caller, "read", to)
+      ? await isMoveUnfinished(pool, { from, to })
+      : movedAt === undefined;
+    if (!isUnfinished) continue;
+    const other = renamed(folder, isNew ? { from, to } : { from: to, to: from });
+    names.push({ folder: other, isNew, hasAllFiles: movedAt !== undefined, job });
+  }
+  return names;
+}
+
+/** The renames that started or finished between two versions of a record, oldest first. */
+export function renamesBetween(
+  { oldBody, newBody }: { readonly oldBody: Uint8Array | null; readonly newBody: Uint8Array },
+): { from: string; to: string; movedAt: number | null }[] {
+  const before = oldBody === null ? undefined : parseOwnRecord(renameRecords, oldBody);
+  const after = parseOwnRecord(renameRecords, newBody);
+  if (after === undefined) return [];
+  const { from, to, begunAt, movedAt } = after;
+  const [moves, last] = [movesIn(after), movesIn(before).at(-1)];
+  // Find the old record's last rename in the new record; only the renames after it are new. Compare
+  // with `>=`, because a rename's `movedAt` is increased when its job finishes.
+  const reported = moves.findIndex((move) => move.to === last?.to && move.movedAt >= last.movedAt);
+  const finished = moves.slice(reported + 1);
+  const hasStarted = movedAt === undefined && (before?.begunAt !== begunAt || before.to !== to);
+  return [...finished, ...hasStarted ? [{ to, movedAt: null }] : []]
+    .map(({ to, movedAt }) => ({ from, to, movedAt }));
+}
+
+function movesIn(record: RenameRecord | undefined): Omit<FolderMove, "from">[] {
+  const { to = "", movedAt, begunAt, author, earlier = [] } = record ?? {};
+  const by = author?.begunAt === begunAt ? author?.name : undefined;
+  return movedAt === undefined ? earlier : [...earlier, { to, movedAt, by }];
+}
+
+/** The name under which the renames of a folder are stored. */
+export function renameRecordName(folder: string): string {
+  return renameRecords.folder + idOf(folder);
+}
+
+/** A folder may be as long as a name. */
+function idOf(folder: string): string {
+  return toHex(sha256Text(folder)).slice(0, 32);
+}

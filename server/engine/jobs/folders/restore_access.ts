@@ -1,0 +1,75 @@
+// Whether restoring a deleted file or an earlier version would show it to more people. Whoever has
+// a permission or a key can already read both, but a folder link and public access show only
+// current files. So they count if they began after the file was deleted or replaced.
+
+import { SkyringError } from "../../../../shared/base/errors.ts";
+import {
+  type Attachment,
+  attachmentLine,
+  isKnownTo,
+  topOf,
+} from "../../../../shared/jobs/folders/attachment.ts";
+import type { Caller } from "../../../../shared/access/people/rights.ts";
+import { attachmentsOf, type FolderPorts } from "./attachments.ts";
+import { someObstacles } from "./folder_renames.ts";
+import type { FolderLinks } from "./folder_links.ts";
+
+/** The warning about an attachment that would open restored files. */
+export const appliesWords = "the restored files would be exposed";
+
+/** The attachments around restored names, read once for each top folder. */
+export class RestoreAccess {
+  readonly #ports: FolderPorts;
+  readonly #attachments = new Map<string, Promise<readonly Attachment[]>>();
+  #last: { readonly folder: string; readonly attached: Promise<Attachment[]> } | undefined;
+
+  constructor(ports: FolderPorts) {
+    this.#ports = ports;
+  }
+
+  /**
+   * The permissions, keys, folder links and settings anywhere in the top-level folder of `name`.
+   */
+  around(name: string): Promise<readonly Attachment[]> {
+    const folder = topOf(name) && `${topOf(name)}/`;
+    const all = this.#attachments.get(folder) ??
+      attachmentsOf(this.#ports, {
+        folder,
+        isSure: false,
+        selectLinks: (links) => links.toFoldersWithin(folder),
+      });
+    this.#attachments.set(folder, all);
+    return all;
+  }
+
+  /** One line for each link or public access that would show a content which left at a time. */
+  async obstacles(name: string, leftAt: number): Promise<string[]> {
+    if (name.endsWith("/")) return [];
+    const composed = name.normalize("NFC");
+    const parent = composed.slice(0, composed.lastIndexOf("/") + 1);
+    if (this.#last?.folder !== parent) {
+      const selectLinks = (links: FolderLinks): Iterable<Attachment> => links.to(parent);
+      const attached = attachmentsOf(this.#ports, { folder: parent, isSure: false, selectLinks });
+      this.#last = { folder: parent, attached };
+    }
+    return (await this.#last.attached)
+      .filter(({ folder, showsSince = 0 }) => showsSince > leftAt && composed.startsWith(folder))
+      .map((item) => warningAbout(item, { caller: this.#ports.caller, effect: appliesWords }));
+  }
+}
+
+/** A warning that names an attachment only to those who may know it. */
+export function warningAbout(
+  item: Attachment,
+  { caller, effect }: { readonly caller: Caller; readonly effect: string },
+): string {
+  return `${effect}: ${isKnownTo(caller, item) ? attachmentLine(item) : "other users' access"}`;
+}
+
+/** @throws {SkyringError} conflict, with `data.obstacles`, if there are any */
+export function assertNoObstacles(what: string, obstacles: readonly string[]): void {
+  if (obstacles.length === 0) return;
+  const text = `Cannot restore ${what} without confirmation: ${someObstacles(obstacles)}. ` +
+    "Confirm it in the dashboard, or with `restore --yes`";
+  throw new SkyringError("conflict", text, { data: { obstacles } });
+}

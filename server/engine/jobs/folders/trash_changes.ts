@@ -1,0 +1,123 @@
+// Restores or purges the trash below a prefix, or a selection of it.
+
+import { trashFilter, type TrashSelection } from "../../../../shared/files/trash_level.ts";
+import {
+  changeTrashPage,
+  parseTrashCursor,
+  readTrash,
+  trashCursorText,
+  trashPages,
+} from "../bulk/trash_pages.ts";
+import type { Pass } from "../bulk/runner.ts";
+import { purgeFiles } from "../bulk/purges.ts";
+import { entryOf, isLater, listPage, surveyRecent } from "../bulk/work.ts";
+import type { FolderPorts } from "./attachments.ts";
+import { type FolderWork, type OperationKind, type Plan, shownNames } from "./operation_kind.ts";
+import { assertNoObstacles, RestoreAccess } from "./restore_access.ts";
+import { requireWhole } from "../../files/pool_reads.ts";
+
+/** Which part of the trash to restore, or to delete permanently. */
+export interface TrashRequest extends TrashSelection {
+  readonly kind: "restore" | "purge";
+  readonly prefix: string;
+  /** Of a purge: whether the earlier versions of current files go too. */
+  readonly includesVersions?: boolean | undefined;
+  /** Of a restore: whether to continue although a newer link or public access would show files. */
+  readonly isConfirmed?: boolean | undefined;
+}
+
+/** The total only scales the progress bar. */
+const countedMax = 20_000;
+
+interface TrashPlan extends Plan, TrashRequest {
+  /** The newest record stamp below the prefix at the start. Absent in plans of 0.6.0. */
+  readonly lastStamp?: number;
+}
+
+type TrashKind = OperationKind<TrashRequest, TrashPlan>;
+
+/** Gives deleted files their names again, unless other files have them now. */
+export const restoreKind: TrashKind = trashKind("restored");
+/** Deletes the files in the trash permanently. */
+export const purgeKind: TrashKind = trashKind("purged");
+
+function trashKind(verb: string): TrashKind {
+  return {
+    verb,
+    async plan({ ports, ports: { pool }, names }, request) {
+      const { kind, prefix, picks, since, by, operation, includesVersions } = request;
+      const { stale = false } = await pool.deleted({ prefix, limit: 1, fresh: true });
+      if (kind === "restore") requireWhole({ stale });
+      if (kind === "restore" && !request.isConfirmed) {
+        assertNoObstacles("these files", await findObstacles(ports, request));
+      }
+      const total = picks === undefined && since === undefined
+        ? (await pool.trashSize(prefix)).files
+        : (await readTrash(pool, { prefix, limit: countedMax })).files
+          .filter(trashFilter(request)).length;
+      return {
+        what: picks
+          ? `${kind} ${shownNames(picks)} from the trash`
+          : `${kind} the trash${prefix && ` of ${shownNames([prefix])}`}`,
+        total,
+        ...await surveyRecent(names, prefix),
+        kind,
+        prefix,
+        picks,
+        since,
+        by,
+        operation,
+        includesVersions,
+      };
+    },
+    passes: (work, plan) => [{
+      page: async (after) =>
+        trashCursorText(
+          await changeTrashPage(work, {
+            ...plan,
+            purger: work.ports,
+            // The share dialog asks for this purge, and does not mention holds.
+            obeysHolds: plan.includesVersions,
+            after: parseTrashCursor(after),
+            isLater(name) {
+              const entry = entryOf(work.names, name);
+              // A folder rename can bring in old deleted files while this job runs. The job must
+              // skip them, and only their records' write time shows that they are new.
+              return isLater(work, entry) || entry.changedAt > (plan.lastStamp ?? plan.begunAt);
+            },
+          }),
+        ),
+    }, ...plan.includesVersions ? [purgeVersions(work, plan)] : []],
+  };
+}
+
+async function findObstacles(ports: FolderPorts, request: TrashRequest): Promise<string[]> {
+  const [access, isSelected] = [new RestoreAccess(ports), trashFilter(request)];
+  const found = new Set<string>();
+  for await (const { items } of trashPages(ports.pool, request.prefix)) {
+    for (const { name, deletedAt } of items.filter(isSelected)) {
+      for (const obstacle of await access.obstacles(name, deletedAt)) found.add(obstacle);
+    }
+  }
+  return [...found];
+}
+
+/** Purges the versions of current files that were replaced before the job began. */
+function purgeVersions(
+  work: FolderWork,
+  { prefix: folder, begunAt, lastStamp = 0 }: TrashPlan,
+): Pass {
+  const until = Math.max(begunAt, lastStamp);
+  return {
+    async page(after) {
+      const { files, next } = await listPage(work, { folder, after });
+      const due = files.flatMap(({ name }) => {
+        const { expiring } = entryOf(work.names, name);
+        const size = expiring.reduce((sum, version) => sum + version.size, 0);
+        return expiring.length === 0 ? [] : [{ name, size, until }];
+      });
+      await purgeFiles(work, { purger: work.ports, prefix: folder, files: due, obeysHolds: true });
+      return next;
+    },
+  };
+}

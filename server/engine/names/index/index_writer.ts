@@ -1,0 +1,172 @@
+// Applies file records to the index: subtracts what the stored record contributed, and adds the new
+// one. Applying a record twice changes nothing, so a rebuild can overlap with live changes.
+
+import type { FileEntry } from "../../../../shared/files/file_entry.ts";
+import { countedIn, quotaPrefixOf } from "../../../../shared/files/quota.ts";
+import { isOwnName } from "../../../../shared/names/own_names.ts";
+import { sortKeyOf } from "../../../../shared/names/sort_key.ts";
+import { changesOf } from "../../../../shared/jobs/undo/mass_change.ts";
+import { FolderTotals, type OpenFolder } from "./folder_totals.ts";
+import { folderPart, type IndexTables, searchTextOf, trees } from "./index_tables.ts";
+import { factsOf, type IndexedRecord, type RecordFacts } from "./record_facts.ts";
+
+/**
+ * The expiry cutoffs for the versions of existing files (`live`) and of deleted files (`trash`). A
+ * version that was replaced or deleted at or before its cutoff has expired.
+ */
+export interface Cutoffs {
+  readonly live: number;
+  readonly trash: number;
+}
+
+/** A new version of a record, or the name of a record that the catalog no longer has. */
+export type IndexChange = IndexedRecord | string;
+
+interface StoredRecord extends IndexedRecord {
+  readonly id: number;
+  readonly last_expired: number | null;
+}
+
+const selectRecord = "SELECT id, name, mark, stamp, deleted, last_expired, body FROM names";
+const insertRecord = `INSERT INTO names VALUES (${Array(18).fill("?").join()})`;
+const expiredAtOnce = 1_000;
+
+/** The write path of one index. After an error, its transaction must be discarded. */
+export class IndexWriter {
+  readonly #tables: IndexTables;
+  readonly #folders: FolderTotals;
+  readonly #usage = new Map<string, { bytes: number; spare: number }>();
+  #cutoffs: Cutoffs = { live: -1, trash: -1 };
+
+  constructor(tables: IndexTables) {
+    this.#tables = tables;
+    this.#folders = new FolderTotals(tables);
+  }
+
+  /** Applies changes in order. @returns how many of them the index did not have */
+  apply(changes: readonly IndexChange[]): number {
+    let applied = 0;
+    for (const change of changes) {
+      const [name, record] = typeof change === "string" ? [change] : [change.name, change];
+      const stored = this.#tables.get<StoredRecord>(`${selectRecord} WHERE name = ?`, name);
+      if (stored?.mark === record?.mark) continue;
+      this.#replace(name, { stored, record });
+      applied++;
+    }
+    this.#writeTotals();
+    return applied;
+  }
+
+  /**
+   * Reindexes the files whose versions expire under the new cutoff times. A corrected clock can
+   * move the cutoffs back, which makes expired versions count again.
+   */
+  expire(cutoffs: Cutoffs): void {
+    this.#cutoffs = cutoffs;
+    const sql = ["next_expiring <=", "last_expired >"].flatMap((test) => [
+      `${selectRecord} WHERE deleted = 0 AND ${test} ?1`,
+      `${selectRecord} WHERE deleted = 1 AND ${test} ?2`,
+    ]).join(" UNION ALL ") + ` LIMIT ${expiredAtOnce}`;
+    while (true) {
+      const due = this.#tables.all<StoredRecord>(sql, cutoffs.live, cutoffs.trash);
+      if (due.length === 0) return;
+      for (const stored of due) this.#replace(stored.name, { stored, record: stored });
+      this.#writeTotals();
+    }
+  }
+
+  #replace(name: string, { stored, record }: {
+    readonly stored: StoredRecord | undefined;
+    readonly record: IndexedRecord | undefined;
+  }): void {
+    const tables = this.#tables;
+    const before = stored && factsOf(stored, stored.last_expired ?? -1);
+    const after = record && factsOf(record, this.#cutoffs[record.deleted ? "trash" : "live"]);
+    let id = stored?.id ?? null;
+    if (stored && before) {
+      this.#count(stored, before, -1);
+      tables.run("DELETE FROM names WHERE id = ?", id);
+    }
+    if (record && after) {
+      id = this.#insert(id, record, after);
+      this.#count({ id, name, stamp: record.stamp }, after, 1);
+    }
+    for (const hash of before?.contentHashes ?? []) {
+      if (after?.contentHashes.has(hash)) continue;
+      tables.run("DELETE FROM contents WHERE hash = ? AND file = ?", hash, id);
+    }
+    for (const hash of after?.contentHashes ?? []) {
+      if (before?.contentHashes.has(hash)) continue;
+      tables.run("INSERT INTO contents VALUES (?, ?)", hash, id);
+    }
+    if ((before?.item === undefined) === (after?.item === undefined)) return;
+    const sql = "INSERT INTO names_text (names_text, rowid, text) VALUES (?, ?, ?)";
+    tables.run(sql, after?.item ? null : "delete", id, searchTextOf(name));
+  }
+
+  #insert(id: number | null, record: IndexedRecord, facts: RecordFacts): number {
+    const { name, mark, stamp, deleted, body } = record;
+    const { item, entry, lastExpired, nextExpiring } = facts;
+    const folder = folderPart(name);
+    const place = item === undefined ? Array<null>(8).fill(null) : [
+      item.tree,
+      this.#folders.open(item.tree, folder).id,
+      item.kind,
+      sortKeyOf(name.slice(folder.length)),
+      item.size,
+      item.changed,
+      item.stored,
+      item.author,
+    ];
+    const isRevised = deleted === 1 || changesOf({ name, entry }, 0).length > 0;
+    const flags = [isOwnName(name) ? null : +isRevised, +(entry.objectVersions.length > 0)];
+    const history = [...flags, lastExpired, nextExpiring, body];
+    return this.#tables.run(insertRecord, id, name, mark, stamp, deleted, ...place, ...history);
+  }
+
+  #count(
+    { id, name, stamp }: Pick<StoredRecord, "id" | "name" | "stamp">,
+    { entry, item }: RecordFacts,
+    sign: 1 | -1,
+  ): void {
+    const prefix = quotaPrefixOf(name);
+    if (prefix !== undefined) this.#countUsage(prefix, entry, sign);
+    if (item === undefined) return;
+    const folder = this.#folders.open(item.tree, folderPart(name));
+    this.#folders.count(folder, item, sign);
+    if (item.tree !== trees.trash) return;
+    const sql = sign > 0
+      ? "INSERT INTO trash VALUES (?, ?, ?)"
+      : "DELETE FROM trash WHERE folder = ? AND stamp = ? AND file = ?";
+    for (let above: OpenFolder | undefined = folder; above; above = above.parent) {
+      this.#tables.run(sql, above.id, stamp, id);
+    }
+  }
+
+  #countUsage(prefix: string, entry: FileEntry, sign: 1 | -1): void {
+    const usage = this.#usage.get(prefix) ?? { bytes: 0, spare: 0 };
+    this.#usage.set(prefix, usage);
+    const { bytes, spareBytes, renamed } = countedIn(entry);
+    usage.bytes += sign * bytes;
+    usage.spare += sign * spareBytes;
+    const row = "FROM renamed WHERE prefix = ? AND cid = ?";
+    for (const { cid, size } of renamed) {
+      const { count = 0 } =
+        this.#tables.get<{ count: number }>(`SELECT count ${row}`, prefix, cid) ?? {};
+      if (count === 0 || count + sign === 0) usage.bytes += sign * size;
+      if (count + sign === 0) this.#tables.run(`DELETE ${row}`, prefix, cid);
+      else this.#tables.run("REPLACE INTO renamed VALUES (?, ?, ?)", prefix, cid, count + sign);
+    }
+  }
+
+  #writeTotals(): void {
+    this.#folders.write();
+    const add = `INSERT INTO usage VALUES (?, ?, ?)
+      ON CONFLICT DO UPDATE SET bytes = bytes + excluded.bytes, spare = spare + excluded.spare`;
+    for (const [prefix, { bytes, spare }] of this.#usage) {
+      this.#tables.run(add, prefix, bytes, spare);
+      this.#tables.run("DELETE FROM usage WHERE prefix = ? AND bytes = 0 AND spare = 0", prefix);
+    }
+    this.#usage.clear();
+  }
+}

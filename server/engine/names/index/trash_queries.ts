@@ -1,0 +1,139 @@
+// Index queries for deleted files and earlier versions. They ignore permissions.
+
+import type { TrashRow, TrashSelection } from "../../../../shared/files/trash_level.ts";
+import { hiddenFrom } from "../../../../shared/names/own_names.ts";
+import {
+  folderPart,
+  type IndexTables,
+  kinds,
+  prefixRange,
+  type StoredFolder,
+  trees,
+} from "./index_tables.ts";
+import type { IndexedRecord } from "./record_facts.ts";
+
+/** The record of a name, without the fields that only the index needs. */
+export type FoundRecord = Pick<IndexedRecord, "name" | "stamp" | "body">;
+
+type DatedName = Pick<TrashRow<never>, "name" | "deletedAt">;
+
+const sortedMax = 2_000;
+const byName = `names INDEXED BY names_trash
+  WHERE tree = ${trees.trash} AND name >= ? AND name < ? AND NOT (name >= ? AND name < ?)`;
+
+function visibleRange(prefix: string): string[] {
+  return [...prefixRange(prefix), ...prefixRange(hiddenFrom(prefix))];
+}
+
+/** The trash and version queries that the index worker can run, by name. */
+export const trashQueries = {
+  readTombstones,
+  readTrashSize,
+  readTrashChildren,
+  readDeletionTimes,
+  readTrashRow,
+  readPastSize,
+};
+
+/** The tombstones in the trash below a prefix, newest first. */
+function readTombstones(tables: IndexTables, { prefix, after, limit }: {
+  readonly prefix: string;
+  readonly after?: readonly [stamp: number, name: string] | undefined;
+  readonly limit: number;
+}): FoundRecord[] {
+  const [stamp, name] = after ?? [Number.MAX_SAFE_INTEGER, ""];
+  // A prefix such as `a/rep` selects only part of the folder `a/`. If few deleted files match, look
+  // them up by name and sort them. Otherwise scan the trash of `a/` in time order and filter it.
+  const isByTime = prefix === folderPart(prefix) ||
+    tables.get(`SELECT 1 FROM ${byName} LIMIT 1 OFFSET ${sortedMax}`, ...visibleRange(prefix));
+  const [time, rows, params] = isByTime
+    ? [
+      "trash.stamp",
+      "trash CROSS JOIN names ON id = file WHERE folder = ? AND name >= ? AND name < ?",
+      [tables.folder(trees.trash, folderPart(prefix))?.id ?? -1, ...prefixRange(prefix)],
+    ]
+    : ["stamp", byName, visibleRange(prefix)];
+  const sql = `SELECT name, ${time} AS stamp, body FROM ${rows}
+    AND ${time} <= ? AND (${time} < ? OR name < ?) ORDER BY ${time} DESC, name DESC LIMIT ?`;
+  return tables.all(sql, ...params, stamp, stamp, name, limit);
+}
+
+/** Counts the deleted files and deleted folder entries below a prefix, and sums their sizes. */
+function readTrashSize(
+  tables: IndexTables,
+  { prefix, by, since }: Pick<TrashSelection, "by" | "since"> & { readonly prefix: string },
+): { readonly files: number; readonly bytes: number } {
+  const [count, rows, params] = prefix === folderPart(prefix) && since === undefined
+    ? ["names", "deleters WHERE folder = ?", [tables.folder(trees.trash, prefix)?.id ?? -1]]
+    : ["1", `${byName} AND changed >= ?`, [...visibleRange(prefix), since ?? 0]];
+  const sql = `SELECT total(${count}) AS files, total(size) AS bytes FROM ${rows}
+    AND author = ifnull(?, author)`;
+  return { files: 0, bytes: 0, ...tables.get<object>(sql, ...params, by ?? null) };
+}
+
+/** Lists a folder's most recently deleted children, and counts those beyond the limit. */
+function readTrashChildren(tables: IndexTables, { folder, except, limit }: {
+  readonly folder: string;
+  /** A subfolder to leave out. */
+  readonly except: string | undefined;
+  readonly limit: number;
+}): { readonly rows: DatedName[]; readonly omitted: number } {
+  const row = tables.folder(trees.trash, folder);
+  if (row === undefined) return { rows: [], omitted: 0 };
+  const sql = `SELECT name, changed AS deletedAt FROM (
+    SELECT name, changed, sort FROM folders WHERE parent = ?1 AND name <> ?3 UNION ALL
+    SELECT name, changed, sort FROM names WHERE parent = ?1 AND kind = ${kinds.file}
+    ORDER BY changed DESC, sort LIMIT ?2)`;
+  const rows = tables.all<DatedName>(sql, row.id, limit, except ?? "");
+  const excepted = except !== undefined && tables.folder(trees.trash, except) ? 1 : 0;
+  return { rows, omitted: row.child_files + row.child_folders - excepted - rows.length };
+}
+
+/** Returns the deletion time of each named file in the trash. Folders are skipped. */
+function readDeletionTimes(tables: IndexTables, names: readonly string[]): DatedName[] {
+  const sql = `SELECT name, changed AS deletedAt FROM names
+    WHERE name = ? AND tree = ${trees.trash} AND kind = ${kinds.file}`;
+  return names.flatMap((name) => tables.all(sql, name));
+}
+
+/**
+ * Summarizes a deleted file or folder for the trash listing. If a folder contains exactly one
+ * deleted file, the result includes that file's record.
+ */
+function readTrashRow(tables: IndexTables, name: string): TrashRow<FoundRecord> | undefined {
+  if (!name.endsWith("/")) return fileRow(tables, name);
+  const folder = tables.folder(trees.trash, name);
+  if (folder === undefined) return undefined;
+  const { id, files, size: bytes, changed: deletedAt } = folder;
+  const sql = "SELECT author FROM deleters WHERE folder = ? AND author <> ''";
+  const deletedBy = new Set(tables.all<{ author: string }>(sql, id).map(({ author }) => author));
+  const isSingle = folder.names === 1 && files === 1;
+  const [file] = isSingle ? readTombstones(tables, { prefix: name, limit: 1 }) : [];
+  return { name, files, bytes, deletedAt, deletedBy, file };
+}
+
+function fileRow(tables: IndexTables, name: string): TrashRow<FoundRecord> | undefined {
+  const row = tables.get<FoundRecord & Pick<StoredFolder, "size" | "changed" | "author">>(
+    `SELECT name, stamp, body, size, changed, author FROM names
+       WHERE name = ? AND tree = ${trees.trash}`,
+    name,
+  );
+  if (row === undefined) return undefined;
+  const { size: bytes, changed: deletedAt, author, ...file } = row;
+  return { name, files: 1, bytes, deletedAt, deletedBy: new Set(author ? [author] : []), file };
+}
+
+/** Counts a folder's earlier versions and deleted files, and looks for S3 object versions. */
+function readPastSize(
+  tables: IndexTables,
+  folder: string,
+): { readonly versions: number; readonly deleted: number; readonly hasKeptVersions: boolean } {
+  const [live, trash] = [tables.folder(trees.live, folder), tables.folder(trees.trash, folder)];
+  const sql = `SELECT 1 FROM names INDEXED BY names_versioned
+    WHERE versioned = 1 AND name >= ? AND name < ? LIMIT 1`;
+  return {
+    versions: (live?.versions ?? 0) + (trash?.versions ?? 0),
+    deleted: trash?.names ?? 0,
+    hasKeptVersions: tables.get(sql, ...prefixRange(folder)) !== undefined,
+  };
+}

@@ -1,0 +1,59 @@
+// The cursor of the change feed: a position in one node's log, signed together with the part of the
+// pool that its caller could list. The signature detects changed permissions. It also prevents a
+// caller from rewinding to names that were deleted before they first had access.
+
+import { SkyringError } from "../../../../shared/base/errors.ts";
+import type { NodeId } from "../../../../shared/base/ids.ts";
+import { isSame, sign } from "../../access/auth/signing.ts";
+import type { LogPosition } from "../../names/change_log.ts";
+
+export interface ChangeCursor extends LogPosition {
+  readonly node: NodeId;
+}
+
+/**
+ * The inputs for signing a cursor. `key` is the pool's signing key. `scope` encodes which paths the
+ * caller may list, so that a change in those permissions invalidates the cursor.
+ */
+export interface CursorSigner {
+  readonly key: Uint8Array;
+  readonly scope: string;
+}
+
+/** The length of a cursor's signature in base64url characters, which gives 132 bits. */
+const signatureLength = 22;
+
+const reasons = {
+  scope: "it is malformed, or was issued for another prefix, other permissions or another pool",
+  history: "the changes since then are no longer recorded",
+  node: "the node that issued it is offline",
+} as const;
+
+/** Encodes a cursor as URL-safe text. */
+export function encodeChangeCursor(
+  { node, epoch, seq }: ChangeCursor,
+  { key, scope }: CursorSigner,
+): string {
+  const position = `${node}.${epoch}.${seq}`;
+  return `${position}.${sign(`changes\n${position}\n${scope}`, key).slice(0, signatureLength)}`;
+}
+
+/** Decodes a cursor without verifying it, so the result must not be used to reveal any name. */
+export function parseChangeCursor(text: string): ChangeCursor {
+  const [node = "", epoch = "", seq = ""] = text.split(".");
+  if (!/^\d{1,15}$/.test(seq)) throw cursorExpired("scope");
+  return { node: node as NodeId, epoch, seq: Number(seq) };
+}
+
+/** Decodes and verifies a cursor. @throws {SkyringError} cursor_expired */
+export function decodeChangeCursor(text: string, signer: CursorSigner): ChangeCursor {
+  const cursor = parseChangeCursor(text);
+  if (!isSame(text, encodeChangeCursor(cursor, signer))) throw cursorExpired("scope");
+  return cursor;
+}
+
+/** The error that tells a client to start over. */
+export function cursorExpired(reason: keyof typeof reasons): SkyringError {
+  const text = `Cannot use this cursor: ${reasons[reason]}. Get a new cursor, then list again`;
+  return new SkyringError("cursor_expired", text, { data: { reason } });
+}

@@ -1,0 +1,247 @@
+// The change feed: the files under a prefix that have changed since a cursor, as one caller may see
+// them. It reports each name's current state, not each write, so a client can apply a page twice.
+//
+// The node that receives a request checks permissions and does the waiting, even if the cursor is
+// for another node's log. Every node receives every change, so the waiting node rereads the remote
+// log whenever the local catalog changes.
+
+import type { changesAnswer } from "../../../../shared/api/change_answers.ts";
+import type { Shaped } from "../../../../shared/api/fields.ts";
+import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
+import type { NodeId } from "../../../../shared/base/ids.ts";
+import {
+  accountFolder,
+  isOwnName,
+  ownNameRefused,
+  renameFolder,
+} from "../../../../shared/names/own_names.ts";
+import { waitFor } from "../../../../shared/peer/wait.ts";
+import { allowedBelow, type Caller, may } from "../../../../shared/access/people/rights.ts";
+import type { Catalog } from "../../names/catalog.ts";
+import type { ReadPeerChanges } from "./change_channel.ts";
+import {
+  cursorExpired,
+  decodeChangeCursor,
+  encodeChangeCursor,
+  parseChangeCursor,
+} from "./change_cursor.ts";
+import {
+  type ChangeSourcePorts,
+  overlapsAny,
+  readChanges,
+  type SourcePage,
+  type SourceRequest,
+} from "./change_source.ts";
+
+export interface ChangeFeedPorts extends ChangeSourcePorts {
+  readonly self: NodeId;
+  readonly catalog: ChangeSourcePorts["catalog"] & Pick<Catalog, "onChange" | "index">;
+  readonly readPeer: ReadPeerChanges;
+  /** When an offline node was last seen: 0 if it has left the pool, undefined if it is online. */
+  readonly offlineSince: (node: NodeId) => number | undefined;
+  readonly now: () => number;
+  /** A secret that all nodes of the pool share. */
+  readonly signingKey: () => Uint8Array;
+}
+
+export interface ChangeQuery {
+  readonly prefix: string;
+  /** Where to resume the feed. If undefined, the result is an empty page with a current cursor. */
+  readonly cursor: string | undefined;
+  readonly limit: number;
+  /** How long to wait if nothing has changed. */
+  readonly waitMs: number;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * One page of the change feed. If it is `stale`, recent changes may appear only in a later page.
+ */
+export type ChangePage = Shaped<typeof changesAnswer> & { readonly stale: boolean };
+
+/** A request that is waiting for a change. */
+interface Poll {
+  readonly prefixes: readonly string[];
+  /** When the long poll times out, as a performance.now() value. */
+  deadline: number;
+  wake: AbortController;
+}
+
+/**
+ * The bounds on how long a cursor stays valid while the node that issued it is unavailable. The
+ * time grows with the number of files, because a large folder is expensive to list again.
+ */
+const [outageMsMin, outageMsMax] = [10_000, 120_000];
+const outageMsPerFile = 1;
+
+/** Serves change feed requests, including long polls, on one node. */
+export class ChangeFeed {
+  readonly #ports: ChangeFeedPorts;
+  readonly #polls = new Set<Poll>();
+  /** For each peer whose change log cannot be read, when the first and latest attempts failed. */
+  readonly #failures = new Map<NodeId, { readonly firstAt: number; readonly lastAt: number }>();
+  #isStopped = false;
+
+  constructor(ports: ChangeFeedPorts) {
+    this.#ports = ports;
+    ports.catalog.onChange((changes) => {
+      if (this.#polls.size === 0) return;
+      for (const { entry: { key } } of changes) if (key.kind === "file") this.#wakeFor(key.name);
+    });
+  }
+
+  /** Reads one page. @throws {SkyringError} cursor_expired, forbidden, and as a listing does */
+  async read(caller: Caller, query: ChangeQuery): Promise<ChangePage> {
+    const { limit, signal } = query;
+    const { prefixes, scope } = viewOf(caller, query.prefix);
+    await this.#ports.assertReadable();
+    const signer = { key: this.#ports.signingKey(), scope };
+    const cursor = query.cursor === undefined
+      ? undefined
+      : decodeChangeCursor(query.cursor, signer);
+    const node = cursor?.node ?? this.#ports.self;
+    const deadline = cursor === undefined ? 0 : performance.now() + query.waitMs;
+    const poll: Poll = { prefixes, deadline, wake: new AbortController() };
+    this.#polls.add(poll);
+    try {
+      for (let after: SourceRequest["after"] = cursor;; poll.wake = new AbortController()) {
+        const source = await this.#readLog(node, { after, prefixes, limit }, signal);
+        after = source.position;
+        const next = encodeChangeCursor({ ...after, node }, signer);
+        const page = { ...visiblePart(source, { caller, prefixes }), cursor: next };
+        const leftMs = this.#isStopped ? 0 : poll.deadline - performance.now();
+        if (page.items.length + page.renames.length > 0 || page.more || leftMs <= 0) return page;
+        await waitFor(leftMs, AbortSignal.any([signal, poll.wake.signal]));
+        if (signal.aborted || this.#isStopped) return page;
+      }
+    } finally {
+      this.#polls.delete(poll);
+    }
+  }
+
+  /**
+   * Whether any parent folder of `name` was the source or target of a rename since the cursor. Also
+   * true if the cursor has expired, or if the node that issued it is unreachable or out of date.
+   */
+  async mayBeRenamed(
+    name: string,
+    { cursor, signal }: { readonly cursor: string; readonly signal: AbortSignal },
+  ): Promise<boolean> {
+    try {
+      const { node, ...start } = parseChangeCursor(cursor);
+      for (let after = start;;) {
+        const request = { after, prefixes: [name], limit: 1, onlyRenames: true };
+        const { renames, position, more, stale } = await this.#readLog(node, request, signal);
+        if (renames.some(({ from, to }) => name.startsWith(from) || name.startsWith(to))) {
+          return true;
+        }
+        if (!more) return stale;
+        after = position;
+      }
+    } catch (error) {
+      if (!hasCode(error, "cursor_expired", "not_ready")) throw error;
+      return true;
+    }
+  }
+
+  /** Responds to all waiting requests, so that they do not delay a shutdown. */
+  stop(): void {
+    this.#isStopped = true;
+    for (const poll of this.#polls) poll.wake.abort();
+  }
+
+  #wakeFor(name: string): void {
+    const isAccount = name.startsWith(accountFolder);
+    const wakesAll = isAccount || name.startsWith(renameFolder);
+    if (isOwnName(name) && !wakesAll) return;
+    for (const poll of this.#polls) {
+      // End every long poll when an account changes, so that clients learn of a new or revoked
+      // share immediately.
+      if (isAccount) poll.deadline = 0;
+      if (wakesAll || poll.prefixes.some((prefix) => name.startsWith(prefix))) poll.wake.abort();
+    }
+  }
+
+  async #readLog(node: NodeId, request: SourceRequest, signal: AbortSignal): Promise<SourcePage> {
+    const page = node === this.#ports.self
+      ? await readChanges(this.#ports, request)
+      : await this.#readPeerLog(node, request, signal);
+    if (page === null) throw cursorExpired("history");
+    return page;
+  }
+
+  async #readPeerLog(
+    node: NodeId,
+    request: SourceRequest,
+    signal: AbortSignal,
+  ): Promise<SourcePage | null> {
+    const { offlineSince, readPeer, freshCatalog, now } = this.#ports;
+    let since = offlineSince(node);
+    if (since === undefined) {
+      try {
+        const page = await readPeer(node, request, signal);
+        this.#failures.delete(node);
+        return page;
+      } catch (error) {
+        if (!hasCode(error, "unreachable", "timeout")) throw error;
+      }
+      // Treat the peer as offline since its first consecutive failure. A peer that was downgraded
+      // to a release without the change feed stays online, but fails every request.
+      const earlier = this.#failures.get(node);
+      since = earlier && now() - earlier.lastAt < outageMsMax ? earlier.firstAt : now();
+      this.#failures.set(node, { firstAt: since, lastAt: now() });
+    }
+    const isOverdue = now() - since >= await this.#outageLimit(request.prefixes);
+    // An expired cursor makes the client list all files again. That helps only if this node's
+    // catalog is up to date, so otherwise keep the cursor valid and let the client retry.
+    if (isOverdue && await freshCatalog()) throw cursorExpired("node");
+    const text =
+      "Cannot read changes: the node that issued the cursor is not responding; try again";
+    throw new SkyringError("not_ready", text, { retriable: true });
+  }
+
+  async #outageLimit(prefixes: readonly string[]): Promise<number> {
+    const { index } = this.#ports.catalog;
+    const totals = await Promise.all(
+      prefixes.map((prefix) => index.tryRead(prefix, (call) => call("readTotals", prefix))),
+    );
+    const files = totals.reduce((sum, one) => sum + (one?.files ?? Infinity), 0);
+    return Math.max(outageMsMin, Math.min(outageMsMax, files * outageMsPerFile));
+  }
+}
+
+/**
+ * Returns the path prefixes to watch for a caller who requested the prefix `asked`. Also returns
+ * `scope`, an encoding of the caller's list permissions that is used to sign cursors.
+ */
+function viewOf(caller: Caller, asked: string): { prefixes: string[]; scope: string } {
+  if (isOwnName(asked)) throw ownNameRefused(asked);
+  // A permission with a name pattern can match top-level folders that are created later. For a
+  // caller with such a permission, watch the whole requested prefix.
+  const patterns = asked.includes("/") ? [] : caller.grants.filter(({ isPattern }) => isPattern);
+  const forms = [...new Set([asked, asked.normalize("NFC")])];
+  const allowed = forms.flatMap((prefix) => allowedBelow(caller, { action: "list", prefix }));
+  const prefixes = patterns.length > 0 ? forms : allowed;
+  if (prefixes.length > 0 || asked === "") {
+    return { prefixes, scope: JSON.stringify([asked, allowed, patterns]) };
+  }
+  const text = `Cannot list ${asked}: you have no access there`;
+  throw new SkyringError("forbidden", text, { data: { name: asked } });
+}
+
+function visiblePart(
+  { items, renames, more, stale }: SourcePage,
+  { caller, prefixes }: { readonly caller: Caller; readonly prefixes: readonly string[] },
+): Omit<ChangePage, "cursor"> {
+  const shown = (prefix: string): string | null =>
+    allowedBelow(caller, { action: "list", prefix }).length > 0 ? prefix : null;
+  const isInView = (folder: string | null): boolean =>
+    folder !== null && overlapsAny(folder, prefixes);
+  return {
+    items: items.filter(({ name }) => may(caller, "list", name)),
+    renames: renames.map(({ from, to, movedAt }) => ({ from: shown(from), to: shown(to), movedAt }))
+      .filter(({ from, to }) => isInView(from) || isInView(to)),
+    more,
+    stale,
+  };
+}

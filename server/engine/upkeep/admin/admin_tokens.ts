@@ -1,0 +1,191 @@
+// The admin tokens that this node accepts: its own one, in the file `token`, and that of its pool,
+// in `pool-token.json`. An order for a new token makes both the same, and ends the earlier ones.
+//
+// `token` is written first. After a crash between the two files, the node takes its token for one
+// that an operator has set, and learns the rest from the other members again.
+
+import { join } from "node:path";
+import * as v from "valibot";
+import {
+  claimShape,
+  endsOwnToken,
+  outranks,
+  type TokenClaim,
+} from "../../../../shared/upkeep/admin/token_claim.ts";
+import { SkyringError } from "../../../../shared/base/errors.ts";
+import { sha256Text, toHex } from "../../../../shared/base/hash.ts";
+import type { NodeId } from "../../../../shared/base/ids.ts";
+import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
+import { readIfThere, writeDurably } from "../../../platform/disk/durable_file.ts";
+import { poolTokenFile, writeSecret } from "../../../platform/disk/secret_file.ts";
+import type { Log } from "../../../platform/work/log.ts";
+
+const endedMax = 100;
+const endedHelp =
+  "the pool has a new token, so the configured one is rejected: remove it from the settings";
+
+const stateShape = v.object({
+  lineage: v.string(),
+  joinedIn: v.number(),
+  claim: claimShape,
+  /** Hashes: of this node's own token when the file was written, and of those that were ended. */
+  own: v.string(),
+  ended: v.array(v.string()),
+});
+
+type State = v.InferOutput<typeof stateShape>;
+
+export interface AdminTokenOptions {
+  readonly folder: string;
+  /** The token of the settings or of the folder. */
+  readonly token: string;
+  /** Nobody has seen that token, so the pool's may take its place in the folder. */
+  readonly isProvisional: boolean;
+  /** `--control self`: the node accepts only its own token, and tells it to nobody. */
+  readonly isApart: boolean;
+  readonly now: () => number;
+  readonly log: Log;
+}
+
+/** The tokens of one node. Its changes throw {SkyringError} disk_failed. */
+export class AdminTokens {
+  readonly #options: AdminTokenOptions;
+  #state: State | undefined;
+  #own: string;
+  /** A program on this machine may have read it before the pool's token came. */
+  #provisional: string | undefined;
+  #changing: Promise<unknown> = Promise.resolve();
+
+  private constructor(options: AdminTokenOptions) {
+    this.#options = options;
+    this.#own = options.token;
+    this.#provisional = options.isProvisional ? options.token : undefined;
+  }
+
+  /** Reads the folder, and notices a token that an operator has replaced. */
+  static async open(options: AdminTokenOptions): Promise<AdminTokens> {
+    const tokens = new AdminTokens(options);
+    const state = options.isApart ? undefined : await readState(options);
+    if (state === undefined) return tokens;
+    const { claim } = state;
+    const own = hashOf(options.token);
+    if (state.ended.includes(own) && options.token !== claim.token) {
+      options.log.warn("token_ended", { help: endedHelp });
+      await tokens.#store(state, claim.token);
+    } else if (own !== state.own && state.own === hashOf(claim.token)) {
+      const setAt = Math.max(options.now(), claim.setAt + 1);
+      await tokens.#store({ ...state, claim: { ...claim, token: options.token, setAt } });
+    } else if (own !== state.own) await tokens.#store(state);
+    else tokens.#state = state;
+    return tokens;
+  }
+
+  /** The token in this node's folder. */
+  get own(): string {
+    return this.#own;
+  }
+
+  /** The further tokens that this node accepts. */
+  get others(): readonly string[] {
+    return [this.#state?.claim.token, this.#provisional]
+      .filter((token): token is string => token !== undefined && token !== this.#own);
+  }
+
+  /** Hashes of the tokens that orders have ended here, the latest last. */
+  get ended(): readonly string[] {
+    return this.#state?.ended ?? [];
+  }
+
+  /** What this node tells the members of this lineage. */
+  claimIn(lineage: string): TokenClaim | undefined {
+    return this.#state?.lineage === lineage ? this.#state.claim : undefined;
+  }
+
+  /** Offers the own token to a pool that this node has entered. A forced pool keeps its token. */
+  enter(roster: Roster, self: NodeId): Promise<void> {
+    return this.#change(async () => {
+      const { lineage, parent, older = [] } = roster;
+      const since = roster.members.find(({ id }) => id === self)?.since;
+      const state = this.#state;
+      if (this.#options.isApart || since === undefined || state?.lineage === lineage) return;
+      if (state && [parent, ...older].some((place) => place?.lineage === state.lineage)) {
+        return await this.#store({ ...state, lineage });
+      }
+      const claim = { token: this.#own, orderedAt: 0, orderedIn: 0, setAt: 0, since };
+      await this.#store({ lineage, joinedIn: since, claim, ended: state?.ended ?? [] });
+    });
+  }
+
+  /**
+   * Takes a member's claim if it is better than the known one. `ended` are hashes of tokens that
+   * the member refuses: a node that joins after an order may still have one in its settings.
+   */
+  hear(lineage: string, claim: TokenClaim, ended: readonly string[]): Promise<void> {
+    return this.#change(async () => {
+      if (this.#state?.lineage !== lineage) return;
+      if (outranks(claim, this.#state.claim)) await this.#adopt(this.#state, claim);
+      const [state, own] = [this.#state, hashOf(this.#own)];
+      if (claim.orderedAt === 0 || this.#own === state.claim.token || !ended.includes(own)) return;
+      this.#options.log.warn("token_ended", { help: endedHelp });
+      await this.#store({ ...state, ended: [...state.ended, own] }, state.claim.token);
+    });
+  }
+
+  /** Makes `token` the only one. @throws {SkyringError} forbidden, not_ready */
+  order(token: string, roster: Roster | undefined): Promise<void> {
+    return this.#change(async () => {
+      if (this.#options.isApart) {
+        const text = "Cannot change the pool's token here: a node with --control self keeps its " +
+          "own token. Use another node, or start this one with a new --token";
+        throw new SkyringError("forbidden", text);
+      }
+      const state = this.#state;
+      if (state === undefined || state.lineage !== roster?.lineage) {
+        const text = "Cannot change the token: this node has not joined yet";
+        throw new SkyringError("not_ready", text, { retriable: true });
+      }
+      const orderedAt = Math.max(this.#options.now(), state.claim.orderedAt + 1);
+      await this.#adopt(state, { ...state.claim, token, orderedAt, orderedIn: roster.epoch });
+    });
+  }
+
+  async #adopt(state: State, claim: TokenClaim): Promise<void> {
+    if (!endsOwnToken(claim, state)) {
+      const own = this.#provisional === undefined ? this.#own : claim.token;
+      return await this.#store({ ...state, claim }, own);
+    }
+    const ended = [...new Set([...state.ended, ...[this.#own, ...this.others].map(hashOf)])];
+    await this.#store({ ...state, claim, ended: ended.slice(-endedMax) }, claim.token);
+    this.#provisional = undefined;
+    this.#options.log.info("token_changed", {});
+  }
+
+  async #store(next: Omit<State, "own">, own = this.#own): Promise<void> {
+    const { folder } = this.#options;
+    const state = { ...next, own: hashOf(own) };
+    if (own !== this.#own) await writeSecret(folder, "token", own);
+    const bytes = new TextEncoder().encode(`${JSON.stringify(state)}\n`);
+    await writeDurably(join(folder, poolTokenFile), bytes, { mode: 0o600 });
+    [this.#state, this.#own] = [state, own];
+  }
+
+  #change(run: () => Promise<void>): Promise<void> {
+    return this.#changing = this.#changing.then(run, run);
+  }
+}
+
+async function readState({ folder, log }: AdminTokenOptions): Promise<State | undefined> {
+  const bytes = await readIfThere(join(folder, poolTokenFile));
+  if (bytes === undefined) return undefined;
+  const text = new TextDecoder().decode(bytes);
+  const read = v.safeParse(v.pipe(v.string(), v.parseJson(), stateShape), text);
+  if (read.success) return read.output;
+  log.warn("pool_token_unreadable", {
+    next: "this node will get the admin token from the other nodes",
+  });
+  return undefined;
+}
+
+function hashOf(token: string): string {
+  return toHex(sha256Text(token));
+}

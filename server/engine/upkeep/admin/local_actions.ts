@@ -1,0 +1,113 @@
+// Handles orders to this node from any source. It makes a plan, refuses, or starts a job. Leave and
+// resize are jobs; a stop happens at once.
+
+import { SkyringError } from "../../../../shared/base/errors.ts";
+import { formatSize } from "../../../../shared/base/units.ts";
+import type { JobSnapshot, MovePlan } from "../../../../shared/upkeep/admin/job.ts";
+import type { ControlReply } from "../../../../shared/upkeep/admin/control_message.ts";
+import type { Order } from "./control.ts";
+import type { Jobs } from "./jobs.ts";
+import { type LeavePorts, planLeave, proposedMark, referencesWaitMs, runLeave } from "./leave.ts";
+import { assertPlan, planMoves } from "./move_plan.ts";
+import { assertFits, planResize, type ResizePorts, runResize } from "./resize.ts";
+
+export interface LocalActionsOptions {
+  readonly jobs: Jobs;
+  readonly name: string;
+  readonly leave: LeavePorts;
+  readonly resize: ResizePorts;
+  /** Ends the node with code 0 after the answer was sent. */
+  readonly stop: () => void;
+}
+
+/** What this node can be ordered to do. */
+export interface LocalActions {
+  /** @throws {SkyringError} why not */
+  obey(order: Order): Promise<ControlReply>;
+  /** Whether this node is leaving, and whether that can still be cancelled. */
+  leaving(): "no" | "begun" | "proposed";
+}
+
+/** Shorter than the time for which the caller waits. */
+const planMsMax = 45_000;
+
+/** Refuses an order whose plan is unsafe. @throws {SkyringError} conflict, full */
+export function assertOrder(
+  plan: MovePlan,
+  order: Extract<Order, { kind: "leave" | "resize" }>,
+): void {
+  if (order.kind === "resize" && !order.force) assertFits(plan, order.bytes);
+  assertPlan(plan, order);
+}
+
+/** Creates the actions. Jobs.resume() continues unfinished jobs of an earlier process. */
+export function createLocalActions(options: LocalActionsOptions): LocalActions {
+  const { jobs, name, leave, resize } = options;
+  jobs.register("leave", (run) => runLeave(leave, run));
+  jobs.register("capacity", (run) => runResize(resize, run));
+
+  const unfinished = (kind: string): JobSnapshot | undefined => jobs.unfinished(kind)[0]?.snapshot;
+
+  const assertFree = (doing: string) => {
+    for (const kind of ["leave", "capacity"]) {
+      const job = unfinished(kind);
+      if (job === undefined) continue;
+      throw new SkyringError("conflict", `Cannot ${doing}: "${job.what}" is in progress`, {
+        data: { job: job.id },
+      });
+    }
+  };
+
+  async function obey(order: Order): Promise<ControlReply> {
+    const signal = AbortSignal.timeout(planMsMax);
+    switch (order.kind) {
+      case "leave": {
+        const { dryRun, force } = order;
+        const under = unfinished("leave");
+        if (under !== undefined && !dryRun) return { kind: "job", job: under };
+        if (!dryRun) assertFree("leave");
+        const plan = await planLeave(leave, { signal, withinMs: referencesWaitMs });
+        if (dryRun) return { kind: "plan", plan };
+        assertOrder(plan, order);
+        const job = await jobs.start("leave", {
+          what: `remove ${name} from the pool`,
+          params: { force },
+        });
+        return { kind: "job", job };
+      }
+      case "stop": {
+        if (order.dryRun) {
+          const members = leave.consensus.roster()?.members ?? [];
+          const plan = await planMoves(leave, { action: "stop", members, signal });
+          return { kind: "plan", plan };
+        }
+        options.stop();
+        return { kind: "done" };
+      }
+      case "resize": {
+        const { bytes, dryRun, force } = order;
+        if (!dryRun) assertFree("resize");
+        const plan = await planResize(resize, bytes, signal);
+        if (dryRun) return { kind: "plan", plan };
+        assertOrder(plan, order);
+        const params = { bytes, force };
+        const what = `resize ${name} to ${formatSize(bytes)}`;
+        const job = await jobs.start("capacity", { what, params });
+        return { kind: "job", job };
+      }
+      case "cancel":
+        return { kind: "job", job: await jobs.cancel(order.id) };
+      default:
+        return order satisfies never;
+    }
+  }
+
+  return {
+    obey,
+    leaving: () => {
+      const [job] = jobs.unfinished("leave");
+      if (job === undefined) return "no";
+      return job.mark === proposedMark ? "proposed" : "begun";
+    },
+  };
+}

@@ -1,0 +1,335 @@
+// Carries out an operator's orders about any node of the group. It finds the node, and runs the
+// order here or over the control channel.
+//
+// This node itself forgets a dead node. The answer lists files that may be lost, because no live
+// member has some of their blocks. A dry run gives the same list. The order counts again after the
+// decision, since other operators may have given up more nodes meanwhile.
+
+import { SkyringError } from "../../../../shared/base/errors.ts";
+import { asNodeId, endsAs, idEnding, type NodeId } from "../../../../shared/base/ids.ts";
+import { formatCount } from "../../../../shared/base/units.ts";
+import { listed } from "../../../../shared/base/words.ts";
+import {
+  type JobSnapshot,
+  type MovePlan,
+  type RoomChange,
+} from "../../../../shared/upkeep/admin/job.ts";
+import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
+import { isNamed } from "../../../../shared/cluster/membership/netmap.ts";
+import { stateWord } from "../../../../shared/cluster/membership/state_word.ts";
+import { isGone } from "../../../../shared/cluster/membership/status.ts";
+import type {
+  ControlReply,
+  NodeLook,
+  NodeSetting,
+} from "../../../../shared/upkeep/admin/control_message.ts";
+import { toHex } from "../../../../shared/base/hash.ts";
+import type { ConsensusDriver } from "../../cluster/consensus/consensus_driver.ts";
+import type { Clock } from "../../../platform/work/clock.ts";
+import type { Order } from "./control.ts";
+import { assertDecidable } from "./hand_off.ts";
+import type { Jobs } from "./jobs.ts";
+import { type KnownJobPorts, type KnownJobs, knownJobs } from "./known_jobs.ts";
+import { assertOrder } from "./local_actions.ts";
+import type { Losses } from "../replication/losses.ts";
+
+/** The result of an order: a plan, a started job, or done. */
+export type Ordered =
+  | Extract<ControlReply, { kind: "job" | "done" }>
+  | { readonly kind: "plan"; readonly plan: MovePlan };
+
+/** The result of forgetting a node. */
+export interface Forgotten {
+  readonly id: string;
+  readonly done: boolean;
+  readonly epoch: number;
+  readonly lineage: string;
+  readonly forced: boolean;
+  readonly mayBeLost: Losses;
+}
+
+export interface OrderOptions {
+  readonly dryRun: boolean;
+  readonly force: boolean;
+}
+
+/**
+ * All methods take a node's id, the end of its id, or its name.
+ * @throws {SkyringError} not_found, conflict and more
+ */
+export interface NodeActions extends KnownJobs {
+  leave(node: string, options: OrderOptions): Promise<Ordered>;
+  stop(node: string, options: OrderOptions): Promise<Ordered>;
+  resize(node: string, bytes: number, options: OrderOptions): Promise<Ordered>;
+  forget(node: string, options: OrderOptions): Promise<Forgotten>;
+  cancel(id: string): Promise<JobSnapshot>;
+  /** Starts to remove unreferenced blocks on all nodes. `force` releases their brakes. */
+  collect(options?: { readonly force?: boolean }): Promise<JobSnapshot>;
+  /** Starts to read back all blocks on all nodes, unless this node runs that job already. */
+  checkAll(): Promise<JobSnapshot>;
+  /** What a node does now. @throws {SkyringError} when it does not tell */
+  look(node: NodeId): Promise<NodeLook>;
+  /** How a node was started. @throws {SkyringError} when it does not tell */
+  settings(node: NodeId): Promise<readonly NodeSetting[]>;
+}
+
+export interface NodeActionsOptions extends KnownJobPorts {
+  /** This node's own name, known even before the list of nodes has it. */
+  readonly name: string;
+  readonly consensus: Pick<ConsensusDriver, "status" | "propose" | "roster" | "history">;
+  /** Cancels a job if it is recorded in the pool, as BulkJobs.cancel() does. */
+  readonly cancelPoolJob?: (
+    id: string,
+    cancelAtNode: () => Promise<JobSnapshot>,
+  ) => Promise<JobSnapshot | undefined>;
+  readonly look: () => NodeLook;
+  readonly settings: readonly NodeSetting[];
+  readonly obey: (order: Order) => Promise<ControlReply>;
+  readonly losses: (rosters: readonly Roster[], gone: ReadonlySet<NodeId>) => Promise<Losses>;
+  /** Whether some members reach each other only through this one. */
+  readonly isOnlyRelay: (id: NodeId) => boolean;
+  /** What it does to the pool's room if a member offers so much; 0 if it leaves. */
+  readonly roomChange: (id: NodeId, capacity: number) => RoomChange;
+  readonly clock: Clock;
+}
+
+/** A plan for many blocks takes a while, but a silent HTTP request ends after 60 s. */
+const orderMsMax = 50_000;
+const askMsMax = 2_000;
+const forgetMsMax = 20_000;
+const pollMs = 100;
+/** The limit of rosters to check: each needs a placement of all slots. */
+const rostersJudged = 8;
+/** Files that a refusal names. */
+const filesNamed = 3;
+/** Further requests get the newest of these jobs. */
+const collectsWaitingMax = 4;
+
+/** Creates the actions of one node. @throws never */
+export function createNodeActions(options: NodeActionsOptions): NodeActions {
+  const { self, control, jobs, obey } = options;
+
+  const order = async (to: NodeId, given: Order): Promise<Ordered> => {
+    const result = ordered(await (to === self ? obey(given) : send(options, to, given)));
+    if (result.kind !== "plan" || given.kind !== "leave" && given.kind !== "resize") return result;
+    const room = options.roomChange(to, given.kind === "resize" ? given.bytes : 0);
+    return { kind: "plan", plan: { ...result.plan, ...room, ...refusalOf(result.plan, given) } };
+  };
+
+  const known = knownJobs(options);
+
+  return {
+    leave: (node, { dryRun, force }) =>
+      order(resolveToEnd(options, node, { dryRun, force }), { kind: "leave", dryRun, force }),
+    stop: (node, given) =>
+      order(resolveToEnd(options, node, given), { kind: "stop", dryRun: given.dryRun }),
+    resize: (node, bytes, { dryRun, force }) =>
+      order(resolve(options, node), { kind: "resize", bytes, dryRun, force }),
+    forget: (node, given) => forget(options, node, given),
+    ...known,
+    look: async (node) => {
+      if (node === self) return options.look();
+      const reply = await control.ask(node, { kind: "look" }, { timeoutMs: askMsMax });
+      if (reply.kind === "looked") return reply.look;
+      throw new SkyringError("bad_message", "Cannot inspect the node: unexpected response");
+    },
+    settings: async (node) => {
+      if (node === self) return options.settings;
+      const reply = await control.ask(node, { kind: "settings" }, { timeoutMs: askMsMax });
+      if (reply.kind === "settings") return reply.settings;
+      throw new SkyringError(
+        "bad_message",
+        "Cannot read settings: unexpected response from the node",
+      );
+    },
+    cancel: async (id) => {
+      const atNode = async (): Promise<JobSnapshot> => {
+        const job = await known.job(id);
+        const given: Order = { kind: "cancel", id };
+        const reply = job.node === self
+          ? await obey(given)
+          : await control.ask(asNodeId(job.node), given, { timeoutMs: orderMsMax });
+        return reply.kind === "job" ? reply.job : job;
+      };
+      return await options.cancelPoolJob?.(id, atNode) ?? await atNode();
+    },
+    checkAll: async () =>
+      jobs.unfinished("heal")[0]?.snapshot ?? await jobs.start("heal", { what: "read all blocks" }),
+    collect: ({ force = false } = {}) => startCollect(jobs, force),
+  };
+}
+
+function refusalOf(...planned: Parameters<typeof assertOrder>): Pick<MovePlan, "refusal"> {
+  try {
+    assertOrder(...planned);
+    return {};
+  } catch (error) {
+    if (!(error instanceof SkyringError)) throw error;
+    return { refusal: error.message };
+  }
+}
+
+/** Gives an order to another member. @throws {SkyringError} conflict; as Control.ask() */
+async function send(options: NodeActionsOptions, to: NodeId, given: Order): Promise<ControlReply> {
+  const row = options.nodes().find(({ id }) => id === to);
+  if (row !== undefined && isGone(row.state)) {
+    const state = `it is ${stateWord(row.state)}; forget it instead`;
+    const text = `Cannot tell ${row.name} to ${given.kind}: ${state}`;
+    throw new SkyringError("conflict", text, { data: { node: to } });
+  }
+  return await options.control.ask(to, given, { timeoutMs: orderMsMax });
+}
+
+/** A script may ask after each delete. Jobs that wait must not keep out a leave or heal. */
+async function startCollect(jobs: Jobs, force: boolean): Promise<JobSnapshot> {
+  const waiting = jobs.unfinished("collect").filter(({ snapshot }) => snapshot.state === "waiting");
+  const joined = force || waiting.length < collectsWaitingMax ? undefined : waiting.at(-1);
+  return joined?.snapshot ??
+    await jobs.start("collect", { what: "remove unreferenced blocks", params: { force } });
+}
+
+function ordered(reply: ControlReply): Ordered {
+  if (reply.kind === "plan" || reply.kind === "job" || reply.kind === "done") return reply;
+  throw new SkyringError("bad_message", `Cannot read answer: unexpected ${reply.kind}`);
+}
+
+/**
+ * Finds the member with this id, name, or end of an id.
+ * @throws {SkyringError} not_found; conflict when several members share the name
+ */
+function resolve(
+  { nodes, self, name: own }: {
+    readonly nodes: () => readonly { readonly id: string; readonly name: string }[];
+    readonly self: NodeId;
+    readonly name: string;
+  },
+  node: string,
+): NodeId {
+  const rows = nodes();
+  const byId = rows.find(({ id }) => id === node);
+  if (byId !== undefined) return asNodeId(byId.id);
+  const exact = rows.filter(({ name }) => name === node);
+  const named = exact.length > 0
+    ? exact
+    : rows.filter((row) => isNamed(row, node) || (row.id === self && own === node));
+  const [only, other] = named.length > 0 ? named : rows.filter(({ id }) => endsAs(id, node));
+  if (only === undefined || (named.length === 0 && other !== undefined)) {
+    throw new SkyringError(
+      "not_found",
+      `Cannot find node ${node}: that ID or name matches no node, or more than one`,
+    );
+  }
+  if (named.length > 1) {
+    const ids = named.map(({ id }) => id);
+    const text = `Cannot choose node ${node}: ${named.length} have that name; ` +
+      `use one of these ID suffixes: ${ids.map(idEnding).join(", ")}`;
+    throw new SkyringError("conflict", text, { data: { ids } });
+  }
+  return asNodeId(only.id);
+}
+
+/** Finds a node that is to end. @throws as resolve(); conflict for the only relay of others */
+function resolveToEnd(options: NodeActionsOptions, node: string, given: OrderOptions): NodeId {
+  const id = resolve(options, node);
+  if (given.dryRun || given.force || !options.isOnlyRelay(id)) return id;
+  const state = "it is the only relay between some nodes, which would be disconnected";
+  const text = `Cannot take ${options.nameOf(id)} offline: ${state}; --force continues anyway`;
+  throw new SkyringError("conflict", text, { data: { node: id } });
+}
+
+/** Also finds former members, because registers may still need them. @throws as resolve() */
+function resolvePast(options: NodeActionsOptions, node: string): NodeId {
+  const present = options.nodes();
+  const past = options.consensus.history().flatMap(({ members }) => members.map(({ id }) => id));
+  const others = [...new Set(past)].filter((id) => present.every((row) => row.id !== id));
+  const rows = others.map((id) => ({ id, name: options.nameOf(id) }));
+  return resolve({ ...options, nodes: () => [...present, ...rows] }, node);
+}
+
+async function forget(
+  options: NodeActionsOptions,
+  node: string,
+  { dryRun, force }: OrderOptions,
+): Promise<Forgotten> {
+  const { self, consensus, clock } = options;
+  const id = resolvePast(options, node);
+  const row = options.nodes().find((one) => one.id === id);
+  const name = row?.name ?? options.nameOf(id);
+  if (id === self) {
+    throw new SkyringError("conflict", `Cannot forget ${name}: a node cannot forget itself`);
+  }
+  if (row !== undefined && !isGone(row.state)) {
+    const advice = row.state === "alive" ? "let it leave" : "wait until it is shown as offline";
+    throw new SkyringError(
+      "conflict",
+      `Cannot forget ${name}: it is ${stateWord(row.state)}; ${advice}`,
+    );
+  }
+  const { roster, readOnly, member, settledEpoch } = consensus.status();
+  if (roster === undefined || !member) {
+    throw new SkyringError(
+      "not_ready",
+      `Cannot forget ${name}: this node is not a member of a pool`,
+    );
+  }
+  // Earlier rosters decide what is lost: the next one no longer has the node.
+  const rosters = consensus.history().filter(({ epoch }) => epoch >= settledEpoch)
+    .slice(-rostersJudged);
+  const said = async (done: boolean, forced: boolean): Promise<Forgotten> => {
+    const { epoch, lineage, lost } = consensus.roster() ?? roster;
+    const mayBeLost = await options.losses(rosters, new Set([...lost, id]));
+    return { id, done, epoch, lineage, forced, mayBeLost };
+  };
+  const forced = readOnly && force;
+  if (dryRun) return said(false, readOnly);
+  if (!forced) assertDecidable({ readOnly }, `forget ${name}`);
+  if (!force) assertNothingLost(name, (await said(false, false)).mayBeLost);
+  if (forced) {
+    const salt = toHex(crypto.getRandomValues(new Uint8Array(16)));
+    consensus.propose({ kind: "force", lost: [id], foundedAt: Math.floor(clock.now()), salt });
+  } else {
+    consensus.propose({ kind: "forget", id });
+  }
+  const deadline = clock.now() + forgetMsMax;
+  while (!isForgotten(consensus.roster(), id)) {
+    if (clock.now() > deadline) {
+      throw new SkyringError(
+        "no_quorum",
+        `Cannot forget ${name}: too few nodes confirmed the change in time`,
+        {
+          data: { withinMs: forgetMsMax },
+          retriable: true,
+        },
+      );
+    }
+    await clock.sleep(pollMs);
+  }
+  // Counted after the decision, to include nodes that other operators gave up meanwhile.
+  return said(true, forced);
+}
+
+/** A node may hold the only copy of something. @throws {SkyringError} conflict */
+function assertNothingLost(name: string, losses: Losses): void {
+  const { files, filesLost, blocksLost, filesUnknown, silent, complete } = losses;
+  if (blocksLost === 0 && silent.length > 0) {
+    // A silent member may have used up the time of the search.
+    const which = complete ? formatCount(filesUnknown, "file") : "all files";
+    const text =
+      `Cannot forget ${name}: ${listed(silent)} ${silent.length === 1 ? "does" : "do"} not ` +
+      `respond, so it is unknown whether ${which} would stay complete`;
+    throw new SkyringError("conflict", text, { data: { filesUnknown, silent } });
+  }
+  if (blocksLost === 0) return;
+  const some = files.slice(0, filesNamed).join(", ");
+  const count = formatCount(filesLost, "file");
+  throw new SkyringError(
+    "conflict",
+    `Cannot forget ${name}: ${count} (${some}) would be incomplete without it; start it again`,
+    { data: { files: files.slice(0, filesNamed), filesLost, blocksLost } },
+  );
+}
+
+function isForgotten(roster: Roster | undefined, id: NodeId): boolean {
+  return roster !== undefined && roster.lost.includes(id) &&
+    !roster.members.some((member) => member.id === id);
+}

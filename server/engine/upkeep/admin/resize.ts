@@ -1,0 +1,215 @@
+// The job that changes this node's capacity. More capacity is offered at once. Before the capacity
+// shrinks, the blocks that this node will no longer own move to their next owners. So they always
+// have enough copies.
+//
+//   ""  --hand off-->  "proposed"  --roster says so, hand off, surplus dropped-->  done
+//
+// The new capacity is on disk before the node asks for a new roster. So a restarted node offers it
+// again by itself.
+
+import { SkyringError } from "../../../../shared/base/errors.ts";
+import { formatSize } from "../../../../shared/base/units.ts";
+import type { MovePlan } from "../../../../shared/upkeep/admin/job.ts";
+import { diskCapacityOf } from "../../../../shared/upkeep/health/room.ts";
+import type { NodeReport } from "../../../../shared/cluster/membership/node_report.ts";
+import type { Member } from "../../../../shared/cluster/ring/roster.ts";
+import type { ConsensusDriver } from "../../cluster/consensus/consensus_driver.ts";
+import { assertDecidable, handOff } from "./hand_off.ts";
+import type { JobRun } from "./jobs.ts";
+import {
+  awaitReferences,
+  membersOf,
+  proposedMark,
+  referencesWaitMs,
+  untilDecidable,
+} from "./leave.ts";
+import { type MovePlanPorts, planMoves } from "./move_plan.ts";
+import type { StepReport, Workers } from "../../../platform/work/workers.ts";
+
+export interface ResizePorts extends MovePlanPorts {
+  readonly consensus: Pick<ConsensusDriver, "status" | "propose" | "roster">;
+  readonly referencesKnown: () => boolean;
+  readonly setHandingOff: (on: boolean) => void;
+  /** The most that the disk can hold. */
+  readonly possible: () => number;
+  /** Saves the capacity durably for the next starts. */
+  readonly keep: (bytes: number) => Promise<void>;
+}
+
+/** The smallest value of `--capacity`. */
+export const capacityMin = 2 ** 20;
+const pollMs = 200;
+const trimPollMs = 1_000;
+
+/**
+ * Plans a change of capacity.
+ * @throws {SkyringError} bad_setting, full, read_only, not_ready
+ */
+export async function planResize(
+  ports: ResizePorts,
+  bytes: number,
+  signal: AbortSignal,
+): Promise<MovePlan> {
+  const members = withCapacity(ports, bytes);
+  await awaitReferences(ports, { signal, withinMs: referencesWaitMs });
+  const plan = await planMoves(ports, { action: "capacity", members, signal });
+  // With more capacity no block moves away. Repair fetches new blocks later.
+  return bytes >= presentOf(ports) ? { ...plan, blocks: 0, bytes: 0, neededBytes: 0 } : plan;
+}
+
+/**
+ * Refuses a capacity that is too small for the blocks this node would own.
+ * @throws {SkyringError} full
+ */
+export function assertFits(plan: MovePlan, bytes: number): void {
+  if (plan.keptBytes <= bytes) return;
+  const text = `Cannot shrink to ${formatSize(bytes)}: the node would still have to store ` +
+    formatSize(plan.keptBytes);
+  throw new SkyringError("full", text, {
+    data: { ...plan, needed: plan.keptBytes, have: bytes },
+  });
+}
+
+/** Runs a change of capacity to the end. @throws {SkyringError} as planResize() */
+export async function runResize(ports: ResizePorts, run: JobRun): Promise<void> {
+  const bytes = Number(run.params["bytes"]);
+  const force = run.params["force"] === true;
+  const { signal, report } = run;
+  const shrinks = bytes < ports.store.use().capacityBytes;
+  try {
+    if (shrinks && run.mark !== proposedMark) {
+      await untilDecidable(ports, run);
+      await awaitReferences(ports, { signal, withinMs: Infinity });
+      ports.setHandingOff(true);
+      const members = () => offering(ports, bytes);
+      await handOff(ports, { members, force, signal, report });
+    }
+    await run.setMark(proposedMark, { final: true });
+    await ports.keep(bytes);
+    ports.store.resize(bytes);
+    await untilInRoster(ports, bytes, run);
+    if (ports.store.use().blockBytes > bytes) {
+      ports.setHandingOff(true);
+      await handOff(ports, { members: () => membersOf(ports), force, signal, report });
+    }
+  } finally {
+    ports.setHandingOff(false);
+  }
+  await untilTrimmed(ports, bytes, run);
+  report({ note: "done" });
+}
+
+function presentOf({ consensus, ring }: ResizePorts): number {
+  return consensus.roster()?.members.find(({ id }) => id === ring.self)?.capacity ?? 0;
+}
+
+/** The members, with the requested capacity for this node. @throws {SkyringError} */
+function withCapacity(ports: ResizePorts, bytes: number): readonly Member[] {
+  const { consensus } = ports;
+  if (!Number.isSafeInteger(bytes) || bytes < capacityMin) {
+    throw new SkyringError(
+      "bad_setting",
+      `Cannot use a capacity of ${bytes} bytes: it must be a whole number and at least ` +
+        formatSize(capacityMin),
+      { data: { min: capacityMin } },
+    );
+  }
+  const possible = ports.possible();
+  if (bytes > possible) {
+    throw new SkyringError(
+      "full",
+      `Cannot set the capacity to ${formatSize(bytes)}: the disk has space for only ` +
+        `${formatSize(possible)}`,
+      {
+        data: { needed: bytes, have: possible },
+      },
+    );
+  }
+  const status = consensus.status();
+  if (status.roster === undefined || !status.member) {
+    throw new SkyringError("not_ready", "Cannot resize: this node is not a member of a pool");
+  }
+  assertDecidable(status, "resize");
+  return offering(ports, bytes);
+}
+
+/** The present members, with a new capacity for this node. @throws never */
+function offering(ports: ResizePorts, capacity: number): readonly Member[] {
+  return membersOf(ports).map((one) => one.id === ports.ring.self ? { ...one, capacity } : one);
+}
+
+async function untilInRoster(
+  ports: ResizePorts,
+  bytes: number,
+  { signal, report }: JobRun,
+): Promise<void> {
+  ports.consensus.propose({ kind: "resize", capacity: bytes });
+  while (presentOf(ports) !== bytes) {
+    report({
+      state: "running",
+      note: `waiting for the pool to confirm a capacity of ${formatSize(bytes)}`,
+    });
+    await ports.clock.sleep(pollMs, signal);
+    signal.throwIfAborted();
+  }
+}
+
+/** Waits until trim has dropped enough surplus copies, which their owners must confirm first. */
+async function untilTrimmed(
+  { store, clock }: ResizePorts,
+  bytes: number,
+  { signal, report }: JobRun,
+): Promise<void> {
+  for (let used = store.use().blockBytes; used > bytes; used = store.use().blockBytes) {
+    report({
+      note: `${formatSize(used - bytes)} of surplus copies must still be removed from this node`,
+    });
+    await clock.sleep(trimPollMs, signal);
+    signal.throwIfAborted();
+  }
+}
+
+export interface GrowthPorts extends Pick<ResizePorts, "possible"> {
+  readonly store: {
+    use(): { readonly capacityBytes: number };
+    resize(capacityBytes: number): void;
+  };
+  readonly consensus: Pick<ResizePorts["consensus"], "propose">;
+  /** The capacity by the settings, or by an operator's later order. */
+  readonly asked: () => number;
+}
+
+const everyMs = 10_000;
+/** Each new capacity moves blocks between nodes, so a smaller growth is not worth it. */
+const growthMin = 1.1;
+
+/**
+ * Begins to look for more room. The disk may limit the capacity at the start, for example if it is
+ * full of other files. When there is room again, the node offers more, up to what was asked for.
+ * A disk that fills later leaves the capacity as it is, because a smaller one would move blocks.
+ * @returns what the node reports of such a disk
+ */
+export function startGrowth(
+  ports: GrowthPorts,
+  workers: Pick<Workers, "start">,
+): () => Pick<NodeReport, "diskCapacity"> {
+  let possibleBytes = Infinity;
+  const step = () => {
+    possibleBytes = ports.possible();
+    return Promise.resolve(grow({ ...ports, possible: () => possibleBytes }));
+  };
+  workers.start({ name: "capacity", everyMs, step });
+  return () => ({ diskCapacity: diskCapacityOf(ports.store.use().capacityBytes, possibleBytes) });
+}
+
+/** Offers what the disk has room for, if that is much more than before. @throws as statfs */
+export function grow({ store, possible, consensus, asked }: GrowthPorts): StepReport {
+  const before = store.use().capacityBytes;
+  const capacity = before < asked() ? Math.min(asked(), possible()) : before;
+  const grows = capacity >= before * growthMin;
+  if (grows) {
+    store.resize(capacity);
+    consensus.propose({ kind: "resize", capacity });
+  }
+  return { more: false, progress: `capacity is ${formatSize(grows ? capacity : before)}` };
+}

@@ -1,0 +1,73 @@
+// Restarts one node, or all nodes in turn. The node that runs the job comes last, and resumes the
+// job after its own restart.
+//
+// Invariant: a rolling restart takes a node down only while every node is ready and sees all the
+// others. At most one node is therefore down, and a pool of three or more keeps its quorums.
+
+import type { CallNode, CallOutput } from "../../../../shared/upkeep/admin/node_calls.ts";
+import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import { listed } from "../../../../shared/base/words.ts";
+import type { Clock } from "../../../platform/work/clock.ts";
+import type { JobRun } from "./jobs.ts";
+
+type Named = { readonly id: string; readonly name: string };
+type NodeState = CallOutput<"restart.state">;
+
+/** The dependencies of the restart job. */
+export interface RestartPorts {
+  readonly call: CallNode;
+  readonly nodes: () => readonly Named[];
+  readonly clock: Clock;
+}
+
+const pollMs = 500;
+const attemptsMax = 5;
+/** How long to wait for a node to be ready. A large database can take minutes to open. */
+const waitMsMax = 15 * 60_000;
+
+/** Runs the job. `params.starts` lists each node as `ID:BOOT_ID`, in the order of the restarts. */
+export async function runRestart(ports: RestartPorts, run: JobRun): Promise<void> {
+  const starts = String(run.params["starts"]).split(",").map((start) => start.split(":"));
+  for (const [index, [id = "", bootId = ""]] of starts.entries()) {
+    const node = ports.nodes().find((one) => one.id === id) ?? { id, name: id };
+    // Retry, since the restart request or its reply may be lost. A node that has already restarted
+    // has a new boot ID, and ignores a request with the old one.
+    for (let attempt = 0; attempt < attemptsMax; attempt++) {
+      await waitUntil(ports, {
+        run,
+        nodes: starts.length > 1 ? ports.nodes() : [node],
+        isDone: (state) => starts.length === 1 || state.isReady && state.seesAll,
+        note: "waiting for",
+      });
+      if (await undefinedIf("unavailable", ports.call(id, "restart.now", { bootId }))) break;
+    }
+    await waitUntil(ports, {
+      run,
+      nodes: [node],
+      isDone: (state) =>
+        state.bootId !== bootId && state.isReady && (state.seesAll || starts.length === 1),
+      note: starts.length > 1 ? `${index + 1} of ${starts.length}: restarting` : "restarting",
+    });
+  }
+  run.report({ note: starts.length > 1 ? "all nodes are back" : "the node is back" });
+}
+
+async function waitUntil({ call, clock }: RestartPorts, { run, nodes, isDone, note }: {
+  readonly run: JobRun;
+  readonly nodes: readonly Named[];
+  readonly isDone: (state: NodeState) => boolean;
+  readonly note: string;
+}): Promise<void> {
+  for (const deadline = clock.now() + waitMsMax;; await clock.sleep(pollMs, run.signal)) {
+    const late = (await Promise.all(nodes.map(async ({ id, name }) => {
+      const state = await undefinedIf("unavailable", call(id, "restart.state", {}));
+      return state !== undefined && isDone(state) ? [] : [name];
+    }))).flat();
+    run.signal.throwIfAborted();
+    if (late.length === 0) return;
+    run.report({ note: `${note} ${listed(late)}` });
+    if (clock.now() < deadline) continue;
+    const text = `Cannot continue the restart: ${listed(late)} did not become ready in time`;
+    throw new SkyringError("timeout", text);
+  }
+}

@@ -1,0 +1,145 @@
+// The checks of the pool that `doctor` and the dashboard share: the health report by subject, and
+// whether this machine reaches the ports of each member.
+
+import type { Shaped } from "../../../../shared/api/fields.ts";
+import type { healthAnswer } from "../../../../shared/api/health_answers.ts";
+import { formatSize } from "../../../../shared/base/units.ts";
+import { counted } from "../../../../shared/base/words.ts";
+import type { Finding } from "../../../../shared/upkeep/health/finding.ts";
+import { isFault, type ProblemCode } from "../../../../shared/upkeep/health/problem.ts";
+import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
+
+type Health = Pick<Shaped<typeof healthAnswer>, "problems" | "room" | "summary">;
+type Member = Pick<NodeSnapshot, "id" | "name" | "state" | "version" | "http" | "addresses"> & {
+  readonly via?: string | undefined;
+  readonly roundTripMs?: number | null | undefined;
+};
+
+const reachMsMax = 3_000;
+/** Round trips to reach a node: TCP and TLS handshakes, the request, and one retransmission. */
+const reachRoundTrips = 4;
+
+/** The column in which a problem appears, by its code. */
+const subjects: Readonly<Record<string, readonly string[]>> = {
+  writing: ["no_quorum", "node_read_only", "handover", "zone_needed"],
+  names: ["names_blocked", "handover_stuck", "link_broken"],
+  network: ["single_relay"],
+  members: ["node_down", "node_stopped", "node_expelled", "node_leaving", "version_refused"],
+  copies: [
+    "blocks_unavailable",
+    "copies_missing",
+    "few_copies",
+    "single_zone",
+    "code_too_wide",
+    "zone_breaks_code",
+    "counting",
+  ],
+  space: ["pool_full", "disk_full", "node_full", "space_low", "metadata_full", "metadata_low"],
+  disk: ["disk_slow", "bad_blocks", "index_failed", "scrub_overdue"],
+  clock: ["clock_wrong"],
+  versions: ["version_differs"],
+} satisfies Record<string, readonly ProblemCode[]>;
+
+/** All findings. A node that asks gives its id as `self`, and does not try its own ports. */
+export async function examinePool(
+  report: Health,
+  { members, self }: { readonly members: readonly Member[]; readonly self?: string },
+): Promise<readonly Finding[]> {
+  const others = members.filter(({ id, state }) => state === "alive" && id !== self);
+  return [
+    ...findingsOf(report, members.length),
+    ...findingOfVersions(report, members),
+    ...await Promise.all(others.map((one) => reach(one, members))),
+  ];
+}
+
+/** The problems of the health report as findings, and a good finding for each subject without. */
+export function findingsOf({ problems, room, summary }: Health, members: number): Finding[] {
+  const found = problems.map((problem): Finding => {
+    const { code, message, action } = problem;
+    const what = Object.keys(subjects).find((key) => subjects[key]?.includes(code)) ?? "health";
+    const state = isFault(problem) ? "bad" : "warning";
+    return { what, state, found: message, todo: action, code };
+  });
+  // A node that has just started knows nothing that it could call good.
+  if (problems.some(({ code }) => code === "starting")) return found;
+  const mayFail = ["names", "space", "clock"].some((what) =>
+    found.some((one) => one.what === what && one.state === "bad")
+  );
+  const good = {
+    ...mayFail ? {} : { writing: "the pool accepts writes" },
+    members: `${members} of ${members} are responding`,
+    ...problems.length > 0 ? {} : { copies: summary },
+    space: `room for ${formatSize(room.free)} more with ${counted(room.copies, "copy")}`,
+  };
+  return [
+    ...Object.entries(good).filter(([what]) => found.every((one) => one.what !== what))
+      .map(([what, text]): Finding => ({ what, state: "good", found: text })),
+    ...found,
+  ];
+}
+
+/** The versions of the members. If they differ, the report has said so. */
+function findingOfVersions({ problems }: Health, items: readonly Member[]): Finding[] {
+  if (problems.some(({ code }) => code === "version_differs")) return [];
+  const told = Map.groupBy(items, ({ version }) => version || "unknown");
+  const found = [...told].map(([version, nodes]) =>
+    `${version} on ${nodes.map(({ name }) => name).join(", ")}`
+  ).join("; ");
+  const isRefused = problems.some(({ code }) => code === "version_refused");
+  return found === "" ? [] : [{ what: "versions", state: isRefused ? "warning" : "good", found }];
+}
+
+/** Whether this machine reaches the two ports of a member. */
+async function reach(member: Member, members: readonly Member[]): Promise<Finding> {
+  const what = `reach ${member.name}`;
+  // Its address is one of another network. Here it may even be that of this machine.
+  const relay = members.find(({ id }) => id === member.via);
+  if (relay !== undefined) return { what, state: "good", found: `through ${relay.name}` };
+  const { http } = member;
+  const tcp = peerPortOf(member);
+  const timeoutMs = reachMsMax + Math.ceil(reachRoundTrips * (member.roundTripMs ?? 0));
+  if (!http) {
+    return { what, state: "warning", found: "it has no HTTP address", todo: "see --advertise" };
+  }
+  try {
+    const answer = await fetch(`${http}/health`, { signal: AbortSignal.timeout(timeoutMs) });
+    await answer.body?.cancel();
+  } catch {
+    const todo = "open the node's port in the firewall, or set its address with --advertise";
+    return { what, state: "warning", found: `${http} is not reachable from here`, todo };
+  }
+  if (tcp === undefined || await isOpen(tcp, timeoutMs)) {
+    return { what, state: "good", found: `${http} responds` };
+  }
+  const found = `${http} responds, but port ${tcp.port} is not reachable from here`;
+  return {
+    what,
+    state: "warning",
+    found,
+    todo: "open that port in the firewall (--p2p-port) for faster transfers",
+  };
+}
+
+/** The port for peers, if possible at the host where this machine reaches the member by HTTP. */
+export function peerPortOf({ http, addresses }: Pick<Member, "http" | "addresses">) {
+  const ports = addresses.flatMap((address) => {
+    const [, hostname = "", port] = /^\/\w+\/([^/]+)\/tcp\/(\d+)\/p2p\//.exec(address) ?? [];
+    return port === undefined ? [] : [{ hostname, port: Number(port) }];
+  });
+  const host = http ? new URL(http).hostname.replace(/^\[|\]$/g, "") : undefined;
+  return ports.find(({ hostname }) => hostname === host) ?? ports[0];
+}
+
+async function isOpen(
+  port: { hostname: string; port: number },
+  timeoutMs: number,
+): Promise<boolean> {
+  const late = AbortSignal.timeout(timeoutMs);
+  try {
+    (await Deno.connect({ ...port, signal: late })).close();
+    return true;
+  } catch {
+    return false; // refused, or no answer in time
+  }
+}

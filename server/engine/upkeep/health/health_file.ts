@@ -1,0 +1,76 @@
+// What a node remembers for the health report over restarts: the names of present and former
+// members, the owner's acceptance, its damaged blocks, and the problems that it has posted. This is
+// `health.json` in the data folder. Nothing else depends on it, so an unreadable one is ignored.
+
+import { join } from "node:path";
+import * as v from "valibot";
+import { problemAnswer } from "../../../../shared/api/health_answers.ts";
+import { type Problem, problemCodes } from "../../../../shared/upkeep/health/problem.ts";
+import {
+  type Acceptance,
+  acceptanceShape,
+} from "../../../../shared/cluster/membership/node_report.ts";
+import { readIfThere, writeDurably } from "../../../platform/disk/durable_file.ts";
+import type { SavedBadBlocks } from "../replication/bad_blocks.ts";
+
+/** The content of the file. */
+export interface HealthMemory {
+  /** By id: the node's name, and the last epoch that it reported. */
+  readonly nodes: Readonly<Record<string, { readonly name: string; readonly epoch: number }>>;
+  readonly acceptance?: Acceptance | undefined;
+  readonly posted: readonly Problem[];
+  readonly badBlocks?: SavedBadBlocks | undefined;
+}
+
+/** The open file. */
+export interface HealthFile {
+  /** The content with all changes, also those that are not on disk yet. */
+  read(): HealthMemory;
+  /**
+   * Changes the content at once, and resolves when the disk has it. The next call tries again after
+   * a failure. @throws {SkyringError} disk_failed
+   */
+  save(change: Partial<HealthMemory>): Promise<void>;
+}
+
+const memoryShape = v.object({
+  nodes: v.record(v.string(), v.object({ name: v.string(), epoch: v.number() })),
+  acceptance: v.optional(acceptanceShape),
+  badBlocks: v.optional(
+    v.object({ found: v.number(), lastAt: v.number(), unrepaired: v.array(v.string()) }),
+  ),
+  posted: v.fallback(
+    v.array(v.object({ ...problemAnswer.entries, code: v.picklist(problemCodes) })),
+    [],
+  ),
+});
+
+/** Reads the file of a data folder. `onUnreadable` gets the reason why it starts empty. */
+export async function openHealthFile(
+  folder: string,
+  onUnreadable: (error: unknown) => void,
+): Promise<HealthFile> {
+  const path = join(folder, "health.json");
+  let memory: HealthMemory = { nodes: {}, posted: [] };
+  try {
+    const bytes = await readIfThere(path);
+    if (bytes) memory = v.parse(memoryShape, JSON.parse(new TextDecoder().decode(bytes)));
+  } catch (error) {
+    onUnreadable(error);
+  }
+  let onDisk = JSON.stringify(memory);
+  let writing: Promise<void> = Promise.resolve();
+  const write = async () => {
+    const text = JSON.stringify(memory);
+    if (text === onDisk) return;
+    await writeDurably(path, new TextEncoder().encode(text), { mode: 0o600 });
+    onDisk = text;
+  };
+  return {
+    read: () => memory,
+    save: (change) => {
+      memory = { ...memory, ...change };
+      return writing = writing.then(write, write);
+    },
+  };
+}

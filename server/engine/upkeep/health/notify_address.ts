@@ -1,0 +1,29 @@
+// The address to which the pool posts its problems. An admin sets it for all nodes, in a record
+// that is secret, since such an address often contains a key. A node's own --notify comes first.
+
+import * as v from "valibot";
+import { SkyringError } from "../../../../shared/base/errors.ts";
+import { notifyFolder } from "../../../../shared/names/own_names.ts";
+import type { OwnRecords } from "../../files/own/own_records.ts";
+
+const records = {
+  folder: notifyFolder,
+  shape: v.object({ url: v.string() }),
+  isUrgent: true,
+} as const;
+const id = "pool";
+
+/** The pool's address, as this node knows it; undefined without one. */
+export async function poolNotifyUrl(own: OwnRecords): Promise<string | undefined> {
+  return (await own.peek(records, id))?.value.url;
+}
+
+/** Sets the pool's address, or removes it. @throws {SkyringError} bad_setting; as OwnRecords */
+export async function setPoolNotifyUrl(own: OwnRecords, url: string | undefined): Promise<void> {
+  if (url === undefined) return await own.remove(records, id);
+  if (!/^https?:\/\/\S+$/i.test(url) || !URL.canParse(url)) {
+    const text = "Cannot use that address: expected a URL that begins with http:// or https://";
+    throw new SkyringError("bad_setting", text);
+  }
+  await own.change(records, { id, edit: () => ({ url }) });
+}

@@ -1,0 +1,134 @@
+// Posts one notice to the address for notifications, in one form for all receivers. Slack and
+// Mattermost show the field `text`, Discord shows `content`, and ntfy makes its headers of fields.
+// Source: the release notes of ntfy 2.10.0, "Message templating"
+
+import { Buffer } from "node:buffer";
+import { unescape } from "node:querystring";
+import { SkyringError } from "../../../../shared/base/errors.ts";
+import type { Notice } from "../../../../shared/upkeep/health/notices.ts";
+import { problemKinds } from "../../../../shared/upkeep/health/problem.ts";
+
+const answerMsMax = 10_000;
+
+/** Who posts, and when. */
+export interface Sender {
+  readonly group: string;
+  readonly node: string;
+  /** Milliseconds since the epoch. */
+  readonly now: number;
+}
+
+/** How ntfy shows a message. */
+interface Look {
+  readonly isUrgent: boolean;
+  readonly tag: string;
+}
+
+/**
+ * Resolves when the receiver has taken the notice.
+ * @throws {SkyringError} unreachable; its message lacks the address, which is often a secret
+ */
+export function postNotice(
+  address: string,
+  { notice, sender, signal }: { notice: Notice; sender: Sender; signal: AbortSignal },
+): Promise<void> {
+  const isOver = notice.event === "resolved";
+  const { code, severity } = notice.problem;
+  const isAttack = code === "mass_change" && severity !== "info";
+  const isUrgent = !isOver && (severity === "critical" || isAttack);
+  const tag = isOver ? "white_check_mark" : severity === "info" ? "information_source" : "warning";
+  return post(address, { body: bodyOf(notice, sender), isUrgent, tag, signal });
+}
+
+/** Posts a message that only shows that the address works. @throws as postNotice() */
+export function postTest(
+  address: string,
+  { sender, signal }: { sender: Sender; signal: AbortSignal },
+): Promise<void> {
+  const words = { title: "Test message", detail: "Problems with this pool will be reported here." };
+  const body = { ...commonFields(words, sender), event: "test" };
+  return post(address, { body, isUrgent: false, tag: "bell", signal });
+}
+
+/** Posts that a backup was set up, changed or turned off. @throws as postNotice() */
+export function postBackupChange(
+  address: string,
+  { detail, sender, signal }: { detail: string; sender: Sender; signal: AbortSignal },
+): Promise<void> {
+  const fields = commonFields({ title: "Backup settings changed", detail }, sender);
+  const body = { ...fields, event: "backup_changed" };
+  return post(address, { body, isUrgent: false, tag: "warning", signal });
+}
+
+async function post(
+  address: string,
+  { body, signal, ...look }: Look & { body: object; signal: AbortSignal },
+): Promise<void> {
+  const url = new URL(address);
+  url.hash = "";
+  const headers = { ...headersOf(look), ...takeLogin(url) };
+  let status: number;
+  try {
+    const response = await fetch(url, {
+      method: "POST",
+      headers,
+      body: JSON.stringify(body),
+      // A redirect would turn the post into a GET, or take it to another receiver.
+      redirect: "manual",
+      signal: AbortSignal.any([signal, AbortSignal.timeout(answerMsMax)]),
+    });
+    status = response.status;
+    await response.body?.cancel();
+  } catch (error) {
+    const text = error instanceof Error ? error.message.replaceAll(url.href, url.origin) : "";
+    throw new SkyringError("unreachable", `Cannot post to ${url.host}: ${text}`);
+  }
+  if (status < 200 || status > 299) {
+    throw new SkyringError(
+      "unreachable",
+      `Cannot post to ${url.host}: it responded with status ${status}`,
+    );
+  }
+}
+
+function bodyOf({ event, problem }: Notice, sender: Sender) {
+  const { code, id, severity, message, action, nodes, files } = problem;
+  const isOver = event === "resolved";
+  const title = `${problemKinds[code].title}${isOver ? " (resolved)" : ""}`;
+  const detail = isOver ? `Resolved: ${message}` : `${message} ${action}`;
+  const facts = { event, code, id, severity, message, action, nodes, files };
+  return { ...commonFields({ title, detail }, sender), ...facts };
+}
+
+function commonFields(words: { title: string; detail: string }, { group, node, now }: Sender) {
+  const [title, detail] = [`Skyring ${group}: ${words.title}`, words.detail];
+  const text = `${title}\n${detail}`;
+  return {
+    text,
+    content: text,
+    title,
+    detail,
+    group,
+    sender: node,
+    at: new Date(now).toISOString(),
+  };
+}
+
+function headersOf({ isUrgent, tag }: Look): Record<string, string> {
+  return {
+    "content-type": "application/json",
+    "x-template": "yes",
+    "x-title": "{{.title}}",
+    "x-message": "{{.detail}}",
+    "x-priority": isUrgent ? "high" : "default",
+    "x-tags": tag,
+  };
+}
+
+/** Moves a user and password from the URL to a header. */
+function takeLogin(url: URL): Record<string, string> {
+  if (url.username === "" && url.password === "") return {};
+  const login = unescape(`${url.username}:${url.password}`);
+  url.username = url.password = "";
+  return { authorization: `Basic ${Buffer.from(login).toString("base64")}` };
+}

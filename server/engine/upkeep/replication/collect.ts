@@ -1,0 +1,322 @@
+// Removes blocks that no file references. The table of references only names the candidates. A walk
+// over the whole catalog, which does not use the table, has the last word (unused_walk.ts).
+//
+//   worker   removes a block that was unreferenced and untouched for `keepMs`
+//   now()    removes unreferenced blocks at once, except those that a running push may need.
+//            It tells what it has kept, and the worker removes that as soon as it may
+//
+// Invariants: a block goes only if its last touch was before all writes were settled
+// (settlement.ts). A whole walk must have begun after that and have read every inner block. The
+// node must be writable, its catalog complete, and the slot not promised to another node
+// (trim_rule.ts). A lease renewed meanwhile saves the block in the store itself (removeUntouched).
+// Nothing goes while blocks may have lost their names without a delete (brake.ts).
+
+import { counted } from "../../../../shared/base/words.ts";
+import { hasCode, messageOf, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import type { Cid } from "../../../../shared/base/ids.ts";
+import { collectPageBlocks, sweepEveryMs } from "../../../../shared/base/limits.ts";
+import type { VerifiableStore } from "../../../../shared/blocks/block_store.ts";
+import type { SlotHolds } from "../../../../shared/upkeep/replication/trim_rule.ts";
+import { collectRestMs } from "../../../../shared/upkeep/replication/upkeep_rates.ts";
+import { slotOfCid } from "../../../../shared/cluster/ring/slot.ts";
+import type { Clock } from "../../../platform/work/clock.ts";
+import type { StepReport, Workers } from "../../../platform/work/workers.ts";
+import type { Brake } from "./brake.ts";
+import { heldPages } from "./held_blocks.ts";
+import { dropUnused, type UnusedBlock } from "./references/reference_rows.ts";
+import type { ReferenceSweep } from "./references/reference_sweep.ts";
+import type { References } from "./references/references.ts";
+import { settledBefore, type SettlementPorts } from "./settlement.ts";
+import { type BlockSource, UnusedWalk, type UnusedWalkPorts } from "./unused_walk.ts";
+
+export interface CollectOptions extends SettlementPorts, UnusedWalkPorts {
+  readonly store: VerifiableStore;
+  readonly references: References;
+  readonly sweep: Pick<ReferenceSweep, "isFilled" | "caughtUp" | "unknownFiles" | "watchedSince">;
+  readonly holds: SlotHolds;
+  readonly workers: Pick<Workers, "start">;
+  readonly clock: Clock;
+  readonly monotonic: () => number;
+  readonly keepMs: number;
+  readonly writable: () => boolean;
+  /** Whether the catalog was emptied and may still lack files that the registers have. */
+  readonly rebuilding: () => boolean;
+  readonly brake: Brake;
+  /** How many live records the catalog has. */
+  readonly records: () => number;
+  /** The number of this start. */
+  readonly identity: { readonly boot: number };
+}
+
+/** What a collection removed. */
+export interface Collected {
+  readonly blocks: number;
+  readonly freedBytes: number;
+}
+
+/** The same with the bytes of unreferenced blocks that had to stay for now. */
+export interface CollectedNow extends Collected {
+  readonly keptBytes: number;
+}
+
+/** By then, what was touched or promised before an order is mostly free. */
+const followUpMs = 70_000;
+const followUpAgainMs = 20_000;
+const everyMsMax = 60_000;
+const everyMsMin = 1_000;
+
+/** Removes unreferenced blocks, in a loop or on demand. */
+export class Collector {
+  readonly #options: CollectOptions;
+  readonly #walk: UnusedWalk;
+  /** When the loop's last walk ended, and how long the next one waits. */
+  #rest = { from: -Infinity, ms: 0 };
+  /** When the brake last judged a walk with all names, and the records at that time. */
+  #judged: { readonly at: number; readonly records: number } | undefined;
+  /** The last order that had to keep blocks: when it came, and when to try them again. */
+  #order: { readonly at: number; readonly dueAt: number } | undefined;
+  #unreferenced = 0;
+  #total: Collected = { blocks: 0, freedBytes: 0 };
+
+  constructor(options: CollectOptions) {
+    this.#options = options;
+    this.#walk = new UnusedWalk(options);
+  }
+
+  start(): void {
+    const step = (signal: AbortSignal, isDiskResting = false) => this.#step(signal, isDiskResting);
+    this.#options.workers.start({ name: "collector", everyMs: everyMsMin, step });
+  }
+
+  /**
+   * Removes all unreferenced blocks now, except those that a running push may need.
+   * @throws {SkyringError} read_only, unavailable (a member or an inner block is missing, or this
+   * node has just started again), conflict (the brake)
+   */
+  async now(signal: AbortSignal = new AbortController().signal): Promise<CollectedNow> {
+    const { sweep, writable, brake, references, holds, monotonic, identity, clock } = this.#options;
+    if (!writable()) throw notWritable();
+    if (this.#options.rebuilding()) {
+      const text = "Cannot collect: this node is still rebuilding its file catalog";
+      throw new SkyringError("unavailable", text, { retriable: true });
+    }
+    const touchedBefore = await settledBefore(this.#options, signal);
+    const isCurrent = await sweep.caughtUp(signal);
+    // On a full disk the table may be unable to follow, and that is when space is needed most.
+    const hasAll = isCurrent && sweep.unknownFiles === 0;
+    if (!hasAll || references.rows.unusedCount() > 0) await brake.countNames(signal);
+    const isListed = hasAll && !brake.doubts();
+    if (await this.#isBraked(signal)) {
+      const text = `Cannot collect: ${brake.waits()?.reason}. Recover those files with ` +
+        "skyring rescue, or delete the blocks with skyring collect --force";
+      throw new SkyringError("conflict", text);
+    }
+    await brake.note(this.#options.records());
+    const source = isListed ? this.#unusedBy(Number.MAX_SAFE_INTEGER) : this.#held();
+    // At the first start, all blocks are too new to go anyway.
+    if (source.count > 0 && identity.boot > 1 && holds.holdsAll(monotonic())) {
+      const text = "Cannot collect: this node started less than a minute ago";
+      throw new SkyringError("unavailable", text, { retriable: true });
+    }
+    const at = clock.now();
+    const collected = await this.#collect(source, { touchedBefore, signal });
+    if (collected.keptBytes > 0) this.#order = { at, dueAt: at + followUpMs };
+    return collected;
+  }
+
+  /** Lets the brake judge a walk, if it has a doubt. */
+  async #isBraked(signal: AbortSignal): Promise<boolean> {
+    const { brake, store, clock } = this.#options;
+    if (!brake.doubts()) return false;
+    const [held, unreferenced] = [{ blocks: 0, bytes: 0 }, { blocks: 0, bytes: 0 }];
+    for await (const page of this.#walk.unusedOf(this.#held(), signal)) {
+      unreferenced.blocks += page.length;
+      for (const cid of page) unreferenced.bytes += store.sizeOf(cid) ?? 0;
+    }
+    for (const page of heldPages(store, collectPageBlocks)) {
+      held.blocks += page.length;
+      for (const { bytes } of page) held.bytes += bytes;
+      await clock.sleep(0, signal);
+      signal.throwIfAborted();
+    }
+    return brake.judge({ held, unreferenced });
+  }
+
+  /** What the loop does while the brake has a doubt. @returns why it waits, if it still does */
+  async #doubt(signal: AbortSignal): Promise<string | undefined> {
+    const { brake, records, clock, quietMs } = this.#options;
+    // Only a walk that began with all names may raise an alarm.
+    if (quietMs() === undefined) {
+      this.#judged = undefined;
+      return "waiting until this node has verified its list of files";
+    }
+    const judged = this.#judged;
+    const isOutdated = judged?.records !== records() || clock.now() - judged.at >= sweepEveryMs;
+    if (judged === undefined || isOutdated && this.#hasRested()) {
+      const before = { at: clock.now(), records: records() };
+      await this.#withRest(() => this.#isBraked(signal));
+      this.#judged = before;
+    }
+    if (brake.doubts()) return `waiting because ${brake.waits()?.reason ?? "a scan is incomplete"}`;
+    this.#judged = undefined;
+    return undefined;
+  }
+
+  async #step(signal: AbortSignal, isDiskResting: boolean): Promise<StepReport> {
+    const { sweep, writable, brake, references } = this.#options;
+    if (this.#options.rebuilding()) {
+      return this.#report("waiting until the file catalog is rebuilt");
+    }
+    if (!writable() || !sweep.isFilled) {
+      return this.#report(
+        "waiting until all files are known",
+      );
+    }
+    if (sweep.unknownFiles > 0) {
+      return this.#report(`waiting for the block lists of ${counted(sweep.unknownFiles, "file")}`);
+    }
+    try {
+      const waits = brake.doubts() ? await this.#doubt(signal) : undefined;
+      if (waits !== undefined) return this.#report(waits);
+      await brake.note(this.#options.records());
+      await this.#followUp(signal);
+      if (!isDiskResting || this.#options.store.use().full) await this.#collectDue(signal);
+      const { rows } = references;
+      if (!isDiskResting) this.#unreferenced = await rows.whenCached(() => rows.unusedCount());
+      return this.#report(`${this.#unreferenced} unreferenced`);
+    } catch (error) {
+      if (!hasCode(error, "unavailable", "read_only")) throw error;
+      return this.#report(messageOf(error)); // tried again at the next turn
+    }
+  }
+
+  /** Removes what the last order had to keep. A long push may hold that up for its whole time. */
+  async #followUp(signal: AbortSignal): Promise<void> {
+    const { clock, brake, references, holds, monotonic } = this.#options;
+    const order = this.#order;
+    if (order === undefined || clock.now() < order.dueAt) return;
+    const waitedMs = clock.now() - order.at;
+    const next = this.#order = {
+      ...order,
+      dueAt: clock.now() + Math.max(followUpAgainMs, waitedMs / 8),
+    };
+    if (await settledBefore(this.#options, signal) < order.at) return;
+    await brake.countNames(signal);
+    await this.#collect(this.#unusedBy(order.at), { touchedBefore: order.at, signal });
+    const isHeld = references.rows.unusedBy(order.at, undefined, collectPageBlocks)
+      .some(({ cid }) => holds.isHeld(slotOfCid(cid), monotonic()));
+    if (this.#order === next && !isHeld) this.#order = undefined;
+  }
+
+  /** Removes the blocks whose keep time is over. While there are none, nothing is walked. */
+  async #collectDue(signal: AbortSignal): Promise<void> {
+    const { sweep, clock, keepMs, brake, references } = this.#options;
+    const dueBy = clock.now() - keepMs;
+    if (!this.#hasRested() || sweep.watchedSince > dueBy) return;
+    if (
+      (await references.rows.whenCached(() => references.rows.unusedBy(dueBy, undefined, 1)))
+        .length === 0
+    ) return;
+    const touchedBefore = Math.min(dueBy, await settledBefore(this.#options, signal));
+    await this.#withRest(async () => {
+      await brake.countNames(signal);
+      return await this.#collect(this.#unusedBy(dueBy), { touchedBefore, signal });
+    });
+  }
+
+  #hasRested(): boolean {
+    return Math.abs(this.#options.clock.now() - this.#rest.from) >= this.#rest.ms;
+  }
+
+  async #withRest(walk: () => Promise<unknown>): Promise<void> {
+    const { clock, monotonic, keepMs } = this.#options;
+    const began = monotonic();
+    await walk().finally(() => {
+      this.#rest = { from: clock.now(), ms: collectRestMs(monotonic() - began, keepMs) };
+    });
+  }
+
+  #held(): BlockSource {
+    const { store } = this.#options;
+    return {
+      count: store.use().blocks,
+      pages: () => heldPages(store, collectPageBlocks).map((page) => page.map(({ cid }) => cid)),
+    };
+  }
+
+  /** Blocks that the table has had as unused since a time. A block leaves it when a file has it. */
+  #unusedBy(time: number): BlockSource {
+    const { rows } = this.#options.references;
+    function* pages(): Generator<Cid[]> {
+      let after: UnusedBlock | undefined;
+      do {
+        const page = rows.unusedBy(time, after, collectPageBlocks);
+        yield page.map(({ cid }) => cid);
+        after = page[collectPageBlocks - 1];
+      } while (after !== undefined);
+    }
+    return { count: rows.unusedCount(), pages };
+  }
+
+  async #collect(
+    source: BlockSource,
+    { touchedBefore, signal }: { readonly touchedBefore: number; readonly signal: AbortSignal },
+  ): Promise<CollectedNow> {
+    const { store, references, writable, rebuilding, brake } = this.#options;
+    let [blocks, freedBytes, keptBytes] = [0, 0, 0];
+    if (brake.doubts()) throw namesInDoubt();
+    for await (const unused of this.#walk.unusedOf(source, signal)) {
+      await brake.counted();
+      if (rebuilding() || brake.doubts()) throw namesInDoubt();
+      if (!writable()) throw notWritable();
+      const gone: Cid[] = [];
+      // Removals that begin together share a commit.
+      await Promise.all(
+        unused.filter((cid) => this.#mayRemove(cid)).map(async (cid) => {
+          const bytes = store.sizeOf(cid);
+          if (bytes !== undefined && !await store.removeUntouched(cid, touchedBefore)) return;
+          gone.push(cid);
+          if (bytes === undefined) return;
+          references.lost(cid); // a file that came during the commit may want it again
+          [blocks, freedBytes] = [blocks + 1, freedBytes + bytes];
+          this.#total = {
+            blocks: this.#total.blocks + 1,
+            freedBytes: this.#total.freedBytes + bytes,
+          };
+        }),
+      );
+      for (const cid of unused) keptBytes += store.sizeOf(cid) ?? 0;
+      await undefinedIf("unavailable", references.commit(gone.map(dropUnused)));
+    }
+    return { blocks, freedBytes, keptBytes };
+  }
+
+  #mayRemove(cid: Cid): boolean {
+    const { holds, monotonic } = this.#options;
+    return !holds.isHeld(slotOfCid(cid), monotonic());
+  }
+
+  #report(state: string): StepReport {
+    const { blocks, freedBytes } = this.#total;
+    const progress = `${state}; ${counted(blocks, "block")} (${freedBytes} bytes) removed`;
+    const { brake, keepMs } = this.#options;
+    // An operator who has just renewed a node should see the brake's verdict soon.
+    const isJudging = brake.doubts() && brake.waits() === undefined;
+    const dueInMs = (this.#order?.dueAt ?? Infinity) - this.#options.clock.now();
+    return {
+      more: false,
+      progress,
+      restMs: isJudging ? 0 : Math.min(everyMsMax, keepMs / 4, dueInMs),
+    };
+  }
+}
+
+function namesInDoubt(): SkyringError {
+  const text = "Cannot collect: this node must verify its list of files first; try again later";
+  return new SkyringError("unavailable", text, { retriable: true });
+}
+
+function notWritable(): SkyringError {
+  const text = "Cannot collect: this node is read-only right now";
+  return new SkyringError("read_only", text, { retriable: true });
+}

@@ -1,0 +1,39 @@
+// The loop that returns the space of removed blocks to the disk (blocks/store/compaction.ts), at a
+// set pace. Bad blocks go to quarantine and are fetched again, as with the scrubber.
+
+import { undefinedIf } from "../../../../shared/base/errors.ts";
+import {
+  compactBusyBytesPerSecond,
+  compactBytesPerSecond,
+  MiB,
+} from "../../../../shared/base/limits.ts";
+import type { BlockFiles } from "../../blocks/store/block_files.ts";
+import { getVerified } from "../../blocks/store/verified_store.ts";
+import type { Activity } from "../../files/activity.ts";
+import type { Clock } from "../../../platform/work/clock.ts";
+import type { StepReport, Workers } from "../../../platform/work/workers.ts";
+
+export interface CompactorOptions {
+  /** Must report quarantined blocks (repair_service.ts), so that repair fetches them again. */
+  readonly blocks: BlockFiles;
+  readonly activity: Pick<Activity, "busy">;
+  readonly workers: Pick<Workers, "start">;
+  readonly clock: Clock;
+}
+
+const everyMs = 10_000;
+
+/** Starts the loop. @throws never */
+export function startCompactor(options: CompactorOptions): void {
+  const { blocks, activity, workers, clock } = options;
+  let moved = 0;
+  const step = async (signal: AbortSignal): Promise<StepReport> => {
+    const bytes = await blocks.compact((cid) => undefinedIf("corrupt", getVerified(blocks, cid)));
+    moved += bytes ?? 0;
+    const rate = activity.busy ? compactBusyBytesPerSecond : compactBytesPerSecond;
+    await clock.sleep((bytes ?? 0) / rate * 1_000, signal);
+    const progress = `${Math.round(moved / MiB)} MiB compacted to reclaim disk space`;
+    return { more: bytes !== undefined && !signal.aborted, progress };
+  };
+  workers.start({ name: "compactor", everyMs, step });
+}

@@ -1,0 +1,196 @@
+// The job of `heal --read`: every member reads all its blocks back and compares them with their
+// CIDs. Then the pool heals, which replaces the damaged ones.
+//
+// This node asks each member for one short step after the other (scrub.ts). So a cancelled job
+// leaves nothing running, and a member that restarts goes on where it was. The job's mark has the
+// position of every member, so the job also survives a restart of this node.
+
+import * as v from "valibot";
+import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import { asCid, type Cid, type NodeId } from "../../../../shared/base/ids.ts";
+import { formatCount, formatSize } from "../../../../shared/base/units.ts";
+import { listed } from "../../../../shared/base/words.ts";
+import type {
+  BlockAmount,
+  ReadStep,
+} from "../../../../shared/upkeep/replication/repair_message.ts";
+import type { Clock } from "../../../platform/work/clock.ts";
+import type { HealLine, HealReport } from "./heal.ts";
+import type { RepairTalk } from "./repair_talk.ts";
+
+/** The progress of the job. Missing fields keep their last value. */
+export interface CheckReport {
+  readonly note?: string;
+  readonly blocks?: { readonly done: number; readonly total: number };
+  readonly bytes?: { readonly done: number; readonly total: number };
+}
+
+/** What the check needs of its job (admin/jobs.ts). */
+export interface CheckRun {
+  readonly signal: AbortSignal;
+  readonly mark: string;
+  report(report: CheckReport): void;
+  setMark(mark: string, options: { readonly final: boolean }): Promise<void>;
+}
+
+export interface FullCheckPorts {
+  readonly self: NodeId;
+  /** All members of the roster, this node included. */
+  readonly members: () => readonly NodeId[];
+  readonly nameOf: (id: NodeId) => string;
+  readonly talk: RepairTalk;
+  /** One step on this node. */
+  readonly readAfter: (after: Cid | null) => Promise<ReadStep>;
+  readonly heal: (signal: AbortSignal) => AsyncIterable<HealLine>;
+  readonly clock: Clock;
+}
+
+const amount = v.object({ blocks: v.number(), bytes: v.number() });
+const readingShape = v.object({
+  after: v.nullable(v.pipe(v.string(), v.transform(asCid))),
+  isDone: v.boolean(),
+  read: amount,
+  held: amount,
+  bad: v.number(),
+});
+const markShape = v.record(v.string(), readingShape);
+
+/** How far one member is. */
+type Reading = v.InferOutput<typeof readingShape>;
+
+const nothing = { blocks: 0, bytes: 0 };
+const notBegun: Reading = { after: null, isDone: false, read: nothing, held: nothing, bad: 0 };
+
+const askAgainMs = 1_000;
+/** A member that has answered before gets this long for a restart. */
+const restartMsMax = 120_000;
+/** Otherwise it is dead, or its release cannot do this. */
+const firstTriesMax = 2;
+const markEveryMs = 10_000;
+const filesNamed = 3;
+
+/**
+ * Runs the job.
+ * @throws {SkyringError} corrupt: blocks are lost; unavailable: some member did not read its blocks
+ */
+export async function checkAllBlocks(run: CheckRun, ports: FullCheckPorts): Promise<void> {
+  const { signal } = run;
+  const saved = run.mark === "" ? {} : v.parse(markShape, JSON.parse(run.mark));
+  const readings = new Map(ports.members().map((id) => [id, saved[id] ?? notBegun]));
+  let markedAt = ports.clock.now();
+  const note = async (id: NodeId, reading: Reading) => {
+    readings.set(id, reading);
+    run.report(progressOf([...readings.values()]));
+    if (Math.abs(ports.clock.now() - markedAt) < markEveryMs) return;
+    markedAt = ports.clock.now();
+    const mark = JSON.stringify(Object.fromEntries(readings));
+    await undefinedIf("metadata_full", run.setMark(mark, { final: false }));
+  };
+  const ends = await Promise.allSettled(
+    [...readings].map(([id, from]) => readMember(ports, { id, from, note, signal })),
+  );
+  signal.throwIfAborted();
+  for (const end of ends) if (end.status === "rejected") throw end.reason;
+  const found = foundText([...readings.values()]);
+  run.report({ note: `${found}; repairing` });
+  let report: HealReport | undefined;
+  for await (const line of ports.heal(signal)) if (line.kind === "report") report = line;
+  const unread = [...readings].flatMap(([id, { isDone }]) => isDone ? [] : [ports.nameOf(id)]);
+  assertWhole({ found, unread, report });
+  run.report({ note: `${found}; nothing is lost` });
+}
+
+async function readMember(
+  ports: FullCheckPorts,
+  { id, from, note, signal }: {
+    readonly id: NodeId;
+    readonly from: Reading;
+    readonly note: (id: NodeId, reading: Reading) => Promise<void>;
+    readonly signal: AbortSignal;
+  },
+): Promise<void> {
+  const { clock } = ports;
+  let reading = from;
+  let [answeredAt, misses] = [clock.now(), 0];
+  while (!reading.isDone && !signal.aborted) {
+    const step = await stepOf(ports, { id, after: reading.after, signal });
+    if (step === undefined) {
+      const isGone = reading === notBegun
+        ? ++misses >= firstTriesMax
+        : clock.now() - answeredAt > restartMsMax;
+      if (isGone) return;
+      await clock.sleep(askAgainMs, signal);
+      continue;
+    }
+    answeredAt = clock.now();
+    reading = {
+      after: step.next,
+      isDone: step.next === null,
+      read: sumOf([reading.read, step.read]),
+      held: step.held,
+      bad: reading.bad + step.bad,
+    };
+    await note(id, reading);
+  }
+}
+
+async function stepOf(
+  { self, readAfter, talk }: FullCheckPorts,
+  { id, after, signal }: {
+    readonly id: NodeId;
+    readonly after: Cid | null;
+    readonly signal: AbortSignal;
+  },
+): Promise<ReadStep | undefined> {
+  if (id === self) return await readAfter(after);
+  const reply = await talk.ask(id, { kind: "read", after }, signal);
+  return reply?.kind === "read" ? reply.step : undefined;
+}
+
+function sumOf(amounts: readonly BlockAmount[]): BlockAmount {
+  const sum = (of: keyof BlockAmount) => amounts.reduce((all, one) => all + one[of], 0);
+  return { blocks: sum("blocks"), bytes: sum("bytes") };
+}
+
+function progressOf(readings: readonly Reading[]): CheckReport {
+  const done = sumOf(readings.map(({ read }) => read));
+  // Blocks come and go meanwhile, so only a member that has ended knows its total.
+  const total = sumOf(readings.map(({ isDone, read, held }) => isDone ? read : held));
+  return {
+    note: foundText(readings),
+    blocks: { done: done.blocks, total: Math.max(done.blocks, total.blocks) },
+    bytes: { done: done.bytes, total: Math.max(done.bytes, total.bytes) },
+  };
+}
+
+function foundText(readings: readonly Reading[]): string {
+  const { blocks, bytes } = sumOf(readings.map(({ read }) => read));
+  const nodes = readings.filter((reading) => reading !== notBegun).length;
+  const bad = readings.reduce((sum, reading) => sum + reading.bad, 0);
+  return `read ${formatCount(blocks, "block")} (${formatSize(bytes)}) on ` +
+    `${formatCount(nodes, "node")}, ${bad} damaged`;
+}
+
+function assertWhole(
+  { found, unread, report }: {
+    readonly found: string;
+    readonly unread: readonly string[];
+    readonly report: HealReport | undefined;
+  },
+): void {
+  const { blocksLost = 0, filesLost = 0, files = [] } = report ?? {};
+  if (blocksLost > 0) {
+    const names = [...files.slice(0, filesNamed), ...filesLost > filesNamed ? ["..."] : []];
+    const of = filesLost === 0 ? "" : ` of ${formatCount(filesLost, "file")} (${names.join(", ")})`;
+    const what = `${formatCount(blocksLost, "block")}${of}`;
+    throw new SkyringError(
+      "corrupt",
+      `Cannot repair ${what}: no node has an intact copy; ${found}`,
+    );
+  }
+  if (unread.length === 0) return;
+  throw new SkyringError(
+    "unavailable",
+    `Cannot read the blocks of ${listed(unread)}: no response; ${found}`,
+  );
+}

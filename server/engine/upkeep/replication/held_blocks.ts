@@ -1,0 +1,97 @@
+// Lists the blocks on this node under a given roster, which may be a future one. It tells who
+// should own each block and who has it now. Plans count these blocks, and a hand-off moves them.
+// Blocks come in pages, so memory does not grow with their number.
+
+import type { Cid, NodeId } from "../../../../shared/base/ids.ts";
+import { handOffPageBlocks, silenceMsMax } from "../../../../shared/base/limits.ts";
+import type { BlockStore, HeldBlock } from "../../../../shared/blocks/block_store.ts";
+import { needOf } from "../../../../shared/blocks/shard_id.ts";
+import {
+  holdersNeeded,
+  type Parting,
+  widthOf,
+} from "../../../../shared/upkeep/replication/shard_rule.ts";
+import { placement } from "../../../../shared/cluster/ring/placement.ts";
+import type { Member } from "../../../../shared/cluster/ring/roster.ts";
+import { slotOfCid } from "../../../../shared/cluster/ring/slot.ts";
+import { type HoldersPorts, searchHolders } from "../../blocks/holders.ts";
+
+export interface HeldBlocksPorts extends HoldersPorts {
+  /** The most copies that any file with this block wants; 0 when no file references it. */
+  readonly replicasOf: (cid: Cid) => number;
+}
+
+/** One block that this node holds. */
+export interface PlacedBlock {
+  readonly block: HeldBlock;
+  /** Whether this node owns it under the given roster. */
+  readonly mine: boolean;
+  /** How many other nodes should have a copy or a shard. */
+  readonly need: number;
+  /** All that the rules of shard_rule.ts ask about it. */
+  readonly parting: Parting;
+  /** The other owners under that roster; empty when no file references the block. */
+  readonly owners: readonly NodeId[];
+  /** Other members of that roster that have just said that they hold it. */
+  readonly holders: readonly NodeId[];
+}
+
+/** Lists held blocks page by page, reading each page when it is needed. */
+export function* heldPages(
+  store: Pick<BlockStore, "list">,
+  limit: number,
+): Generator<readonly HeldBlock[]> {
+  let after: Cid | undefined;
+  do {
+    const page = store.list(after, limit);
+    if (page.length > 0) yield page;
+    after = page.length < limit ? undefined : page.at(-1)?.cid;
+  } while (after !== undefined);
+}
+
+/**
+ * Lists all held blocks in pages, judged under `members`. A block without a file may belong to a
+ * running push or a deleted file; it needs one copy elsewhere, or k shards.
+ * @throws {SkyringError} as the store; the signal's reason
+ */
+export async function* placedBlocks(
+  ports: HeldBlocksPorts,
+  { members, signal, force = false }: {
+    readonly members: readonly Member[];
+    readonly signal: AbortSignal;
+    readonly force?: boolean;
+  },
+): AsyncGenerator<readonly PlacedBlock[]> {
+  const { store, ring } = ports;
+  const placed = members.length === 0 ? undefined : placement({ members });
+  const others = new Set(members.map(({ id }) => id).filter((id) => id !== ring.self));
+  let isPatient = true;
+  for (const page of heldPages(store, handOffPageBlocks)) {
+    signal.throwIfAborted();
+    // A member that stalls for a moment must not make a plan unsafe. One that stays cut off is
+    // waited for once.
+    const waitsUntil = ports.clock.now() + (isPatient ? silenceMsMax : 0);
+    const cids = page.map(({ cid }) => cid);
+    const found = await searchHolders(ports, cids, { lease: false, signal, waitsUntil });
+    if (found.silent.length > 0) isPatient = false;
+    const usable = [...others].filter((id) => ring.isUsable(id)).length;
+    const pool = { stays: members.length > others.size, others: others.size, usable };
+    yield page.map((block, index): PlacedBlock => {
+      const form = { need: needOf(block.cid), replicas: ports.replicasOf(block.cid) };
+      const owners = form.replicas === 0 || placed === undefined
+        ? []
+        : placed.ownersOf(slotOfCid(block.cid), widthOf(form));
+      const mine = owners.includes(ring.self);
+      const held = (found.holders[index] ?? []).filter((id) => others.has(id));
+      const parting = { ...form, ...pool, mine, holders: held.length };
+      return {
+        block,
+        mine,
+        need: holdersNeeded(parting, { force }),
+        parting,
+        owners: owners.filter((id) => id !== ring.self),
+        holders: held,
+      };
+    });
+  }
+}

@@ -1,0 +1,324 @@
+// Writes what records need into the table of references (reference_rows.ts). It compares the
+// contents of a record with its roots, so only new contents are walked: a file that moves into the
+// trash changes one row. Everything here can be repeated after a crash.
+//
+// Invariants: one call runs at a time. New roots are written before old ones go. While the catalog
+// is being rebuilt, a root does not go just because its record is absent.
+
+import { toHex } from "../../../../../shared/base/hash.ts";
+import type { Cid } from "../../../../../shared/base/ids.ts";
+import { registerKey } from "../../../../../shared/cluster/consensus/register_key.ts";
+import type { CatalogEntry, EntryMark } from "../../../../../shared/names/catalog_entry.ts";
+import {
+  childrenOfRange,
+  pointsOfRange,
+  type TreeRange,
+} from "../../../../../shared/names/fingerprint_tree.ts";
+import {
+  type CoveredRanges,
+  leafAfter,
+  leafCount,
+  rangeFrom,
+} from "../../../../../shared/upkeep/replication/covered_ranges.ts";
+import { hashOfText } from "../../../../../shared/upkeep/replication/suspects.ts";
+import type { Statement } from "../../../../platform/disk/database.ts";
+import { forEachConcurrent } from "../../../../platform/work/semaphore.ts";
+import type { DagBlock } from "../../../blocks/dag_blocks.ts";
+import type { Catalog } from "../../../names/catalog.ts";
+import {
+  neededBy,
+  type NeededContent,
+  onlyBlockOf,
+  recordsAtOnce,
+  walkContent,
+  type WalkPorts,
+} from "./content_walk.ts";
+import { addUnused, addUse, dropRoot, dropUse, putRoot, type Root } from "./reference_rows.ts";
+import type { References } from "./references.ts";
+
+export interface FeedPorts extends WalkPorts {
+  readonly catalog: Pick<
+    Catalog,
+    "fingerprint" | "marksIn" | "marked" | "rebuilding" | "whenCached"
+  >;
+  readonly references: References;
+}
+
+/** A record with its mark. */
+export interface MarkedEntry {
+  readonly entry: CatalogEntry;
+  readonly mark: EntryMark;
+}
+
+/** The work of one call. */
+interface Work {
+  readonly signal: AbortSignal;
+  /** Whether whole roots are walked again, to find uses that they lack. */
+  readonly checks: boolean;
+  readonly statements: Statement[];
+  /** Blocks that lose a use by these statements. */
+  readonly dropped: Cid[];
+  /** The last commit. After a failed one, no other may follow: a root would lack uses. */
+  written: Promise<void>;
+}
+
+const statementsAtOnce = 500;
+/** A range with more records or roots is compared in parts. */
+const rangeRecordsMax = 512;
+/**
+ * The size, in records, above which a mostly unchanged catalog key range is split into subranges.
+ * Splitting lets the comparison with the reference table skip the unchanged subranges.
+ */
+const differingRecordsMax = 16;
+const differingPartsMax = 3;
+
+/** Methods throw as ReferenceRows and walkContent() do. */
+export class ReferenceFeed {
+  readonly #ports: FeedPorts;
+  #lastRoot = 0;
+  #unknownFiles = 0;
+  #corrected = 0;
+
+  constructor(ports: FeedPorts) {
+    this.#ports = ports;
+  }
+
+  /** How many records have inner blocks that no node has given so far. */
+  get unknownFiles(): number {
+    return this.#unknownFiles;
+  }
+
+  /** How many uses a check had to add since the start. */
+  get corrected(): number {
+    return this.#corrected;
+  }
+
+  /** Call it when the tables were opened. */
+  load(): void {
+    const { rows } = this.#ports.references;
+    this.#lastRoot = rows.lastRoot();
+    this.#unknownFiles = rows.partialRecords();
+  }
+
+  /** Makes the roots of these records match them. Each key may come once. */
+  async enter(
+    records: readonly MarkedEntry[],
+    { signal, checks = false }: { readonly signal: AbortSignal; readonly checks?: boolean },
+  ): Promise<void> {
+    const { rows } = this.#ports.references;
+    const work = newWork({ signal, checks });
+    await rows.preload(records, ({ mark }) => rows.rootsAt(mark.point));
+    const { store } = this.#ports;
+    const contents = records.values().flatMap(({ entry }) => neededBy(entry, this.#ports));
+    await store.preload?.(contents.map(onlyBlockOf), (block) => block && store.has(block.cid));
+    const found = rows.together(() =>
+      records.map((record) => ({ record, roots: rows.rootsAt(record.mark.point) }))
+    );
+    const unneeded: Root[] = [];
+    await forEachConcurrent(found, recordsAtOnce, async ({ record, roots }) => {
+      unneeded.push(...await this.#enterRecord(record, roots, work));
+    });
+    await this.#finish(unneeded, work);
+  }
+
+  /** Enters the records of these roots again. A root goes if its version is not in the catalog. */
+  async renew(roots: readonly Root[], signal: AbortSignal): Promise<void> {
+    const marks = new Map(roots.map((root) => [toHex(root.id), root]));
+    const records = this.#recordsOf([...marks.values()]);
+    await this.enter(records, { signal });
+    for (const { mark } of records) marks.delete(toHex(mark.id));
+    await this.#dropAbsent(roots.filter(({ id }) => marks.has(toHex(id))), signal);
+  }
+
+  /** Enters the records of a range that have no roots, and drops the roots of other versions. */
+  async compare(range: TreeRange, signal: AbortSignal): Promise<void> {
+    const { catalog, references: { rows } } = this.#ports;
+    const roots = await rows.whenCached(() => rows.rootsIn(pointsOfRange(range)));
+    const inRange = await catalog.whenCached(() => catalog.marksIn(range));
+    const marks = new Map(inRange.map((mark) => [toHex(mark.id), mark]));
+    const isOutdated = ({ id }: Root) => !marks.has(toHex(id));
+    const outdated = roots.filter(isOutdated);
+    // A crash may have come between two contents of a record, or before the end of its old ones.
+    const entered = new Set(roots.map(({ id }) => toHex(id)));
+    const doubted = new Set(roots.filter((one) => !one.isWhole).map(({ point }) => point));
+    for (const { point } of outdated) doubted.add(point);
+    const lacking = [...marks].filter(([id, { point }]) => !entered.has(id) || doubted.has(point));
+    await this.enter(this.#recordsOf(lacking.map(([, mark]) => mark)), { signal });
+    const left = outdated.flatMap(({ root }) => rows.root(root) ?? []).filter(isOutdated);
+    await this.#dropAbsent(left, signal);
+  }
+
+  /**
+   * Compares the next range from a leaf of the tree on, and skips those that are `covered`.
+   * @returns the leaf after it
+   */
+  async compareFrom(
+    leaf: number,
+    { covered, signal }: { readonly covered?: CoveredRanges; readonly signal: AbortSignal },
+  ): Promise<number> {
+    const { catalog, references: { rows } } = this.#ports;
+    // Checking a key range's subranges separately costs one database commit each. So split a small
+    // range only if most of its subranges are unchanged and can be skipped.
+    const isMostlyCovered = (range: TreeRange) =>
+      covered !== undefined &&
+      childrenOfRange(range).filter((part) => !covered.covers(part, catalog)).length <=
+        differingPartsMax;
+    const someRoots = (range: TreeRange) => rows.rootsIn(pointsOfRange(range), 2 * rangeRecordsMax);
+    const isLarge = async (range: TreeRange) =>
+      catalog.fingerprint(range).count >
+        (isMostlyCovered(range) ? differingRecordsMax : rangeRecordsMax) ||
+      (await rows.whenCached(() => someRoots(range))).length === 2 * rangeRecordsMax;
+    let range = rangeFrom(leaf);
+    for (;;) {
+      if (covered?.covers(range, catalog)) {
+        if (leafAfter(range) === leafCount) return leafCount;
+        range = rangeFrom(leafAfter(range));
+        continue;
+      }
+      const [first] = childrenOfRange(range);
+      if (first === undefined || !await isLarge(range)) break;
+      range = first;
+    }
+    await this.compare(range, signal);
+    return leafAfter(range);
+  }
+
+  #recordsOf(marks: readonly EntryMark[]): MarkedEntry[] {
+    const { catalog } = this.#ports;
+    return marks.flatMap((mark) => catalog.marked([mark]).map((entry) => ({ entry, mark })));
+  }
+
+  /** @returns the roots that the record does not need any more */
+  async #enterRecord(
+    { entry, mark: { point, id } }: MarkedEntry,
+    atPoint: readonly Root[],
+    work: Work,
+  ): Promise<Iterable<Root>> {
+    const record = recordHashOf(entry);
+    const left = new Map<number, Root>();
+    for (const root of atPoint) if (root.record === record) left.set(root.content, root);
+    const walks: { readonly root: Root; readonly needed: NeededContent }[] = [];
+    const file = entry.key.kind === "file" ? entry.key.name : null;
+    // All roots of a record are in one commit, so that a root with its mark stands for all.
+    for (const [content, needed] of contentsByHash(neededBy(entry, this.#ports))) {
+      const old = left.get(content);
+      left.delete(content);
+      const only = onlyBlockOf(needed);
+      const number = old?.root ?? ++this.#lastRoot;
+      const isWhole = only === undefined ? old?.isWhole ?? 0 : 1;
+      const replacedAt = needed.replacedAt ?? null;
+      const root = { root: number, point, id, record, content, replacedAt, isWhole } as const;
+      if (old === undefined || !isSame(old, root)) work.statements.push(putRoot(root));
+      if (old?.isWhole === 1 && !work.checks) continue;
+      if (only === undefined) walks.push({ root, needed });
+      else this.#use(only, { root: old ?? { ...root, isWhole: 0 }, needed, file, work });
+    }
+    await this.#commitWhenFull(work);
+    for (const { root, needed } of walks) {
+      const isWhole = await walkContent(needed, {
+        ports: this.#ports,
+        signal: work.signal,
+        visit: (block) => this.#use(block, { root, needed, file, work }),
+        onTurn: () => this.#commitWhenFull(work),
+      });
+      if (isWhole && !root.isWhole) work.statements.push(putRoot({ ...root, isWhole: 1 }));
+      await this.#commitWhenFull(work);
+    }
+    return left.values();
+  }
+
+  #use(
+    { cid, size: bytes }: DagBlock,
+    { root, needed: { replicas }, file, work }: {
+      readonly root: Root;
+      readonly needed: NeededContent;
+      readonly file: string | null;
+      readonly work: Work;
+    },
+  ): void {
+    const { references } = this.#ports;
+    const use = { cid, bytes, replicas, root: root.root };
+    if (root.isWhole) {
+      if (references.rows.hasUse(use)) return;
+      this.#corrected++;
+    }
+    references.note(use, file);
+    // The slot is open on disk no later than the use is there.
+    work.statements.push(...references.takeStatements(), addUse(use));
+  }
+
+  async #dropAbsent(roots: readonly Root[], signal: AbortSignal): Promise<void> {
+    if (roots.length === 0 || this.#ports.catalog.rebuilding) return;
+    await this.#finish(roots, newWork({ signal, checks: false }));
+  }
+
+  /** Drops roots with their uses, and commits the rest of the work. */
+  async #finish(unneeded: readonly Root[], work: Work): Promise<void> {
+    const { references: { rows }, store, clock } = this.#ports;
+    // A root that is not whole may still get uses from this work.
+    if (unneeded.length > 0) await this.#commit(work);
+    for (const root of unneeded) {
+      let page = await rows.whenCached(() =>
+        rows.blocksOfRoot(root.root, undefined, statementsAtOnce)
+      );
+      if (page.length === statementsAtOnce) work.statements.push(putRoot({ ...root, isWhole: 0 }));
+      for (;;) {
+        await store.preload?.(page, ({ cid }) => store.sizeOf(cid));
+        work.statements.push(...page.map(dropUse));
+        // In the same commit, so that no crash leaves a block that nobody knows as unused.
+        const held = page.filter(({ cid }) => store.sizeOf(cid) !== undefined);
+        work.statements.push(...held.map(({ cid }) => addUnused({ cid, since: clock.now() })));
+        work.dropped.push(...page.map(({ cid }) => cid));
+        if (page.length < statementsAtOnce) break;
+        await this.#commit(work);
+        page = rows.blocksOfRoot(root.root, page.at(-1)?.cid, statementsAtOnce);
+      }
+      work.statements.push(dropRoot(root));
+      await this.#commitWhenFull(work);
+    }
+    while (work.statements.length > 0) await this.#commit(work);
+    this.#unknownFiles = await rows.whenCached(() => rows.partialRecords());
+  }
+
+  async #commitWhenFull(work: Work): Promise<void> {
+    if (work.statements.length >= statementsAtOnce) await this.#commit(work);
+  }
+
+  async #commit(work: Work): Promise<void> {
+    const { references } = this.#ports;
+    const [statements, dropped] = [work.statements.splice(0), work.dropped.splice(0)];
+    await (work.written = work.written.then(() => references.commit(statements)));
+    work.signal.throwIfAborted();
+    if (dropped.length === 0) return;
+    references.rejudge(dropped);
+    work.statements.push(...references.takeStatements());
+  }
+}
+
+function newWork(how: Pick<Work, "signal" | "checks">): Work {
+  return { ...how, statements: [], dropped: [], written: Promise.resolve() };
+}
+
+/** Hashes a catalog entry's key, to identify the entry in the reference table (`Root.record`). */
+export function recordHashOf({ key }: CatalogEntry): number {
+  return hashOfText(registerKey(key)) % 2 ** 31;
+}
+
+/** Contents by their hashes. Of equal ones, the one that stays longest counts. */
+export function contentsByHash(contents: readonly NeededContent[]): Map<number, NeededContent> {
+  const found = new Map<number, NeededContent>();
+  for (const content of contents) {
+    const { cid, size, replicas, need = 1, replacedAt = Infinity } = content;
+    const hash = hashOfText(`${cid} ${size} ${replicas} ${need}`);
+    const known = found.get(hash);
+    if (known === undefined || (known.replacedAt ?? Infinity) < replacedAt) {
+      found.set(hash, content);
+    }
+  }
+  return found;
+}
+
+function isSame(one: Root, other: Root): boolean {
+  return one.replacedAt === other.replacedAt && one.isWhole === other.isWhole &&
+    one.id.every((byte, at) => byte === other.id[at]);
+}

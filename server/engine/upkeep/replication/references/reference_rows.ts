@@ -1,0 +1,399 @@
+// The tables of references (reference_file.ts).
+//
+//   roots       one row for each content of each record, with the mark of the record's version
+//   uses        one row for each block of each root, in the order of the slots
+//   tally       how many different blocks of a slot want each number of copies
+//   unused      held blocks that no root has, and since when
+//   open_slots  slots in which blocks became missing or surplus since the last checkpoint
+//   saved       the last checkpoint (reference_sweep.ts)
+//
+// Invariants: triggers keep `tally` exact, and keep used blocks out of `unused`. A root `is_whole`
+// only while it has all its uses. Commits are not synced: a crash may take the last ones back.
+
+import { deflateSync, inflateSync } from "node:zlib";
+import { hasCode, messageOf, SkyringError } from "../../../../../shared/base/errors.ts";
+import type { Cid, Slot } from "../../../../../shared/base/ids.ts";
+import { cidToBytes } from "../../../../../shared/blocks/cid.ts";
+import { needOf, parseBlockId } from "../../../../../shared/blocks/shard_id.ts";
+import type { EntryMark } from "../../../../../shared/names/catalog_entry.ts";
+import type { Form } from "../../../../../shared/upkeep/replication/shard_rule.ts";
+import { slotOfCid } from "../../../../../shared/cluster/ring/slot.ts";
+import type { Migrations, SqlValue, Statement } from "../../../../platform/disk/database.ts";
+import { readInterruption } from "../../../../platform/disk/database_reader.ts";
+import type { Tables } from "../../../../platform/disk/memory_tables.ts";
+import type { ReferenceFile } from "./reference_file.ts";
+
+const usesOf = (row: string) => `FROM uses WHERE slot = ${row}.slot AND block = ${row}.block`;
+const oneMore = "ON CONFLICT DO UPDATE SET blocks = blocks + 1";
+
+/** A program that finds a later version of these tables discards them. */
+const migrations: Migrations = {
+  name: "references",
+  steps: [
+    `CREATE TABLE roots (
+       root INTEGER PRIMARY KEY, point INTEGER NOT NULL, id BLOB NOT NULL, record INTEGER NOT NULL,
+       content INTEGER NOT NULL, replaced_at INTEGER, is_whole INTEGER NOT NULL
+     );
+     CREATE INDEX roots_by_point ON roots (point);
+     CREATE INDEX roots_replaced ON roots (replaced_at) WHERE replaced_at IS NOT NULL;
+     CREATE INDEX roots_partial ON roots (root) WHERE is_whole = 0;
+     CREATE TABLE uses (
+       slot INTEGER, block BLOB, replicas INTEGER, root INTEGER, need INTEGER NOT NULL,
+       bytes INTEGER NOT NULL, PRIMARY KEY (slot, block, replicas, root)
+     ) WITHOUT ROWID;
+     CREATE INDEX uses_by_root ON uses (root);
+     CREATE TABLE tally (
+       need INTEGER, replicas INTEGER, slot INTEGER, blocks INTEGER NOT NULL,
+       PRIMARY KEY (need, replicas, slot)
+     ) WITHOUT ROWID;
+     CREATE TABLE unused (block BLOB PRIMARY KEY, since INTEGER NOT NULL) WITHOUT ROWID;
+     CREATE INDEX unused_by_time ON unused (since);
+     CREATE TABLE unused_count (blocks INTEGER NOT NULL);
+     INSERT INTO unused_count VALUES (0);
+     CREATE TABLE open_slots (slot INTEGER PRIMARY KEY);
+     CREATE TABLE saved (name TEXT PRIMARY KEY, value BLOB NOT NULL);
+     CREATE TRIGGER use_added BEFORE INSERT ON uses
+     WHEN NOT EXISTS (SELECT 1 ${usesOf("new")} AND replicas >= new.replicas) BEGIN
+       UPDATE tally SET blocks = blocks - 1 WHERE need = new.need AND slot = new.slot
+         AND replicas = (SELECT max(replicas) ${usesOf("new")});
+       INSERT INTO tally VALUES (new.need, new.replicas, new.slot, 1) ${oneMore};
+       DELETE FROM unused WHERE block = new.block;
+     END;
+     CREATE TRIGGER use_removed AFTER DELETE ON uses
+     WHEN NOT EXISTS (SELECT 1 ${usesOf("old")} AND replicas >= old.replicas) BEGIN
+       UPDATE tally SET blocks = blocks - 1
+         WHERE need = old.need AND replicas = old.replicas AND slot = old.slot;
+       INSERT INTO tally SELECT need, replicas, slot, 1 ${usesOf("old")}
+         ORDER BY replicas DESC LIMIT 1 ${oneMore};
+     END;
+     CREATE TRIGGER unused_added AFTER INSERT ON unused BEGIN
+       UPDATE unused_count SET blocks = blocks + 1;
+     END;
+     CREATE TRIGGER unused_removed AFTER DELETE ON unused BEGIN
+       UPDATE unused_count SET blocks = blocks - 1;
+     END;`,
+  ],
+};
+
+/** One content of one record. The mark is that of the record. */
+export interface Root extends EntryMark {
+  readonly root: number;
+  /** A hash of the record's key, since two keys may share a point. */
+  readonly record: number;
+  /** A hash of the content's CID, size and form. */
+  readonly content: number;
+  /** When a later version replaced it; null for a content that stays without a time limit. */
+  readonly replacedAt: number | null;
+  readonly isWhole: 0 | 1;
+}
+
+/** A root has a block. `bytes` are 0 for an inner block, whose size no tree tells. */
+export interface Use {
+  readonly cid: Cid;
+  readonly replicas: number;
+  readonly bytes: number;
+  readonly root: number;
+}
+
+/** So many different blocks of a slot have this form. */
+export interface SlotTally extends Form {
+  readonly slot: Slot;
+  readonly blocks: number;
+}
+
+/** A held block that no root has had since a time. */
+export interface UnusedBlock {
+  readonly cid: Cid;
+  readonly since: number;
+}
+
+/** The parts of a checkpoint. */
+export type SavedName = "state" | "ranges" | "duties";
+
+type Stored<Row> = Omit<Row, "cid"> & { readonly block: Uint8Array };
+
+const rootColumns =
+  "root, point, id, record, content, replaced_at AS replacedAt, is_whole AS isWhole FROM roots";
+const noBlock = new Uint8Array(0);
+
+/**
+ * Reads and writes the tables. Every method throws `unavailable` while they are closed or have
+ * failed: their faults must never look like those of the node's disk, or of a block.
+ */
+export class ReferenceRows {
+  readonly #file: ReferenceFile;
+  #tables: Tables | undefined;
+  #fault: { readonly why: "damaged" | "full"; readonly cause: unknown } | undefined;
+
+  constructor(file: ReferenceFile) {
+    this.#file = file;
+  }
+
+  /** Whether the tables are open, and have not failed. */
+  get isOpen(): boolean {
+    return this.#tables !== undefined && this.#fault === undefined;
+  }
+
+  /** Opens the tables, or new ones after a fault. @returns the fault that ended the old ones */
+  async open(): Promise<unknown> {
+    await this.close();
+    const fault = this.#fault;
+    const isNew = fault !== undefined && await this.#file.discard(fault.why);
+    this.#fault = undefined;
+    try {
+      this.#tables = await this.#file.open(migrations);
+    } catch (cause) {
+      throw this.#failed(cause);
+    }
+    return isNew ? fault.cause : undefined;
+  }
+
+  /** Never throws. */
+  async close(): Promise<void> {
+    const tables = this.#tables;
+    this.#tables = undefined;
+    await tables?.stop();
+  }
+
+  /** One transaction. */
+  async write(statements: readonly Statement[], { synced } = { synced: false }): Promise<void> {
+    const tables = this.#opened();
+    try {
+      await tables.write(statements, { synced });
+    } catch (cause) {
+      throw tables === this.#tables ? this.#failed(cause) : cause;
+    }
+  }
+
+  /** Runs synchronous queries without blocking on the disk; see Database.whenCached(). */
+  whenCached<Result>(reads: () => Result): Result | Promise<Result> {
+    return this.#opened().whenCached(reads);
+  }
+
+  /** Caches the database pages that `read` needs for each item; see Database.preload(). */
+  preload<Item>(
+    items: Iterable<Item>,
+    read: (item: Item) => unknown,
+  ): Promise<unknown> | undefined {
+    return this.#opened().preload(items, read);
+  }
+
+  /** Many reads at a quarter of their cost. */
+  together<Result>(reads: () => Result): Result {
+    return this.#opened().together(reads);
+  }
+
+  rootsIn({ from, to }: { readonly from: number; readonly to: number }, limit = -1): Root[] {
+    const sql = `SELECT ${rootColumns} WHERE point >= ? AND point < ? LIMIT ?`;
+    return this.#read(sql, from, to, limit);
+  }
+
+  rootsAt(point: number): Root[] {
+    return this.#read(`SELECT ${rootColumns} WHERE point = ?`, point);
+  }
+
+  root(root: number): Root | undefined {
+    return this.#read<Root>(`SELECT ${rootColumns} WHERE root = ?`, root)[0];
+  }
+
+  lastRoot(): number {
+    return this.#number("SELECT max(root) AS value FROM roots") ?? 0;
+  }
+
+  /** Earlier versions that were replaced at or before a time. */
+  rootsReplacedBy(time: number, limit: number): Root[] {
+    return this.#read(`SELECT ${rootColumns} WHERE replaced_at <= ? LIMIT ?`, time, limit);
+  }
+
+  partialRoots(after: number, limit: number): Root[] {
+    const sql = `SELECT ${rootColumns} INDEXED BY roots_partial
+      WHERE is_whole = 0 AND root > ? ORDER BY root LIMIT ?`;
+    return this.#read(sql, after, limit);
+  }
+
+  /** How many records have a root that is not whole. */
+  partialRecords(): number {
+    const sql = `SELECT count(DISTINCT point) AS value FROM roots INDEXED BY roots_partial
+      WHERE is_whole = 0`;
+    return this.#number(sql) ?? 0;
+  }
+
+  /** The use of a block that wants the most copies. */
+  useOf(cid: Cid): Use | undefined {
+    const sql = `SELECT replicas, bytes, root FROM uses WHERE slot = ? AND block = ?
+      ORDER BY replicas DESC LIMIT 1`;
+    const [row] = this.#read<Omit<Use, "cid">>(sql, slotOfCid(cid), cidToBytes(cid));
+    return row && { cid, ...row };
+  }
+
+  hasUse({ cid, replicas, root }: Use): boolean {
+    const sql = "SELECT 1 FROM uses WHERE slot = ? AND block = ? AND replicas = ? AND root = ?";
+    return this.#read(sql, slotOfCid(cid), cidToBytes(cid), replicas, root).length > 0;
+  }
+
+  /** The blocks of a slot, each as useOf() gives it. */
+  usesIn(slot: Slot, after: Cid | undefined, limit: number): Use[] {
+    const sql = `SELECT block, max(replicas) AS replicas, bytes, root FROM uses
+      WHERE slot = ? AND block > ? GROUP BY block ORDER BY block LIMIT ?`;
+    return this.#blocks(sql, slot, after === undefined ? noBlock : cidToBytes(after), limit);
+  }
+
+  /** The blocks of a root, in the order of their slots. */
+  blocksOfRoot(root: number, after: Cid | undefined, limit: number): Omit<Use, "bytes">[] {
+    const sql = `SELECT block, replicas, root FROM uses INDEXED BY uses_by_root
+      WHERE root = ? AND (slot, block) > (?, ?) ORDER BY slot, block LIMIT ?`;
+    const from = after === undefined ? [-1, noBlock] : [slotOfCid(after), cidToBytes(after)];
+    return this.#blocks(sql, root, ...from, limit);
+  }
+
+  /** The first slot from this one on that has a block. */
+  usedSlotFrom(slot: number): Slot | undefined {
+    return this.#number("SELECT min(slot) AS value FROM uses WHERE slot >= ?", slot) as Slot;
+  }
+
+  /** The forms that some block has. */
+  forms(): Form[] {
+    return this.#read("SELECT DISTINCT need, replicas FROM tally WHERE blocks > 0");
+  }
+
+  tallies(after: SlotTally | undefined, limit: number): SlotTally[] {
+    const sql = `SELECT need, replicas, slot, blocks FROM tally
+      WHERE (need, replicas, slot) > (?, ?, ?) AND blocks > 0 ORDER BY 1, 2, 3 LIMIT ?`;
+    return this.#read(sql, after?.need ?? 0, after?.replicas ?? 0, after?.slot ?? 0, limit);
+  }
+
+  /** Blocks that were unused at or before a time, the oldest first. */
+  unusedBy(time: number, after: UnusedBlock | undefined, limit: number): UnusedBlock[] {
+    const sql = `SELECT block, since FROM unused INDEXED BY unused_by_time
+      WHERE (since, block) > (?, ?) AND since <= ? ORDER BY since, block LIMIT ?`;
+    const from = after === undefined ? [-1, noBlock] : [after.since, cidToBytes(after.cid)];
+    return this.#blocks(sql, ...from, time, limit);
+  }
+
+  unusedCount(): number {
+    return this.#number("SELECT blocks AS value FROM unused_count") ?? 0;
+  }
+
+  openSlots(): Slot[] {
+    return this.#read<{ slot: Slot }>("SELECT slot FROM open_slots").map(({ slot }) => slot);
+  }
+
+  saved(name: SavedName): Uint8Array | undefined {
+    const sql = "SELECT value FROM saved WHERE name = ?";
+    const [row] = this.#read<{ value: Uint8Array }>(sql, name);
+    try {
+      return row && inflateSync(row.value);
+    } catch (cause) {
+      throw this.#failed(cause);
+    }
+  }
+
+  #number(sql: string, ...params: SqlValue[]): number | undefined {
+    return this.#read<{ value: number | null }>(sql, ...params)[0]?.value ?? undefined;
+  }
+
+  #blocks<Row extends { readonly cid: Cid }>(sql: string, ...params: SqlValue[]): Row[] {
+    return this.#read<Stored<Row>>(sql, ...params).map(({ block, ...row }) => {
+      const cid = block instanceof Uint8Array ? parseBlockId(block) : undefined;
+      if (cid === undefined) throw this.#failed(new Error("a row names no block"));
+      return { cid, ...row } as unknown as Row;
+    });
+  }
+
+  #read<Row>(sql: string, ...params: SqlValue[]): Row[] {
+    const tables = this.#opened();
+    try {
+      return tables.read<Row>(sql, ...params);
+    } catch (cause) {
+      throw cause === readInterruption ? cause : this.#failed(cause);
+    }
+  }
+
+  #opened(): Tables {
+    if (this.#tables !== undefined && this.#fault === undefined) return this.#tables;
+    throw unusable(this.#fault?.cause);
+  }
+
+  #failed(cause: unknown): SkyringError {
+    this.#fault ??= { why: hasCode(cause, "metadata_full") ? "full" : "damaged", cause };
+    return unusable(cause);
+  }
+}
+
+function unusable(cause: unknown): SkyringError {
+  const state = cause === undefined ? "it is not open" : messageOf(cause);
+  return new SkyringError("unavailable", `Cannot use the block reference table: ${state}`, {
+    retriable: true,
+    cause,
+  });
+}
+
+/** Writes a root over the one with its number. */
+export function putRoot(row: Root): Statement {
+  const { root, point, id, record, content, replacedAt, isWhole } = row;
+  return {
+    sql: `INSERT INTO roots VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)
+      ON CONFLICT DO UPDATE SET id = ?3, replaced_at = ?6, is_whole = ?7`,
+    params: [root, point, id, record, content, replacedAt, isWhole],
+  };
+}
+
+/** Removes a root that has no uses left. */
+export function dropRoot({ root }: Root): Statement {
+  return { sql: "DELETE FROM roots WHERE root = ?", params: [root] };
+}
+
+/** Adds a use, unless it is there. */
+export function addUse({ cid, replicas, root, bytes }: Use): Statement {
+  return {
+    sql: "INSERT INTO uses VALUES (?, ?, ?, ?, ?, ?) ON CONFLICT DO NOTHING",
+    params: [slotOfCid(cid), cidToBytes(cid), replicas, root, needOf(cid), bytes],
+  };
+}
+
+/** Removes one use. */
+export function dropUse({ cid, replicas, root }: Omit<Use, "bytes">): Statement {
+  return {
+    sql: "DELETE FROM uses WHERE slot = ? AND block = ? AND replicas = ? AND root = ?",
+    params: [slotOfCid(cid), cidToBytes(cid), replicas, root],
+  };
+}
+
+/** Starts the keep time of a block, unless it runs already or a root has the block by now. */
+export function addUnused({ cid, since }: UnusedBlock): Statement {
+  return {
+    sql: `INSERT INTO unused SELECT ?2, ?3
+      WHERE NOT EXISTS (SELECT 1 FROM uses WHERE slot = ?1 AND block = ?2) ON CONFLICT DO NOTHING`,
+    params: [slotOfCid(cid), cidToBytes(cid), Math.ceil(since)],
+  };
+}
+
+/** Ends the keep time of a block. */
+export function dropUnused(cid: Cid): Statement {
+  return { sql: "DELETE FROM unused WHERE block = ?", params: [cidToBytes(cid)] };
+}
+
+/** Moves keep times back that began in the future, by a clock that was ahead. */
+export function unusedNoLaterThan(now: number): Statement {
+  return { sql: "UPDATE unused SET since = ?1 WHERE since > ?1", params: [Math.ceil(now)] };
+}
+
+/** Makes the next start survey a slot. */
+export function openSlot(slot: Slot): Statement {
+  return { sql: "INSERT OR IGNORE INTO open_slots VALUES (?)", params: [slot] };
+}
+
+/** Goes with a checkpoint whose duties tell the open slots. */
+export const closeSlots: Statement = { sql: "DELETE FROM open_slots", params: [] };
+
+/** The parts of a small pool are nearly empty. The format also has a checksum. */
+function packed(value: Uint8Array): Uint8Array {
+  return new Uint8Array(deflateSync(value, { level: 1 }));
+}
+
+/** Saves a part of a checkpoint; without a value, removes it. */
+export function save(name: SavedName, value: Uint8Array | undefined): Statement {
+  return value === undefined
+    ? { sql: "DELETE FROM saved WHERE name = ?", params: [name] }
+    : { sql: "INSERT OR REPLACE INTO saved VALUES (?, ?)", params: [name, packed(value)] };
+}

@@ -1,0 +1,436 @@
+// Fetches blocks that this node owns and lacks. For a window of wanted blocks, one question asks
+// every usable member which of them it holds. The rarest blocks come first, from several holders at
+// once, and the fastest holder is preferred. A budget limits the speed, and pushes and pulls lower
+// it. For a shard, the node gets the leaf as a pull does, and encodes it at its own point. If too
+// few members have a block, another form of it may be left (other_forms.ts), or a tab may have it.
+// When nothing of its own is due, the node also fetches blocks for full owners, until there are
+// enough copies.
+//
+// Invariants: repair runs only while the node is writable. It fetches each block once, even after
+// failures. The exchange hashes a block before repair stores it.
+
+import { counted } from "../../../../shared/base/words.ts";
+import { hasCode } from "../../../../shared/base/errors.ts";
+import type { Cid, NodeId } from "../../../../shared/base/ids.ts";
+import {
+  blockBytesMax,
+  haveCidsMax,
+  repairFetchesBusyMax,
+  repairFetchesMax,
+  repairFetchesPerPeerMax,
+  repairWindowBlocks,
+} from "../../../../shared/base/limits.ts";
+import {
+  holdersWanted,
+  isShardId,
+  needOf,
+  wholeCidOf,
+} from "../../../../shared/blocks/shard_id.ts";
+import type { ExchangeOptions } from "../../../../shared/peer/block_exchange.ts";
+import { Budget } from "../../../../shared/upkeep/replication/budget.ts";
+import { busyRepairRate } from "../../../../shared/upkeep/replication/upkeep_rates.ts";
+import {
+  fastestSource,
+  rarestFirst,
+  type Sourced,
+} from "../../../../shared/upkeep/replication/plan.ts";
+import { mayReplace, type SeenShard } from "../../../../shared/upkeep/replication/shard_rule.ts";
+import { slotOfCid } from "../../../../shared/cluster/ring/slot.ts";
+import { BlockFetcher } from "../../blocks/block_fetcher.ts";
+import type { Activity } from "../../files/activity.ts";
+import { type HoldersPorts, searchHolders } from "../../blocks/holders.ts";
+import type { ExtraCopies } from "../../blocks/extra_copies.ts";
+import type { IncomingCopies } from "../../blocks/incoming_copies.ts";
+import { needsStandIn, pointOf } from "../../blocks/place.ts";
+import { blockFor } from "../../blocks/shards/shard_transfer.ts";
+import { heldForms, leafOfForms } from "./other_forms.ts";
+import { holdingOf } from "./references/stored_forms.ts";
+import type { References } from "./references/references.ts";
+import type { WantedBlock } from "./references/wanted.ts";
+import { forEachConcurrent, Semaphore } from "../../../platform/work/semaphore.ts";
+import type { StepReport, Workers } from "../../../platform/work/workers.ts";
+
+export interface RepairOptions extends HoldersPorts {
+  readonly references: References;
+  readonly activity: Pick<Activity, "busy">;
+  readonly workers: Pick<Workers, "start">;
+  /** Bytes a second; Infinity for no limit. */
+  readonly bytesPerSecond: number;
+  /** The pool-wide repair limit. The lower of it and this node's own limit applies. */
+  readonly poolBytesPerSecond?: () => number;
+  readonly incoming?: Pick<IncomingCopies, "settled">;
+  /** Searches for a block that no member has. */
+  readonly extra?: ExtraCopies;
+  /** Whether this node reaches the council and is not paused. Otherwise repair waits. */
+  readonly writable: () => boolean;
+}
+
+/** Blocks and bytes that repair has fetched since the start. */
+export interface RepairCounts {
+  readonly blocks: number;
+  readonly bytes: number;
+}
+
+type Job = Sourced<WantedBlock, NodeId>;
+
+const everyMs = 2_000;
+/** While nothing is wanted. The next wanted block wakes the loop. */
+const restMs = 60_000;
+const wantTimeoutMs = 15_000;
+/** The time limit of a repair batch. Repair then replans, since other blocks may now be urgent. */
+const windowMsMax = 60_000;
+/** Asking all tabs is costly, and a lost block mostly stays lost. */
+const rescueAgainMs = 60_000;
+/** Tabs may be silent, and other blocks wait for the next window. */
+const rescueMs = 30_000;
+/** The pause before asking again whether a source or the budget is free. */
+const pauseMs = 5;
+const longPauseMs = 250;
+
+/** The loop that fetches what is wanted. */
+export class Repair {
+  readonly #options: RepairOptions;
+  readonly #budget: Budget;
+  readonly #inFlight = new Map<NodeId, number>();
+  #wake: () => void = () => undefined;
+  #counts = { blocks: 0, bytes: 0 };
+  #idle = true;
+  #metSilence = false;
+  /** Blocks that no tab had since `#inVainSince`; never more than are wanted. */
+  readonly #inVain = new Set<Cid>();
+  #inVainSince = 0;
+
+  constructor(options: RepairOptions) {
+    this.#options = options;
+    this.#budget = new Budget({
+      get bytesPerSecond() {
+        return Math.min(options.bytesPerSecond, options.poolBytesPerSecond?.() ?? Infinity);
+      },
+      get busyBytesPerSecond() {
+        return busyRepairRate(options.store.use().capacityBytes);
+      },
+    });
+  }
+
+  start(): void {
+    const step = (signal: AbortSignal) => this.#step(signal);
+    this.#wake = this.#options.workers.start({ name: "repair", everyMs, step }).wake;
+    this.#options.references.onWanted(() => this.#wake());
+  }
+
+  /** Searches for every wanted block again now, for example when a member came back. */
+  retry(): void {
+    this.#inVain.clear();
+    this.#options.references.wanted.retryAll();
+    this.#options.references.stoodFor.retryAll();
+    this.#wake();
+  }
+
+  get counts(): RepairCounts {
+    return this.#counts;
+  }
+
+  /** Whether a member that runs did not answer the last search. Then no block counts as lost. */
+  get metSilence(): boolean {
+    return this.#metSilence;
+  }
+
+  /** Whether nothing is being fetched and nothing is due. */
+  get idle(): boolean {
+    const { references: { wanted }, clock } = this.#options;
+    return this.#idle && wanted.due(clock.now(), 1).length === 0;
+  }
+
+  async #step(signal: AbortSignal): Promise<StepReport> {
+    const { references: { wanted, stoodFor }, clock, writable } = this.#options;
+    if (!writable()) return { more: false, progress: "waiting until the node is writable" };
+    const [own, others] = [wanted, stoodFor].map((list) =>
+      list.due(clock.now(), repairWindowBlocks)
+    );
+    const due = own?.length ? own : others ?? [];
+    if (due.length === 0) {
+      const isWhole = wanted.size + stoodFor.size === 0;
+      return { more: false, restMs: isWhole ? restMs : everyMs, progress: this.#progress() };
+    }
+    this.#idle = false;
+    try {
+      await this.#fetchWindow(due, signal);
+    } finally {
+      this.#idle = true;
+    }
+    return { more: !this.#options.store.use().full, progress: this.#progress() };
+  }
+
+  async #fetchWindow(blocks: readonly WantedBlock[], signal: AbortSignal): Promise<void> {
+    const { ring, store, activity, writable, clock } = this.#options;
+    const cids = blocks.map(({ cid }) => cid);
+    const { holders, silent } = await searchHolders(this.#options, cids, { lease: false, signal });
+    await this.#options.incoming?.settled(signal);
+    signal.throwIfAborted();
+    this.#metSilence = silent.length > 0;
+    const jobs: Job[] = [];
+    const orphans: WantedBlock[] = [];
+    blocks.forEach((block, index) => {
+      const others = (holders[index] ?? []).filter((id) => id !== ring.self);
+      if (this.#isNotNeeded(block, others)) return;
+      const need = needOf(block.cid);
+      // Only the slow way sees the points of all shards, which the replacement of one needs.
+      const replaces = need > 1 && store.sizeOf(block.cid) !== undefined;
+      if (others.length >= need && !replaces) jobs.push({ block, holders: others, need });
+      else if (this.#isMissing(block)) orphans.push(block);
+    });
+    const endsAt = clock.now() + windowMsMax;
+    const places = new Semaphore(() => activity.busy ? repairFetchesBusyMax : repairFetchesMax);
+    let room = true;
+    const { extra: _tabs, ...members } = this.#options;
+    const pacing = new Map(jobs.map((job) => [job.block.cid, this.#pacingOf(job)]));
+    const fetcher = new BlockFetcher(members, { repairOf: (id) => pacing.get(id) });
+    const stop = () => void fetcher.stop();
+    signal.addEventListener("abort", stop);
+    try {
+      await forEachConcurrent(rarestFirst(jobs), repairFetchesMax, async (job) => {
+        const release = await places.take();
+        try {
+          if (!room || signal.aborted || !writable() || clock.now() > endsAt) return;
+          const work = isShardId(job.block.cid)
+            ? this.#rebuild(job, { fetcher, orphans, signal })
+            : this.#fetch(job, signal);
+          if (!await work) room = false;
+        } finally {
+          release();
+        }
+      });
+    } finally {
+      signal.removeEventListener("abort", stop);
+      await fetcher.stop();
+    }
+    await this.#rescue(await this.#fromOtherForms(orphans, signal), signal);
+  }
+
+  /** Makes one shard. If its leaf cannot be read, it joins `orphans`. @returns false when full */
+  async #rebuild(
+    { block, holders }: Job,
+    { fetcher, orphans, signal }: {
+      readonly fetcher: BlockFetcher;
+      readonly orphans: WantedBlock[];
+      readonly signal: AbortSignal;
+    },
+  ): Promise<boolean> {
+    if (!this.#isMissing(block)) return true;
+    await this.#awaitBudget(block.bytes * needOf(block.cid), signal);
+    const leaf = await fetcher.get(block.cid, holders).catch((error) => {
+      if (!signal.aborted && !hasCode(error, "unavailable", "busy")) throw error;
+    });
+    if (leaf === undefined) {
+      orphans.push(block);
+      return true;
+    }
+    const hadRoom = await this.#keep(block, leaf);
+    this.#options.buffers?.free(leaf);
+    return hadRoom;
+  }
+
+  /** Makes blocks from whatever the members have of their leaves. @returns the others */
+  async #fromOtherForms(
+    blocks: readonly WantedBlock[],
+    signal: AbortSignal,
+  ): Promise<WantedBlock[]> {
+    if (signal.aborted) return [];
+    const forms = await heldForms(this.#options, blocks.map(({ cid }) => cid), signal);
+    const orphans: WantedBlock[] = [];
+    let room = true;
+    await forEachConcurrent(blocks.entries(), repairFetchesBusyMax, async ([index, block]) => {
+      if (!room || signal.aborted || !this.#options.writable() || !this.#isMissing(block)) return;
+      const found = await leafOfForms(this.#options, forms[index] ?? [], signal);
+      if (found.kind === "none") return void orphans.push(block);
+      if (
+        found.kind !== "leaf" || found.from === block.cid && !this.#mayStore(block, found.shards)
+      ) {
+        return this.#failed(block.cid, { lost: false });
+      }
+      await this.#awaitBudget(found.leaf.length, signal);
+      if (!await this.#keep(block, found.leaf)) room = false;
+    });
+    return orphans;
+  }
+
+  /** Whether this node's shard may take the place of one that it has at a foreign point. */
+  #mayStore({ cid, replicas }: WantedBlock, shards: readonly SeenShard<NodeId>[]): boolean {
+    const { ring } = this.#options;
+    if (!shards.some(({ holder }) => holder === ring.self)) return true;
+    const owners = ring.placement().ownersOf(slotOfCid(cid), holdersWanted(cid, replicas));
+    const facts = { need: needOf(cid), shards, owners };
+    return mayReplace(ring.self, { ...facts, pointOf: (id) => pointOf(ring, id) });
+  }
+
+  /**
+   * Whether the full owner has this block after all, or enough others stand in. Then it is removed.
+   */
+  #isNotNeeded({ cid, replicas }: WantedBlock, holders: readonly NodeId[]): boolean {
+    const { ring, references: { stoodFor, wanted } } = this.#options;
+    if (wanted.has(cid) || !stoodFor.has(cid)) return false;
+    if (needsStandIn(ring, { cid, replicas, holders })) return false;
+    stoodFor.delete(cid); // judged again when more owners are away
+    return true;
+  }
+
+  /** Asks tabs for blocks that no member holds. If no tab has one, it counts as lost for now. */
+  async #rescue(orphans: readonly WantedBlock[], signal: AbortSignal): Promise<void> {
+    const { extra, writable, clock } = this.#options;
+    if (clock.now() - this.#inVainSince >= rescueAgainMs) {
+      this.#inVainSince = clock.now();
+      this.#inVain.clear();
+    }
+    const over = new AbortController();
+    const searching = AbortSignal.any([signal, over.signal]);
+    const search = extra?.search(searching);
+    const waiting: WantedBlock[] = [];
+    for (const block of orphans) {
+      if (this.#inVain.has(block.cid)) this.#failed(block.cid, { lost: true });
+      else waiting.push(block);
+    }
+    let room = true;
+    void clock.sleep(rescueMs, searching).then(() => over.abort());
+    try {
+      await forEachConcurrent(waiting.entries(), repairFetchesBusyMax, async ([index, next]) => {
+        if (!room || signal.aborted || !writable()) return;
+        const others = waiting.slice(index + 1, index + haveCidsMax)
+          .map(({ cid }) => wholeCidOf(cid));
+        const bytes = searching.aborted
+          ? undefined
+          : await search?.get(wholeCidOf(next.cid), others);
+        if (signal.aborted || !this.#isMissing(next)) return;
+        if (bytes === undefined) {
+          if (!searching.aborted) this.#inVain.add(next.cid);
+          this.#failed(next.cid, { lost: true });
+        } else {
+          await this.#awaitBudget(bytes.length, signal);
+          if (!await this.#keep(next, bytes)) room = false;
+        }
+      });
+    } finally {
+      over.abort();
+    }
+  }
+
+  /** Whether the block must still be fetched. If a push has brought it, this is noted. */
+  #isMissing({ cid }: WantedBlock): boolean {
+    const { references } = this.#options;
+    if (references.soughtIn(cid) === undefined) return false;
+    const { held, uncounted } = holdingOf(this.#options, cid);
+    if (!held || uncounted) return true;
+    references.stored(cid);
+    return false;
+  }
+
+  #failed(cid: Cid, { lost }: { readonly lost: boolean }): void {
+    const { references, clock } = this.#options;
+    references.soughtIn(cid)?.failed(cid, { at: clock.now(), lost: lost && !this.#metSilence });
+  }
+
+  /** Fetches one block. @returns false when the store is full */
+  async #fetch(job: Job, signal: AbortSignal): Promise<boolean> {
+    const { block, holders } = job;
+    const { clock } = this.#options;
+    const left = holders.filter((id) => this.#options.ring.isUsable(id));
+    const bytes = block.bytes > 0 ? block.bytes : blockBytesMax / 4;
+    await this.#awaitBudget(bytes, signal);
+    while (left.length > 0 && !signal.aborted && this.#isMissing(block)) {
+      const source = this.#sourceOf(left);
+      if (source === undefined) {
+        await clock.sleep(pauseMs, signal);
+        continue;
+      }
+      const got = await this.#want(source, job, signal);
+      if (got !== undefined) {
+        const hadRoom = await this.#keep(block, got);
+        this.#options.buffers?.free(got);
+        return hadRoom;
+      }
+      left.splice(left.indexOf(source), 1);
+    }
+    this.#budget.giveBack(bytes);
+    if (!signal.aborted && this.#isMissing(block)) this.#failed(block.cid, { lost: false });
+    return true;
+  }
+
+  async #awaitBudget(bytes: number, signal: AbortSignal): Promise<void> {
+    const { clock, activity } = this.#options;
+    for (;;) {
+      const wait = this.#budget.waitMs(clock.now(), activity.busy);
+      if (wait === 0 || signal.aborted) break;
+      await clock.sleep(Math.min(wait, longPauseMs), signal);
+    }
+    this.#budget.take(bytes);
+  }
+
+  /**
+   * Returns the throttling options for repairing a block. The repair is not throttled (undefined)
+   * if the block should have three or more copies and has only one left.
+   */
+  #pacingOf({ block, holders, need = 1 }: Job): ExchangeOptions["repair"] {
+    const { ring } = this.#options;
+    const usable = holders.filter((id) => ring.isUsable(id));
+    const possible = Math.min(block.replicas, ring.placement().members.length);
+    return usable.length <= need && possible > 2 ? undefined : { bytes: block.bytes };
+  }
+
+  #sourceOf(holders: readonly NodeId[]): NodeId | undefined {
+    const { exchange } = this.#options;
+    return fastestSource(holders, {
+      perPeerMax: repairFetchesPerPeerMax,
+      stateOf: (id) => ({
+        bytesPerSecond: exchange.rating(id).bytesPerSecond,
+        inFlight: this.#inFlight.get(id) ?? 0,
+      }),
+    });
+  }
+
+  async #want(peer: NodeId, job: Job, signal: AbortSignal): Promise<Uint8Array | undefined> {
+    this.#inFlight.set(peer, (this.#inFlight.get(peer) ?? 0) + 1);
+    try {
+      const options = { timeoutMs: wantTimeoutMs, signal, repair: this.#pacingOf(job) };
+      const outcome = await this.#options.exchange.want(peer, job.block.cid, options);
+      return outcome.ok ? outcome.bytes : undefined;
+    } finally {
+      const left = (this.#inFlight.get(peer) ?? 1) - 1;
+      if (left > 0) this.#inFlight.set(peer, left);
+      else this.#inFlight.delete(peer);
+    }
+  }
+
+  /** Stores a whole block, or this node's shard of it. @returns false when the store is full */
+  async #keep(block: WantedBlock, whole: Uint8Array): Promise<boolean> {
+    const { references, store, ring } = this.#options;
+    const { cid, kind } = block;
+    const failed = () => this.#failed(cid, { lost: false });
+    const bytes = blockFor(ring, { id: cid, leaf: whole }, ring.self)?.bytes;
+    if (bytes === undefined) {
+      failed(); // this node has no point yet
+      return true;
+    }
+    try {
+      const outcome = await store.put(cid, bytes, kind);
+      if (!outcome.ok) {
+        failed();
+        return false;
+      }
+      references.stored(cid);
+      if (!outcome.fresh) return true;
+      const { blocks, bytes: before } = this.#counts;
+      this.#counts = { blocks: blocks + 1, bytes: before + bytes.length };
+      return true;
+    } catch (error) {
+      if (!hasCode(error, "busy")) throw error;
+      failed();
+      return true;
+    }
+  }
+
+  #progress(): string {
+    const { missing } = this.#options.references;
+    const { blocks, bytes } = this.#counts;
+    const left = missing === 0 ? "none wanted" : `${missing} wanted`;
+    return `${left}, ${counted(blocks, "block")} (${bytes} bytes) restored`;
+  }
+}

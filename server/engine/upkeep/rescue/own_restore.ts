@@ -1,0 +1,92 @@
+// Restores one of the pool's own records. A backup may bring the keys of the pool that it is of.
+// They open the record, and all secrets in it are sealed again with the keys of this pool. The
+// former keys are not kept, so they can make no new access key here.
+
+import { Buffer } from "node:buffer";
+import * as v from "valibot";
+import type { RestoredRecord } from "../../../../shared/api/access_answers.ts";
+import { type PoolKeys, poolKeysShape } from "../../../../shared/api/backup_answers.ts";
+import {
+  isSecretName,
+  linkFolder,
+  ownFolders,
+  valueHeader,
+} from "../../../../shared/names/own_names.ts";
+import { secretOf } from "../../access/auth/derived_keys.ts";
+import { openSecret, sealSecret } from "../../access/auth/stored_keys.ts";
+import { restoredSecretRecords, restoredSecrets } from "../../access/auth/restored_secrets.ts";
+import {
+  addRecord,
+  type OpenedRecord,
+  openRecord,
+  savedRecordShape,
+} from "../../files/own/own_backup.ts";
+import type { OwnRecords } from "../../files/own/own_records.ts";
+
+/** A record of a backup, with the keys of its pool if the backup has them. */
+export const givenRecordShape = v.union([
+  v.object({ ...savedRecordShape.options[0].entries, keys: v.optional(poolKeysShape) }),
+  v.object({ ...savedRecordShape.options[1].entries, keys: v.optional(poolKeysShape) }),
+]);
+
+interface RestorePorts {
+  readonly own: OwnRecords;
+  /** The newest first. */
+  readonly poolKeys: () => readonly Uint8Array[];
+}
+
+type Keys = Record<"former" | "present", readonly Uint8Array[]>;
+
+/** Adds a record, unless the pool has it or has deleted it. @throws as openRecord(), addRecord() */
+export async function restoreRecord(
+  ports: RestorePorts,
+  { keys, ...saved }: v.InferOutput<typeof givenRecordShape>,
+): Promise<RestoredRecord> {
+  const present = ports.poolKeys();
+  const former = keys?.access.map((key) => Buffer.from(key, "base64")) ?? [];
+  const opened = openRecord(saved, { poolKeys: () => [...present, ...former] });
+  const isOtherPool = keys !== undefined && !present.some((key) => former[0]?.equals(key));
+  if (!isOtherPool) return await addRecord(ports, opened);
+  const record = resealRecord(opened, { former, present });
+  const id = idOf(record);
+  const secret = formerSecretOf(record, keys);
+  // A key or link that the pool has already has ended with the change of its secret.
+  if (secret !== undefined && await ports.own.files.peek(record.name) === undefined) {
+    const sealed = sealSecret({ id, secret }, present);
+    await ports.own.change(restoredSecretRecords, { id, edit: (known) => known ?? { sealed } });
+  }
+  const isRestoredSecret = record.name.startsWith(restoredSecretRecords.folder);
+  // Its key or link is of a still earlier pool, so the secret that was derived above is wrong.
+  if (isRestoredSecret && (await restoredSecrets(ports, id)).length > 0) {
+    const value = v.parse(restoredSecretRecords.shape, JSON.parse(valueOf(record)));
+    await ports.own.change(restoredSecretRecords, { id, edit: () => value });
+  }
+  return await addRecord(ports, record);
+}
+
+function idOf({ name }: OpenedRecord): string {
+  return name.slice(name.lastIndexOf("/") + 1);
+}
+
+function valueOf({ headers }: OpenedRecord): string {
+  return headers[valueHeader] ?? "{}";
+}
+
+function formerSecretOf(record: OpenedRecord, { access, links }: PoolKeys): string | undefined {
+  if (record.name.startsWith(linkFolder)) return links;
+  if (!record.name.startsWith(ownFolders.access)) return undefined;
+  return access.map((key) => secretOf(idOf(record), Buffer.from(key, "base64"))).join(" ");
+}
+
+/** A sealed secret is the field `sealed` of a record, or of an object in it with its own `id`. */
+function resealRecord(record: OpenedRecord, { former, present }: Keys): OpenedRecord {
+  if (!isSecretName(record.name) || !valueOf(record).includes('"sealed"')) return record;
+  const holder = v.looseObject({ id: v.optional(v.string()), sealed: v.array(v.string()) });
+  const value = JSON.parse(valueOf(record), (_, part: unknown) => {
+    if (!v.is(holder, part)) return part;
+    const { id = idOf(record), sealed } = part;
+    const secret = openSecret({ id, sealed }, former);
+    return secret === undefined ? part : { ...part, sealed: sealSecret({ id, secret }, present) };
+  });
+  return { ...record, headers: { ...record.headers, [valueHeader]: JSON.stringify(value) } };
+}

@@ -1,0 +1,212 @@
+// Connects a running `sync` to the dashboard. It reports each synced folder's status, delivers the
+// user's answers to confirmation prompts, and triggers a sync pass when a folder has work to do.
+
+import { waitFor, workIsOver } from "../../../shared/peer/wait.ts";
+import { failureOf } from "../../command/cli_failure.ts";
+import type { Command } from "../../command/command.ts";
+import type { SyncHost, SyncStatus } from "../sync_host.ts";
+import type { CurrentLogin } from "./current_login.ts";
+import { type Instructions, PoolUpdates } from "./pool_updates.ts";
+import { type Overview, questionIdOf, reportOf } from "./status_report.ts";
+import { SyncReporter } from "./sync_reporter.ts";
+import { Wakeup } from "./wakeup.ts";
+
+/** A synced folder that is shown in the dashboard, with its callbacks and latest status. */
+export interface LinkedFolder {
+  readonly host: SyncHost;
+  readonly wakeup: Wakeup;
+  status: SyncStatus;
+  hasFinishedPass: boolean;
+}
+
+interface LinkOptions {
+  readonly login: CurrentLogin;
+  readonly overview: Overview;
+  readonly onInstructions?: (instructions: Instructions) => void;
+}
+
+const [retryMsMin, retryMsMax] = [1_000, 30_000];
+const reportMsMax = 10_000;
+/** The timeout of the final status report, short enough to exit within a second of Ctrl-C. */
+const exitReportMsMax = 500;
+
+/** A computer's connection to the dashboard. Disposal stops polling and sends a final report. */
+export class DashboardLink implements AsyncDisposable {
+  readonly #command: Command;
+  readonly #options: LinkOptions;
+  readonly #updates: PoolUpdates;
+  readonly #reporter: SyncReporter;
+  readonly #folders = new Set<LinkedFolder>();
+  #overview: Overview;
+  #answers: Instructions["answers"] = [];
+  /** The timestamps of applied dashboard answers, by question ID, so that none is used twice. */
+  readonly #spent = new Map<string, number>();
+  readonly #stop = new AbortController();
+  #poll = new AbortController();
+  #polling: Promise<void> | undefined;
+
+  constructor(command: Command, options: LinkOptions) {
+    const { login, overview } = options;
+    const { args: { flags }, signal, now } = command;
+    [this.#command, this.#options, this.#overview] = [command, options, overview];
+    this.#updates = new PoolUpdates({
+      id: overview.id,
+      watchesFolders: flags.has("all"),
+      client: () => login.client,
+      onChange: (names) => {
+        for (const { status: { folder }, wakeup } of this.#folders) {
+          if (names?.some((name) => name.startsWith(`${folder}/`)) ?? true) wakeup.notify();
+        }
+      },
+    });
+    this.#reporter = new SyncReporter({
+      now,
+      isLegacy: () => this.#updates.isLegacy,
+      read: () => {
+        const folders = [...this.#folders];
+        const isStarting = folders.length === 0 || folders.some((one) => !one.hasFinishedPass);
+        const finished = folders.flatMap((one) => one.hasFinishedPass ? [one.status.folder] : []);
+        const statuses = folders.map(({ status }) => status);
+        return reportOf(statuses, { ...this.#overview, flags, isStarting, finished });
+      },
+      post: (json) =>
+        login.client.json("POST", "/api/syncs", {
+          json,
+          patienceMs: 0,
+          quietMs: signal.aborted ? exitReportMsMax : reportMsMax,
+          isCleanup: signal.aborted,
+          isRepeatable: true,
+        }),
+    });
+    login.onSwitch = () => this.restartPoll();
+  }
+
+  /** Starts polling for the dashboard's instructions. With --once, it fetches them only once. */
+  async start(): Promise<void> {
+    const signal = AbortSignal.any([this.#command.signal, this.#stop.signal]);
+    if (this.#command.args.flags.has("once")) {
+      // Prefetch the user's ID to save a round trip. If that fails, the sync pass retries.
+      await Promise.all([this.#receive(signal), this.#options.login.userId().catch(() => "")]);
+    } else this.#polling = this.#keepPolling(signal);
+  }
+
+  /** Replaces the current long poll, whose connection or key may no longer work. */
+  restartPoll(): void {
+    this.#poll.abort(workIsOver);
+  }
+
+  /** Fetches the user's latest dashboard request to start or stop syncing shared folders. */
+  fetchSelection(signal: AbortSignal): Promise<Instructions["selection"]> {
+    return this.#updates.fetchSelection(signal);
+  }
+
+  /**
+   * Includes a folder in the status reports sent to the dashboard. Pass the returned `host`
+   * callbacks to syncFolder().
+   */
+  attach(folder: string): LinkedFolder {
+    const isWholeView = this.#command.args.flags.has("all");
+    const wakeup = new Wakeup();
+    const wait = (signal: AbortSignal) => wakeup.wait(signal);
+    const given = new Map<string, number>();
+    const ask: SyncHost["ask"] = (question) => {
+      const id = questionIdOf(linked.status.folder, question);
+      const answer = this.#answers.find((one) => one.question === id);
+      if (answer === undefined || this.#spent.get(id) === answer.at) return undefined;
+      given.set(id, answer.at);
+      return answer.choice;
+    };
+    const onStatus = (status: SyncStatus): void => {
+      const previous = linked.status;
+      // Keep the "error" status while a failed pass is retried. Switching to "scanning" and back
+      // would store new status reports in the pool on every retry.
+      const isRetry = previous.phase === "error" && status.phase === "scanning";
+      if (!isRetry) linked.status = status;
+      if (status.phase === "idle") {
+        linked.hasFinishedPass = true;
+        for (const [id, at] of given) this.#spent.set(id, at);
+        given.clear();
+      }
+      // With --all, refer the user to the dashboard, since --force would apply to every folder.
+      const isNewQuestion = status.questions.length > previous.questions.length;
+      if (isNewQuestion && isWholeView && !this.#updates.isLegacy) {
+        this.#command.terminal.remark(
+          `${status.folder}/ needs a decision; answer in the dashboard, under "Computers"`,
+        );
+      }
+      this.#reporter.schedule(
+        status.questions.length === previous.questions.length ? undefined : 0,
+      );
+    };
+    const waits = isWholeView ? { poolChanged: wait } : { nudged: wait };
+    const linked: LinkedFolder = {
+      wakeup,
+      host: { ask, onStatus, userId: () => this.#options.login.userId(), ...waits },
+      status: { phase: "scanning", folder, failed: [], conflicts: [], questions: [], remarks: [] },
+      hasFinishedPass: false,
+    };
+    this.#folders.add(linked);
+    return linked;
+  }
+
+  detach(folder: LinkedFolder): void {
+    this.#folders.delete(folder);
+  }
+
+  /** Updates the fields of the sync status report that describe the computer, not one folder. */
+  describe(change: Partial<Overview>): void {
+    const before = JSON.stringify(this.#overview.shares);
+    this.#overview = { ...this.#overview, ...change };
+    // If the selection of synced folders changed, report it without delay. The node notifies this
+    // computer of changes only in the folders that its report lists.
+    this.#reporter.schedule(before === JSON.stringify(this.#overview.shares) ? undefined : 0);
+  }
+
+  /**
+   * Retries the sync of each folder that has an error or is waiting for the user's confirmation. An
+   * answer from the dashboard, a new key or a new permission may have unblocked the folder.
+   */
+  retryStuck(): void {
+    for (const { status, wakeup } of this.#folders) {
+      const isStuck = status.error || status.failed.length + status.questions.length > 0;
+      if (isStuck || (status.phase !== "idle" && this.#answers.length > 0)) wakeup.notify();
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#stop.abort(workIsOver);
+    await this.#polling;
+    await Promise.all([this.#updates.close(), this.#reporter.close()]);
+  }
+
+  async #receive(signal: AbortSignal): Promise<void> {
+    const instructions = await this.#updates.next(signal);
+    if (instructions === undefined) return;
+    this.#answers = instructions.answers;
+    this.retryStuck();
+    this.#options.onInstructions?.(instructions);
+  }
+
+  async #keepPolling(stop: AbortSignal): Promise<void> {
+    const { terminal, args: { flags } } = this.#command;
+    for (let failures = 0; !stop.aborted;) {
+      this.#poll = new AbortController();
+      const signal = AbortSignal.any([stop, this.#poll.signal]);
+      try {
+        await this.#receive(signal);
+        if (failures > 0) {
+          this.#reporter.resend();
+          this.retryStuck();
+        }
+        failures = 0;
+      } catch (error) {
+        if (!signal.aborted) this.#options.login.recheck();
+        // Warn only with --all. A single-folder sync reports connection failures itself.
+        if (!signal.aborted && failures === 0 && flags.has("all")) {
+          terminal.warn(`${failureOf(error).message}; trying again`);
+        }
+        await waitFor(Math.min(retryMsMax, retryMsMin * 2 ** failures++), signal);
+      }
+    }
+  }
+}

@@ -1,0 +1,68 @@
+// Checks that a login is for the pool and user that a local folder was last synced with. Otherwise,
+// `skyring login` could make a background service upload the folder to the wrong people.
+
+import { lineageBeginning } from "../../../shared/base/ids.ts";
+import { ifKnown } from "../../command/folder_reports.ts";
+import { CliFailure, exitCodes } from "../../command/cli_failure.ts";
+import type { Command } from "../../command/command.ts";
+import { readSyncedAccount } from "../state_file.ts";
+import { statusOf } from "../sync_proofs.ts";
+import { lockRoot, requireItsDisk } from "../sync_root.ts";
+import type { SyncedAccount } from "../sync_state.ts";
+
+/**
+ * Where a login comes from: the command's own flags or variables, the login that was saved when the
+ * command started, or a login that has replaced it since.
+ */
+export type LoginSource = "explicit" | "saved" | "replaced";
+
+/** Fetches the ID of the client's user. @returns "" if there is none, as for the admin token */
+export async function fetchUserId({ client }: Command): Promise<string> {
+  return String((await ifKnown(client.json("GET", "/api/me")))?.["id"] ?? "");
+}
+
+/** Fetches the pool and user of the command's client. */
+export async function fetchAccount(command: Command): Promise<SyncedAccount> {
+  return { pool: (await statusOf(command)).roster.lineage, user: await fetchUserId(command) };
+}
+
+/** Whether `account` has the expected pool, and the expected user if one is recorded. */
+export function matchesAccount(account: SyncedAccount, expected: SyncedAccount): boolean {
+  return lineageBeginning(account.pool) === lineageBeginning(expected.pool) &&
+    account.user === (expected.user ?? account.user);
+}
+
+/**
+ * Returns the account of the command's client, if it may sync the folder.
+ * @throws {CliFailure} if it may not, or the disk is not mounted
+ */
+export async function requireFolderAccount(
+  command: Command,
+  { root, source }: { readonly root: string; readonly source: LoginSource },
+): Promise<SyncedAccount> {
+  const { signal, args: { flags } } = command;
+  if (!flags.has("reset")) requireItsDisk(root);
+  const account = await fetchAccount(command);
+  // Existing scripts switch a folder to another account by logging in and starting sync again. With
+  // --all, the folder is one user's home, so a different saved login is almost certainly a mistake.
+  const switchesAtStart = !flags.has("all") || flags.has("reset");
+  if (source === "explicit" || (source === "saved" && switchesAtStart)) return account;
+  const recorded = await readWhileLocked(root, signal);
+  const refusal = (why: string) => new CliFailure(exitCodes.failed, `Cannot sync ${root}: ${why}`);
+  if (recorded === undefined || matchesAccount(account, recorded)) {
+    if (source === "saved" || recorded?.user !== undefined) return account;
+    throw refusal("the new login cannot be verified as the same user's; restart sync to use it");
+  }
+  const alternative = switchesAtStart ? "restart sync to switch" : "choose another folder";
+  throw refusal(
+    `it was last synced with another pool or user; log in to that account, or ${alternative}`,
+  );
+}
+
+async function readWhileLocked(
+  root: string,
+  signal: AbortSignal,
+): Promise<SyncedAccount | undefined> {
+  using _lock = await lockRoot(root, signal);
+  return readSyncedAccount(root);
+}

@@ -1,0 +1,324 @@
+// The local layout of `sync --all`:
+//
+//   Skyring/                    the user's home folder, exactly as `sync Skyring USER` syncs it
+//     .skyring-view             the user, the computer's id and the selection
+//     Shared with me/           .skyring-sync-shares excludes it from the home folder's sync
+//       trip (anna)/            .skyring-share has the id of its entry in .skyring-view
+//
+// A share's folder is identified by its marker and not by its name, so renaming, swapping or
+// replacing local folders never connects files to the wrong share. No user file is deleted here.
+
+import { randomBytes } from "node:crypto";
+import { join } from "node:path";
+import * as v from "valibot";
+import {
+  enclosingShare,
+  localShareName,
+  type Selection,
+  selectShares,
+  shareKey,
+} from "../../../shared/team/computers/shares.ts";
+import { hexId } from "../../../shared/team/computers/sync_report.ts";
+import { CliFailure, exitCodes } from "../../command/cli_failure.ts";
+import { infoAt, isAbsence } from "../../transfer/local/local_entry.ts";
+import { replaceText } from "../../transfer/local/local_files.ts";
+import { identityOf } from "../sync_state.ts";
+
+const [stateName, containerName] = [".skyring-view", "Shared with me"];
+const [containerMarker, shareMarker] = [".skyring-sync-shares", ".skyring-share"];
+const metadataNames = [".DS_Store", "desktop.ini", "Thumbs.db"];
+
+const deletionsShape = v.object({ operation: v.string(), firstAt: v.number(), at: v.number() });
+const shareShape = v.object({
+  id: v.string(),
+  folder: v.string(),
+  /**
+   * A time when `folder` was the share's path in the pool. Sync looks for renames after this time.
+   */
+  namedAt: v.number(),
+  isSelected: v.boolean(),
+  /** The name of the share's local folder, if it has one. */
+  name: v.optional(v.string()),
+  /** The local folder's inode and creation time, which distinguish a rename from a copy. */
+  identity: v.optional(v.string()),
+  /** Whether this share was left unselected because it is inside another synced share. */
+  isCovered: v.optional(v.boolean()),
+  /** The folders that the user can change, relative to the share; "" for the share itself. */
+  writable: v.optional(v.array(v.string())),
+  /**
+   * Whether this shared folder was deselected or read-only, and has not completed a sync since.
+   * While true, files that are missing locally are downloaded, not deleted from the pool.
+   */
+  wasSuspended: v.optional(v.boolean()),
+  /** Deletions in the pool that may turn out to be part of removing the whole local folder. */
+  recentDeletions: v.optional(deletionsShape),
+  /** Deletions that must be undone, because the whole local folder was removed after them. */
+  removals: v.optional(v.array(deletionsShape)),
+});
+const stateShape = v.object({
+  id: hexId,
+  user: v.object({ id: v.string(), name: v.string() }),
+  /** The inode and creation time of the local top folder, used to detect a copy of the folder. */
+  root: v.tuple([v.number(), v.number()]),
+  container: v.string(),
+  selectionId: v.optional(v.string()),
+  shares: v.array(shareShape),
+});
+
+/** The operation ID of a series of deletions, and the local times of its first and latest. */
+export type ShareDeletions = v.InferOutput<typeof deletionsShape>;
+export type LocalShare = v.InferOutput<typeof shareShape>;
+export type ViewState = v.InferOutput<typeof stateShape>;
+
+/**
+ * The folders shared with the user at time `now` (by the pool's clock), and any request from the
+ * dashboard to change which of them this computer syncs.
+ */
+export interface Offer {
+  readonly shares: readonly string[];
+  /** The shares in which the user may delete files. */
+  readonly writable: readonly string[];
+  readonly selection?: Selection | undefined;
+  readonly now: number;
+  /**
+   * The new pool path of each renamed share, by share ID. The value is null if the share's local
+   * folder must stop syncing.
+   */
+  readonly moves: ReadonlyMap<string, string | null>;
+}
+
+/**
+ * Reads or creates the state file of `sync --all` in the local folder `root`.
+ * @throws {CliFailure} if the folder is synced with another user's account
+ */
+export function openView(root: string, user: ViewState["user"]): ViewState {
+  const { ino, birthtime } = Deno.statSync(root);
+  const identity: ViewState["root"] = [ino ?? 0, birthtime?.getTime() ?? 0];
+  const old = infoAt(join(root, stateName)) && readView(root);
+  if (old && old.user.id !== user.id) {
+    const message = `Cannot sync ${root} as ${user.name}: it is synced with another account ` +
+      `(${old.user.name}); log in to that account, or choose another folder`;
+    throw new CliFailure(exitCodes.failed, message);
+  }
+  if (old?.root.some((part, index) => part === identity[index])) return old;
+  const state = { container: containerName, shares: [], ...old, id: newId(), user, root: identity };
+  return saveView(root, state);
+}
+
+/** Reads the state file of `sync --all` from disk. @throws {CliFailure} if missing or damaged */
+export function readView(root: string): ViewState {
+  const text = readIfThere(join(root, stateName));
+  const read = v.safeParse(v.pipe(v.string(), v.parseJson(), stateShape), text);
+  if (read.success) return read.output;
+  const why = text === undefined
+    ? "it was replaced or unmounted; mount it again, or restart sync"
+    : `its ${stateName} is damaged; delete that file to download the shared folders again`;
+  throw new CliFailure(exitCodes.failed, `Cannot sync ${root}: ${why}`);
+}
+
+/** Whether the folder at a path is still the local folder of this share. */
+export function isShareFolder(path: string, id: string): boolean {
+  return readIfThere(join(path, shareMarker)) === id;
+}
+
+/** Saves the fields that `edit` returns for a share. @returns the share, if it still exists */
+export function editShare(
+  root: string,
+  id: string,
+  edit: (share: LocalShare) => Partial<LocalShare>,
+): LocalShare | undefined {
+  const state = readView(root);
+  const share = state.shares.find((one) => one.id === id);
+  if (share !== undefined) Object.assign(share, edit(share));
+  saveView(root, state);
+  return share;
+}
+
+/**
+ * Updates the local share folders to match the pool's list of shares and the user's selection.
+ * First stop the sync engines of shares that were renamed or revoked.
+ */
+export function arrangeShares(root: string, offer: Offer): ViewState {
+  const state = readView(root);
+  state.container = findContainer(root, state);
+  const container = join(root, state.container);
+  const marked = Map.groupBy(
+    namesIn(container) ?? [],
+    (name) => readIfThere(join(container, name, shareMarker)),
+  );
+  const isEnclosed = ({ folder }: LocalShare) =>
+    offer.shares.some((outer) => outer !== folder && folder.startsWith(outer));
+  // If `a/b/` was left unselected because the share `a/` contained it, forget `a/b/` once `a/` is
+  // revoked. It then counts as a new share, and is selected automatically.
+  const known = state.shares.flatMap((share) => {
+    const name = findLocalName(share, { container, marked: marked.get(share.id) ?? [] });
+    return updateShare(share, { container, name, offer }) ?? [];
+  }).filter((share) => !share.isCovered || isEnclosed(share));
+  const change = offer.selection?.id === state.selectionId ? undefined : offer.selection;
+  // Resume syncing a deselected share if the user creates an empty local folder with its name.
+  const recreated = known.filter(({ name, folder }) =>
+    name === undefined && isEmpty(join(container, localShareName(folder)))
+  ).map(({ folder }) => shareKey(folder));
+  const select = [...change?.select ?? [], ...recreated];
+  const selection = { select, deselect: change?.deselect ?? [] };
+  const selected = selectShares(offer.shares, { known, selection });
+  const offered = selected.map((share): LocalShare => {
+    const old = known.find(({ folder }) => folder === share.folder);
+    const isCovered = !share.isSelected &&
+      (old ? old.isCovered : enclosingShare(selected, share.folder) !== undefined);
+    const writable = offer.writable.filter((folder) => folder.startsWith(share.folder))
+      .map((folder) => folder.slice(share.folder.length));
+    const wasSuspended = old?.wasSuspended ||
+      writable.some((folder) => old?.writable?.every((outer) => !folder.startsWith(outer)));
+    const base = old ?? { id: newId(), namedAt: offer.now };
+    return { ...base, ...share, isCovered, writable, wasSuspended };
+  });
+  const revoked = known.filter(({ folder }) => !offer.shares.includes(folder));
+  for (const share of [...revoked, ...offered.filter(({ isSelected }) => !isSelected)]) {
+    share.wasSuspended = true;
+  }
+  state.shares = [...offered, ...revoked];
+  state.selectionId = offer.selection?.id ?? state.selectionId;
+  // Save the share IDs before creating folders, so a crash leaves no folder with an unknown ID.
+  saveView(root, state);
+  for (const share of offered.filter(({ isSelected, name }) => isSelected && name === undefined)) {
+    share.name = freeName(container, localShareName(share.folder));
+    Deno.mkdirSync(join(container, share.name), { recursive: true });
+    replaceText(join(container, share.name, shareMarker), share.id);
+    share.identity = identityAt(join(container, share.name));
+  }
+  return saveView(root, state);
+}
+
+/** The entries of "Shared with me" that are not shares, and are therefore not synced. */
+export function strayNames(root: string, { container, shares }: ViewState): string[] {
+  const used = new Set(shares.map(({ name }) => name));
+  return (namesIn(join(root, container)) ?? [])
+    .filter((name) => !used.has(name) && !name.startsWith(".") && !metadataNames.includes(name))
+    .sort();
+}
+
+/**
+ * Finds a share's local folder among `marked`, the folders whose .skyring-share file has the
+ * share's ID. It prefers the folder with the expected name, and then the renamed original. It
+ * ignores copies under other names, which may contain edits that the user wants to keep private.
+ */
+function findLocalName(
+  { name, folder, identity }: LocalShare,
+  { container, marked }: { readonly container: string; readonly marked: readonly string[] },
+): string | undefined {
+  return marked.find((one) => one === (name ?? localShareName(folder))) ??
+    marked.find((one) => identity === undefined || identityAt(join(container, one)) === identity);
+}
+
+function identityAt(path: string): string {
+  const { inode, born } = identityOf(path);
+  return `${inode} ${born}`;
+}
+
+/**
+ * Updates a share's entry after its folder was renamed or removed, locally or in the pool.
+ * @returns undefined if the entry should be dropped
+ */
+function updateShare(
+  share: LocalShare,
+  { container, name, offer }: {
+    readonly container: string;
+    readonly name: string | undefined;
+    readonly offer: Offer;
+  },
+): LocalShare | undefined {
+  const moved = offer.moves.get(share.id);
+  if (moved === null) return undefined;
+  if (!offer.shares.includes(moved ?? share.folder) && share.isSelected) {
+    if (name === undefined || removeIfUnused(join(container, name))) return undefined;
+  }
+  const wasDeleted = share.name !== undefined && name === undefined;
+  if (name === undefined && share.recentDeletions !== undefined) {
+    const removals = [...share.removals ?? [], share.recentDeletions];
+    share = { ...share, removals, recentDeletions: undefined };
+  }
+  const wasPutBack = share.name === undefined && name !== undefined;
+  const isSelected = wasPutBack || (share.isSelected && !wasDeleted);
+  const identity = name === undefined ? share.identity : identityAt(join(container, name));
+  if (moved === undefined) return { ...share, name, identity, isSelected };
+  if (name === localShareName(share.folder) && name !== localShareName(moved)) {
+    try {
+      const next = freeName(container, localShareName(moved));
+      Deno.renameSync(join(container, name), join(container, next));
+      name = next;
+    } catch {
+      // Keep syncing under the old local name: Windows cannot rename a folder that is in use.
+    }
+  }
+  return { ...share, name, identity, isSelected, folder: moved, namedAt: offer.now };
+}
+
+/** Removes a folder that contains only sync state. @returns whether it did */
+function removeIfUnused(path: string): boolean {
+  const names = namesIn(path) ?? [];
+  if (!names.every((name) => name === shareMarker || name.startsWith(".skyring-sync"))) {
+    return false;
+  }
+  for (const name of names) Deno.removeSync(join(path, name), { recursive: true });
+  Deno.removeSync(path);
+  return true;
+}
+
+/** Finds the "Shared with me" folder, even if the user has renamed it, or else creates it. */
+function findContainer(root: string, { container, shares }: ViewState): string {
+  const isMarked = (name: string) => readIfThere(join(root, name, containerMarker)) !== undefined;
+  if (isMarked(container)) return container;
+  const renamed = namesIn(root)?.find(isMarked);
+  if (renamed !== undefined) return renamed;
+  // No folder has the marker file that identifies "Shared with me", so create that file. If there
+  // are known shares, put it in the folder used before, or the shared files would be uploaded to
+  // the user's home folder. Otherwise pick an unused name, to leave the user's own folders alone.
+  const name = shares.length > 0 ? container : freeName(root, containerName);
+  Deno.mkdirSync(join(root, name), { recursive: true });
+  replaceText(join(root, name, containerMarker), "");
+  return name;
+}
+
+function freeName(parent: string, wanted: string): string {
+  for (let number = 1;; number++) {
+    const name = number === 1 ? wanted : `${wanted} ${number}`;
+    const path = join(parent, name);
+    if (infoAt(path) === undefined || isEmpty(path)) return name;
+  }
+}
+
+/** Whether a folder exists and contains nothing except a file manager's metadata. */
+function isEmpty(path: string): boolean {
+  return namesIn(path)?.every((name) => metadataNames.includes(name)) ?? false;
+}
+
+function saveView(root: string, state: ViewState): ViewState {
+  const [path, text] = [join(root, stateName), JSON.stringify(v.parse(stateShape, state))];
+  if (text !== readIfThere(path)) replaceText(path, text);
+  return state;
+}
+
+function namesIn(path: string): string[] | undefined {
+  return unlessMissing(() => [...Deno.readDirSync(path)].map(({ name }) => name));
+}
+
+function readIfThere(path: string): string | undefined {
+  return unlessMissing(() => Deno.readTextFileSync(path));
+}
+
+/** Runs `read`, and returns undefined if the path is missing or unreadable, like lost+found. */
+function unlessMissing<Result>(read: () => Result): Result | undefined {
+  try {
+    return read();
+  } catch (error) {
+    const isUnreadable = error instanceof Deno.errors.PermissionDenied ||
+      error instanceof Deno.errors.FilesystemLoop;
+    if (isUnreadable || isAbsence(error)) return undefined;
+    throw error;
+  }
+}
+
+function newId(): string {
+  return randomBytes(8).toString("hex");
+}

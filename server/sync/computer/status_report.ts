@@ -1,0 +1,124 @@
+// Summarizes the states of all synced folders in one report, whose size is bounded however many
+// folders and problems there are.
+
+import { hostname } from "node:os";
+import { sha256Text, toHex } from "../../../shared/base/hash.ts";
+import { printable } from "../../../shared/base/visible.ts";
+import { shareKey } from "../../../shared/team/computers/shares.ts";
+import {
+  type ReportedQuestion,
+  reportLimits,
+  type SyncDetails,
+  type SyncReport,
+} from "../../../shared/team/computers/sync_report.ts";
+import { failureOf } from "../../command/cli_failure.ts";
+import { failureLine } from "../../command/command.ts";
+import type { SyncProgress, SyncQuestion, SyncStatus } from "../sync_host.ts";
+
+/** The part of a report that does not come from the sync engines. */
+export interface Overview {
+  readonly id: string;
+  readonly root: string;
+  /** The pool folder to show in the report; by default, the first synced folder. */
+  readonly folder?: string;
+  readonly shares?: SyncDetails["shares"];
+  readonly errors?: readonly string[];
+  readonly notes?: readonly string[];
+}
+
+/** Generic texts for sync's confirmation prompts, sent to the dashboard with --hide-names. */
+const namelessQuestions: Readonly<Record<SyncQuestion["kind"], string>> = {
+  deletion: "Many files were deleted on one side.",
+  restore: "A restore reverted your changes, and this computer has further changes.",
+  rename: "A folder rename needs confirmation.",
+};
+
+/**
+ * Returns the ID under which a single-folder sync appears in the dashboard's list of computers. It
+ * is computed as in 0.6.0, so that the computer is not listed twice after an upgrade.
+ */
+export function syncIdOf(root: string): string {
+  return toHex(sha256Text(`${hostname()}:${root}`)).slice(0, 16);
+}
+
+/** A question ID that includes the folder, so that an answer never applies to another folder. */
+export function questionIdOf(folder: string, { id }: SyncQuestion): string {
+  return toHex(sha256Text(`${folder}\n${id}`)).slice(0, 32);
+}
+
+/** Builds a report. With --hide-names, it has counts but no file or folder names. */
+export function reportOf(
+  statuses: readonly SyncStatus[],
+  { flags, isStarting, finished = [], id, root, folder, shares, errors = [], notes = [] }:
+    & Overview
+    & {
+      readonly flags: ReadonlyMap<string, string>;
+      readonly isStarting: boolean;
+      /** The pool folders that have finished their first pass. */
+      readonly finished?: readonly string[];
+    },
+): SyncReport {
+  const isHidden = flags.has("hide-names");
+  const name = (text: string) => isHidden ? "" : shorten(text, reportLimits.name);
+  const first = <Item>(all: readonly Item[]) => all.slice(0, isHidden ? 0 : reportLimits.lines);
+  const lines = (all: string[]) => first(all).map((line) => shorten(line, reportLimits.line));
+  const broken = statuses.flatMap(({ error }) => error ? [failureOf(error).message] : []);
+  const folderErrors = [...new Set([...errors, ...broken])];
+  const failed = statuses.flatMap(({ failed }) => failed);
+  const conflicts = statuses.flatMap((one) => one.conflicts.map((copy) => `${one.folder}/${copy}`));
+  const questions = statuses.flatMap(({ folder, questions }) =>
+    questions.map((question): ReportedQuestion => ({
+      id: questionIdOf(folder, question),
+      folder: name(folder),
+      text: isHidden
+        ? `${namelessQuestions[question.kind]} The log on the computer lists the files.`
+        : shorten(question.text, reportLimits.question),
+      choices: question.choices
+        .map(({ value, label }) => ({ value, label: shorten(label, reportLimits.name) })),
+      suspicious: question.suspicious,
+    }))
+  ).sort((a, b) => (b.suspicious ?? 0) - (a.suspicious ?? 0));
+  return {
+    id,
+    computer: shorten(hostname(), reportLimits.name),
+    folder: name(folder ?? statuses[0]?.folder ?? ""),
+    isContinuous: !flags.has("once"),
+    failed: failed.length,
+    isWaiting: questions.length > 0,
+    details: {
+      root: name(root),
+      progress: totalProgress(statuses),
+      isStarting,
+      finished: isStarting
+        ? finished.slice(0, reportLimits.finished).map((one) => shareKey(name(one)))
+        : undefined,
+      errors: lines([...folderErrors, ...first(failed).map(failureLine)]),
+      failedFolders: folderErrors.length,
+      conflicts: first(conflicts).map(name),
+      conflictCount: conflicts.length,
+      notes: lines([...notes, ...statuses.flatMap(({ remarks }) => remarks)]),
+      questions: questions.slice(0, reportLimits.questions),
+      shares,
+    },
+  };
+}
+
+function totalProgress(statuses: readonly SyncStatus[]): SyncProgress | undefined {
+  const busy = statuses.filter(({ phase }) => phase === "scanning" || phase === "transferring");
+  if (busy.length === 0) return undefined;
+  const sum = (field: keyof SyncProgress): number =>
+    Math.max(0, Math.round(busy.reduce((total, one) => total + (one.progress?.[field] ?? 0), 0)));
+  return {
+    files: sum("files"),
+    filesTotal: sum("filesTotal"),
+    bytes: sum("bytes"),
+    bytesTotal: sum("bytesTotal"),
+  };
+}
+
+/** Shortens a message by removing its middle, because the end usually gives the reason. */
+function shorten(given: string, length: number): string {
+  const [text, half] = [printable(given), Math.floor((length - 1) / 2)];
+  if (text.length <= length) return text;
+  return `${text.slice(0, half)}…${text.slice(-half)}`.toWellFormed();
+}

@@ -1,0 +1,310 @@
+// `sync --all`: syncs a user's home folder and their selected shares under one local folder. Each
+// share has its own engine and state, so removing one can never look like deleting its files.
+
+import { join } from "node:path";
+import { localShareName, shareKey, sharesOf } from "../../../shared/team/computers/shares.ts";
+import { reportLimits } from "../../../shared/team/computers/sync_report.ts";
+import { type Caller, may } from "../../../shared/access/people/rights.ts";
+import { forEachConcurrent } from "../../platform/work/semaphore.ts";
+import {
+  CliFailure,
+  type ExitCode,
+  exitCodes,
+  failureOf,
+  misuse,
+} from "../../command/cli_failure.ts";
+import { changesAtOnce, type Command } from "../../command/command.ts";
+import { ReaderGone } from "../../command/terminal.ts";
+import { reasonOf } from "../../transfer/local/local_entry.ts";
+import { requireItsDisk } from "../sync_root.ts";
+import { ifKnown } from "../../command/folder_reports.ts";
+import type { CurrentLogin } from "./current_login.ts";
+import { DashboardLink } from "./dashboard_link.ts";
+import { FolderEngines, type FolderPlan } from "./folder_engines.ts";
+import { fetchCaller, type Instructions } from "./pool_updates.ts";
+import {
+  arrangeShares,
+  editShare,
+  isShareFolder,
+  type LocalShare,
+  type Offer,
+  openView,
+  readView,
+  strayNames,
+  type ViewState,
+} from "./share_folders.ts";
+import { ShareRemovals } from "./share_removals.ts";
+import { type Overview, syncIdOf } from "./status_report.ts";
+import { Wakeup } from "./wakeup.ts";
+
+interface View {
+  readonly command: Command;
+  readonly root: string;
+  readonly link: DashboardLink;
+  readonly engines: FolderEngines;
+  readonly removals: ShareRemovals;
+  readonly wakeup: Wakeup;
+  caller: Caller;
+  latest?: Instructions;
+  /** The dashboard instructions that were last applied, used to detect newer ones. */
+  applied?: Instructions | undefined;
+  /** The error to report if the home folder in the pool has its own "Shared with me". */
+  clash?: string | undefined;
+  /** The warnings that are already printed. */
+  warned: ReadonlySet<string>;
+}
+
+/**
+ * How often to check whether the user has created, renamed or removed a share's local folder. It is
+ * also the retry delay after a failure.
+ */
+const checkMs = 10_000;
+
+/** Runs until the signal aborts, or for one pass with --once. @throws {CliFailure} */
+export async function syncWholeView(login: CurrentLogin, root: string): Promise<ExitCode | void> {
+  const command = login.commandWith({});
+  const { signal, args: { flags } } = command;
+  await login.start(root);
+  const caller = await login.retry(() => {
+    if (!flags.has("reset")) requireItsDisk(root);
+    return fetchCaller(command.client, signal);
+  });
+  const state = openRoot(root, caller);
+  const wakeup = new Wakeup();
+  await using link = new DashboardLink(command, {
+    login,
+    overview: { id: state.id, root, folder: state.user.name, shares: selectionOf(root, state) },
+    onInstructions: (instructions) => {
+      view.latest = instructions;
+      wakeup.notify();
+    },
+  });
+  await using engines = new FolderEngines(command, { login, link });
+  const removals = new ShareRemovals(command, root);
+  const view: View = { command, root, link, engines, removals, wakeup, caller, warned: new Set() };
+  await link.start();
+  if (flags.has("once")) {
+    const problems = await update(view);
+    const [failure] = await engines.finish();
+    signal.throwIfAborted();
+    if (failure === undefined) removals.expire(readView(root).shares);
+    if (failure === undefined && problems === 0) return;
+    const code = failure === undefined ? exitCodes.failed : failureOf(failure).exitCode;
+    throw new CliFailure(code, `Cannot sync everything in ${root}: see above`);
+  }
+  for (; !signal.aborted; await wakeup.wait(signal, checkMs)) {
+    await update(view).catch((error) => {
+      if (error instanceof ReaderGone) throw error;
+      if (!signal.aborted) publish(view, { errors: [failureOf(error).message], notes: [] });
+    });
+  }
+  return exitCodes.interrupted;
+}
+
+function openRoot(root: string, caller: Caller): ViewState {
+  const { id, name } = caller;
+  if (id === undefined || name === undefined || !may(caller, "read", `${name}/`)) {
+    throw misuse(
+      "Cannot use --all: it needs a user's key that can read their home folder. Create one " +
+        'under "Connect a device", or sync a single folder without --all',
+    );
+  }
+  try {
+    Deno.mkdirSync(root, { recursive: true });
+    return openView(root, { id, name });
+  } catch (cause) {
+    if (cause instanceof CliFailure) throw cause;
+    const why = cause instanceof Deno.errors.AlreadyExists ? "it is not a folder" : reasonOf(cause);
+    throw new CliFailure(exitCodes.failed, `Cannot sync ${root}: ${why}`, { cause });
+  }
+}
+
+/**
+ * Applies the latest list of shares: it updates their local folders, and starts or stops syncing
+ * each one. @returns the number of errors found
+ */
+async function update(view: View): Promise<number> {
+  const { command, root, engines, link, latest } = view;
+  if (latest === undefined) return 0;
+  const [before, isNew] = [readView(root), latest !== view.applied];
+  const caller = isNew ? await fetchCaller(command.client, command.signal) : view.caller;
+  const moves = isNew && !differsOnlyInAnswers(view, { latest, caller })
+    ? await findMoves(command, { known: before.shares, ...latest })
+    : new Map();
+  const leaving = before.shares.filter(({ id, folder }) =>
+    moves.has(id) || !latest.shares.includes(folder)
+  );
+  await engines.stop((plan) => leaving.some(({ folder }) => folder === `${plan.folder}/`));
+  const writable = latest.shares.filter((folder) => may(caller, "delete", folder));
+  const state = arrangeShares(root, { ...latest, moves, writable });
+  const { container, user, shares } = state;
+  view.removals.expire(shares);
+  const active = shares.filter((one) => one.isSelected && latest.shares.includes(one.folder));
+  const host = { isReadOnly: () => !view.caller.mayWrite };
+  await engines.run([
+    { root, folder: user.name, skipped: [container], label: "", host },
+    ...active.map((share) => planOf(view, { share, active, container })),
+  ]);
+  // Apply the user's new permissions only after the restarts above. A share that was read-only may
+  // have locally deleted files. If its old sync gained write access, it would delete them from the
+  // pool. The restarted sync downloads them again instead.
+  view.caller = caller;
+  link.describe({ shares: selectionOf(root, state) });
+  if (isNew) link.retryStuck();
+  if (isNew || container !== before.container) view.clash = await findClash(command, state);
+  view.applied = latest;
+  const undone = await view.removals.undo(shares);
+  const errors = [
+    ...undone.errors,
+    ...view.clash === undefined ? [] : [view.clash],
+    ...strayNames(root, state).map((name) =>
+      `${container}/${name} is not synced, because it is not in a shared folder; move it elsewhere`
+    ),
+  ];
+  const notes = [...notesOn(state, { before, offered: latest.shares }), ...undone.notes];
+  publish(view, { errors, notes });
+  return errors.length;
+}
+
+/**
+ * Whether an update from the dashboard changes nothing but the user's answers to sync prompts. If
+ * so, the caller skips its check for renamed shared folders, which costs one request each.
+ */
+function differsOnlyInAnswers(
+  { applied, caller: previous }: View,
+  { latest, caller }: { readonly latest: Instructions; readonly caller: Caller },
+): boolean {
+  if (applied === undefined || applied.answers.length + latest.answers.length === 0) return false;
+  return JSON.stringify([applied.shares, applied.selection, previous]) ===
+    JSON.stringify([latest.shares, latest.selection, caller]);
+}
+
+function planOf(view: View, { share, active, container }: {
+  readonly share: LocalShare;
+  readonly active: readonly LocalShare[];
+  readonly container: string;
+}): FolderPlan {
+  const { id, folder, identity, writable, namedAt, name = "" } = share;
+  const root = join(view.root, container, name);
+  let restoresMissing = share.wasSuspended === true;
+  return {
+    root,
+    generation: JSON.stringify([identity, writable]),
+    folder: folder.slice(0, -1),
+    label: `${name}: `,
+    skipped: active.filter((other) => other !== share && other.folder.startsWith(folder))
+      .map((inner) => inner.folder.slice(folder.length, -1)),
+    onDeletionConfirmed: () => view.removals.confirmDeletions(id),
+    host: {
+      restoresMissing,
+      namedAt,
+      isReadOnly: (file) => !may(view.caller, "create", file),
+      isPresent: () => {
+        const isPresent = isShareFolder(root, id);
+        if (!isPresent) view.wakeup.notify();
+        return isPresent;
+      },
+      beforeDeleting: async (signal) => {
+        // Before deleting files in the pool, check that the user has not deselected this share in
+        // the dashboard. This computer may have missed that change while it was offline.
+        const selection = await view.link.fetchSelection(signal);
+        if (!selection?.deselect.includes(shareKey(folder))) return;
+        if (selection.id === readView(view.root).selectionId) return;
+        view.link.restartPoll();
+        throw new CliFailure(exitCodes.failed, `Cannot sync ${root}: it was deselected`);
+      },
+      onUploaded: (mtime) => view.removals.recordEdit(id, mtime),
+      tagDeletion: () => view.removals.recordDeletion(id),
+      onStatus: (status) => {
+        view.removals.recordStatus(id, status);
+        if (status.phase !== "idle" || !restoresMissing) return;
+        editShare(view.root, id, () => ({ wasSuspended: false }));
+        restoresMissing = false;
+      },
+    },
+  };
+}
+
+/** Asks the pool which of the known shares have been renamed, so that none is downloaded twice. */
+async function findMoves(
+  { client, signal }: Command,
+  { known, shares, now }: Instructions & { readonly known: readonly LocalShare[] },
+): Promise<Offer["moves"]> {
+  const moves = new Map<string, string | null>();
+  await forEachConcurrent(known, changesAtOnce, async ({ id, folder, namedAt }) => {
+    const move = await ifKnown(client.folders.movedSince(folder, namedAt));
+    if (!move?.isMoved) return;
+    if (move.to === null) moves.set(id, null);
+    else if (shares.includes(move.to)) {
+      // Say the share was renamed from `a/` to `b/`. Sync will record that its path was `b/` at
+      // time `now`, and follow later renames of `b/`. If `b/` was already renamed after `now`, that
+      // may have been a different folder. Postpone the update then, so two shares are not mixed up.
+      const later = await ifKnown(client.folders.movedSince(move.to, now));
+      if (!later?.isMoved) moves.set(id, move.to);
+    } else if (shares.includes(folder)) {
+      // The folder was renamed from `a/` to `b/`, but the user's shares still list only `a/`. Fetch
+      // that list again, since the rename may have been in progress. If it still has only `a/`,
+      // then `a/` is now a different folder, and must not be synced with the existing local copy.
+      const current = sharesOf(await fetchCaller(client, signal));
+      if (current.includes(folder) && !current.includes(move.to)) moves.set(id, null);
+    }
+  });
+  // If two shared folders were merged in the pool, sync the result with only one local folder.
+  const taken = new Set(
+    known.filter(({ id, name }) => !moves.has(id) && name).map((one) => one.folder),
+  );
+  for (const [id, to] of [...moves]) {
+    if (to === null) continue;
+    const other = known.find((one) => one.folder === to && !moves.has(one.id));
+    if (taken.has(to)) moves.set(id, null);
+    else if (other !== undefined) moves.set(other.id, null);
+    taken.add(to);
+  }
+  return moves;
+}
+
+async function findClash(
+  command: Command,
+  { user, container }: ViewState,
+): Promise<string | undefined> {
+  const prefix = `${user.name}/${container}/`;
+  const query = new URLSearchParams({ prefix, limit: "2" });
+  const { items } = await command.client.json("GET", `/api/files?${query}`);
+  if (!Array.isArray(items) || items.every(({ name }) => name === prefix)) return undefined;
+  return `${prefix} in the pool is not synced, because the local folder of that name contains ` +
+    "your shares; rename either folder";
+}
+
+function selectionOf(root: string, { shares, selectionId }: ViewState): Overview["shares"] {
+  const deselected = shares.filter(({ isSelected }) => !isSelected)
+    .slice(0, reportLimits.deselected).map(({ folder }) => shareKey(folder));
+  return { deselected, selectionId, replaces: syncIdOf(root) };
+}
+
+function notesOn(
+  { shares, container }: ViewState,
+  { before, offered }: { readonly before: ViewState; readonly offered: readonly string[] },
+): string[] {
+  return shares.flatMap(({ id, folder, name, isSelected }) => {
+    if (name === undefined) {
+      if (!before.shares.some((old) => old.id === id && old.isSelected && old.name)) return [];
+      return `${folder} was removed from this computer, and remains in the pool. To sync it ` +
+        `again, select it in the dashboard or create the folder ${container}/${
+          localShareName(folder)
+        }`;
+    }
+    if (isSelected && offered.includes(folder)) return [];
+    const why = offered.includes(folder) ? "is deselected" : "is no longer shared with you";
+    return `${folder} ${why}. Your copy in ${container}/${name} is kept, with any unsent edits, ` +
+      "but is not synced";
+  });
+}
+
+/** Sends the current errors and notes to the dashboard, and prints those not yet printed. */
+function publish(view: View, lines: Readonly<Record<"errors" | "notes", string[]>>): void {
+  const { terminal } = view.command;
+  for (const line of lines.errors) if (!view.warned.has(line)) terminal.warn(line);
+  for (const line of lines.notes) if (!view.warned.has(line)) terminal.remark(line);
+  view.warned = new Set([...lines.errors, ...lines.notes]);
+  view.link.describe(lines);
+}

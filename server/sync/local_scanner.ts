@@ -1,0 +1,410 @@
+// Keeps the sync database's list of local files up to date. A scan normally reads only the paths
+// reported as changed, and their parent folders. It reads the whole synced folder at startup, and
+// when ignore patterns change.
+//
+// A scan is not atomic, and watchers lose events, so a moved folder can seem deleted or duplicated.
+// Whenever a known entry vanishes or appears elsewhere, the scanner therefore rereads each folder
+// whose timestamps have changed. It repeats this until it finds no further move.
+
+import { join, relative } from "node:path";
+import { kindOf } from "../../shared/files/file_attributes.ts";
+import { foldCase } from "../../shared/sync/name_clashes.ts";
+import {
+  bare,
+  foldersAbove,
+  isFolder,
+  isSameStamp,
+  parentFolder,
+} from "../../shared/sync/sides.ts";
+import { readStart } from "../platform/disk/text_file.ts";
+import { sha256, toHex } from "../../shared/base/hash.ts";
+import type { Command } from "../command/command.ts";
+import { ignoreBytesMax } from "../transfer/local/ignore_file.ts";
+import { ignoreFileName, type IgnoreRules, ignoreRulesOf } from "../transfer/local/ignore_rules.ts";
+import {
+  type DiskHabits,
+  diskIdOf,
+  habitsOf,
+  mountPointsIn,
+} from "../transfer/local/local_disk.ts";
+import {
+  infoAt,
+  isAbsence,
+  type LocalEntry,
+  reasonOf,
+  stampOf,
+} from "../transfer/local/local_entry.ts";
+import { isPartName, lastSegment } from "../transfer/local/local_name.ts";
+import {
+  addIgnoreFile,
+  type LeftOut,
+  readChildren,
+  twinsIn,
+} from "../transfer/local/local_tree.ts";
+import { readUnsent, type UnsentList, unsentListName } from "../transfer/local/unsent_list.ts";
+import { conditions, type LocalRow, rangeOf, StateFailure, within } from "./state_database.ts";
+import { hasLegacyState } from "./state_file.ts";
+import { seeRoot } from "./sync_root.ts";
+import { identityOf, stateName, type SyncState } from "./sync_state.ts";
+
+/** How much of a folder to scan: children reported as changed, all children, or all descendants. */
+type Reach = "reported" | "children" | "descendants";
+
+interface Scan {
+  readonly database: SyncState["database"];
+  readonly isFull: boolean;
+  readonly mountPoints: ReadonlySet<string>;
+  /**
+   * The paths reported as changed. `children` indexes them by folder: for the path `a/b`, it maps
+   * the root to `a`, and `a/` to `b`.
+   */
+  readonly targets: ReadonlySet<string>;
+  readonly children: ReadonlyMap<string, ReadonlySet<string>>;
+  /** Whether a known file or folder has vanished, or has appeared under another name. */
+  sawMove: boolean;
+}
+
+interface Folder {
+  readonly name: string;
+  /** The folder's paths on disk. It has several if names differ only in Unicode normalization. */
+  readonly paths: readonly string[];
+  readonly device: number;
+  readonly habits: DiskHabits;
+  readonly reach: Reach;
+}
+
+/** The marker files that `sync --all` puts in each share's folder and in "Shared with me". */
+const shareMarkers = [`${stateName}-share`, `${stateName}-shares`];
+/** Names of files that can exclude a folder's contents from sync. Every scan looks for them. */
+const controlNames = [ignoreFileName, unsentListName, stateName, ...shareMarkers];
+/** The limit on rescans after a detected move, so that a scan ends even if files keep moving. */
+const secondLooksMax = 8;
+/** The limit on changed names kept in memory. Beyond it, a full scan is done instead. */
+export const reportedMax = 10_000;
+const noStamp = { size: 0, mtime: 0, ctime: 0, inode: 0 };
+
+/** The scanner of one synced folder, for the lifetime of a process. */
+export class LocalScanner {
+  rules: IgnoreRules;
+  unsent: UnsentList[] = [];
+  /** When the last full scan ended, on the steady clock, and how long it took. */
+  lastFullScan = { at: 0, ms: 0 };
+  /** Increases whenever a scan finds a change. */
+  changes = 0;
+  readonly #command: Command;
+  readonly #root: string;
+  readonly #id = crypto.randomUUID();
+  readonly #habits = new Map<string, DiskHabits>();
+  /** Content hashes of ignore files and other exclusion lists, by path, for detecting edits. */
+  readonly #controls = new Map<string, { readonly name: string; readonly hash: string }>();
+  #reported = new Set<string>();
+  /** The paths of files and folders that may have moved. The next scan reads them recursively. */
+  readonly #moved = new Set<string>();
+  /** The root folder's identity at the last full scan; undefined if a full scan is needed. */
+  #scanned: string | undefined;
+
+  constructor(command: Command, root: string) {
+    this.#command = command;
+    this.#root = root;
+    this.rules = ignoreRulesOf(command, { hasLitter: true });
+  }
+
+  /** The names of all files that exclude other files from upload, such as ignore files. */
+  get controlFiles(): string[] {
+    return [...this.#controls.values()].map(({ name }) => name);
+  }
+
+  /** Marks local paths as changed, so that the next scan reads them. */
+  report(names: Iterable<string>): void {
+    for (const name of names) this.#reported.add(bare(name));
+    if (this.#reported.size > reportedMax) this.invalidate();
+  }
+
+  /** Schedules a recursive scan of a moved path, since changes inside it may have been missed. */
+  reportMoved(name: string): void {
+    this.#moved.add(name);
+    this.report([name]);
+  }
+
+  /** Makes the next scan read the whole synced folder. */
+  invalidate(): void {
+    this.#scanned = undefined;
+    this.#reported.clear();
+    this.#moved.clear();
+  }
+
+  /** How the disk that is mounted at a path treats names and permissions. */
+  habitsAt(path: string, disk: string | number): DiskHabits {
+    const habits = this.#habits.get(`${disk} ${path}`) ?? habitsOf(path);
+    this.#habits.set(`${disk} ${path}`, habits);
+    return habits;
+  }
+
+  /** Updates the local tree. @throws if the root or its ignore file cannot be read */
+  update(state: SyncState): void {
+    const reported = [...this.#reported, ...state.mounts.map(([name]) => bare(name))];
+    this.#reported = new Set();
+    const { inode, born, device } = seeRoot(this.#root);
+    const root = `${device} ${inode} ${born}`;
+    const isOutdated = () =>
+      this.#scanned !== root || this.#id !== state.scanId ||
+      this.#controls.entries().some(([path, { hash }]) => hashOfControl(path) !== hash);
+    try {
+      let isInDoubt = isOutdated() || this.#scan(state, reported) || !this.#scanned;
+      for (let look = 0; isInDoubt; look++) {
+        if (isOutdated()) this.#scanAll(state, root);
+        if (look === secondLooksMax) break;
+        isInDoubt = this.#scan(state, this.#changedFolders(state)) || !this.#scanned;
+      }
+    } catch (error) {
+      this.invalidate();
+      throw error;
+    }
+    this.#moved.clear();
+  }
+
+  #scanAll(state: SyncState, root: string): void {
+    const { database } = state;
+    const startedAt = this.#command.now();
+    const synced = new Set(database.synced.names("instr(name, ?) > 0", ignoreFileName));
+    this.rules = ignoreRulesOf(this.#command, { hasLitter: true, synced });
+    this.unsent = [];
+    this.#controls.clear();
+    this.#scan(state, undefined);
+    // Queue previously ignored files for syncing, since the ignore patterns may no longer match
+    // them.
+    database.run(`INSERT OR IGNORE INTO dirty
+      SELECT name FROM remote WHERE name NOT IN (SELECT name FROM synced)
+      UNION ALL SELECT name FROM synced WHERE wasIgnored`);
+    [this.#scanned, state.scanId] = [root, this.#id];
+    this.lastFullScan = { at: this.#command.now(), ms: this.#command.now() - startedAt };
+  }
+
+  #changedFolders({ database }: SyncState): string[] {
+    const changed = database.local.where(conditions.isFolder).filter(([name, row]) => {
+      try {
+        const stamp = stampOf(Deno.lstatSync(pathOfRow(this.#root, [name, row])));
+        return row.isRecent || !isSameStamp({ ...stamp, size: 0 }, row);
+      } catch {
+        return true; // Reading the folder again records the error.
+      }
+    });
+    return ["", ...changed.map(([name]) => bare(name))];
+  }
+
+  /**
+   * Scans the given local paths, or the whole synced folder if `names` is undefined.
+   * @returns whether a file or folder may have been moved
+   */
+  #scan({ database }: SyncState, names: readonly string[] | undefined): boolean {
+    if (names?.length === 0) return false;
+    const [targets, children] = [new Set(names), new Map<string, Set<string>>()];
+    for (let name of targets) {
+      for (; name !== ""; name = bare(parentFolder(name))) {
+        const folder = parentFolder(name);
+        children.set(folder, (children.get(folder) ?? new Set<string>()).add(lastSegment(name)));
+      }
+    }
+    const [root, isFull] = [this.#root, names === undefined];
+    const mountPoints = mountPointsIn(root);
+    const scan = { database, isFull, mountPoints, targets, children, sawMove: false };
+    const device = Deno.statSync(root).dev;
+    const reach = isFull ? "descendants" : targets.has("") ? "children" : "reported";
+    const habits = this.habitsAt(root, device);
+    this.#visit(scan, { name: "", paths: [root], device, habits, reach });
+    return scan.sawMove;
+  }
+
+  /** Scans a folder into the database. @returns false if it is synced separately, and so skipped */
+  #visit(scan: Scan, folder: Folder): boolean {
+    const { name: above, habits } = folder;
+    const only = folder.reach === "reported"
+      ? [...scan.children.get(above) ?? [], ...controlNames]
+      : undefined;
+    const found: (LocalEntry | LeftOut)[][] = [];
+    for (const path of folder.paths) {
+      const children = listFolder(path, { only, habits });
+      if (above !== "" && isSyncedSeparately(scan, { name: above, path, children })) return false;
+      for (const { name } of children) this.#readControl(scan, { folder: path, above, name });
+      found.push(readChildren(children, { folder: path, above, rules: this.rules }));
+    }
+    const known = knownChildren(scan, { ...folder, only });
+    const present = new Set<string>();
+    for (const twins of Map.groupBy(found.flat(), ({ inner }) => bare(inner)).values()) {
+      const entries = twins.filter((one): one is LocalEntry => !("kind" in one));
+      const skipped = twins.find((one) => "kind" in one) ??
+        (entries.length > 1 ? twinsIn(entries)[0] : undefined);
+      const { changes } = this;
+      const name = skipped
+        ? this.#storeSkipped(scan, skipped)
+        : this.#storeEntry(scan, { folder, entries });
+      if (name === undefined) continue;
+      present.add(name);
+      const isNew = !known.has(name) || !isFolder(name) && this.changes !== changes;
+      if (isNew && entries[0]) scan.sawMove ||= isKnownElsewhere(scan, entries[0]);
+    }
+    for (const name of known.difference(present)) this.#forget(scan, name);
+    return true;
+  }
+
+  #readControl(
+    { isFull }: Scan,
+    { folder, above, name }: Readonly<Record<"folder" | "above" | "name", string>>,
+  ): void {
+    if (name !== ignoreFileName && name !== unsentListName) return;
+    const path = join(folder, name);
+    if (!isFull) return this.#controls.has(path) ? undefined : this.invalidate();
+    const hash = hashOfControl(path);
+    if (name === ignoreFileName) addIgnoreFile(this.rules, { folder, above });
+    else this.unsent.push({ folder, above, names: readUnsent(folder) });
+    this.#controls.set(path, { name: above + name, hash });
+  }
+
+  /** Records a scanned file or folder. @returns its stored name, or undefined if it has vanished */
+  #storeEntry(
+    scan: Scan,
+    { folder, entries }: { readonly folder: Folder; readonly entries: readonly LocalEntry[] },
+  ): string | undefined {
+    const [entry] = entries;
+    if (entry === undefined) return undefined;
+    const { inner: name, path, device } = entry;
+    const folded = folder.habits.ignoresCase ? foldCase(bare(name)) : undefined;
+    if (!isFolder(name)) {
+      const mode = folder.habits.fakesModes && kindOf(entry) === "file" ? undefined : entry.mode;
+      return this.#store(scan, { ...entry, folded, mode, device: undefined });
+    }
+    const old = scan.database.local.get(name);
+    const isOther = old?.inode !== entry.inode || old.born !== entry.born || old.device !== device;
+    if (isOther && old !== undefined) scan.sawMove = true;
+    const hasChanged = folder.reach === "children" && old && !isSameStamp(entry, old);
+    const reach = this.#moved.delete(bare(name)) || isOther || folder.reach === "descendants"
+      ? "descendants"
+      : hasChanged || scan.targets.has(bare(name))
+      ? "children"
+      : "reported";
+    const isMount = device !== folder.device || scan.mountPoints.has(path);
+    const disk = isMount ? diskIdOf(entry) : undefined;
+    const place = { inner: bare(name), path, isDirectory: true };
+    try {
+      const habits = disk === undefined ? folder.habits : this.habitsAt(path, disk);
+      const inner = { name, paths: entries.map((one) => one.path), device, habits, reach } as const;
+      if ((reach !== "reported" || scan.children.has(name)) && !this.#visit(scan, inner)) {
+        return this.#storeSkipped(scan, { ...place, kind: "nested" });
+      }
+    } catch (error) {
+      if (error instanceof StateFailure) throw error;
+      if (!isAbsence(error)) return this.#storeSkipped(scan, { ...place, kind: "unread", error });
+      return void this.#forget(scan, name);
+    }
+    // If only some of the folder's entries were read, keep its old timestamps. A later scan
+    // compares them with the disk to decide whether to list the whole folder again.
+    const { mtime, ctime, isRecent } = reach === "reported" && old ? old : entry;
+    return this.#store(scan, { ...entry, mtime, ctime, isRecent, folded, disk });
+  }
+
+  #storeSkipped(scan: Scan, { kind, error, ...place }: LeftOut): string | undefined {
+    // Skip the sync state's own files: recording them would change the state in every pass.
+    if (kind === "own" && !place.inner.includes("/") && !isPartName(place.inner)) return undefined;
+    if (place.isDirectory) scan.database.local.deleteWhere(...within(`${place.inner}/`));
+    const reason = kind === "unread" ? reasonOf(error) : undefined;
+    return this.#store(scan, { ...place, ...noStamp, skipped: kind, error: reason });
+  }
+
+  #store(scan: Scan, row: Omit<LocalRow, "depth"> & Pick<LocalEntry, "inner" | "path">): string {
+    const { inner: name, path } = row;
+    const spelling = path === path.normalize("NFC") ? undefined : relative(this.#root, path);
+    const depth = foldersAbove(name).length;
+    if (scan.database.local.set(name, { ...row, spelling, depth })) this.changes++;
+    return name;
+  }
+
+  #forget(scan: Scan, name: string): void {
+    const { local, synced } = scan.database;
+    // The vanished entry may have been moved. Flag that for a folder, a synced file, or a file that
+    // was also scanned at another path, as happens when its parent folder was just renamed.
+    scan.sawMove ||= isFolder(name) || synced.has(name) ||
+      isKnownElsewhere(scan, { ...noStamp, ...local.get(name), inner: name });
+    if (isFolder(name)) local.deleteWhere(...within(name));
+    else local.delete(name);
+    this.changes++;
+  }
+}
+
+/** Returns the disk path of the file or folder that a row of the `local` table describes. */
+export function pathOfRow(root: string, [name, row]: readonly [string, LocalRow]): string {
+  return join(root, row.spelling ?? bare(name));
+}
+
+/**
+ * Lists a local folder. If `only` is given, it returns just the entries with those names, ignoring
+ * differences in Unicode normalization and, on a case-insensitive disk, in case.
+ */
+function listFolder(
+  path: string,
+  { only, habits }: { readonly only: readonly string[] | undefined; readonly habits: DiskHabits },
+): Pick<Deno.DirEntry, "name" | "isDirectory">[] {
+  if (only === undefined) return [...Deno.readDirSync(path)];
+  const keyOf = (name: string) => habits.ignoresCase ? foldCase(name) : name.normalize("NFC");
+  const keys = new Set(only.map(keyOf));
+  try {
+    if (!habits.ignoresCase && only.every((name) => /^[ -~]+$/.test(name))) {
+      return [...keys].flatMap((name) => {
+        // Skip "." and "..": a name may come from the pool, and must not escape the folder.
+        const info = /^\.\.?$/.test(name) ? undefined : infoAt(join(path, name));
+        return info === undefined ? [] : [{ name, isDirectory: info.isDirectory }];
+      });
+    }
+  } catch {
+    // Fall back to listing the folder, which throws only if the folder itself is unreadable.
+  }
+  return [...Deno.readDirSync(path)].filter(({ name }) => keys.has(keyOf(name)));
+}
+
+/**
+ * Whether a subfolder is synced on its own, so that this sync must skip it. That is the case if it
+ * has its own sync state file, or is managed by `sync --all`.
+ *
+ * Exception: releases up to 0.6.0 did not skip such subfolders. One that has a state file from
+ * those releases, and is already part of this sync, therefore stays included.
+ */
+function isSyncedSeparately(
+  { database: { remote, synced, folders } }: Scan,
+  { name, path, children }: { name: string; path: string; children: readonly { name: string }[] },
+): boolean {
+  if (children.some((child) => shareMarkers.includes(child.name))) return true;
+  if (!children.some((child) => child.name === stateName)) return false;
+  if (!hasLegacyState(path)) return true;
+  const { inode, born } = identityOf(path);
+  return !remote.hasWithin(name) && !synced.hasWithin(name) &&
+    folders.names("inode = ? AND born = ?", inode, born).length === 0;
+}
+
+function knownChildren(
+  { database: { local } }: Scan,
+  { name: above, habits, only }: Folder & { readonly only: readonly string[] | undefined },
+): Set<string> {
+  const depth = above.split("/").length - 1;
+  return new Set(
+    only?.filter((child) => child !== "").flatMap((child) => [
+      ...local.names("name IN (?1, ?1 || '/')", above + child),
+      ...habits.ignoresCase ? local.names("folded = ?", foldCase(above + child)) : [],
+    ]) ?? local.names("depth = ? AND name > ? AND name < ?", depth, ...rangeOf(above)),
+  );
+}
+
+function isKnownElsewhere(
+  { database, isFull }: Scan,
+  { inner, inode, born }: Pick<LocalEntry, "inner" | "inode" | "born">,
+): boolean {
+  const tree = isFolder(inner) ? database.folders : database.synced;
+  return !isFull && inode !== 0 &&
+    tree.names("inode = ? AND born = ? AND name != ? LIMIT 1", inode, born ?? 0, inner).length > 0;
+}
+
+function hashOfControl(path: string): string {
+  try {
+    return Deno.statSync(path).isFile ? toHex(sha256(readStart(path, ignoreBytesMax))) : "no file";
+  } catch (error) {
+    return reasonOf(error);
+  }
+}

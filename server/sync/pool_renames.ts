@@ -1,0 +1,284 @@
+// Applies the pool's folder renames to the local disk, in order, before any file is compared. Local
+// edits that are not yet uploaded thus move with their folder, instead of being uploaded to a new
+// folder that has taken the old name.
+//
+// Each rename is flushed to disk before the sync state is updated. After a crash between these
+// steps, sync finds the renamed folder by its inode, and only updates the state.
+
+import { dirname, join } from "node:path";
+import { renamed } from "../../shared/jobs/folders/attachment.ts";
+import { type FolderRename, temporaryName } from "../../shared/sync/folder_renames.ts";
+import { bare, foldersAbove, parentFolder, topOf } from "../../shared/sync/sides.ts";
+import { flushNames } from "../platform/disk/flush.ts";
+import { ignoreRulesOf } from "../transfer/local/ignore_rules.ts";
+import { pathFinder } from "../transfer/local/local_disk.ts";
+import { ChangedMeanwhile, changedMeanwhile, infoAt } from "../transfer/local/local_entry.ts";
+import { listIgnored } from "../transfer/local/pattern_changes.ts";
+import {
+  freeConflictName,
+  isReplaced,
+  isTakenByOther,
+  locateFolder,
+  removeEmptyFolders,
+  takenInPool,
+} from "./local_folders.ts";
+import { queueMissedRenames } from "./missed_renames.ts";
+import { conditions, rangeOf, type StateDatabase, within } from "./state_database.ts";
+import type { Pass } from "./sync_pass.ts";
+import { isStalled, type PoolRename } from "./sync_state.ts";
+import { loadSides } from "./sync_survey.ts";
+
+/** The retry limit for renames that fail because the user moves a folder at the same time. */
+const racesMax = 8;
+const { isUntouched } = conditions;
+
+/** Applies the pool's finished folder renames locally. @returns whether it applied any */
+export async function followPoolRenames(pass: Pass): Promise<boolean> {
+  const { state, scanner } = pass;
+  for (let races = 0, hasApplied = false;;) {
+    const next = state.renames.find(({ isCommitted }) => isCommitted);
+    if (next === undefined) {
+      if (state.hasFeedGap && await queueMissedRenames(pass)) continue;
+      state.renames = state.renames.filter((one) => !isStalled(one));
+      return hasApplied;
+    }
+    const { from, to } = next;
+    if (!isStalled(next) && hasBothNames(state.database, next)) return hasApplied;
+    const at = state.renames.indexOf(next);
+    if (from !== null && to !== null && from.startsWith(to)) {
+      const between = temporaryName(to, takenInPool(state.database));
+      state.renames.splice(at, 1, { ...next, to: between }, { ...next, from: between });
+      continue;
+    }
+    scanner.report([from, to].flatMap((name) => name ? [name, locateFolder(state, name)] : []));
+    scanner.update(state);
+    try {
+      next.isBlocked = to !== null && await applyRename(pass, { ...next, to }) === "blocked";
+      if (!next.isBlocked) state.renames.splice(at, 1);
+    } catch (error) {
+      if (!(error instanceof ChangedMeanwhile) || ++races > racesMax) throw error;
+    }
+    scanner.update(state);
+    if (next.isBlocked) return hasApplied;
+    pass.commit();
+    hasApplied = true;
+  }
+}
+
+/**
+ * Whether the pool has the same file in both folder `from` and folder `to`, which means that the
+ * rename of the folder is still in progress.
+ */
+function hasBothNames(database: StateDatabase, { from, to }: PoolRename): boolean {
+  return from !== null && to !== null && database.number(
+        `SELECT 1 FROM remote AS old CROSS JOIN remote AS new
+        ON new.name = ?3 || substr(old.name, length(?1) + 1) AND new.id = old.id
+        WHERE old.name >= ?1 AND old.name < ?2 LIMIT 1`,
+        ...rangeOf(from),
+        to,
+      ) > 0;
+}
+
+async function applyRename(
+  pass: Pass,
+  rename: PoolRename & { to: string },
+): Promise<"blocked" | void> {
+  const { state, state: { database: { local } } } = pass;
+  const { from, to, isOwn } = rename;
+  // Map a pool path to a local path, allowing for a parent folder that the user has renamed
+  // locally. For example, `a/x/` maps to `b/x/` after a local rename of `a/` to `b/`.
+  const placeOf = (name: string) =>
+    locateFolder(state, parentFolder(name)) + name.slice(parentFolder(name).length);
+  if (from !== null && !isOwn && parentFolder(from) !== parentFolder(to)) {
+    detachMovedFolders(pass, { from, places: [placeOf(from), placeOf(to)] });
+  }
+  const source = from === null ? "" : locateFolder(state, from);
+  const target = placeOf(to);
+  const isDone = from !== null && (isOwn || source !== placeOf(from) || source === target ||
+    !local.has(source) && local.has(target) && hasSameFiles(state.database, { from, to: target }));
+  if (!isDone) {
+    if (local.has(target) && isStillInPool(state.database, to)) return;
+    if (!source.startsWith(target) && !await makeWay(pass, { to, target })) return "blocked";
+    if (from === null || !isSamePoolFolder(state.database, from)) return;
+    if (!local.has(source) || isTakenByOther(state, { name: from, place: source })) return;
+    const isCycle = target.startsWith(source) || source.startsWith(target);
+    if (!isCycle && !renameOnDisk(pass, { from: source, to: target })) return;
+  }
+  if (from === null) return;
+  await flushNames([source, target].map((name) => join(pass.root, name)));
+  renameInState(pass, { from, to });
+  if (!isOwn) pass.tally.addChange();
+}
+
+/**
+ * Handles a folder that was moved to one path locally and to another in the pool. It removes the
+ * folder from the sync state, so the local folder is uploaded as a separate copy. Merging the two
+ * could expose new files, since different people may have access to the two destinations.
+ * @param places the expected local paths of `from`, before and after the pool's move
+ */
+function detachMovedFolders(
+  { command, state, state: { database } }: Pass,
+  { from, places }: { readonly from: string; readonly places: readonly string[] },
+): void {
+  for (const name of database.folders.names(...within(from)).sort()) {
+    if (!database.folders.has(name)) continue;
+    const place = locateFolder(state, name);
+    if (places.some((one) => name === from ? place === one : place.startsWith(one))) continue;
+    for (const tree of [database.folders, database.synced]) tree.deleteWhere(...within(name));
+    command.terminal.warn(
+      `${name} was moved both here and in the pool; keeping ${place} as a separate copy`,
+    );
+  }
+}
+
+/**
+ * Whether the pool still has any of a folder's synced files under the same name. That happens after
+ * a merge of folders, or when the folder was renamed back.
+ */
+function isStillInPool({ synced }: StateDatabase, folder: string): boolean {
+  const hasSameId = "EXISTS (SELECT 1 FROM remote WHERE name = synced.name AND id = synced.id)";
+  const condition = `name > ? AND name < ? AND (${isUntouched} OR ${hasSameId}) LIMIT 1`;
+  return synced.names(condition, ...rangeOf(folder)).length > 0;
+}
+
+/**
+ * Whether the local folder `to` has a file with the same relative name and size as a synced file of
+ * `from`. This detects a completed rename on file systems without stable inodes.
+ */
+function hasSameFiles(database: StateDatabase, { from, to }: FolderRename): boolean {
+  return !database.folders.get(from)?.born && database.number(
+        `SELECT 1 FROM synced CROSS JOIN local ON local.size = synced.size
+        AND local.name = ?3 || substr(synced.name, length(?1) + 1)
+        WHERE synced.name >= ?1 AND synced.name < ?2 LIMIT 1`,
+        ...rangeOf(from),
+        to,
+      ) > 0;
+}
+
+/**
+ * Whether a rename of the pool path `folder` concerns the folder that this computer has synced. It
+ * may instead concern an unrelated folder that had the same path at another time.
+ */
+function isSamePoolFolder(database: StateDatabase, folder: string): boolean {
+  if (!database.synced.hasWithin(folder)) return database.folders.get(folder)?.isInPool === true;
+  return database.synced.names(
+    `name >= ? AND name < ? AND NOT ${isUntouched} AND (
+      EXISTS (SELECT 1 FROM remote WHERE remote.id = synced.id) OR
+      EXISTS (SELECT 1 FROM remote WHERE remote.cid = synced.cid AND (size > 0 OR id IS NULL))
+    ) LIMIT 1`,
+    ...rangeOf(folder),
+  ).length > 0;
+}
+
+/**
+ * Moves a local folder to a conflict name, because another folder was renamed to its name in the
+ * pool. Merging the two would expose unsent files to the other folder's readers.
+ * @returns whether the name is now free
+ */
+async function makeWay(
+  pass: Pass,
+  { to, target }: { to: string; target: string },
+): Promise<boolean> {
+  const { state, root, state: { database } } = pass;
+  const aside = `${freeConflictName(target, { database, pathOf: pathFinder(root) })}/`;
+  let place = locateFolder(state, to);
+  if (database.local.has(target)) {
+    const isEmpty = database.local.names(
+      `NOT ${conditions.isFolder} AND name > ? AND name < ? LIMIT 1`,
+      ...rangeOf(target),
+    ).length === 0;
+    if (isEmpty) removeEmptyFolders(pass, database.local.names(...within(target)));
+    const isOccupied = infoAt(pathFinder(root)(bare(target))) !== undefined;
+    if (isOccupied && !renameOnDisk(pass, { from: target, to: aside })) return false;
+    await flushNames([join(root, aside)]);
+  }
+  if (place === target || database.remote.hasWithin(place) || database.synced.hasWithin(place)) {
+    place = aside;
+  }
+  renameInState(pass, { from: to, to: place });
+  // The folder got its conflict name only on this computer. Clear `formerAt` for it and its
+  // subfolders, which stops sync from looking up renames of their old paths in the pool.
+  database.run(
+    "UPDATE folders SET formerAt = NULL WHERE name >= ? AND name < ?",
+    ...rangeOf(place),
+  );
+  return true;
+}
+
+/** Renames a local folder. @returns false if its files must be moved one by one instead */
+function renameOnDisk(pass: Pass, rename: FolderRename): boolean {
+  const { command, root, scanner, state: { database } } = pass;
+  const { from, to } = rename;
+  const { here, held, mounts, away } = loadSides(pass, [from, to]);
+  const source = here.get(from);
+  const isBlocked = [from, to].some((name) => topOf(name, held) !== undefined) ||
+    mounts.has(from) || scanner.rules.ignores(to) ||
+    [...foldersAbove(to), to].some((name) => here.has(bare(name)));
+  const skipped = database.local.where(
+    "name > ? AND name < ? AND skipped != 'own'",
+    ...rangeOf(from),
+  )
+    .map(([name, { isDirectory }]) => isDirectory ? `${name}/` : name);
+  const excluded = ignoreRulesOf(command, { hasLitter: false });
+  const losesExclusion = skipped
+    .some((name) => excluded.ignores(name) && !excluded.ignores(renamed(name, rename)));
+  if (source === undefined || isBlocked || losesExclusion) return false;
+  scanner.report([from, to]);
+  for (const name of [from, ...foldersAbove(to)]) {
+    const folder = here.get(name);
+    if (folder !== undefined && isReplaced(folder)) throw changedMeanwhile(folder.path);
+  }
+  try {
+    const path = pathFinder(root)(bare(to));
+    if (infoAt(path) !== undefined) throw changedMeanwhile(path);
+    // Patterns that name the old folder no longer match its ignored files.
+    if (skipped.length + away.length > 0) listIgnored(command, { root, folders: [from], away });
+    Deno.mkdirSync(dirname(path), { recursive: true });
+    Deno.renameSync(source.path, path);
+  } catch {
+    // The folder rename failed, so its files must be moved one by one. Retry instead if the user
+    // has just created a folder at the destination, since moving the files would merge the two
+    // folders.
+    scanner.update(pass.state);
+    const isTaken = !here.has(to) && database.local.has(to);
+    if (isTaken) throw changedMeanwhile(source.path);
+    return false; // The steps for single files report what is wrong.
+  }
+  removeEmptyFolders(pass, foldersAbove(from).filter((name) => !database.remote.hasWithin(name)));
+  if (!command.terminal.quiet) command.terminal.say(`renamed ${from} to ${to} locally`);
+  return true;
+}
+
+/**
+ * Applies a folder rename, say `a/` to `b/`, to the sync state. If `a/x` was uploaded after the
+ * pool's rename, its entry stays `a/x` although the local file is now `b/x`. Sync then sees a local
+ * move, and moves the file in the pool too.
+ */
+function renameInState({ state }: Pass, rename: FolderRename): void {
+  const { database } = state;
+  const values = [...rangeOf(rename.from), rename.to];
+  const newName = "?3 || substr(name, length(?1) + 1)";
+  const isInside = "name >= ?1 AND name < ?2";
+  const hasMoved = `${isInside} AND (NOT ${isUntouched} OR ${conditions.hasNewName})`;
+  database.run(
+    `UPDATE folders SET formerName = name, formerAt = (
+      SELECT max(modifiedAt) FROM synced WHERE wasMoved IS NULL AND NOT ${isUntouched}
+      AND name >= folders.name AND name < substr(folders.name, 1, length(folders.name) - 1) || '0'
+    ) WHERE ${isInside} AND formerAt IS NULL`,
+    ...rangeOf(rename.from),
+  );
+  for (const table of ["synced", "folders"]) {
+    database.run(
+      `INSERT OR IGNORE INTO dirty SELECT name FROM ${table} WHERE ${isInside}
+      UNION ALL SELECT ${newName} FROM ${table} WHERE ${isInside}`,
+      ...values,
+    );
+  }
+  database.run(
+    `UPDATE OR REPLACE synced SET name = ${newName}, wasMoved = 1 WHERE ${hasMoved}`,
+    ...values,
+  );
+  database.run(`UPDATE OR REPLACE folders SET name = ${newName} WHERE ${isInside}`, ...values);
+  state.mounts = state.mounts.map(([name, disk]) => [renamed(name, rename), disk]);
+  state.suspects = state.suspects.map((name) => renamed(name, rename));
+}

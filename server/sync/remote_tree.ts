@@ -1,0 +1,218 @@
+// Keeps the remote tree up to date from the change feed, and queues the folder renames that the
+// feed reports. It lists the pool only if there is no usable cursor, or the node has no feed.
+
+import { hasCode, SkyringError } from "../../shared/base/errors.ts";
+import { kindOf, modeOf } from "../../shared/files/file_attributes.ts";
+import { waitFor } from "../../shared/peer/wait.ts";
+import { bare, isFolder } from "../../shared/sync/sides.ts";
+import type { ChangePage, RenameCondition } from "../../web/client/changes.ts";
+import type { KnownFile } from "../../web/client/file_info.ts";
+import type { Command } from "../command/command.ts";
+import { ifKnown } from "../command/folder_reports.ts";
+import type { SyncState } from "./sync_state.ts";
+
+/** One busy node is enough for an incomplete list, and `--once` has no later pass. */
+const retryPausesMs = [250, 1_000];
+/**
+ * How often to check the change feed for folder renames while files are being transferred, so that
+ * transfers to a renamed folder stop early.
+ */
+const renameCheckMs = 1_000;
+
+/** Maintains the local copy of the pool's file list during a pass. Methods throw SkyringError. */
+export class RemoteTree {
+  readonly #command: Command;
+  readonly #prefix: string;
+  readonly #state: SyncState;
+  /**
+   * Change feed pages that were read during file transfers. They are applied only after the results
+   * of the transfers are in the sync state.
+   */
+  readonly #pages: ChangePage[] = [];
+  #isDistrusted = false;
+  #checkedAt = -Infinity;
+  #check: Promise<void> | undefined;
+  #hasRenames = false;
+
+  constructor(command: Command, { folder, state }: { folder: string; state: SyncState }) {
+    this.#command = command;
+    this.#prefix = `${folder}/`;
+    this.#state = state;
+  }
+
+  /** Reads all changes. @throws {SkyringError} no_quorum if some may be missing */
+  async update(): Promise<void> {
+    const { signal, now } = this.#command;
+    // Let a background read of the feed finish, so that its pages are applied in order.
+    await this.#check;
+    for (const pauseMs of [...retryPausesMs, undefined]) {
+      try {
+        if (!await this.#readFeed() || this.#isDistrusted) await this.#list();
+        break;
+      } catch (error) {
+        if (pauseMs === undefined || !hasCode(error, "no_quorum")) throw error;
+        await waitFor(pauseMs, signal);
+        signal.throwIfAborted();
+      }
+    }
+    const state = this.#state;
+    state.requested = state.requested.filter(({ from, to }) =>
+      state.renames.some((one) => !one.isCommitted && one.from === from && one.to === to)
+    );
+    [this.#checkedAt, this.#hasRenames] = [now(), false];
+  }
+
+  /**
+   * Whether a folder may have been renamed since update(), which invalidates the current plan. If
+   * `waits` is false, it returns the last known result and reads the feed in the background.
+   */
+  async hasNewRenames({ waits = true } = {}): Promise<boolean> {
+    const { now } = this.#command;
+    if (this.#state.cursor !== undefined && now() - this.#checkedAt > renameCheckMs) {
+      this.#checkedAt = Infinity;
+      this.#check = this.#readAhead().catch(() => true).then((hasRenames) => {
+        if (!hasRenames) this.#checkedAt = now();
+        this.#hasRenames = hasRenames;
+      });
+    }
+    if (waits) await this.#check;
+    return this.#hasRenames;
+  }
+
+  /**
+   * A precondition for writes to the pool. It makes a write fail if the file's folder has been
+   * renamed since sync planned the write.
+   */
+  get condition(): RenameCondition {
+    const { cursor } = this.#pages.findLast(({ renames }) => renames.length === 0) ?? this.#state;
+    return { unlessRenamed: cursor };
+  }
+
+  /** Makes the next update() list the whole pool folder instead of relying on the change feed. */
+  distrust(): void {
+    this.#isDistrusted = true;
+  }
+
+  /** Updates one path in the local copy of the pool's file list. A null `file` means deleted. */
+  record({ name, file }: ChangePage["items"][number]): void {
+    const { remote } = this.#state.database;
+    if (!name.startsWith(this.#prefix) || name === this.#prefix) return;
+    const spelled = name.slice(this.#prefix.length);
+    const inner = spelled.normalize("NFC");
+    const asFolder = `${bare(inner)}/`;
+    const wanted = file && (kindOf(file) === "folder" ? asFolder : inner);
+    let hasChanged = file === null;
+    for (const key of new Set([inner, asFolder])) {
+      const spelling = key === spelled ? "" : spelled;
+      if (file !== null && key === wanted) {
+        hasChanged = remote.set(key, { ...file, mode: modeInTree(key, file), spelling });
+      } else if (remote.has(key)) remote.deleteWhere("name = ? AND spelling = ?", key, spelling);
+    }
+    for (const rename of hasChanged ? this.#state.renames : []) {
+      const isInside = [rename.from, rename.to].some((one) => one && inner.startsWith(one));
+      // Record progress of the pool's folder rename only if a file was deleted or copied, as a move
+      // does. Sync stops waiting for a rename that makes no progress. If ordinary edits counted as
+      // progress, sync could wait forever for a cancelled rename.
+      const isMove = file === null || remote.names("cid = ? LIMIT 2", file.cid).length > 1;
+      if (isInside && isMove) rename.activeAt = Date.now();
+    }
+  }
+
+  async #readAhead(): Promise<boolean> {
+    for (;;) {
+      const page = await this.#fetch(this.#pages.at(-1)?.cursor ?? this.#state.cursor);
+      if (page === undefined) return true;
+      if (this.#pages.at(-1)?.items.length === 0) this.#pages.pop();
+      this.#pages.push(page);
+      if (page.renames.length > 0 || !page.more) return page.renames.length > 0;
+    }
+  }
+
+  /** Applies all new changes from the feed. @returns false if there is no usable cursor */
+  async #readFeed(): Promise<boolean> {
+    const state = this.#state;
+    for (const page of this.#pages.splice(0)) this.#apply(page);
+    while (state.cursor !== undefined) {
+      const page = await this.#fetch(state.cursor);
+      if (page === undefined) break;
+      this.#apply(page);
+      if (page.more) continue;
+      requireComplete(page);
+      return true;
+    }
+    state.cursor = undefined;
+    return false;
+  }
+
+  async #fetch(cursor: string | undefined): Promise<ChangePage | undefined> {
+    try {
+      return await ifKnown(this.#command.client.files.changes(this.#prefix, { cursor }));
+    } catch (error) {
+      // `not_ready` means that the node that issued the change feed cursor is down. Drop the cursor
+      // and list the folder through another node, instead of waiting minutes for that node.
+      const isUnusable = hasCode(error, "cursor_expired") ||
+        hasCode(error, "not_ready") && await this.#canList(cursor);
+      if (!isUnusable) throw error;
+      return undefined;
+    }
+  }
+
+  /** Whether a full, up-to-date listing is available to replace an unusable change feed cursor. */
+  async #canList(cursor: string | undefined): Promise<boolean> {
+    return cursor !== undefined && (await this.#fetch(undefined))?.stale === false;
+  }
+
+  #apply({ items, renames, cursor }: ChangePage): void {
+    const [state, prefix] = [this.#state, this.#prefix];
+    const inner = (name: string | null) =>
+      name?.startsWith(prefix) && name !== prefix ? name.slice(prefix.length) : null;
+    for (const item of items) this.record(item);
+    for (const rename of renames) {
+      const [from, to, isCommitted] = [
+        inner(rename.from),
+        inner(rename.to),
+        rename.movedAt !== null,
+      ];
+      const isSame = (other: Pick<typeof rename, "from" | "to">) =>
+        other.from === from && other.to === to;
+      state.renames = state.renames.filter((other) => other.isCommitted || !isSame(other));
+      // If part of the change feed was missed, skip finished renames: queueMissedRenames() finds
+      // them.
+      if ((from ?? to) === null || isCommitted && state.hasFeedGap) continue;
+      const isOwn = state.requested.some(isSame);
+      if (isCommitted) state.requested = state.requested.filter((other) => !isSame(other));
+      state.renames.push({ from, to, isCommitted, isOwn, activeAt: Date.now() });
+    }
+    state.cursor = cursor;
+  }
+
+  async #list(): Promise<void> {
+    const [state, prefix] = [this.#state, this.#prefix];
+    state.hasFeedGap ||= state.cursor === undefined;
+    this.#isDistrusted = false;
+    const start = state.cursor ?? (await this.#fetch(undefined))?.cursor;
+    const missing = new Set(
+      state.database.names("SELECT iif(spelling = '', name, spelling) AS name FROM remote"),
+    );
+    const options = { copies: false, onDoubts: requireComplete };
+    for await (const file of this.#command.client.files.list(prefix, options)) {
+      this.record({ name: file.name, file });
+      missing.delete(file.name.slice(prefix.length));
+    }
+    for (const name of missing) this.record({ name: prefix + name, file: null });
+    state.cursor = start;
+    // Apply the changes that were made while the listing ran, since a listing is not atomic.
+    await this.#readFeed();
+  }
+}
+
+/** A pool entry's file mode, with a default for folders that other programs created without one. */
+function modeInTree(name: string, file: KnownFile): number | undefined {
+  return isFolder(name) && kindOf(file) !== "folder" ? modeOf("folder", 0o755) : file.mode;
+}
+
+function requireComplete({ stale }: { readonly stale: boolean }): void {
+  if (!stale) return;
+  const text = "Cannot compare: some nodes are not responding, so the file list may be incomplete";
+  throw new SkyringError("no_quorum", text, { retriable: true });
+}

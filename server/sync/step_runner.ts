@@ -1,0 +1,184 @@
+// Runs planned sync steps, such as uploads, downloads and deletions, in a safe order and several at
+// a time. It records the steps that fail.
+
+import { SkyringError } from "../../shared/base/errors.ts";
+import { formatCount } from "../../shared/base/units.ts";
+import { chainedRenames } from "../../shared/sync/moves.ts";
+import { bare, foldersAbove, foldersAround, isFolder, type Step } from "../../shared/sync/sides.ts";
+import { CliFailure } from "../command/cli_failure.ts";
+import { isFailureOfPool, transferEach } from "../command/command.ts";
+import { type Progress, startProgress } from "../command/progress.ts";
+import { ReaderGone } from "../command/terminal.ts";
+import { pathFinder } from "../transfer/local/local_disk.ts";
+import { entryAt, reasonOf } from "../transfer/local/local_entry.ts";
+import { listIgnored } from "../transfer/local/pattern_changes.ts";
+import { DownloadSources } from "./local_content.ts";
+import type { Pass } from "./sync_pass.ts";
+import {
+  carryOut,
+  hasSameFolders,
+  isMeanwhile,
+  lastTurn,
+  type Round,
+  turnOf,
+} from "./sync_steps.ts";
+import type { Survey } from "./sync_survey.ts";
+import { patternChanges } from "./sync_unsent.ts";
+
+/** The bounds of the exponential backoff before a failed sync step is retried. */
+const [retryMsMin, retryMsMax] = [60_000, 16 * 60_000];
+/**
+ * After this many failed preconditions for one file, sync assumes that its list of the pool's files
+ * is wrong, and lists the pool again.
+ */
+const attemptsBeforeListing = 3;
+
+/**
+ * Returns a fingerprint of a sync step and of its file's local and remote state. If the fingerprint
+ * of a failed step changes, the step is retried without delay.
+ */
+export function factsOf({ deed, name }: Step, { here, there }: Survey): string {
+  const local = isFolder(name) ? undefined : here.get(name);
+  return JSON.stringify([deed, there.get(name)?.cid, local?.mode, local?.size, local?.mtime]);
+}
+
+/** Runs steps until all are done, or a folder is renamed in the pool. */
+export async function runSteps(
+  pass: Pass,
+  { survey, steps, attempts }: {
+    readonly survey: Survey;
+    readonly steps: readonly Step[];
+    readonly attempts: Map<string, number>;
+  },
+): Promise<void> {
+  const { command, root, scanner, state: { database, common } } = pass;
+  const [chained, postponed] = [chainedRenames(steps, survey), new Set<string | undefined>()];
+  const sized = steps.map((step) => {
+    const isFetched = step.deed === "pull" || step.deed === "keep both";
+    const side = step.deed === "push" ? survey.here : isFetched ? survey.there : undefined;
+    const position = chained.get(step.name)?.position;
+    const turn = position === undefined ? turnOf(step, survey) : lastTurn + position;
+    return { ...step, size: side?.get(step.name)?.size ?? 0, turn };
+  });
+  const progress = trackProgress(pass, sized);
+  using sources = new DownloadSources(steps, { root, database, survey });
+  const tools = { progress, sources, claims: new Set<string>(), pathOf: pathFinder(root) };
+  const round: Round = { ...pass, ...tools, survey, common, created: new Map() };
+  const changes = patternChanges(steps, survey);
+  const work = async (step: Step) => {
+    // Downloads do not wait for the check for folder renames, which would stall them for a round
+    // trip every second. A download fails by itself if its name no longer has the planned content.
+    if (await pass.remote.hasNewRenames({ waits: step.deed !== "pull" })) return;
+    if (postponed.has(chained.get(step.name)?.after)) return void postponed.add(step.name);
+    const attempt = (attempts.get(step.name) ?? 0) + 1;
+    attempts.set(step.name, attempt);
+    scanner.report([step.name, step.from ?? step.name]);
+    try {
+      if (changes.has(step.name)) {
+        const folders = [...new Set([...changes.values()].flat())];
+        listIgnored(command, { root, folders, away: survey.away });
+        changes.clear();
+      }
+      const line = await carryOut(round, step);
+      pass.failures.delete(step.name);
+      if (line !== undefined) pass.tally.addChange();
+      if (line !== undefined && !command.terminal.quiet) command.terminal.say(line);
+    } catch (cause) {
+      if (cause instanceof ReaderGone) throw cause;
+      if (!isMeanwhile(cause) && hasSameFolders(round, step.name)) {
+        throw recordFailure(round, { step, cause });
+      }
+      postponed.add(step.name);
+      if (cause instanceof SkyringError && attempt === attemptsBeforeListing) {
+        pass.remote.distrust();
+      }
+    } finally {
+      progress.finishStep();
+    }
+  };
+  try {
+    // Save the sync state before changing files, so folder inodes and the user's answers survive a
+    // crash. A first sync skips this write, so that it can start uploading even from a failing
+    // disk.
+    if (database.synced.hasWithin("")) pass.commit();
+    for (const [, some] of [...Map.groupBy(sized, ({ turn }) => turn)].sort(([a], [b]) => a - b)) {
+      const { size } = round.created;
+      createFolders(round, some);
+      if (round.created.size > size) pass.commit();
+      // A folder is deleted after the folders in it.
+      const ordered = some[0]?.deed.startsWith("delete") ? some.toReversed() : some;
+      const isBatched = ({ deed }: Step) => deed === "push";
+      const { signal } = command;
+      const failed = await transferEach(ordered, { work, signal, isAlone: false, isBatched });
+      const gone = failed.find(({ error }) => error instanceof ReaderGone);
+      if (gone !== undefined) throw gone.error;
+    }
+  } finally {
+    progress.end();
+    scanner.report(survey.left.flatMap(({ kind, inner }) => kind === "own" ? [inner] : []));
+  }
+}
+
+/**
+ * Creates the folders for incoming files, and records their identities before anything is in them.
+ * A rename of such a folder is then recognized even during its download, or after a crash.
+ */
+function createFolders(round: Round, steps: readonly Step[]): void {
+  const { survey: { here }, created, state: { database } } = round;
+  const incoming = steps.filter(({ deed }) => deed === "pull" || deed === "move here");
+  const exists = (name: string) => here.has(name) || created.has(name);
+  for (const name of foldersAround(incoming.map((step) => `${step.name}.`))) {
+    if (exists(name) || !foldersAbove(name).every(exists)) continue;
+    round.scanner.report([name]);
+    try {
+      if (!hasSameFolders(round, name)) continue;
+      const path = round.pathOf(bare(name));
+      Deno.mkdirSync(path);
+      const entry = entryAt(path);
+      if (entry === undefined) continue;
+      created.set(name, entry);
+      database.folders.set(name, { ...entry, isInPool: true });
+    } catch {
+      // Ignore the failure to create the folder: downloading its files will report the error.
+    }
+  }
+}
+
+function recordFailure(round: Round, { step, cause }: { step: Step; cause: unknown }): unknown {
+  const isOwn = cause instanceof CliFailure || cause instanceof SkyringError;
+  const error = isOwn ? cause : new Error(reasonOf(cause), { cause });
+  const count = isFailureOfPool(error) ? 0 : (round.failures.get(step.name)?.count ?? 0) + 1;
+  const waitMs = count === 0 ? 0 : Math.min(retryMsMax, retryMsMin * 2 ** (count - 1));
+  const retryAt = round.command.now() + waitMs;
+  round.failures.set(step.name, { error, facts: factsOf(step, round.survey), retryAt, count });
+  return error;
+}
+
+/** Reports transfer progress in a terminal progress bar and through `host.onStatus`. */
+function trackProgress(
+  { command: { terminal, now }, host, status }: Pass,
+  steps: readonly { readonly size: number }[],
+): Progress & { finishStep(): void } {
+  const total = steps.reduce((sum, { size }) => sum + size, 0);
+  const bar = startProgress({ label: formatCount(steps.length, "file"), total, terminal, now });
+  const done = { files: 0, filesTotal: steps.length, bytes: 0, bytesTotal: total };
+  const report = () =>
+    void host.onStatus?.({ ...status, phase: "transferring", progress: { ...done } });
+  const counting = (method: "add" | "skip" | "keep") => (bytes: number) => {
+    bar[method](bytes);
+    done.bytes += bytes;
+    report();
+  };
+  const finishStep = () => {
+    done.files++;
+    report();
+  };
+  report();
+  return {
+    ...bar,
+    add: counting("add"),
+    skip: counting("skip"),
+    keep: counting("keep"),
+    finishStep,
+  };
+}

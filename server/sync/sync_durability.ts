@@ -1,0 +1,142 @@
+// Protects the pool from a power failure on the computer that syncs. If the sync state listed a
+// file that the disk then lost, the next pass would upload that loss as an edit or a deletion.
+//
+// Invariant: the saved state describes only durable files and deletions, or marks them unflushed.
+
+import { sha256 } from "../../shared/base/hash.ts";
+import { cidOfDigest } from "../../shared/blocks/cid.ts";
+import { lostWriteOf } from "../../shared/sync/lost_writes.ts";
+import {
+  bare,
+  type CommonFile,
+  isSameIdentity,
+  type Sides,
+  topOf,
+} from "../../shared/sync/sides.ts";
+import { commonOf } from "../../shared/sync/sync_plan.ts";
+import { flushContents, flushesAtOnce, flushNames } from "../platform/disk/flush.ts";
+import { forEachConcurrent } from "../platform/work/semaphore.ts";
+import type { Command } from "../command/command.ts";
+import { someOf } from "../command/question.ts";
+import { pathFinder } from "../transfer/local/local_disk.ts";
+import { entryAt } from "../transfer/local/local_entry.ts";
+import { pathOfRow } from "./local_scanner.ts";
+import type { Pass } from "./sync_pass.ts";
+import type { SyncState } from "./sync_state.ts";
+
+type Entry = readonly [name: string, file: CommonFile];
+
+/**
+ * Flushes newly synced local files to disk, and then records them in the database and in the map
+ * `durable`. If a flush fails, it marks the affected files as unflushed and throws `disk_failed`.
+ * @returns the files that were moved before they could be flushed; pass them to flushMovedFiles()
+ */
+export async function storeSyncedVersions(
+  { root, state: { common, database } }: Pass,
+  durable: Map<string, CommonFile>,
+): Promise<Entry[]> {
+  const changed = [...common].filter(([name, file]) => !isSameOnDisk(file, durable.get(name)));
+  const removed = [...durable].filter(([name]) => !common.has(name));
+  // Do not flush the content of files that were only moved, since it is already durable.
+  const byInode = new Map(removed.map(([, file]) => [file.inode, file]));
+  const written = changed.filter(([, file]) => !isSameOnDisk(file, byInode.get(file.inode)));
+  const pathOf = pathFinder(root);
+  const errors: unknown[] = [];
+  const markUnflushed = (entries: readonly Entry[]) => (error: unknown) => {
+    errors.push(error);
+    for (const [name, file] of entries) {
+      common.set(name, { ...file, ctime: undefined, isUnflushed: true });
+    }
+  };
+  await forEachConcurrent(
+    written,
+    flushesAtOnce,
+    (entry) => flushContents(pathsOf([entry], pathOf)).catch(markUnflushed([entry])),
+  );
+  const moved = written.filter((entry) => hasLeftPath(entry, pathOf));
+  await flushNames(pathsOf([...changed, ...removed], pathOf)).catch((error) => {
+    markUnflushed(changed)(error);
+    // The local deletions could not be flushed, so keep those files in the sync state. Otherwise, a
+    // file that reappears after a power failure would be uploaded as new.
+    for (const [name, file] of removed) common.set(name, file);
+  });
+  for (const [name] of removed) {
+    database.synced.delete(name);
+    durable.delete(name);
+  }
+  for (const [name, file] of common) {
+    if (durable.get(name) !== file) database.synced.set(name, file);
+    durable.set(name, file);
+  }
+  if (errors.length > 0) throw errors[0];
+  return moved;
+}
+
+/** Finds synced files that the user moved before they were flushed, and flushes them. */
+export async function flushMovedFiles(
+  { root, scanner, state }: Pass,
+  moved: readonly Entry[],
+): Promise<void> {
+  if (moved.length === 0) return;
+  scanner.report(moved.map(([name]) => name));
+  scanner.update(state);
+  const inodes = JSON.stringify(moved.map(([, { inode }]) => inode));
+  const rows = state.database.local
+    .where("name IN dirty AND inode IN (SELECT value FROM json_each(?))", inodes);
+  const paths = rows.map((row) => pathOfRow(root, row));
+  await flushContents(paths);
+  await flushNames(paths);
+}
+
+/**
+ * Finds local files that a power failure emptied or truncated, and makes sync download them again
+ * instead of uploading the damage. Such files can exist if the drive ignores flushes, or if an
+ * earlier release recorded them as synced without flushing them.
+ */
+export function recoverLostWrites(
+  { terminal }: Command,
+  { here, there, held, common }: Sides & Pick<SyncState, "common">,
+): void {
+  const damaged: string[] = [];
+  for (const [name, local] of here) {
+    const remote = there.get(name);
+    const damage = remote && lostWriteOf({ local, remote, base: common.get(name) });
+    if (damage === undefined || topOf(name, held) !== undefined) continue;
+    damaged.push(name);
+    // Forget that a truncated file was synced, so sync keeps it as a conflict copy. Record an
+    // emptied file as having no local edit, so sync overwrites it with the pool's version.
+    if (damage === "truncated") common.delete(name);
+    else {
+      const cid = cidOfDigest(sha256(new Uint8Array(0)), "raw");
+      common.set(name, commonOf(local, { cid, size: 0 }));
+    }
+  }
+  if (damaged.length === 0) return;
+  terminal.warn(
+    `${someOf(damaged.sort())} lost content without being edited, probably in a power failure; ` +
+      "downloading again from the pool",
+  );
+}
+
+function hasLeftPath([name, file]: Entry, pathOf: (name: string) => string): boolean {
+  try {
+    return Boolean(file.inode && file.born) && !isSameIdentity(file, entryAt(pathOf(name)));
+  } catch {
+    return false; // The next scan reports why the path is unreadable.
+  }
+}
+
+function isSameOnDisk(file: CommonFile, other: CommonFile | undefined): boolean {
+  return file.cid === other?.cid && file.inode === other.inode && file.mtime === other.mtime &&
+    file.ctime === other.ctime && file.mode === other.mode;
+}
+
+function pathsOf(entries: readonly Entry[], pathOf: (name: string) => string): string[] {
+  return entries.flatMap(([name]) => {
+    try {
+      return [pathOf(bare(name))];
+    } catch {
+      return []; // A name that is invalid on this system has no local file to flush.
+    }
+  });
+}

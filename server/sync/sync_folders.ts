@@ -1,0 +1,233 @@
+// Repeats local folder renames in the pool, so that each folder keeps its shares, links and
+// settings. The sync state is updated only when the pool reports the rename back (pool_renames.ts),
+// so a `sync` that is interrupted in between needs no special recovery.
+
+import { hasCode, isRefusal, messageOf, SkyringError } from "../../shared/base/errors.ts";
+import { shellCommand } from "../../shared/base/shell.ts";
+import {
+  type FolderRename,
+  foldersOf,
+  nextRenames,
+  renamesByContent,
+  temporaryName,
+} from "../../shared/sync/folder_renames.ts";
+import { bare, foldersAbove, type Hold, isFolder, topOf } from "../../shared/sync/sides.ts";
+import { type Command, isFailureOfPool } from "../command/command.ts";
+import { confirms, someOf } from "../command/question.ts";
+import { ifKnown } from "../command/folder_reports.ts";
+import { namesOfFolder, takenInPool } from "./local_folders.ts";
+import { conditions, type StateDatabase, within } from "./state_database.ts";
+import { readOnlyReason } from "./sync_host.ts";
+import type { Pass } from "./sync_pass.ts";
+import { loadSides, type Survey } from "./sync_survey.ts";
+
+/**
+ * The maximum number of locally deleted folders to look up in the pool at a time. Sync looks them
+ * up to warn the user about permissions and settings that outlive the deletion.
+ */
+const askedMax = 64;
+
+/**
+ * Applies local folder renames to the pool.
+ * @returns undefined if a folder was renamed, so both sides must be read again; otherwise the names
+ * to skip, because their rename was refused or is still running
+ */
+export async function sendLocalRenames(
+  pass: Pass,
+  { isPaused }: { readonly isPaused: boolean },
+): Promise<Map<string, Hold> | undefined> {
+  const { state, refused } = pass;
+  const running = state.renames.flatMap(({ from, to }) => [from ?? [], to ?? []].flat());
+  const held = new Map<string, Hold>(running.map((name) => [bare(name), {}]));
+  for (const { to, isBlocked } of state.renames) {
+    const why = "another folder was given this name in the pool, and the local folder cannot be " +
+      "moved out of the way; close the files in it, or rename it";
+    if (isBlocked && to !== null) held.set(bare(to), { why, isFault: true });
+  }
+  // An encrypted name depends on its folder, so the pool cannot rename such folders.
+  let open = isPaused || state.hidesNames ? [] : findLocalRenames(state.database);
+  if (open.length === 0) return held;
+  const sides = loadSides(pass, open.flatMap(({ from, to }) => [from, to]));
+  const isFree = (name: string) => (topOf(name, held) ?? topOf(name, sides.held)) === undefined;
+  // A rename that waits blocks those that involve its names, and these may block others.
+  for (let count = -1; count !== open.length;) {
+    count = open.length;
+    open = open.filter(({ from, to }) => {
+      const why = refused.get(from);
+      const isBusy = running.some((name) => name.startsWith(from) || name.startsWith(to));
+      if (!why && !isBusy && isFree(from) && isFree(to)) return why === undefined;
+      if (isFree(to)) held.set(bare(to), { why: why || undefined, isFault: Boolean(why) });
+      if (isFree(from)) held.set(bare(from), {});
+      return false;
+    });
+  }
+  for (const rename of nextRenames(open, takenInPool(state.database))) {
+    if (!await pass.remote.hasNewRenames()) await renameInPool(pass, rename);
+  }
+  return open.length > 0 ? undefined : held;
+}
+
+/**
+ * Saves each local folder's inode and creation time, so that a later rename can be recognized. It
+ * omits folders that sync is currently skipping, such as those with a pending rename.
+ */
+export async function recordFolders(pass: Pass, survey: Survey): Promise<void> {
+  const { folders, remote } = pass.state.database;
+  const isFree = (name: string) => topOf(name, survey.held) === undefined;
+  if (!pass.state.hidesNames) await reportLeftAttachments(pass, { survey, isFree });
+  for (const name of survey.scope) {
+    if (!isFolder(name) || !isFree(name)) continue;
+    const entry = survey.here.get(name);
+    if (entry === undefined) folders.delete(name);
+    else folders.set(name, { ...entry, isInPool: remote.hasWithin(name) });
+  }
+}
+
+/**
+ * Finds folders that were renamed locally but not yet in the pool. The result is sorted by the
+ * depth of the new path, so parents come first.
+ */
+function findLocalRenames(database: StateDatabase): FolderRename[] {
+  const { local, remote, synced, folders } = database;
+  const candidates = foldersOf(database.names(
+    `SELECT name FROM dirty WHERE ${conditions.isFolder} OR
+    name IN (SELECT name FROM synced) AND name NOT IN (SELECT name FROM local)`,
+  ));
+  const births = new Set(candidates.values().map((name) => local.get(name)?.born));
+  const renames: FolderRename[] = [];
+  const missing: string[] = [];
+  for (const from of candidates) {
+    const known = folders.get(from);
+    const names = namesOfFolder(database, known);
+    if (names.includes(from) || !remote.hasWithin(from)) continue;
+    if (!known?.isInPool && !synced.hasWithin(from)) continue;
+    if (names[0] !== undefined) renames.push({ from, to: names[0] });
+    else if (!local.has(from) && (!known?.born || births.has(known.born))) missing.push(from);
+  }
+  const guessed = missing.length === 0 ? [] : renamesByContent(new Set(missing), {
+    here: new Map(local.where("name IN dirty AND name NOT IN (SELECT name FROM synced)")),
+    common: new Map(missing.flatMap((name) => synced.where(...within(name)))),
+    folders: new Map(missing.flatMap((name) => folders.where("name = ?", name))),
+  });
+  return [
+    ...renames,
+    ...guessed.filter(({ to }) => !synced.hasWithin(to) && !folders.get(to)?.isInPool),
+  ]
+    .sort((one, other) => foldersAbove(one.to).length - foldersAbove(other.to).length);
+}
+
+async function renameInPool(pass: Pass, rename: FolderRename): Promise<void> {
+  const { command, folder, refused, state, state: { database } } = pass;
+  const [from, to] = [`${folder}/${rename.from}`, `${folder}/${rename.to}`];
+  if ([from, to].some((name) => pass.host.isReadOnly?.(name))) {
+    return void refused.set(rename.from, readOnlyReason);
+  }
+  state.requested.push(rename);
+  pass.commit();
+  const move = async (confirm: boolean) => {
+    if ([...foldersAbove(rename.to), rename.to].some((name) => database.remote.has(bare(name)))) {
+      throw new SkyringError("exists", "the pool has a file in its place");
+    }
+    const { stayed: [stayed], carried = [], ended = [] } = await command.client.files
+      .move(from, to, { confirm, ...pass.remote.condition });
+    if (stayed !== undefined) throw new SkyringError("conflict", stayed.detail);
+    if (state.cursor === undefined) {
+      state.renames.push({ ...rename, isCommitted: true, isOwn: true, activeAt: 0 });
+    }
+    pass.tally.addChange();
+    for (const line of ended) command.terminal.warn(`revoked: ${line}`);
+    if (command.terminal.quiet) return;
+    command.terminal.say(`renamed ${rename.from} to ${rename.to} in the pool`);
+    for (const line of carried) command.terminal.say(`  moved with it: ${line}`);
+  };
+  try {
+    await move(false).catch(async (error) => {
+      const obstacles = obstaclesIn(error);
+      if (!obstacles) throw error;
+      const text = `${obstacles}. Rename ${from} to ${to} anyway?`;
+      const choices = [{ value: "rename", label: "Rename it anyway" }];
+      const answer = await pass.questions.ask(
+        { kind: "rename", text, names: [text], choices },
+        async () => await confirms(command, text, pass.questions.declined) ? "rename" : undefined,
+      );
+      if (answer === undefined) throw error;
+      await move(true);
+    });
+  } catch (error) {
+    // Another client renamed a folder on this path first. Abandon this rename, so sync plans again.
+    if (hasCode(error, "precondition_failed") && error.data["renamed"]) {
+      return void state.requested.pop();
+    }
+    if (!isRefusal(error) || isFailureOfPool(error)) throw error;
+    state.requested.pop();
+    // Use a temporary name, since nodes up to 0.6.0 cannot move a folder onto its own ancestor.
+    if (hasCode(error, "bad_request") && from.startsWith(to)) {
+      const between = temporaryName(rename.to, takenInPool(database));
+      return await renameInPool(pass, { ...rename, to: between });
+    }
+    const isReplaced = database.synced.hasWithin(rename.to);
+    refused.set(rename.from, await reasonToWait(command, { from, to, error, isReplaced }));
+  }
+}
+
+/** @returns "" if nothing is lost when the files move one by one */
+async function reasonToWait(
+  command: Command,
+  { from, to, error, isReplaced }: FolderRename & {
+    readonly error: SkyringError;
+    /** Whether the user has removed a synced folder of the new name to make way. */
+    readonly isReplaced: boolean;
+  },
+): Promise<string> {
+  const obstacles = obstaclesIn(error);
+  const advice = (why: string, flag?: string) =>
+    `it was renamed from ${from}, and neither name is synced, because ${why}. Rename it back` +
+    (flag ? `, or run: ${shellCommand(`skyring mv ${flag}`, [from, to])}` : "");
+  if (obstacles) return advice(`the rename needs confirmation: ${obstacles}`, "--yes");
+  if (hasCode(error, "not_found")) return "";
+  if (!hasCode(error, "exists")) return advice(`the pool refused the rename: ${messageOf(error)}`);
+  const opened = isReplaced ? "" : await attachedTo(command, to);
+  if (opened) {
+    return advice(
+      `the new name is taken, and its access and settings would apply to the moved files: ` +
+        opened,
+      "--force",
+    );
+  }
+  const attached = await attachedTo(command, from);
+  return attached &&
+    advice(
+      `the new name is taken, and the old name's access and settings would not move: ${attached}`,
+      "--force",
+    );
+}
+
+function obstaclesIn(error: unknown): string {
+  const obstacles = hasCode(error, "conflict") ? error.data["obstacles"] : undefined;
+  return Array.isArray(obstacles) ? obstacles.join("; ") : "";
+}
+
+async function attachedTo({ client }: Command, folder: string): Promise<string> {
+  const { attached = [] } = await ifKnown(client.folders.info(folder)) ?? {};
+  return someOf(attached.filter((one) => one.folder.startsWith(folder)).map(({ text }) => text));
+}
+
+/** Permissions outlive a folder that is deleted, or whose files are moved out one by one. */
+async function reportLeftAttachments(
+  { command, folder, remarks }: Pass,
+  { survey: { here, there, common }, isFree }: {
+    survey: Survey;
+    isFree: (name: string) => boolean;
+  },
+): Promise<void> {
+  const gone = [...foldersOf([...common.keys()].filter((name) => there.has(name)))]
+    .filter((name) => !here.has(name) && foldersAbove(name).every((above) => here.has(above)));
+  for (const name of gone.filter(isFree).slice(0, askedMax)) {
+    const attached = await attachedTo(command, `${folder}/${name}`);
+    if (attached === "") continue;
+    remarks.add(
+      `${folder}/${name} was deleted locally, but its access and settings remain: ${attached}. ` +
+        "`skyring rm -r --detach` removes them",
+    );
+  }
+}

@@ -1,0 +1,119 @@
+// The interface between the sync engine and the program that runs it. One engine syncs one local
+// folder with one pool folder, and a process can run several.
+
+import { sha256Text, toHex } from "../../shared/base/hash.ts";
+import type { FailedFile } from "../command/command.ts";
+
+/** The error message for a local change in a folder that is read-only for the user. */
+export const readOnlyReason =
+  "this folder is read-only for you, so your change stays on this computer";
+
+/** A confirmation that sync needs from the user. The affected changes wait for the answer. */
+export interface SyncQuestion {
+  readonly kind: "deletion" | "restore" | "rename";
+  /** The question's ID: a hash of the affected paths, so an answer never applies to other files. */
+  readonly id: string;
+  readonly text: string;
+  readonly choices: readonly { readonly value: string; readonly label: string }[];
+  /** The number of files that are not uploaded because ransomware may have written them. */
+  readonly suspicious?: number;
+  /** The first few files that ransomware may have written, relative to the synced folder. */
+  readonly suspiciousNames?: readonly string[];
+}
+
+/** How much of the current batch of changes is done. */
+export interface SyncProgress {
+  readonly files: number;
+  readonly filesTotal: number;
+  readonly bytes: number;
+  readonly bytesTotal: number;
+}
+
+/**
+ * The status of one synced folder. While a pass runs, the failures, conflicts, questions and
+ * remarks are still those of the previous pass.
+ */
+export interface SyncStatus {
+  readonly phase: "scanning" | "transferring" | "idle" | "error";
+  /** The pool folder's current name. */
+  readonly folder: string;
+  readonly progress?: SyncProgress | undefined;
+  readonly failed: readonly FailedFile[];
+  /** The paths of the first few existing conflict copies, relative to the synced folder. */
+  readonly conflicts: readonly string[];
+  readonly questions: readonly SyncQuestion[];
+  /** Messages about files that were skipped on purpose. */
+  readonly remarks: readonly string[];
+  /** Why the whole pass failed. */
+  readonly error?: unknown;
+}
+
+/** Optional services that the calling program provides to the engine. */
+export interface SyncHost {
+  /**
+   * Resolves when the pool may have changed, the user has answered a question, or the signal
+   * aborts. If the host provides this method, the engine does not poll the pool itself.
+   */
+  poolChanged?(signal: AbortSignal): Promise<void>;
+  /** Returns the user's answer to a question, or undefined, in which case the next pass re-asks. */
+  ask?(question: SyncQuestion): string | undefined;
+  /** Receives frequent status updates. The engine awaits only the last call of a pass. */
+  onStatus?(status: SyncStatus): Promise<void> | void;
+  /** Resolves when sync should run even though no file changed, for example after a new login. */
+  nudged?(signal: AbortSignal): Promise<void>;
+  /** Whether a pool path is read-only. Local changes to it are kept and reported, not uploaded. */
+  isReadOnly?(name: string): boolean;
+  /**
+   * Whether the local folder is still the one to sync. The engine checks before each pass and each
+   * deletion, and changes nothing while the result is false.
+   */
+  isPresent?(): boolean;
+  /** Awaited before each batch of deletions in the pool. A rejection fails the pass. */
+  beforeDeleting?(signal: AbortSignal): Promise<void>;
+  /** Called before each deletion in the pool. Returns an operation ID by which it can be undone. */
+  tagDeletion?(): string | undefined;
+  /** Called after each upload of a file, with its local modification time. */
+  onUploaded?(mtime: number): void;
+  /** Returns the ID of the logged-in user, which is saved with the folder's state. */
+  userId?(): Promise<string>;
+  /** Makes the first pass download missing files instead of deleting them in the pool. */
+  readonly restoresMissing?: boolean;
+  /**
+   * A time when the pool folder was known to have the path given to sync. Sync asks the pool for
+   * renames since this time, which works even if the folder has no files.
+   */
+  readonly namedAt?: number;
+}
+
+/** Passes questions to the host, and collects those that remain unanswered. */
+export class Questions {
+  /** The prompts that were declined at the terminal. They are not shown again. */
+  readonly declined = new Set<string>();
+  readonly #open = new Map<string, SyncQuestion>();
+  readonly #host: SyncHost;
+
+  constructor(host: SyncHost) {
+    this.#host = host;
+  }
+
+  get open(): SyncQuestion[] {
+    return [...this.#open.values()];
+  }
+
+  /** Returns the host's answer, or else the result of `prompt`, which asks at the terminal. */
+  async ask(
+    { names, ...rest }: Omit<SyncQuestion, "id"> & { readonly names: readonly string[] },
+    prompt: () => Promise<string | undefined>,
+  ): Promise<string | undefined> {
+    const id = toHex(sha256Text([rest.kind, ...names.toSorted()].join("\n"))).slice(0, 32);
+    const given = this.#host.ask?.({ ...rest, id });
+    const answer = rest.choices.some(({ value }) => value === given) ? given : await prompt();
+    if (answer === undefined) this.#open.set(id, { ...rest, id });
+    return answer;
+  }
+
+  /** Discards unanswered questions of these kinds. Sync asks again if they still apply. */
+  clear(...kinds: readonly SyncQuestion["kind"][]): void {
+    for (const [id, { kind }] of this.#open) if (kinds.includes(kind)) this.#open.delete(id);
+  }
+}

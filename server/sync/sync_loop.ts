@@ -1,0 +1,208 @@
+// The entry point of the sync engine. It runs a pass whenever either side changes, and reports each
+// problem once.
+
+import { waitFor } from "../../shared/peer/wait.ts";
+import { CliFailure, type ExitCode, exitCodes, failureOf } from "../command/cli_failure.ts";
+import {
+  type Command,
+  failureLine,
+  isFailureOfPool,
+  requireNoneFailed,
+} from "../command/command.ts";
+import { type LocalEntry, reasonOf } from "../transfer/local/local_entry.ts";
+import { OutwardLink } from "../transfer/local/local_files.ts";
+import type { SyncHost, SyncStatus } from "./sync_host.ts";
+import { createSession, type SyncedFolder, type SyncSession } from "./sync_pass.ts";
+import { requireItsDisk, requirePresent } from "./sync_root.ts";
+import type { RunResult } from "./sync_rounds.ts";
+import { runSync, scanForChanges } from "./sync_run.ts";
+import { pollMs, SyncWatch } from "./sync_watch.ts";
+import { ReaderGone } from "../command/terminal.ts";
+
+/** Programs often write several files at once. */
+const gatherMs = 500;
+/** A file that changed within this time may still be written. */
+const restMs = 2_000;
+/** A file that never rests, such as a log, is sent after this time all the same. */
+const restlessMsMax = 600_000;
+/** The wait after a run that failed as a whole. */
+const retryMs = 5_000;
+/** The fraction of time spent on full scans, which find changes that the file watcher missed. */
+const scanShare = 1 / 1_000;
+const [scanEveryMsMin, scanEveryMsMax] = [60_000, 3_600_000];
+/** The longest time between sync passes, so an idle folder's change feed cursor does not expire. */
+const passEveryMsMax = 6 * 3_600_000;
+
+/**
+ * Syncs a folder until the command's signal aborts, or for one pass with --once.
+ * @throws {CliFailure} with --once, if anything was not synced
+ */
+export async function syncFolder(
+  command: Command,
+  synced: SyncedFolder & { readonly host?: SyncHost },
+): Promise<ExitCode | void> {
+  const { args: { flags }, terminal } = command;
+  const session = createSession(command, synced);
+  using _store = { [Symbol.dispose]: () => session.store.close() };
+  if (!flags.has("once")) return await keepInStep(command, session);
+  makeRoot(session);
+  let result = await runPass(command, session);
+  if (result.awaitsRename) terminal.remark("waiting for the pool to finish renaming a folder");
+  while (result.awaitsRename) {
+    await waitFor(gatherMs, command.signal);
+    command.signal.throwIfAborted();
+    result = await runPass(command, session);
+  }
+  terminal.give(session.tally.take(session.folder, result));
+  const { failed, remarks, refusal, count } = result;
+  for (const line of remarks) terminal.remark(line);
+  if (refusal === undefined) return requireNoneFailed(command, { verb: "sync", failed, count });
+  for (const file of failed) terminal.warn(failureLine(file));
+  throw refusal;
+}
+
+async function runPass(command: Command, session: SyncSession): Promise<RunResult> {
+  const report = (change: Partial<SyncStatus>) => {
+    session.status = { ...session.status, folder: session.folder, error: undefined, ...change };
+    return session.host.onStatus?.(session.status);
+  };
+  void report({ phase: "scanning" });
+  session.questions.clear("rename");
+  try {
+    const result = await runSync(command, session);
+    const { failed, conflicts, remarks } = result;
+    await report({ phase: "idle", failed, conflicts, remarks, questions: session.questions.open });
+    return result;
+  } catch (error) {
+    if (!command.signal.aborted) await report({ phase: "error", error });
+    throw error;
+  }
+}
+
+function makeRoot({ root, resets, host }: SyncSession): void {
+  requirePresent({ root, host });
+  if (!resets) requireItsDisk(root);
+  try {
+    Deno.mkdirSync(root, { recursive: true });
+  } catch (cause) {
+    const why = cause instanceof Deno.errors.AlreadyExists ? "it is not a folder" : reasonOf(cause);
+    throw new CliFailure(exitCodes.failed, `Cannot sync ${root}: ${why}`, { cause });
+  }
+}
+
+async function keepInStep(command: Command, given: SyncSession): Promise<ExitCode> {
+  const { signal, terminal } = command;
+  const rest = restWatch(command.now);
+  const awaitRemovals = () => watch.awaitRemovals();
+  const session: SyncSession = { ...given, isRestless: rest.isRestless, awaitRemovals };
+  let told = new Set<string>();
+  const tell = (lines: readonly string[]) => {
+    for (const line of lines) if (!told.has(line)) terminal.warn(line);
+    told = new Set(lines);
+  };
+  terminal.say(`syncing ${session.root} with ${session.folder}/; press Ctrl-C to stop`);
+  while (!signal.aborted && !hasRoot(session, tell)) await waitFor(retryMs, signal);
+  if (signal.aborted) return exitCodes.interrupted;
+  const watch = new SyncWatch(command, session);
+  let last: RunResult | undefined;
+  const linesOf = (result: RunResult | undefined) => [
+    ...result?.failed.map(failureLine) ?? [],
+    ...result?.refusal === undefined ? [] : [result.refusal.message],
+    ...terminal.quiet ? [] : result?.remarks ?? [],
+  ];
+  try {
+    while (!signal.aborted) {
+      let waitMsMax = retryMs;
+      try {
+        last = await runPass(command, session);
+        const isNews = linesOf(last).some((line) => !told.has(line));
+        if (isNews || !session.tally.isEmpty) {
+          terminal.give(session.tally.take(session.folder, last));
+        }
+        tell(linesOf(last));
+        watch.follow({ ...last, rules: session.scanner.rules });
+        waitMsMax = pauseAfter(last, { session, now: command.now() });
+      } catch (error) {
+        if (signal.aborted) break;
+        if (error instanceof ReaderGone) throw error;
+        tell([...linesOf(last), `${failureOf(error).message}; trying again`]);
+      }
+      await awaitChange(command, { session, watch, msMax: rest.endRun() ? restMs : waitMsMax });
+    }
+  } finally {
+    await watch.stop();
+    const names = last?.failed.map(({ name }) => name) ?? [];
+    if (names.length > 0) terminal.warn(`not synced: ${names.join(", ")}`);
+  }
+  return exitCodes.interrupted;
+}
+
+/** Returns how long to wait before the next sync pass if no change is detected. */
+function pauseAfter(
+  { failed, awaitsRename, cursor }: RunResult,
+  { session, now }: { readonly session: SyncSession; readonly now: number },
+): number {
+  if (awaitsRename || failed.some(({ error }) => isFailureOfPool(error))) return retryMs;
+  // Sync more often with an older node that has no change feed, since its events can be lost.
+  const idleMs = cursor === undefined
+    ? scanEveryMsMin
+    : failed.length > 0
+    ? scanEveryMsMax
+    : passEveryMsMax;
+  return session.failures.values().filter(({ error }) => !(error instanceof OutwardLink))
+    .reduce((ms, { retryAt }) => Math.min(ms, Math.max(retryMs, retryAt - now)), idleMs);
+}
+
+/** Waits until an event or a periodic scan shows a change, for at most `msMax`. */
+async function awaitChange(
+  command: Command,
+  { session, watch, msMax }: { session: SyncSession; watch: SyncWatch; msMax: number },
+): Promise<void> {
+  const [{ now, signal }, { scanner }] = [command, session];
+  const scanAt = () => {
+    const { at, ms } = scanner.lastFullScan;
+    const everyMs = Math.min(scanEveryMsMax, Math.max(scanEveryMsMin, ms / scanShare));
+    return at + (watch.isWatchingDisk ? everyMs : pollMs);
+  };
+  for (const end = now() + msMax; !signal.aborted;) {
+    if (await watch.changed(Math.min(end - now(), Math.max(retryMs, scanAt() - now())))) break;
+    if (signal.aborted || now() + gatherMs >= end || await scanForChanges(command, session)) break;
+  }
+  await waitFor(gatherMs, signal);
+  if (watch.hasLostEvents || now() >= scanAt()) scanner.invalidate();
+  watch.hasLostEvents = false;
+}
+
+/** At the start of a system, `sync` may come before the folder's disk. Then it waits. */
+function hasRoot(session: SyncSession, tell: (lines: readonly string[]) => void): boolean {
+  try {
+    requirePresent(session);
+    if (!session.resets) requireItsDisk(session.root);
+  } catch (error) {
+    tell([`${failureOf(error).message}; trying again`]);
+    return false;
+  }
+  makeRoot(session);
+  return true;
+}
+
+/** Knows which files may still be written, and since when. */
+function restWatch(now: () => number) {
+  let [before, since] = [new Map<string, number>(), new Map<string, number>()];
+  return {
+    isRestless: ({ inner, mtime }: LocalEntry): boolean => {
+      const age = Date.now() - mtime;
+      // A date a little ahead comes from a coarse disk or a file server, and not from the future.
+      if (Math.abs(age) >= restMs) return false;
+      const first = before.get(inner) ?? now();
+      if (now() - first > restlessMsMax && before.delete(inner)) return false;
+      since.set(inner, first);
+      return true;
+    },
+    /** @returns whether the run has left files for later */
+    endRun: (): boolean => {
+      [before, since] = [since, new Map()];
+      return before.size > 0;
+    },
+  };
+}

@@ -1,0 +1,94 @@
+// The context that the parts of the sync engine share, for one process and for one pass.
+
+import type { Command } from "../command/command.ts";
+import type { LocalEntry } from "../transfer/local/local_entry.ts";
+import { LocalScanner } from "./local_scanner.ts";
+import type { RemoteTree } from "./remote_tree.ts";
+import { StateStore } from "./state_file.ts";
+import { Questions, type SyncHost, type SyncStatus } from "./sync_host.ts";
+import type { SeenRoot } from "./sync_root.ts";
+import type { SyncState } from "./sync_state.ts";
+import { SyncTally } from "./sync_summary.ts";
+
+/** A folder on this disk, and its name in the pool. */
+export interface SyncedFolder {
+  readonly root: string;
+  readonly folder: string;
+}
+
+/**
+ * A failed sync step. It is retried at `retryAt` (monotonic time), or as soon as the file state
+ * summarized in `facts` changes.
+ */
+export interface StepFailure {
+  readonly error: unknown;
+  readonly facts: string;
+  readonly retryAt: number;
+  readonly count: number;
+}
+
+/** What one process remembers from pass to pass. */
+export interface SyncSession extends SyncedFolder {
+  /** The name on the command line. `folder` differs once it has been renamed in the pool. */
+  readonly givenFolder: string;
+  folder: string;
+  readonly host: SyncHost;
+  readonly questions: Questions;
+  readonly store: Pick<StateStore, "open" | "close">;
+  readonly scanner: LocalScanner;
+  /** The number of changed paths that sync processes in one batch. */
+  readonly batchSize: number;
+  /** Whether to postpone syncing a local file, because a program may still be writing to it. */
+  readonly isRestless: (entry: LocalEntry) => boolean;
+  /** Waits while the user is deleting files. @returns whether it had to wait */
+  readonly awaitRemovals: () => Promise<boolean>;
+  readonly failures: Map<string, StepFailure>;
+  /** What was done since the last summary. */
+  readonly tally: SyncTally;
+  status: SyncStatus;
+  /** Whether the next pass discards the saved sync state, as --reset requests. */
+  resets: boolean;
+  /** Whether the next pass downloads missing files instead of deleting them in the pool. */
+  restoresMissing: boolean;
+  /** The identity of the local root folder in the last pass, used to detect its replacement. */
+  seen?: SeenRoot;
+}
+
+/** One pass, during which the folder is locked and its state is open. */
+export interface Pass extends Readonly<SyncSession> {
+  readonly command: Command;
+  readonly state: SyncState;
+  readonly remote: RemoteTree;
+  readonly seen: SeenRoot;
+  readonly startedAt: number;
+  /** Why the pool did not rename a folder, by its old name. "" lets its files move one by one. */
+  readonly refused: Map<string, string>;
+  /** Notes for the user that are not failures. */
+  readonly remarks: Set<string>;
+  /** Makes the state durable. @throws {CliFailure} if the local folder has been replaced */
+  readonly commit: () => void;
+}
+
+/** Creates the context that all sync passes of a folder share. It starts no file watcher. */
+export function createSession(
+  command: Command,
+  { root, folder, host = {} }: SyncedFolder & { readonly host?: SyncHost },
+): SyncSession {
+  return {
+    root,
+    folder,
+    givenFolder: folder,
+    host,
+    questions: new Questions(host),
+    store: new StateStore(root),
+    scanner: new LocalScanner(command, root),
+    batchSize: 1_500,
+    isRestless: () => false,
+    awaitRemovals: () => Promise.resolve(false),
+    failures: new Map(),
+    tally: new SyncTally({ showsSizes: command.terminal.outputIsTerminal }),
+    status: { phase: "scanning", folder, failed: [], conflicts: [], questions: [], remarks: [] },
+    resets: command.args.flags.has("reset"),
+    restoresMissing: host.restoresMissing === true,
+  };
+}

@@ -1,0 +1,123 @@
+// The state of `sync` says that the pool got certain bytes. Where that is in doubt, the pool must
+// prove it. A version without proof is forgotten, so its local file stays.
+
+import { fieldsOf } from "../../shared/api/fields.ts";
+import { statusAnswer } from "../../shared/api/node_answers.ts";
+import { hasCode } from "../../shared/base/errors.ts";
+import { doubtedVersions } from "../../shared/sync/lost_versions.ts";
+import { isFolder, type Sides, topOf } from "../../shared/sync/sides.ts";
+import { readShape } from "../../web/client/answer_shape.ts";
+import { forEachConcurrent } from "../platform/work/semaphore.ts";
+import type { Command } from "../command/command.ts";
+import { someOf } from "../command/question.ts";
+import type { SyncState } from "./sync_state.ts";
+
+const askedAtOnce = 4;
+const statusShape = fieldsOf(statusAnswer, ["roster", "bootId"]);
+
+interface ProofOptions {
+  readonly folder: string;
+  readonly state: SyncState;
+  readonly sides: Sides;
+}
+
+/** Which pool answers, and which start of which node. @throws {SkyringError} */
+export async function statusOf(
+  { client }: Command,
+): Promise<{ readonly roster: { readonly lineage: string }; readonly bootId: string }> {
+  return readShape(statusShape, await client.json("GET", "/api/status"));
+}
+
+/**
+ * A state may be about other files than these. Then each common version needs proof before it can
+ * cause a deletion: the pool has it as an earlier version, or under another name.
+ */
+export async function forgetForeignFiles(
+  { client }: Command,
+  { folder, state, sides: { here, there, held } }: ProofOptions,
+): Promise<void> {
+  const { common } = state;
+  if (state.isUnproven && !isMostlyHere(here, common)) common.clear();
+  state.isUnproven = false;
+  const watched = [...common].filter(([name]) => topOf(name, held) === undefined);
+  for (const [name] of state.isCopy ? watched : []) if (!here.has(name)) common.delete(name);
+  state.isCopy = false;
+  // The pool's folder may have been renamed, or --hide-names has got another passphrase.
+  const isAllGone = !state.wereRefused &&
+    state.database.number(
+        "SELECT 1 FROM synced CROSS JOIN remote USING (name) WHERE wasIgnored IS NULL LIMIT 1",
+      ) === 0;
+  if (!state.isUnbound && !isAllGone) return;
+  const cids = new Set([...there.values()].map(({ cid }) => cid));
+  const doubted = [...common].filter(([name, { cid, wasIgnored }]) =>
+    there.get(name)?.cid !== cid && wasIgnored !== true
+  );
+  const isMostlySame = doubted.length < common.size / 2;
+  // Any two folders may have an empty file in common.
+  const isRelated = [...common.values()].some(({ cid, size }) => size > 0 && cids.has(cid));
+  // A file that was renamed and edited has its common version under the new name.
+  const known = new Set([...common.values()].map(({ cid }) => cid));
+  const arrived = [...there].filter(([name, { cid }]) => !common.has(name) && !known.has(cid));
+  const earlier = new Set<string>();
+  await forEachConcurrent(arrived.slice(0, doubted.length), askedAtOnce, async ([name]) => {
+    for (const cid of await versionsOf(client, `${folder}/${name}`)) earlier.add(cid);
+  });
+  await forEachConcurrent(doubted, askedAtOnce, async ([name, { cid, size }]) => {
+    if (there.has(name) ? isMostlySame : isRelated && cids.has(cid)) return;
+    if (size > 0 && earlier.has(cid)) return;
+    if (!(await versionsOf(client, `${folder}/${name}`)).includes(cid)) common.delete(name);
+  });
+  state.isUnbound = false;
+}
+
+/** Whether most common files are still on this disk. Another card of a camera has other dates. */
+function isMostlyHere(here: Sides["here"], common: Sides["common"]): boolean {
+  const files = [...common].filter(([name]) => !isFolder(name));
+  const same = files.filter(([name, { size, mtime }]) =>
+    here.get(name)?.size === size && here.get(name)?.mtime === mtime
+  );
+  return same.length > files.length / 2;
+}
+
+/**
+ * The pool may have been put back to an earlier state (lost_versions.ts). That takes a restart.
+ * Without one, a version that is gone was given up on purpose, as when the trash is emptied.
+ */
+export async function forgetLostVersions(
+  command: Command,
+  { folder, state, sides }: ProofOptions,
+): Promise<void> {
+  const { client, terminal } = command;
+  const doubted = doubtedVersions(sides);
+  if (doubted.length === 0) return;
+  const isRestarted = (await statusOf(command)).bootId !== state.bootId;
+  const lost: string[] = [];
+  await forEachConcurrent(doubted, askedAtOnce, async ({ name, base: { cid }, isOlderThere }) => {
+    if (!isOlderThere && !isRestarted) return;
+    if ((await versionsOf(client, `${folder}/${name}`)).includes(cid)) return;
+    // A file that was moved out of the folder leaves no version behind.
+    if (!isOlderThere && await isFound(client.request("HEAD", `/api/blocks/${cid}`))) return;
+    state.common.delete(name);
+    if (sides.here.has(name)) lost.push(`${folder}/${name}`);
+  });
+  if (lost.length === 0) return;
+  terminal.warn(
+    `the pool no longer has the last synced content of ${someOf(lost.sort())}; the pool may have ` +
+      "been restored to an earlier state, so the local content is uploaded again",
+  );
+}
+
+/** The CIDs of the earlier versions of a name. */
+async function versionsOf(client: Command["client"], name: string): Promise<string[]> {
+  const past = await client.files.versions(name).catch((error) => {
+    if (!hasCode(error, "not_found", "bad_name")) throw error;
+  });
+  return past?.items.map(({ cid }) => cid) ?? [];
+}
+
+function isFound(answer: Promise<unknown>): Promise<boolean> {
+  return answer.then(() => true, (error) => {
+    if (!hasCode(error, "not_found")) throw error;
+    return false;
+  });
+}

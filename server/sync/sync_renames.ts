@@ -1,0 +1,74 @@
+// The pool's folder of a `sync` may be renamed. Its files then look deleted or lost, and `sync`
+// would delete them here, or upload the old folder again. So it follows a rename within the same
+// parent folder. After a move to another parent it stops, because other people may read there.
+
+import { parentOf } from "../../shared/jobs/folders/attachment.ts";
+import { CliFailure, exitCodes } from "../command/cli_failure.ts";
+import type { Command } from "../command/command.ts";
+import { ifKnown } from "../command/folder_reports.ts";
+import { conditions } from "./state_database.ts";
+import type { Pass } from "./sync_pass.ts";
+import { type Binding, mismatchOf, type SyncState } from "./sync_state.ts";
+
+/** The pool's folder has another name now. `next` is that name, if `sync` may follow it. */
+export class RootRenamed extends CliFailure {
+  readonly next: string | undefined;
+
+  constructor(message: string, next: string | undefined) {
+    super(exitCodes.failed, message);
+    this.next = next;
+  }
+}
+
+/**
+ * Requires that files which the pool's folder lacks have not left with the whole folder.
+ * @throws {RootRenamed}
+ */
+export async function requireNotRenamed(
+  { command, root, folder, givenFolder, host: { namedAt }, state }: Pass,
+  { isForbidden }: { readonly isForbidden: boolean },
+): Promise<void> {
+  const gone = `SELECT synced.* FROM dirty CROSS JOIN synced USING (name) WHERE NOT EXISTS (
+    SELECT 1 FROM remote WHERE remote.name = dirty.name AND coalesce(remote.id = synced.id, 1))`;
+  const hasFiles = () =>
+    state.database.synced.names(`NOT ${conditions.isFolder} LIMIT 1`).length > 0;
+  const move = namedAt !== undefined && folder === givenFolder && !hasFiles()
+    ? await ifKnown(command.client.folders.movedSince(folder, namedAt))
+    : await moveSince(command, { folder, state, files: isForbidden ? "synced" : gone });
+  if (!move?.isMoved) return;
+  const why = move.to === null
+    ? "was moved to a folder that you cannot read"
+    : `was renamed to ${move.to}; sync with that name to continue`;
+  const message =
+    `Cannot sync ${root}: ${folder}/ ${why}; --reset uploads the files under the old name again`;
+  const next = move.to !== null && parentOf(move.to) === parentOf(`${folder}/`)
+    ? move.to
+    : undefined;
+  throw new RootRenamed(message, next?.slice(0, -1));
+}
+
+/** Whether the pool folder recorded in the sync state has been renamed to `binding.folder`. */
+export async function wasRenamedTo(
+  command: Command,
+  { state, binding }: { readonly state: SyncState; readonly binding: Binding },
+): Promise<boolean> {
+  const { folder = binding.folder } = state;
+  if (folder === binding.folder || mismatchOf(state, { ...binding, folder })) return false;
+  const move = await moveSince(command, { folder, state, files: "synced" });
+  return move?.to === `${binding.folder}/`;
+}
+
+/**
+ * Asks the pool whether `folder` has been renamed since its newest known file was uploaded.
+ * @param files the SQL table or query that lists the folder's known files
+ */
+async function moveSince(
+  { client }: Command,
+  { folder, state, files }: { folder: string; state: SyncState; files: string },
+): Promise<{ readonly isMoved: boolean; readonly to: string | null } | undefined> {
+  const at = state.database.number(
+    `SELECT coalesce(max(coalesce(modifiedAt, 0)), -1) FROM (${files})
+    WHERE wasIgnored IS NULL AND NOT ${conditions.isFolder}`,
+  );
+  return at < 0 ? undefined : await ifKnown(client.folders.movedSince(folder, at));
+}

@@ -1,0 +1,368 @@
+// The work of one sync pass. A pass handles changed paths in batches, and each batch in rounds. A
+// round refreshes the local and remote file lists, applies folder renames, and then plans and runs
+// steps such as uploads. A batch is done when a round has nothing to do. A pass always ends,
+// because it does not retry failed steps and skips files that keep changing.
+
+import { basename } from "node:path";
+import { hasCode } from "../../shared/base/errors.ts";
+import { isConflictName } from "../../shared/sync/conflict_name.ts";
+import { bare, foldersAbove, isFolder, type Step, topOf } from "../../shared/sync/sides.ts";
+import { planRound, type SyncPlan } from "../../shared/sync/sync_plan.ts";
+import { CliFailure, exitCodes } from "../command/cli_failure.ts";
+import type { FailedFile } from "../command/command.ts";
+import { ignoreFileName } from "../transfer/local/ignore_rules.ts";
+import { infoAt } from "../transfer/local/local_entry.ts";
+import { OutwardLink } from "../transfer/local/local_files.ts";
+import { isPartName, lastSegment } from "../transfer/local/local_name.ts";
+import { reportedMax } from "./local_scanner.ts";
+import { followPoolRenames } from "./pool_renames.ts";
+import { conditions } from "./state_database.ts";
+import { factsOf, runSteps } from "./step_runner.ts";
+import { countingLosses, withConsent } from "./sync_deletions.ts";
+import { flushMovedFiles, recoverLostWrites, storeSyncedVersions } from "./sync_durability.ts";
+import { recordFolders, sendLocalRenames } from "./sync_folders.ts";
+import { readOnlyReason } from "./sync_host.ts";
+import type { Pass } from "./sync_pass.ts";
+import { forgetForeignFiles, forgetLostVersions } from "./sync_proofs.ts";
+import { requireNotRenamed } from "./sync_renames.ts";
+import { RestoreGuard, sendingDeeds } from "./sync_restores.ts";
+import { requireSameRoot } from "./sync_root.ts";
+import { type Batch, limitBatch, namesMovedInto, namesOfBatch, namesWithin } from "./sync_scope.ts";
+import { noteSettled } from "./sync_steps.ts";
+import {
+  checkContents,
+  type Listing,
+  loadSides,
+  suggestOwnFolder,
+  type Survey,
+} from "./sync_survey.ts";
+import { holdUnsent } from "./sync_unsent.ts";
+
+/** How a pass ended. */
+export interface RunResult {
+  /** Names that are not the same on both sides, and why. */
+  readonly failed: readonly FailedFile[];
+  /** Messages about files that were skipped on purpose, which do not count as failures. */
+  readonly remarks: readonly string[];
+  /** Changes that wait for a confirmation: a mass deletion, or local changes after a restore. */
+  readonly refusal: CliFailure | undefined;
+  /**
+   * The number of distinct file paths on disk and in the pool. It is counted only when `--once` has
+   * failures to report.
+   */
+  readonly count: number;
+  readonly conflicts: readonly string[];
+  /** A fingerprint of the synced folder's identity and of the disks mounted inside the folder. */
+  readonly disks: string;
+  /** The position in the change feed, if the node has one. */
+  readonly cursor: string | undefined;
+  /** Whether some names were skipped because the pool is still renaming their folder. */
+  readonly awaitsRename: boolean;
+}
+
+interface Rounds extends Pass {
+  readonly restores: RestoreGuard;
+  /** The number of sync steps attempted for each name in the current batch. */
+  readonly attempts: Map<string, number>;
+  /** The error of each file that has failed to sync so far, keyed by its full path in the pool. */
+  readonly failed: Map<string, unknown>;
+  flushError?: unknown;
+  refusal?: CliFailure | undefined;
+  /** How many plan-and-run rounds of this sync pass have changed a file or folder. */
+  busyRounds: number;
+}
+
+/**
+ * The maximum number of sync steps, such as uploads, for one file in a batch. A file needs two
+ * steps if it has a conflict or changes while it is synced.
+ */
+const attemptsMax = 4;
+/**
+ * How many times one batch of files may be planned and synced. The limit lets a pass end even if
+ * new files keep appearing.
+ */
+const roundsMax = 12;
+/**
+ * How many times a sync pass may go through the whole list of changed files. Once is not always
+ * enough, since syncing one file can create work for a file earlier in the list.
+ */
+const sweepsMax = 4;
+/** Each folder in a chain of renames, such as of rotated logs, takes a round of its own. */
+const renameRoundsMax = 1_000;
+/** How long a partially downloaded file is kept, so that its download can resume. */
+const partMsMax = 7 * 86_400_000;
+const conflictsMax = 100;
+
+/** Plans and runs sync steps until none is left. @throws {CliFailure}, SkyringError */
+export async function runRounds(pass: Pass): Promise<RunResult> {
+  const { state: { database }, scanner } = pass;
+  const restores = new RestoreGuard(pass);
+  const rounds: Rounds = {
+    ...pass,
+    restores,
+    attempts: new Map(),
+    failed: new Map(),
+    busyRounds: 0,
+  };
+  // Recheck files that were synced right after being modified. They may have been modified again
+  // within the same clock tick, which leaves their timestamps unchanged.
+  database.run("INSERT OR IGNORE INTO dirty SELECT name FROM synced WHERE isRecent = 1");
+  database.run("UPDATE synced SET ctime = NULL, isRecent = NULL WHERE isRecent = 1");
+  if (database.number("SELECT count(*) FROM dirty") > reportedMax) scanner.invalidate();
+  else scanner.report(database.names("SELECT name FROM dirty"));
+  let isFinished = false;
+  for (let sweep = 0; sweep < sweepsMax && !isFinished; sweep++) {
+    rounds.failed.clear();
+    rounds.refusal = undefined;
+    let after = await runBatch(rounds, "");
+    const { busyRounds } = rounds;
+    while (after !== undefined) after = await runBatch(rounds, after);
+    isFinished = rounds.busyRounds === busyRounds;
+  }
+  restores.finish();
+  for (const name of pass.failures.keys()) {
+    const isDirty = database.number("SELECT 1 FROM dirty WHERE name = ?", name) > 0;
+    const isDue = (pass.failures.get(name)?.retryAt ?? 0) < pass.startedAt;
+    if (!isDirty || isDue) pass.failures.delete(name);
+  }
+  if (!isFinished) rounds.failed.set(`${pass.folder}/`, new Error("it kept changing"));
+  return resultOf(rounds);
+}
+
+/** Syncs the next batch of changed names. @returns its last name; undefined for the final batch */
+async function runBatch(rounds: Rounds, after: string): Promise<string | undefined> {
+  const { state, restores, root } = rounds;
+  rounds.attempts.clear();
+  for (let round = 1, renameRounds = 0, batch: Batch = { after };; rounds.busyRounds++) {
+    // If the node has no change feed, reuse the previous listing of the pool folder. Listing it
+    // again for every batch of files would take quadratic time.
+    const skipsPool = state.cursor === undefined && after !== "" && round <= 2 && !renameRounds;
+    const hasFollowed = await updateTrees(rounds, { skipsPool });
+    if (hasFollowed) rounds.busyRounds++;
+    const held = await sendLocalRenames(rounds, { isPaused: restores.isHolding });
+    if (held === undefined) {
+      if (++renameRounds <= renameRoundsMax) continue;
+      const text = `Cannot sync ${root}: its folders are being renamed repeatedly; try again later`;
+      throw new CliFailure(exitCodes.failed, text);
+    }
+    for (const name of namesMovedInto(state.database, held.keys())) {
+      if (!isFolder(name) && topOf(name, held) === undefined) held.set(name, {});
+    }
+    const needsProof = state.isCopy || state.isUnbound || state.isUnproven;
+    batch = needsProof || restores.isHolding
+      ? { after: "" }
+      : limitBatch(state.database, batch, rounds.batchSize);
+    const unsent = rounds.scanner.unsent
+      .flatMap(({ above, names }) => names.map((name) => above + name));
+    const names = [
+      ...namesOfBatch(state.database, batch).filter((name) => topOf(name, held) === undefined),
+      ...(needsProof ? [""] : unsent).flatMap((name) => namesWithin(state.database, name)),
+      ...rounds.scanner.controlFiles,
+    ];
+    if (await runRound(rounds, { names, held, isLast: round++ >= roundsMax })) return batch.through;
+  }
+}
+
+/**
+ * Reads the changes in the pool and on disk, and applies the pool's folder renames locally.
+ * @returns whether there were such renames
+ */
+async function updateTrees(
+  rounds: Rounds,
+  { skipsPool }: { skipsPool: boolean },
+): Promise<boolean> {
+  const { root, seen, state } = rounds;
+  try {
+    if (!skipsPool) await rounds.remote.update();
+  } catch (error) {
+    if (!hasCode(error, "forbidden")) throw error;
+    // Check whether access was denied because the folder was renamed, taking its permissions along.
+    await requireNotRenamed(rounds, { isForbidden: true });
+    await suggestOwnFolder(rounds);
+    throw error;
+  }
+  await requireNotRenamed(rounds, { isForbidden: false });
+  await rounds.restores.update();
+  requireSameRoot(root, seen);
+  rounds.scanner.update(state);
+  requireSameRoot(root, seen);
+  return await followPoolRenames(rounds);
+}
+
+/** Plans and runs the sync steps for these names once. @returns whether there was nothing to do */
+async function runRound(
+  rounds: Rounds,
+  { names, held, isLast }: { names: readonly string[]; held: Survey["held"]; isLast: boolean },
+): Promise<boolean> {
+  const { command, folder, state } = rounds;
+  const sides = loadSides(rounds, names);
+  const stored = new Map(sides.common);
+  state.common = sides.common;
+  state.mounts = [...sides.expectedMounts];
+  for (const [name, hold] of held) if (!sides.held.get(name)?.why) sides.held.set(name, hold);
+  markIgnored(sides);
+  await forgetForeignFiles(command, { folder, state, sides });
+  await forgetLostVersions(command, { folder, state, sides });
+  recoverLostWrites(command, sides);
+  const checked = await checkContents(command, sides);
+  // Rescan files that have moved since the scan, or their old names would be planned as deletions.
+  rounds.scanner.report(checked.replaced);
+  const isOutdated = checked.replaced.length > 0 && !isLast;
+  const survey = { ...checked, ...holdUnsent(checked) };
+  const plan = withoutForbidden(rounds, planRound(survey));
+  for (const name of plan.settled) noteSettled(name, { survey, common: state.common });
+  const noteFlushError = (error: unknown) => {
+    if (!hasCode(error, "disk_failed")) throw error;
+    rounds.flushError = error;
+    return [];
+  };
+  const save = () => storeSyncedVersions(rounds, stored).catch(noteFlushError);
+  const moved = await save();
+  if (!rounds.restores.isHolding) await recordFolders(rounds, survey);
+  markClean(rounds, { survey, plan });
+  try {
+    return !isOutdated && await runPlan(rounds, { plan, survey, isLast });
+  } finally {
+    await flushMovedFiles(rounds, [...moved, ...await save()]).catch(noteFlushError);
+    rounds.commit();
+  }
+}
+
+/**
+ * Runs a sync plan, except for steps that are blocked or waiting for a retry delay.
+ * @returns true if there was no step to run
+ */
+async function runPlan(
+  rounds: Rounds,
+  { plan, survey, isLast }: { plan: SyncPlan; survey: Survey; isLast: boolean },
+): Promise<boolean> {
+  const { folder, failures, attempts, state } = rounds;
+  const deletes = plan.steps.some(({ deed }) => deed === "delete there");
+  if (deletes && !isLast && await rounds.awaitRemovals()) return false;
+  if (deletes) await rounds.host.beforeDeleting?.(rounds.command.signal);
+  rounds.questions.clear("deletion", "restore");
+  const guarded = await rounds.restores.guard(plan.steps, survey);
+  const consent = guarded && await withConsent(rounds, { steps: guarded.allowed, survey });
+  if (guarded === undefined || consent === undefined) return false;
+  const failed = new Map<string, unknown>(
+    plan.faults.map(({ name, why }) => [name, new Error(why)]),
+  );
+  const open = consent.allowed.filter((step) => {
+    const failure = failures.get(step.name);
+    if (failure?.facts === factsOf(step, survey) && failure.retryAt >= rounds.startedAt) {
+      failed.set(step.name, failure.error);
+    } else if (isLast || (attempts.get(step.name) ?? 0) >= attemptsMax) {
+      failed.set(step.name, new Error("it kept changing"));
+    } else return true;
+    return false;
+  });
+  if (open.length > 0) {
+    // Download changed ignore files first, so that nothing that they exclude is uploaded.
+    const patterns = open.filter((step) => bringsPatterns(step, survey));
+    const steps = patterns.length > 0 ? patterns : open;
+    const work = () => runSteps(rounds, { survey, steps, attempts });
+    await countingLosses({ state, survey, losses: consent.losses }, work);
+    return false;
+  }
+  for (const remark of survey.remarks) rounds.remarks.add(remark);
+  for (const [name, error] of failed) {
+    if (error instanceof OutwardLink) rounds.remarks.add(error.message);
+    else rounds.failed.set(`${folder}/${name}`, error);
+  }
+  rounds.refusal = consent.refusal ?? guarded.refusal ?? rounds.refusal;
+  removeOldParts(survey);
+  return true;
+}
+
+/**
+ * Removes newly ignored files from the sync state, or flags them as ignored. Scans omit these
+ * files, so sync would otherwise conclude that they were deleted.
+ */
+function markIgnored({ common, held, rules, left }: Listing): void {
+  const nested = new Set(left.flatMap(({ inner, kind }) => kind === "nested" ? [inner] : []));
+  for (const [name, base] of common) {
+    if (!rules.ignores(name) && topOf(name, nested) === undefined) continue;
+    if (topOf(name, held) === undefined) common.delete(name);
+    else if (!base.wasIgnored) common.set(name, { ...base, wasIgnored: true });
+  }
+}
+
+/**
+ * Removes fully synced names from the `dirty` table. Names that still need work, are blocked, or
+ * must be reported by every pass stay in the table.
+ */
+function markClean(
+  { state: { database } }: Pass,
+  { survey, plan }: { readonly survey: Survey; readonly plan: SyncPlan },
+): void {
+  const { scope, here, there, common, left } = survey;
+  const settled = new Set(plan.settled);
+  const reported = new Set(
+    left.filter(({ kind, inner }) =>
+      kind === "own" ? isPartName(lastSegment(inner)) : kind !== "ignored"
+    )
+      .map(({ inner }) => inner),
+  );
+  for (const name of scope) {
+    const base = common.get(name);
+    const isUnused = !here.has(name) && !there.has(name) && (!base || base.wasIgnored);
+    const isClean = (settled.has(name) || isUnused) && !reported.has(name) && !base?.isUnflushed;
+    const [known, found] = isFolder(name) ? [database.folders.get(name), here.get(name)] : [];
+    const mayBeRenamed = known?.inode !== found?.inode || known?.born !== found?.born;
+    if (isClean && !mayBeRenamed) database.run("DELETE FROM dirty WHERE name = ?", name);
+    else database.markDirty(name);
+  }
+}
+
+/** Removes the steps that would change a read-only pool folder, and reports them as errors. */
+function withoutForbidden({ host, folder }: Pass, plan: SyncPlan): SyncPlan {
+  const isForbidden = ({ deed, name, from = name }: Step) =>
+    sendingDeeds.has(deed) && deed !== "keep both" && deed !== "set aside" &&
+    [name, from].some((one) => host.isReadOnly?.(`${folder}/${one}`));
+  const faults = plan.steps.filter(isForbidden).map(({ name }) => ({ name, why: readOnlyReason }));
+  const steps = plan.steps.filter((step) => !isForbidden(step));
+  return { ...plan, steps, faults: [...plan.faults, ...faults] };
+}
+
+function bringsPatterns({ deed, name }: Step, { here }: Survey): boolean {
+  return ["pull", "keep both", "move here"].includes(deed) &&
+    lastSegment(name) === ignoreFileName &&
+    !foldersAbove(name).some((folder) => here.has(bare(folder)));
+}
+
+function resultOf(rounds: Rounds): RunResult {
+  const { command, root, folder, seen, flushError, refusal, state: { database, cursor, renames } } =
+    rounds;
+  const failed = [...rounds.failed].map(([name, error]) => ({ name, error }));
+  const count = failed.length === 0 || !command.args.flags.has("once") ? 0 : database.number(
+    `SELECT count(*) FROM (
+      SELECT name FROM local WHERE skipped IS NULL AND NOT ${conditions.isFolder}
+      UNION SELECT name FROM remote WHERE NOT ${conditions.isFolder}
+      UNION SELECT value FROM json_each(?))`,
+    JSON.stringify(failed.map(({ name }) => name.slice(folder.length + 1))),
+  );
+  if (flushError !== undefined) failed.unshift({ name: root, error: flushError });
+  const mounts = database.rows("SELECT name, disk FROM local WHERE disk IS NOT NULL");
+  return {
+    failed,
+    refusal,
+    cursor,
+    count: Math.max(count, failed.length),
+    awaitsRename: renames.length > 0 && !renames.some(({ isBlocked }) => isBlocked),
+    remarks: [...rounds.remarks],
+    conflicts: database.local.names(conditions.mayBeConflict).filter(isConflictName)
+      .slice(0, conflictsMax),
+    disks: JSON.stringify([seen.inode, seen.device, mounts]),
+  };
+}
+
+function removeOldParts({ left }: Survey): void {
+  for (const { path } of left.filter(({ path }) => isPartName(basename(path)))) {
+    try {
+      const changedAt = infoAt(path)?.ctime?.getTime() ?? Infinity;
+      if (Date.now() - changedAt > partMsMax) Deno.removeSync(path);
+    } catch {
+      // It only takes space, and the next run tries again.
+    }
+  }
+}

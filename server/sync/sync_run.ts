@@ -1,0 +1,165 @@
+// Begins and ends one sync pass: it checks and locks the local folder, opens its state, and makes
+// sure that the state belongs to this pool folder. sync_rounds.ts does the work in between.
+
+import { CliFailure, exitCodes } from "../command/cli_failure.ts";
+import type { Command } from "../command/command.ts";
+import { reasonOf } from "../transfer/local/local_entry.ts";
+import { RemoteTree } from "./remote_tree.ts";
+import { StateFailure } from "./state_database.ts";
+import type { OpenState } from "./state_file.ts";
+import type { Pass, SyncSession } from "./sync_pass.ts";
+import { statusOf } from "./sync_proofs.ts";
+import { RootRenamed, wasRenamedTo } from "./sync_renames.ts";
+import {
+  isSwapped,
+  lockRoot,
+  noteItsDisk,
+  requireItsDisk,
+  requirePresent,
+  requireSameRoot,
+  type SeenRoot,
+  seeRoot,
+} from "./sync_root.ts";
+import { type RunResult, runRounds } from "./sync_rounds.ts";
+import {
+  commitState,
+  identityOf,
+  isSameFolder,
+  loadState,
+  mismatchOf,
+  resetState,
+  type SyncState,
+} from "./sync_state.ts";
+
+/** The context for retrying a sync pass after a pool folder rename or a state database failure. */
+interface Attempt {
+  readonly session: SyncSession;
+  renamedTo?: string;
+  failure?: StateFailure;
+}
+
+/** Brings both sides in sync, as far as it can. @throws {CliFailure}, SkyringError of the pool */
+export async function runSync(command: Command, session: SyncSession): Promise<RunResult> {
+  for (const attempt: Attempt = { session };;) {
+    try {
+      return await attemptPass(command, attempt);
+    } catch (error) {
+      if (error instanceof StateFailure && !attempt.failure) attempt.failure = error;
+      else if (error instanceof RootRenamed && error.next && !attempt.renamedTo) {
+        attempt.renamedTo = error.next;
+      } else throw error;
+    }
+  }
+}
+
+/** Scans the whole folder without contacting the pool. @returns whether a pass is needed */
+export async function scanForChanges(command: Command, session: SyncSession): Promise<boolean> {
+  const { root, scanner, store, scanner: { changes } } = session;
+  scanner.invalidate();
+  try {
+    const seen = checkRoot(session);
+    using _lock = await lockRoot(root, command.signal);
+    using opened = store.open();
+    const state = loadState(opened.database);
+    if (opened.damage) command.terminal.warn(`${root} will be merged again: ${opened.damage}`);
+    const { scanId } = state;
+    scanner.update(state);
+    if (scanner.changes === changes && scanId === state.scanId) return false;
+    requireSameRoot(root, seen);
+    commitState(state);
+  } catch {
+    scanner.invalidate(); // The pass runs into the same error, and reports it.
+  }
+  return true;
+}
+
+function checkRoot(session: SyncSession): SeenRoot {
+  const { root } = session;
+  if (!session.resets) requireItsDisk(root);
+  requirePresent(session);
+  const seen = seeRoot(root);
+  if (session.seen !== undefined && isSwapped(root, session.seen)) {
+    const message =
+      `Cannot sync ${root}: it was replaced or unmounted; mount it again, or restart sync to ` +
+      "use the folder that is there now";
+    throw new CliFailure(exitCodes.failed, message);
+  }
+  return session.seen = seen;
+}
+
+async function attemptPass(command: Command, attempt: Attempt): Promise<RunResult> {
+  const { session, session: { root, givenFolder } } = attempt;
+  const seen = checkRoot(session);
+  const { roster, bootId } = await statusOf(command);
+  using _lock = await lockRoot(root, command.signal);
+  requireSameRoot(root, seen);
+  using opened = session.store.open(attempt.failure);
+  const state = await bindState(command, { ...attempt, opened, pool: roster.lineage });
+  const { folder } = session;
+  const remarks = new Set<string>();
+  if (state.formerName) remarks.add(`${givenFolder}/ was renamed; syncing with ${folder}/ instead`);
+  try {
+    noteItsDisk(root);
+  } catch (error) {
+    remarks.add(`cannot record which disk ${root} is on: ${reasonOf(error)}`);
+  }
+  let { changes } = session.scanner;
+  const commit = () => {
+    requireSameRoot(root, seen);
+    commitState(state);
+    changes = session.scanner.changes;
+    session.resets = session.restoresMissing = false;
+    session.seen = { ...seen, hasState: seeRoot(root).hasState };
+  };
+  const remote = new RemoteTree(command, { folder, state });
+  const shared = { command, state, remote, seen, remarks, commit };
+  const pass: Pass = { ...session, ...shared, startedAt: command.now(), refused: new Map() };
+  try {
+    const result = await runRounds(pass);
+    state.bootId = bootId;
+    commit();
+    if (opened.unsaved === undefined) return result;
+    const error = new Error(`cannot save the sync state: ${reasonOf(opened.unsaved)}`);
+    return { ...result, failed: [...result.failed, { name: root, error }] };
+  } catch (error) {
+    // Force a full scan next time, since the error rolls back the uncommitted scan results.
+    if (session.scanner.changes !== changes) session.scanner.invalidate();
+    if (error instanceof StateFailure) requireSameRoot(root, seen);
+    throw error;
+  }
+}
+
+/**
+ * Loads the sync state, or starts a new one if it is damaged or is for another pool or folder. Sets
+ * `session.folder`.
+ */
+async function bindState(
+  command: Command,
+  { session, renamedTo, opened, pool }: Attempt & { opened: OpenState; pool: string },
+): Promise<SyncState> {
+  const { root, givenFolder } = session;
+  let state = loadState(opened.database);
+  const followed = state.formerName === givenFolder ? state.folder : undefined;
+  const folder = session.folder = renamedTo ?? followed ?? givenFolder;
+  const formerName = folder === givenFolder ? undefined : givenFolder;
+  const binding = { pool, folder, hidesNames: command.args.flags.has("hide-names"), formerName };
+  if (!session.resets && await wasRenamedTo(command, { state, binding })) {
+    Object.assign(state, { folder, isUnbound: true, cursor: undefined });
+  }
+  const mismatch = opened.damage ?? mismatchOf(state, binding);
+  const { restores, suspects, mounts } = state;
+  // Even with --reset, keep the record of folder restores and the list of suspected ransomware
+  // files. Both prevent sync from uploading damaged files.
+  if (session.resets) state = resetState(state, mismatch ? {} : { restores, suspects });
+  else if (mismatch !== undefined) {
+    command.terminal.warn(
+      `${root} will be merged with ${folder}/, and nothing will be deleted: ${mismatch}`,
+    );
+    state = resetState(state, { mounts });
+  }
+  const user = session.host.userId ? await session.host.userId() : state.user;
+  const identity = identityOf(root);
+  state.isCopy ||= session.restoresMissing || !isSameFolder(state.root ?? identity, identity);
+  state.isUnproven ||= opened.isUnproven === true;
+  return Object.assign(state, binding, { root: identity, user });
+}

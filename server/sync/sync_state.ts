@@ -1,0 +1,184 @@
+// What `sync` remembers about a folder, apart from its file lists. Without this state, `sync`
+// merges both sides and deletes nothing. A state is valid only for the same folder of the same
+// pool.
+
+import * as v from "valibot";
+import { lineageBeginning } from "../../shared/base/ids.ts";
+import type { CommonFile } from "../../shared/sync/sides.ts";
+import type { StateDatabase } from "./state_database.ts";
+
+/** Which folder of which pool a state is about. */
+export interface Binding {
+  readonly pool: string;
+  readonly folder: string;
+  readonly hidesNames: boolean;
+  /** The name on the command line, if `sync` has followed a rename of that folder. */
+  readonly formerName?: string | undefined;
+}
+
+/** The pool and user that a folder is synced with. */
+export type SyncedAccount = Pick<SyncState, "pool" | "user">;
+
+/**
+ * A local folder's inode number and creation time, which survive a rename but not a copy. Each is 0
+ * if the file system does not provide it.
+ */
+export interface FolderIdentity {
+  readonly inode: number;
+  readonly born: number;
+}
+
+/** The state's file name. Names with this prefix are never uploaded (local_name.ts). */
+export const stateName = ".skyring-sync";
+/** The key under which the settings table stores the sync state as JSON. */
+export const settingsKey = "state";
+
+const stalledMs = 30_000;
+
+const [text, number] = [v.optional(v.string()), v.optional(v.number())];
+const flag = v.optional(v.boolean(), false);
+const list = <Item extends v.GenericSchema>(item: Item) => v.optional(v.array(item), () => []);
+
+const renameShape = v.object({
+  /** The old and new paths, relative to the synced folder. A path outside that folder is null. */
+  from: v.nullable(v.string()),
+  to: v.nullable(v.string()),
+  /** Whether the pool has given all of the folder's files their new names. */
+  isCommitted: v.boolean(),
+  /** Whether this computer requested the rename, so the local folder already has its new name. */
+  isOwn: v.optional(v.boolean()),
+  /** Whether the rename was inferred after a full listing, and not reported by the change feed. */
+  isInferred: v.optional(v.boolean()),
+  /** Whether the new name is taken by another local folder that could not be moved away. */
+  isBlocked: v.optional(v.boolean()),
+  /** When the rename last made progress in the pool, by this computer's clock. */
+  activeAt: v.number(),
+});
+
+/** The schema of the sync state, without its file lists. It also accepts older releases' JSON. */
+export const settingsShape = v.object({
+  pool: v.string(),
+  /** The ID of the user who last synced, or "" for the admin token. 0.6.0 did not record it. */
+  user: text,
+  folder: text,
+  hidesNames: v.optional(v.boolean()),
+  formerName: text,
+  root: v.optional(v.object({ inode: v.number(), born: v.number() })),
+  /** The folders at which a disk is expected, each with the ID of that disk. */
+  mounts: list(v.tuple([v.string(), v.string()])),
+  /**
+   * Tracks the restores of pool folders to an earlier time. `next` is the time from
+   * which to ask for new restores. `author` is the ID under which the pool records this computer's
+   * changes. `settled` lists the IDs of the restores that were already handled.
+   */
+  restores: v.optional(v.object({ next: number, author: text, settled: v.array(v.string()) })),
+  /** Whether a mass deletion is waiting for confirmation. */
+  wereRefused: flag,
+  /** The recent deletions that nobody has confirmed. */
+  windows: list(
+    v.object({
+      openedAt: v.number(),
+      newestAt: v.number(),
+      files: v.number(),
+      deleted: v.number(),
+    }),
+  ),
+  /** New files that are not uploaded because ransomware may have written them. */
+  suspects: list(v.string()),
+  /**
+   * Whether this state may have been saved for a different pool folder than the one now synced. If
+   * so, a file's absence from the pool is not enough reason to delete the local copy.
+   */
+  isUnbound: flag,
+  /** Whether the folder and its state are a copy, so missing files may never have been copied. */
+  isCopy: flag,
+  /**
+   * Whether the state may describe a different disk than the one now mounted at the folder's path.
+   * This can happen only if the state is stored outside the folder.
+   */
+  isUnproven: flag,
+  /**
+   * The node's boot ID during the last sync pass. If the ID changes, the node has restarted, and
+   * may have been restored to older data.
+   */
+  bootId: text,
+  /**
+   * The ID of the `sync` process that last scanned the whole local folder. Any other process must
+   * do its own full scan, since it may have different exclude patterns.
+   */
+  scanId: text,
+  /** The position in the change feed. If it is missing, the next pass lists the pool folder. */
+  cursor: text,
+  /**
+   * Whether sync missed part of the change feed, so that `renames` may lack some folder renames.
+   */
+  hasFeedGap: flag,
+  /** The folder renames in the pool that this computer has yet to repeat, oldest first. */
+  renames: list(renameShape),
+  /** The renames that this computer has requested since it last read the feed. */
+  requested: list(v.object({ from: v.string(), to: v.string() })),
+});
+
+/** A folder rename in the pool. */
+export type PoolRename = v.InferOutput<typeof renameShape>;
+
+/** A folder's sync state during a pass: its stored settings and its open database. */
+export interface SyncState extends v.InferOutput<typeof settingsShape> {
+  readonly database: StateDatabase;
+  /**
+   * The last synced version of each file in the current batch, by path. Changes to this map are
+   * written to the database after the planned steps have run.
+   */
+  common: Map<string, CommonFile>;
+}
+
+/**
+ * Whether a folder rename in the pool has made no progress for so long that sync should stop
+ * waiting for it. A timeout is needed because the pool does not report cancelled renames.
+ */
+export function isStalled({ activeAt }: PoolRename): boolean {
+  return Math.abs(Date.now() - activeAt) > stalledMs;
+}
+
+/** Loads the state. `pool` is "" if the folder was never synced. */
+export function loadState(database: StateDatabase): SyncState {
+  const json = database.settings.get(settingsKey)?.json ?? '{"pool":""}';
+  return { ...v.parse(settingsShape, JSON.parse(json)), database, common: new Map() };
+}
+
+/** Commits the sync state. The caller must first flush every local file recorded as synced. */
+export function commitState(state: SyncState): void {
+  state.database.settings.set(settingsKey, { json: JSON.stringify(v.parse(settingsShape, state)) });
+  state.database.commit();
+}
+
+/** Explains why a state is not valid for a folder. @returns undefined if it is valid */
+export function mismatchOf(state: SyncState, binding: Binding): string | undefined {
+  const { pool, folder = binding.folder, hidesNames = binding.hidesNames } = state;
+  if (pool === "") return undefined;
+  if (lineageBeginning(pool) !== lineageBeginning(binding.pool)) {
+    return "the local folder was synced with a different pool";
+  }
+  if (folder !== binding.folder) return `the local folder was synced with ${folder}/`;
+  if (hidesNames === binding.hidesNames) return undefined;
+  return `the local folder was synced ${hidesNames ? "with" : "without"} --hide-names`;
+}
+
+/** Clears the sync database, and returns a new state that has only the `kept` settings. */
+export function resetState({ database }: SyncState, kept: Partial<SyncState>): SyncState {
+  for (const table of ["local", "remote", "synced", "folders", "dirty", "settings"]) {
+    database.run(`DELETE FROM ${table}`);
+  }
+  return { ...loadState(database), ...kept };
+}
+
+/** A rename keeps both values, and a copy neither. Some disks change one of them by themselves. */
+export function isSameFolder(one: FolderIdentity, other: FolderIdentity): boolean {
+  return one.inode === other.inode || one.born === other.born;
+}
+
+/** The identity of the folder at a path. @throws the system's error */
+export function identityOf(root: string): FolderIdentity {
+  const { ino, birthtime } = Deno.statSync(root);
+  return { inode: ino ?? 0, born: birthtime?.getTime() || 0 };
+}

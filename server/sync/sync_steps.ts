@@ -1,0 +1,490 @@
+// Carries out the steps of one round of `sync`, and notes what both sides have in common then.
+// Every overwrite and deletion has a condition, so a file that has changed meanwhile waits for the
+// next round. A local file is hashed just before it is replaced or deleted.
+
+import { basename, dirname } from "node:path";
+import { hasCode } from "../../shared/base/errors.ts";
+import { chunkBytesOf } from "../../shared/blocks/file_layout.ts";
+import { kindOf } from "../../shared/files/file_attributes.ts";
+import { isRenameOverQuota } from "../../shared/files/quota.ts";
+import { renameKeys } from "../../shared/sync/folder_renames.ts";
+import { bare, foldersAbove, isFolder, isSameStamp, type Step } from "../../shared/sync/sides.ts";
+import { commonOf } from "../../shared/sync/sync_plan.ts";
+import type { KnownFile } from "../../web/client/file_info.ts";
+import {
+  ChangedMeanwhile,
+  changedMeanwhile,
+  entryAt,
+  infoAt,
+  type LocalEntry,
+  requireAsFound,
+} from "../transfer/local/local_entry.ts";
+import { setAttributes, setMode } from "../transfer/local/local_files.ts";
+import type { Claims } from "../transfer/local/part_file.ts";
+import type { Progress } from "../command/progress.ts";
+import { pullFile } from "../transfer/pull_file.ts";
+import { pushFile, pushLatest } from "../transfer/push_file.ts";
+import { requireContent } from "../transfer/same_content.ts";
+import { type DownloadSources, syncedCidOf } from "./local_content.ts";
+import { freeConflictName, isReplaced } from "./local_folders.ts";
+import type { Pass } from "./sync_pass.ts";
+import { requirePresent, requireSameRoot } from "./sync_root.ts";
+import type { SyncState } from "./sync_state.ts";
+import type { Survey } from "./sync_survey.ts";
+
+/** What all steps of a round share. */
+export interface Round extends Pass {
+  readonly survey: Survey;
+  readonly common: SyncState["common"];
+  readonly progress: Progress;
+  readonly sources: DownloadSources;
+  /** The local folders that sync has created since it planned the current steps. */
+  readonly created: Map<string, LocalEntry>;
+  readonly claims: Claims;
+  /** The local path for a name without a slash at its end. */
+  readonly pathOf: (name: string) => string;
+}
+
+/** What everybody may do with a folder that is no longer private. */
+const permissionsOfPublic = 0o055;
+/** Sync steps run in numbered phases, which turnOf() assigns. This is the last phase. */
+export const lastTurn = 5;
+
+/**
+ * Steps of one turn may run at once. Moves and deletions make place for what comes, a private
+ * folder is closed before files lie in it, and no file is written through a new link.
+ */
+export function turnOf({ deed, name }: Step, { there }: Survey): number {
+  if (deed.startsWith("move") || deed === "respell") return 0;
+  if (deed.startsWith("delete")) return isFolder(name) ? 2 : 1;
+  if (isFolder(name) || deed === "set aside") return 3;
+  return deed !== "push" && kindOf(there.get(name) ?? {}) === "link" ? lastTurn : 4;
+}
+
+/** Whether a step failed because one side has changed since it was planned. */
+export function isMeanwhile(error: unknown): boolean {
+  return error instanceof ChangedMeanwhile ||
+    hasCode(error, "conflict", "exists", "precondition_failed", "not_found");
+}
+
+/** Notes a name that needs no step. */
+export function noteSettled(
+  name: string,
+  { survey, common }: Pick<Round, "survey" | "common">,
+): void {
+  const [local, file, old] = [survey.here.get(name), survey.there.get(name), common.get(name)];
+  if (local === undefined || file === undefined) return void common.delete(name);
+  // A file that was not read again is no better known than before.
+  const isRecent = old !== undefined && isSameStamp(local, old) ? old.isRecent : local.isRecent;
+  note({ survey, common }, { name, local: { ...local, isRecent: isRecent === true }, file });
+}
+
+/** Carries out one step. @returns the line that tells it, if it is worth one */
+export async function carryOut(round: Round, step: Step): Promise<string | undefined> {
+  const { deed, name, from = name } = step;
+  requireSameFolders(round, name);
+  if (from !== name) requireSameFolders(round, from);
+  switch (deed) {
+    case "push":
+      return await push(round, name);
+    case "pull":
+      return await pull(round, name);
+    case "keep both":
+      return await keepBoth(round, name);
+    case "set aside":
+      return `kept both versions of ${bare(name)}; the local one is ${setAside(round, name)}`;
+    case "delete here":
+      return await deleteHere(round, name);
+    case "delete there":
+      return await deleteThere(round, name);
+    case "move here":
+      return await moveHere(round, { name, from });
+    case "move there":
+    case "move edited":
+      return await moveThere(round, { name, from, isEdited: deed === "move edited" });
+    case "respell":
+      return respell(round, { name, from });
+    case "set mode here":
+      return setModeHere(round, name);
+    case "set mode there":
+    case "delete mark":
+      return await setModeThere(round, step);
+  }
+}
+
+function note(
+  { survey, common }: Pick<Round, "survey" | "common">,
+  { name, local, file, hash }: { name: string; local: LocalEntry; file: KnownFile; hash?: string },
+): void {
+  const [old, chunkBytes] = [common.get(name), file.chunkBytes || chunkBytesOf(file.size)];
+  const isChecked = survey.cids.get(name)?.includes(file.cid) === true;
+  const known = hash ?? (isChecked ? survey.hashes.get(name)?.get(chunkBytes) : undefined) ??
+    (old?.cid === file.cid ? old.hash : undefined);
+  // The stamp of a folder tells nothing, and would change the state with each file in it.
+  const stamp = isFolder(name) ? { mtime: -1, mode: local.mode } : local;
+  common.set(name, commonOf(stamp, { ...file, chunkBytes, hash: known }));
+}
+
+/** Notes a name after a change here. */
+function noteNow(round: Round, { name, file }: { name: string; file: KnownFile }): void {
+  const local = entryAt(placeOf(round, name));
+  if (local !== undefined) note(round, { name, local: { ...local, isRecent: true }, file });
+}
+
+function placeOf({ survey, pathOf }: Round, name: string): string {
+  return survey.here.get(name)?.path ?? pathOf(bare(name));
+}
+
+function sideOf<T>(side: ReadonlyMap<string, T>, name: string): T {
+  const found = side.get(name);
+  if (found === undefined) {
+    throw new Error(`Cannot sync ${name}: the sync plan is inconsistent (internal error)`);
+  }
+  return found;
+}
+
+/** Whether no local parent folder of `name` was replaced since the sync steps were planned. */
+export function hasSameFolders({ survey, created }: Round, name: string): boolean {
+  return foldersAbove(name).every((above) => {
+    const folder = created.get(above) ?? survey.here.get(above);
+    try {
+      return folder === undefined || !isReplaced(folder);
+    } catch {
+      return false; // The next scan reports why the folder is unreadable.
+    }
+  });
+}
+
+function requireSameFolders(round: Round, name: string): void {
+  requireSameRoot(round.root, round.seen);
+  if (!hasSameFolders(round, name)) throw changedMeanwhile(name);
+}
+
+/**
+ * Returns the local path for an incoming file. Throws if a parent path exists that sync has neither
+ * scanned as a folder nor created, since it could be a symbolic link.
+ */
+function newPlaceOf(round: Round, name: string): string {
+  for (const folder of foldersAbove(`${name}.`)) {
+    if (round.survey.here.has(folder) || round.created.has(folder)) continue;
+    const path = placeOf(round, folder);
+    if (infoAt(path) !== undefined) throw changedMeanwhile(path);
+  }
+  return placeOf(round, name);
+}
+
+/**
+ * Adds a file that sync has just stored to its cached listing of the pool. A node without a change
+ * feed would not report the write.
+ */
+function stored({ remote }: Round, file: KnownFile): KnownFile {
+  remote.record({ name: file.name, file });
+  return file;
+}
+
+async function deleteInPool(
+  { command, remote, host }: Round,
+  { name, cid, moved = false }: Pick<KnownFile, "name" | "cid"> & { moved?: boolean | string },
+): Promise<void> {
+  const operation = moved ? undefined : host.tagDeletion?.();
+  const options = { cid, moved, ...operation && { operation }, ...remote.condition };
+  await command.client.files.delete(name, options);
+  remote.record({ name, file: null });
+}
+
+/** The mode to send. A disk that keeps no permissions must not take them from the others. */
+function modeToSend({ survey, common }: Round, step: { name: string; from: string }) {
+  const [local, file] = [sideOf(survey.here, step.name), survey.there.get(step.from)];
+  const isOwn = local.mode !== undefined && local.mode !== common.get(step.from)?.mode;
+  return isOwn || file === undefined || kindOf(file) !== kindOf(local)
+    ? local.mode
+    : file.mode ?? local.mode;
+}
+
+/** New content goes to names in NFC, so a file in another form is renamed before it is changed. */
+async function composedName(round: Round, name: string): Promise<string> {
+  const { command, folder, survey } = round;
+  const [whole, file] = [`${folder}/${name}`, survey.there.get(name)];
+  if (file === undefined || file.name === whole) return whole;
+  const { cid, mode } = file;
+  const options = {
+    formerly: file.name,
+    onlyIf: "absent",
+    mode,
+    ...round.remote.condition,
+  } as const;
+  stored(round, await command.client.files.link(whole, cid, options));
+  await deleteInPool(round, { ...file, moved: whole });
+  return whole;
+}
+
+async function push(round: Round, name: string): Promise<string> {
+  const { command, survey, progress } = round;
+  const [found, old] = [sideOf(survey.here, name), survey.there.get(name)];
+  // A log may never be as it was found. Any other file that has changed can wait for its rest.
+  const send = found.isRecent ? pushLatest : pushFile;
+  if (!found.isRecent) requireAsFound(found.path, found);
+  const local = { ...found, mode: modeToSend(round, { name, from: name }) };
+  const source = { name: await composedName(round, name), local };
+  const cid = await syncedCidOf(found, {
+    database: round.state.database,
+    hashes: survey.hashes.get(name),
+  });
+  const onRetry = () => requireSameFolders(round, name);
+  if (cid !== undefined) onRetry();
+  const deed = cid === undefined ? { deed: "send" } as const : { deed: "name", cid } as const;
+  const task = { source, name: source.name, size: local.size, ...deed };
+  const onlyIf = old === undefined ? "absent" as const : { cid: old.cid };
+  let keptBytes = 0;
+  const onKept = (bytes: number) => void (keptBytes = bytes);
+  const counting = { progress, onKept, onUnsent: () => onKept(local.size) };
+  const upload = { task, encrypt: undefined, onlyIf, onRetry, isBatched: true };
+  const file = await send(command, { ...upload, ...counting, ...round.remote.condition }).catch(
+    (error) => {
+      throw infoAt(found.path) === undefined ? changedMeanwhile(found.path) : error;
+    },
+  );
+  note(round, { name, local: found, file: stored(round, file), hash: file.cid });
+  if (!isFolder(name)) round.host.onUploaded?.(found.mtime);
+  return `uploaded ${name}${round.tally.addTransfer("uploaded", { bytes: file.size, keptBytes })}`;
+}
+
+/** Downloads a file. @returns the transfer size as text to print for the user, or "" */
+async function fetchInto(
+  round: Round,
+  { name, onPlace }: { name: string; onPlace: (path: string) => Promise<void> | void },
+): Promise<string> {
+  const { command, survey, progress, claims, root } = round;
+  const [file, path] = [sideOf(survey.there, name), newPlaceOf(round, name)];
+  if (isFolder(name) && infoAt(path)?.isDirectory === false) throw changedMeanwhile(path);
+  const { size: bytes, resumed, unchanged = 0 } = await pullFile(command, {
+    file,
+    name: file.name,
+    size: file.size,
+    path,
+    progress,
+    claims,
+    root,
+    source: round.sources.pathFor(name),
+    onAnswer: ({ cid }) => {
+      if (cid !== file.cid) throw changedMeanwhile(file.name);
+    },
+    onPlace: () => {
+      requireSameFolders(round, name);
+      return onPlace(path);
+    },
+  });
+  // The user may already have edited or moved the downloaded file. Record its metadata as
+  // unreliable, so that sync hashes the file before treating it as unchanged.
+  const placed = hasSameFolders(round, name) ? entryAt(path) : undefined;
+  if (placed === undefined) round.common.set(name, commonOf({ mtime: -1 }, file));
+  else note(round, { name, local: { ...placed, isRecent: true }, file });
+  return round.tally.addTransfer("downloaded", { bytes, keptBytes: resumed + unchanged });
+}
+
+async function pull(round: Round, name: string): Promise<string> {
+  const onPlace = (path: string) =>
+    round.survey.here.has(name) ? requireCommon(round, name) : requireAsFound(path, undefined);
+  return `downloaded ${name}${await fetchInto(round, { name, onPlace })}`;
+}
+
+/** Requires that a local file has the common content, whatever its stamp says. */
+async function requireCommon({ command, survey, common }: Round, name: string): Promise<void> {
+  const content = sideOf(common, name);
+  try {
+    await requireContent(command, { path: sideOf(survey.here, name).path, content });
+  } catch (error) {
+    common.set(name, { ...content, ctime: undefined });
+    throw error;
+  }
+}
+
+async function keepBoth(round: Round, name: string): Promise<string> {
+  let copy = "";
+  await fetchInto(round, { name, onPlace: () => void (copy = setAside(round, name)) });
+  return `kept both versions of ${name}; the local one is ${copy}`;
+}
+
+/** Gives a local file or folder the name of a conflict copy. @returns that name */
+function setAside({ survey, common, pathOf, state, scanner }: Round, name: string): string {
+  const local = sideOf(survey.here, name);
+  requireAsFound(local.path, local);
+  const other = freeConflictName(name, { database: state.database, pathOf });
+  scanner.report([other]);
+  Deno.mkdirSync(dirname(pathOf(other)), { recursive: true });
+  Deno.renameSync(local.path, pathOf(other));
+  // If the pool's version does not arrive now, its absence here must not count as a deletion.
+  common.delete(name);
+  return other;
+}
+
+async function deleteHere(round: Round, name: string): Promise<string | undefined> {
+  const { command, survey, common, folder } = round;
+  const { path } = sideOf(survey.here, name);
+  if (isFolder(name)) {
+    // No wait comes before this, so the folders of a turn go in their order: the innermost first.
+    const isEmpty = infoAt(path)?.isDirectory === true && [...Deno.readDirSync(path)].length === 0;
+    if (isEmpty && !survey.mounts.has(name)) Deno.removeSync(path);
+    return common.delete(name) && isEmpty ? `deleted ${name} locally` : undefined;
+  }
+  // A list may lack a name after a crash of the pool. "Not found" needs a majority.
+  const found = await command.client.files.info(`${folder}/${name}`).catch((error) => {
+    if (!hasCode(error, "not_found")) throw error;
+  });
+  if (found !== undefined) throw changedMeanwhile(stored(round, found).name);
+  await requireCommon(round, name);
+  requireSameFolders(round, name);
+  Deno.removeSync(path);
+  common.delete(name);
+  return `deleted ${name} locally`;
+}
+
+async function deleteThere(round: Round, name: string): Promise<string> {
+  const { survey, common } = round;
+  requirePresent(round);
+  const [file, path] = [sideOf(survey.there, name), placeOf(round, name)];
+  // Check that the local file is still missing: a program that saves by renaming removes it
+  // briefly.
+  const isOtherKind = survey.here.has(isFolder(name) ? bare(name) : `${name}/`) ||
+    foldersAbove(name).some((folder) => survey.here.has(bare(folder)));
+  if (!isOtherKind && !hasOtherCase(round, name)) requireAsFound(path, undefined);
+  await deleteInPool(round, file);
+  common.delete(name);
+  return `moved ${name} to the pool's trash`;
+}
+
+/** Whether a case-insensitive disk has `name` only in another case, such as `A.txt` for `a.txt`. */
+function hasOtherCase(round: Round, name: string): boolean {
+  if (!round.survey.ignoresCase(name) || infoAt(placeOf(round, name)) === undefined) return false;
+  return [...foldersAbove(name), name].map((one) => placeOf(round, one)).some((path) =>
+    ![...Deno.readDirSync(dirname(path))].some((entry) => entry.name === basename(path))
+  );
+}
+
+interface Move {
+  readonly name: string;
+  readonly from: string;
+}
+
+async function moveHere(round: Round, { name, from }: Move): Promise<string> {
+  const { survey, common } = round;
+  const [local, file] = [sideOf(survey.here, from), sideOf(survey.there, name)];
+  const path = newPlaceOf(round, name);
+  requireAsFound(local.path, local);
+  requireAsFound(path, undefined);
+  Deno.mkdirSync(dirname(path), { recursive: true });
+  // A link must pass its check at the new place, and no rename leads to another disk.
+  const isOnOneDisk = Deno.statSync(dirname(path)).dev === deviceOf(round, from);
+  if (kindOf(local) === "link" || !isOnOneDisk || !tryRename({ from: local.path, to: path })) {
+    await pull(round, name);
+    await deleteHere(round, from);
+  } else {
+    common.set(name, sideOf(common, from));
+    common.delete(from);
+    setAttributes(path, file);
+    noteNow(round, { name, file });
+  }
+  return `renamed ${from} to ${name} locally`;
+}
+
+/** On layered disks a file shows another device than its folder, so the folder is asked. */
+function deviceOf({ survey }: Round, name: string): number {
+  return survey.here.get(foldersAbove(name).at(-1) ?? "")?.device ?? survey.device;
+}
+
+/** @returns false between two mounts of one disk, where no rename leads either */
+function tryRename({ from, to }: { readonly from: string; readonly to: string }): boolean {
+  try {
+    Deno.renameSync(from, to);
+    return true;
+  } catch (error) {
+    if (/\(os error 18\)/.test(String(error))) return false;
+    throw error;
+  }
+}
+
+async function moveThere(
+  round: Round,
+  { name, from, isEdited }: Move & { readonly isEdited: boolean },
+): Promise<string> {
+  const { command: { client }, survey, common, folder } = round;
+  const [local, old] = [sideOf(survey.here, name), sideOf(survey.there, from)];
+  const { cid } = old;
+  const base = sideOf(common, from);
+  const attributes = isEdited
+    ? { mtime: old.mtime, mode: old.mode }
+    : { mtime: local.mtime, mode: modeToSend(round, { name, from }) };
+  const options = {
+    ...attributes,
+    formerly: old.name,
+    onlyIf: "absent",
+    ...round.remote.condition,
+  } as const;
+  const [to, report] = [`${folder}/${name}`, `renamed ${from} to ${name} in the pool`];
+  let file: KnownFile | undefined;
+  try {
+    file = await client.files.link(to, cid, options);
+  } catch (error) {
+    if (isRenameOverQuota(error, { from: old.name, to })) {
+      await moveUnconditionally(round, { name, from });
+      return report;
+    }
+    if (!hasCode(error, "unavailable")) throw error;
+  }
+  if (file !== undefined) stored(round, file);
+  // If the pool has lost blocks of the content, the file is sent again.
+  if (file === undefined) await push(round, name);
+  else if (isEdited) common.set(name, { ...base, ctime: undefined, modifiedAt: file.modifiedAt });
+  else note(round, { name, local, file, hash: base.hash ?? cid });
+  await deleteInPool(round, { ...old, moved: file?.name ?? false });
+  common.delete(from);
+  return report;
+}
+
+/**
+ * Renames the file even if its content in the pool has changed. Transfers its sync state, so that
+ * sync then detects an edit on either side.
+ */
+async function moveUnconditionally(round: Round, { name, from }: Move): Promise<void> {
+  const { command: { client }, survey, common, folder, remote } = round;
+  const [old, to] = [sideOf(survey.there, from), `${folder}/${name}`];
+  await client.files.move(old.name, to, remote.condition);
+  common.set(name, { ...sideOf(common, from), ctime: undefined });
+  common.delete(from);
+  remote.record({ name: old.name, file: null });
+  stored(round, { ...old, name: to });
+}
+
+function respell({ survey, common, pathOf }: Round, { name, from }: Move): string {
+  const { path } = survey.here.get(from) ?? sideOf(survey.here, `${from}/`);
+  Deno.renameSync(path, pathOf(name));
+  const base = common.get(from);
+  if (base !== undefined) common.set(name, base).delete(from);
+  renameKeys(common, { from: `${from}/`, to: `${name}/` });
+  return `renamed ${from} to ${name} locally`;
+}
+
+function setModeHere(round: Round, name: string): string {
+  const [local, file] = [sideOf(round.survey.here, name), round.survey.there.get(name)];
+  requireAsFound(local.path, local);
+  setMode(local.path, file?.mode ?? (local.mode ?? 0) | permissionsOfPublic);
+  if (file === undefined) round.common.delete(name);
+  else noteNow(round, { name, file });
+  return `changed the permissions of ${name} locally`;
+}
+
+async function setModeThere(round: Round, { deed, name }: Step): Promise<string> {
+  const { command: { client }, survey, common } = round;
+  const [local, { cid, name: known }] = [sideOf(survey.here, name), sideOf(survey.there, name)];
+  if (deed === "delete mark") {
+    await deleteInPool(round, { name: known, cid, moved: true });
+    common.delete(name);
+  } else {
+    const [whole, { mtime, mode }] = [await composedName(round, name), local];
+    // With its own name as the old one, the file keeps the headers that S3 clients gave.
+    const same = { formerly: whole, onlyIf: { cid }, ...round.remote.condition };
+    const file = await client.files.link(whole, cid, { ...same, mtime, mode });
+    note(round, { name, local, file: stored(round, file) });
+  }
+  return `changed the permissions of ${name} in the pool`;
+}

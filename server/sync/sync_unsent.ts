@@ -1,0 +1,77 @@
+// Keeps `sync` from sending what the lists of unsent_list.ts name. It still brings what the pool
+// has under such a name.
+
+import { bare, type Hold, type Step, topOf } from "../../shared/sync/sides.ts";
+import { unknownToPool } from "../../shared/sync/sync_plan.ts";
+import { someOf } from "../command/question.ts";
+import { ignoreFileName } from "../transfer/local/ignore_rules.ts";
+import { lastSegment } from "../transfer/local/local_name.ts";
+import { patternSources, shortenLists } from "../transfer/local/pattern_changes.ts";
+import { whyUnsent } from "../transfer/local/unsent_list.ts";
+import type { Survey } from "./sync_survey.ts";
+
+const localDeeds: ReadonlySet<Step["deed"]> = new Set(
+  ["pull", "keep both", "delete here", "move here", "respell", "set aside"] as const,
+);
+
+/**
+ * The steps after which other names may be ignored, by their name, each with the folders concerned.
+ * Such a step changes an ignore file, or renames a folder that patterns may name.
+ */
+export function patternChanges(
+  steps: readonly Step[],
+  { here, left }: Survey,
+): Map<string, string[]> {
+  const folderOf = (name: string) => name.slice(0, -ignoreFileName.length);
+  const linked = [...here.values(), ...left]
+    .filter(({ inner }) => lastSegment(inner) === ignoreFileName)
+    .flatMap(({ inner, path }) =>
+      patternSources(path).slice(1).map((source) => ({ source, folder: folderOf(inner) }))
+    );
+  const changes = new Map<string, string[]>();
+  for (const { deed, name, from = name } of steps.filter(({ deed }) => localDeeds.has(deed))) {
+    const folders = [name, from].flatMap((each) => [
+      ...lastSegment(each) === ignoreFileName ? [folderOf(each)] : [],
+      ...deed === "respell" || deed === "set aside" ? [`${bare(each)}/`] : [],
+      ...linked.filter(({ source }) => source === lastSegment(each)).map(({ folder }) => folder),
+    ]);
+    if (folders.length > 0) changes.set(name, folders);
+  }
+  return changes;
+}
+
+/** Holds what must not be sent, and shortens the lists. `remarks` tell what stays here. */
+export function holdUnsent(survey: Survey): Pick<Survey, "held" | "remarks"> {
+  const { here, rules, unsent } = survey;
+  const remarks = [...survey.remarks];
+  // A synced ignore file that matches its own name is still updated from the pool, and never sent.
+  const spared = [...here.keys()]
+    .filter((name) => lastSegment(name) === ignoreFileName && rules.lists(name));
+  if (unsent.length + spared.length === 0) return { held: survey.held, remarks };
+  const unknown = unknownToPool(survey);
+  const withheld = new Map<string, Hold>();
+  for (const name of spared) if (unknown.has(name)) withheld.set(name, {});
+  const listed = new Map(
+    unsent.flatMap((list) => list.names.map((name) => [list.above + name, list] as const)),
+  );
+  const shown = new Set<string>();
+  for (const name of unknown) {
+    const top = topOf(name, listed) ?? "";
+    const list = listed.get(top);
+    if (list === undefined || topOf(name, withheld) !== undefined) continue;
+    const why = `the pool has different content, and the local file was ${whyUnsent(list)}`;
+    withheld.set(bare(name), { why });
+    shown.add(top);
+  }
+  for (const [list, names] of Map.groupBy([...shown].sort(), (name) => listed.get(name))) {
+    if (list !== undefined) remarks.push(`not sent: ${someOf(names)}: ${whyUnsent(list)}`);
+  }
+  // What was synced before it was ignored, and has not changed, has nothing to hide.
+  const topsOf = (names: readonly string[]) =>
+    new Set(names.flatMap((name) => topOf(name, listed) ?? []));
+  const formerly = [...survey.common].flatMap(([name, { wasIgnored }]) => wasIgnored ? [name] : []);
+  const released = topsOf(formerly).difference(topsOf([...unknown, ...survey.held.keys()]));
+  remarks.push(...shortenLists({ ...survey, released }));
+  const others = [...survey.held].filter(([name]) => topOf(name, withheld) === undefined);
+  return { held: new Map([...others, ...withheld]), remarks };
+}

@@ -1,0 +1,224 @@
+// Tells a running `sync` when to start a pass, and which local names have changed. Watching only
+// speeds up the detection of changes, so a watcher failure never ends the command.
+
+import { basename, relative, sep } from "node:path";
+import { changeWaitSecondsMax } from "../../shared/api/change_answers.ts";
+import { waitFor, workIsOver } from "../../shared/peer/wait.ts";
+import { parentFolder } from "../../shared/sync/sides.ts";
+import type { Command } from "../command/command.ts";
+import type { IgnoreRules } from "../transfer/local/ignore_rules.ts";
+import { reasonOf } from "../transfer/local/local_entry.ts";
+import { isOwnName } from "../transfer/local/local_name.ts";
+import { unsentListName } from "../transfer/local/unsent_list.ts";
+import type { SyncedFolder, SyncSession } from "./sync_pass.ts";
+
+/** The polling interval for the local folder or the pool when change events are unavailable. */
+export const pollMs = 10_000;
+/**
+ * Sync waits until no local file has been deleted for `removalPauseMs`, but at most `removalsMsMax`
+ * in total. The check for mass deletions then sees a whole `rm -r` at once.
+ */
+const [removalPauseMs, removalsMsMax] = [1_500, 30_000];
+/**
+ * How long sync waits at most while files are being deleted from a shared folder's local copy. The
+ * user may be removing the whole copy to stop syncing it, which can take minutes. A sync pass
+ * during that time would delete the already removed files from the pool.
+ */
+const shareRemovalsMsMax = 30 * 60_000;
+
+type Watched = SyncedFolder & Partial<Pick<SyncSession, "host" | "scanner">>;
+
+/** Watches the local folder and the pool for changes until stop() is called. */
+export class SyncWatch {
+  /** Whether the system has dropped events, so that only a full scan finds all changes. */
+  hasLostEvents = false;
+  readonly #command: Command;
+  readonly #synced: Watched;
+  readonly #stopping = new AbortController();
+  readonly #signal: AbortSignal;
+  readonly #tasks: Promise<void>[] = [];
+  #change = new AbortController();
+  #watcher: Deno.FsWatcher | undefined;
+  #last: Parameters<SyncWatch["follow"]>[0] | undefined;
+  #cursor: string | undefined;
+  #events: AbortController | undefined;
+  #removals = { firstAt: -Infinity, lastAt: -Infinity };
+
+  constructor(command: Command, synced: Watched) {
+    this.#command = command;
+    this.#synced = synced;
+    this.#signal = AbortSignal.any([command.signal, this.#stopping.signal]);
+    this.#tasks.push(this.#watchDisk(), this.#watchHost("poolChanged"), this.#watchHost("nudged"));
+  }
+
+  get isWatchingDisk(): boolean {
+    return this.#watcher !== undefined;
+  }
+
+  /** Waits up to `msMax`. @returns whether something has changed since the previous call */
+  async changed(msMax = pollMs): Promise<boolean> {
+    const change = this.#change;
+    const signal = AbortSignal.any([this.#signal, change.signal]);
+    const polling = this.#pollFeed(signal);
+    await waitFor(msMax, signal);
+    const hasChanged = change.signal.aborted;
+    this.#change = new AbortController();
+    change.abort(workIsOver);
+    await polling;
+    return hasChanged;
+  }
+
+  /**
+   * Gives the watchers the ignore rules and change feed cursor of the latest sync pass. Restarts
+   * the file watcher if the mounted disks have changed.
+   */
+  follow(pass: { disks: string; rules: IgnoreRules; cursor?: string | undefined }): void {
+    if (this.#last !== undefined && this.#last.disks !== pass.disks) {
+      this.#tasks.push(this.#watchDisk());
+      this.#noteLostEvents();
+    }
+    this.#last = pass;
+    if (this.#synced.host?.poolChanged) return;
+    this.#cursor = pass.cursor;
+    if (pass.cursor !== undefined) this.#events = void this.#events?.abort(workIsOver);
+    else if (this.#events === undefined) {
+      this.#events = new AbortController();
+      this.#tasks.push(this.#watchEvents(AbortSignal.any([this.#signal, this.#events.signal])));
+    }
+  }
+
+  /** Waits while files are being deleted. @returns whether it had to wait */
+  async awaitRemovals(): Promise<boolean> {
+    const msMax = this.#synced.host?.isPresent ? shareRemovalsMsMax : removalsMsMax;
+    for (let hasWaited = false;; hasWaited = true) {
+      const { firstAt, lastAt } = this.#removals;
+      const ms = Math.min(lastAt + removalPauseMs, firstAt + msMax) - performance.now();
+      if (ms <= 0 || this.#signal.aborted) return hasWaited;
+      await waitFor(ms, this.#signal);
+    }
+  }
+
+  async stop(): Promise<void> {
+    this.#stopping.abort(workIsOver);
+    this.#closeWatcher();
+    await Promise.all(this.#tasks);
+  }
+
+  #note(): void {
+    this.#change.abort(workIsOver);
+  }
+
+  #noteLostEvents(): void {
+    this.hasLostEvents = true;
+    this.#note();
+  }
+
+  #closeWatcher(): void {
+    try {
+      this.#watcher?.close();
+    } catch {
+      // It has closed itself after its error.
+    }
+    this.#watcher = undefined;
+  }
+
+  async #watchDisk(): Promise<void> {
+    const { root } = this.#synced;
+    this.#closeWatcher();
+    try {
+      // Match events against the real path too, since some systems resolve symbolic links.
+      const roots = [root, realPathOf(root)];
+      this.#watcher = Deno.watchFs(root, { recursive: true });
+      for await (const { kind, paths, flag } of this.#watcher) {
+        if (flag === "rescan" || paths.length === 0) this.#noteLostEvents();
+        // Ignore read events, or the reads of each pass would trigger another pass.
+        else if (kind !== "access") {
+          for (const path of paths) this.#notePath(path, { kind, roots });
+        }
+      }
+    } catch (error) {
+      // Fall back to polling. New folders can exceed the system's limit on watches at any time.
+      this.#closeWatcher();
+      this.#command.terminal.warn(
+        `checking ${root} for changes every ${pollMs / 1000} seconds, because it cannot ` +
+          `be watched: ${reasonOf(error)}`,
+      );
+      this.#noteLostEvents();
+    }
+  }
+
+  #notePath(path: string, { kind, roots }: { kind: string; roots: readonly string[] }): void {
+    const name = roots.map((root) => relative(root, path).split(sep).join("/").normalize("NFC"))
+      .find((inner) => !`${inner}/`.startsWith("../"));
+    if (name === undefined) return this.#noteLostEvents();
+    if (name.split("/").some(isOwnName) && basename(path) !== unsentListName) return;
+    const isIgnored = (one: string) => one !== "" && this.#last?.rules.ignores(one);
+    if (isIgnored(parentFolder(name))) return;
+    if (kind === "modify") this.#synced.scanner?.report([name]);
+    else this.#synced.scanner?.reportMoved(name);
+    // Do not start a pass for an ignored file, such as a log that is written constantly.
+    if (isIgnored(name) && isIgnored(`${name}/`)) return;
+    if (kind === "remove") {
+      const [now, { firstAt, lastAt }] = [performance.now(), this.#removals];
+      this.#removals = { firstAt: now - lastAt > removalPauseMs ? now : firstAt, lastAt: now };
+    }
+    this.#note();
+  }
+
+  async #watchHost(method: "poolChanged" | "nudged"): Promise<void> {
+    const { host } = this.#synced;
+    while (host?.[method] && !this.#signal.aborted) {
+      await host[method](this.#signal).catch(() => waitFor(pollMs, this.#signal));
+      this.#note();
+    }
+  }
+
+  /**
+   * Waits for a change in the pool. It requests only one item from the change feed, because the
+   * sync pass that follows reads the changes itself.
+   */
+  async #pollFeed(signal: AbortSignal): Promise<void> {
+    const options = { waitMs: changeWaitSecondsMax * 1_000, limit: 1, signal };
+    try {
+      while (this.#cursor !== undefined && !signal.aborted) {
+        const { items, renames, cursor } = await this.#command.client.files
+          .changes(`${this.#synced.folder}/`, { ...options, cursor: this.#cursor });
+        const hasChanges = items.length + renames.length > 0;
+        // After a change, stop polling until a sync pass supplies a new cursor. Otherwise, if the
+        // pass failed, the same change would trigger it again and again.
+        this.#cursor = hasChanges ? undefined : cursor;
+        if (hasChanges) this.#note();
+      }
+    } catch {
+      // Ignore the error: the next sync pass contacts the pool too, and reports any failure.
+      await waitFor(pollMs / 2, signal);
+      if (!signal.aborted) this.#note();
+    }
+  }
+
+  /** Watches the pool's event stream for changes, since nodes up to 0.6.0 have no change feed. */
+  async #watchEvents(signal: AbortSignal): Promise<void> {
+    const [command, synced] = [this.#command, this.#synced];
+    while (!signal.aborted) {
+      try {
+        for await (const { kind, data } of command.client.events({ signal })) {
+          const isOurs = command.args.flags.has("hide-names") ||
+            `${data["name"]}`.startsWith(`${synced.folder}/`);
+          if (kind === "resync" || (kind === "file" && isOurs)) this.#note();
+        }
+      } catch {
+        // Ignore the error: the next sync pass contacts the pool too, and reports any failure.
+      }
+      await waitFor(pollMs, signal);
+      this.#note();
+    }
+  }
+}
+
+function realPathOf(path: string): string {
+  try {
+    return Deno.realPathSync(path);
+  } catch {
+    return path; // Watching it reports what is wrong.
+  }
+}

@@ -1,0 +1,103 @@
+// `import URL`: moves buckets in from another S3 store, such as MinIO or Garage. It writes through
+// the pool's own S3 API, with a key that lives for this run. No failure of one bucket stops the
+// others, and every run ends with the list of what did not come along.
+
+import { accessKeyAnswer } from "../../../shared/api/access_answers.ts";
+import { bucketListAnswer } from "../../../shared/api/bucket_answers.ts";
+import { fieldsOf } from "../../../shared/api/fields.ts";
+import { formatCount, formatSize } from "../../../shared/base/units.ts";
+import { readShape } from "../../../web/client/answer_shape.ts";
+import { CliFailure, exitCodes, misuse } from "../../command/cli_failure.ts";
+import type { Command } from "../../command/command.ts";
+import { attempt, type BucketImport, type BucketReport, needing } from "./bucket_import.ts";
+import { bucketsOf } from "./bucket_lists.ts";
+import { importObjects } from "./import_objects.ts";
+import { importSettings, prepareBucket } from "./import_settings.ts";
+import { S3Store } from "../s3/s3_store.ts";
+import type { S3Login } from "../s3/signed_headers.ts";
+import { storeLoginOf, storeUrlOf } from "../s3/store_login.ts";
+
+/** The key is revoked at the end. This is for a run that is killed. */
+const keyMs = 30 * 86_400_000;
+
+/** Runs `import URL`. @throws {CliFailure} when something was not taken over */
+export async function importStore(command: Command): Promise<void> {
+  const { args: { operands: [address = "", more], flags }, client, terminal, signal } = command;
+  if (more !== undefined) {
+    throw misuse("Cannot rename a bucket during an import: specify only its URL");
+  }
+  const { login, bucket } = sourceOf(command, address);
+  const source = new S3Store(login, signal);
+  const buckets = bucket === "" ? await allBuckets(source) : [bucket];
+  const { lockMsMax = Infinity } = readShape(
+    fieldsOf(bucketListAnswer, ["lockMsMax"]),
+    await client.json("GET", "/api/buckets"),
+  );
+  const wish = { rights: "admin", expires: Date.now() + keyMs };
+  const made = await client.json("POST", "/api/access", { json: wish });
+  const key = readShape(fieldsOf(accessKeyAnswer, ["id", "secret"]), made);
+  const target = new S3Store({ ...key, origin: client.url, region: "us-east-1" }, signal);
+  const isDry = flags.has("dry-run");
+  const reports: BucketReport[] = [];
+  try {
+    for (const bucket of buckets) {
+      const counts = { versions: 0, bytes: 0, present: 0, expired: 0 };
+      const report: BucketReport = { bucket, ...counts, failed: new Set(), notes: new Set() };
+      reports.push(report);
+      const run = { command, source, target, bucket, isDry, lockMsMax, report };
+      await attempt(run, { name: `bucket ${bucket}`, work: () => importBucket(run) });
+      if (!terminal.quiet) terminal.say(summaryOf(run));
+    }
+  } finally {
+    printLosses(command, reports);
+    await client.json("DELETE", `/api/access/${encodeURIComponent(key.id)}`);
+  }
+  const failures = reports.reduce((sum, { failed }) => sum + failed.size, 0);
+  if (failures === 0) return;
+  const text = `Cannot import ${formatCount(failures, "item")}: see above`;
+  throw new CliFailure(exitCodes.failed, text);
+}
+
+function sourceOf(
+  command: Command,
+  address: string,
+): { readonly login: S3Login; readonly bucket: string } {
+  const url = storeUrlOf(address);
+  const [, bucket] = /^\/([^/]*)\/?$/.exec(url?.pathname ?? "") ?? [];
+  if (url === undefined || bucket === undefined) {
+    throw misuse("Cannot use this URL: write http://HOST:PORT, or http://HOST:PORT/BUCKET");
+  }
+  return { login: storeLoginOf(command, url), bucket };
+}
+
+function allBuckets(source: S3Store): Promise<string[]> {
+  return needing("s3:ListAllMyBuckets: specify one bucket in the URL", bucketsOf(source));
+}
+
+async function importBucket(run: BucketImport): Promise<void> {
+  const facts = await prepareBucket(run);
+  await importObjects({ ...run, ...facts });
+  await importSettings({ ...run, ...facts });
+}
+
+function summaryOf({ bucket, isDry, report }: BucketImport): string {
+  const { versions, bytes, present, expired, failed } = report;
+  return [
+    `${bucket}: ${isDry ? "would import" : "imported"} ${formatCount(versions, "version")}, ` +
+    formatSize(bytes),
+    present > 0 && `${present} ${present === 1 ? "was" : "were"} there already`,
+    expired > 0 && `${expired} ${expired === 1 ? "has" : "have"} expired here`,
+    failed.size > 0 && `${formatCount(failed.size, "item")} left out`,
+  ].filter(Boolean).join("; ");
+}
+
+function printLosses({ terminal }: Command, reports: readonly BucketReport[]): void {
+  const items = reports.map((report) => ({
+    ...report,
+    failed: [...report.failed].sort(),
+    notes: [...report.notes].sort(),
+  }));
+  for (const line of items.flatMap(({ notes }) => notes)) terminal.remark(`note: ${line}`);
+  for (const line of items.flatMap(({ failed }) => failed)) terminal.warn(`not imported: ${line}`);
+  terminal.give({ items });
+}

@@ -1,0 +1,125 @@
+// Which names `push -r`, `pull -r` and `sync` leave out: patterns of `.skyringignore` files and of
+// --exclude, with the rules of gitignore. A deeper file overrides one above it, and a file can take
+// back the default litter. Nothing takes back --exclude.
+
+import ignore from "ignore";
+import { counted } from "../../../shared/base/words.ts";
+import { foldersAbove } from "../../../shared/sync/sides.ts";
+import type { Command } from "../../command/command.ts";
+import { noMatch, type PatternLine, patternLineOf, patternLinesOf } from "./ignore_file.ts";
+import { lastSegment } from "./local_name.ts";
+
+/** The file with the patterns for its folder. It is sent like any other file. */
+export const ignoreFileName = ".skyringignore";
+
+/** The help for --exclude. */
+export const excludeHelp = {
+  "--exclude PATTERN": `skips paths that match (${ignoreFileName} syntax); repeatable`,
+};
+
+/** What systems and editors leave in folders. It means nothing on another machine. */
+// deno-fmt-ignore
+const litter: readonly string[] = [
+  ".DS_Store", "._*", "Icon[\r]", ".Spotlight-V100/", ".fseventsd/", ".Trashes/",
+  ".TemporaryItems/", ".DocumentRevisions-V100/",
+  "[Tt]humbs.db", "ehthumbs.db", "[Dd]esktop.ini", "$RECYCLE.BIN/",
+  "System Volume Information/",
+  "lost+found/", ".Trash-*/", ".directory", ".nfs[0-9a-f][0-9a-f][0-9a-f][0-9a-f]*",
+  ".fuse_hidden*", ".goutputstream-*", "@eaDir/",
+  "~$*", "~*.tmp", ".~lock.*#", ".*.sw[a-p]", "*.kate-swp", ".#*", "\\#*#",
+  "*.crdownload", "**/.git/**/*.lock",
+];
+
+/** More warnings about one file would hide all other messages. */
+const warningsMax = 10;
+const cachedResultsMax = 10_000;
+
+/** The patterns for one folder and all below it. */
+export interface IgnoreRules {
+  /** Adds the file of a folder, "" or "a/b/". That of the folder above must be added first. */
+  add(folder: string, bytes: Uint8Array): void;
+  /** Whether a name is left out. That of a folder ends in a slash. */
+  ignores(name: string): boolean;
+  /** Whether the files and the default litter match a name, whatever --exclude says. */
+  lists(name: string): boolean;
+  /** About lines that are not used, or will match nothing. */
+  readonly warnings: string[];
+}
+
+/**
+ * Rules with the command's --exclude, and without any file yet. An ignore file among the `synced`
+ * names cannot leave itself out. Else a line `*` would keep its own correction from arriving.
+ */
+export function ignoreRulesOf(
+  { args: { flags } }: Pick<Command, "args">,
+  { hasLitter, synced }: {
+    readonly hasLitter: boolean;
+    readonly synced?: Pick<ReadonlySet<string>, "has">;
+  },
+): IgnoreRules {
+  // Shells complete a name to `./build`, which gitignore does not understand.
+  const given = flags.get("exclude")?.split("\n")
+    .map((line) => patternLineOf(line.replace(/^\.\//, "/"), "--exclude")) ?? [];
+  const excluded = matcherOf(given.flatMap(({ patterns }) => patterns));
+  const listed = matcherOf(hasLitter ? litter : []);
+  const warnings = warningsOf(given);
+  const lists = (name: string) => listed.ignores(name.normalize("NFC"));
+  const isSpared = (name: string) =>
+    lastSegment(name) === ignoreFileName && synced?.has(name) === true &&
+    !foldersAbove(name).some(lists);
+  return {
+    warnings,
+    lists,
+    ignores: (name) => excluded.ignores(name.normalize("NFC")) || (lists(name) && !isSpared(name)),
+    add: (folder, bytes) => {
+      const lines = patternLinesOf(bytes, folder + ignoreFileName);
+      listed.add(lines.flatMap(({ patterns }) => patterns.map((line) => below(folder, line))));
+      warnings.push(...warningsOf(lines.map((line) => {
+        const [pattern = ""] = line.patterns;
+        const [, parent] = /^!\/?([^*?[\\]+\/)./.exec(pattern) ?? [];
+        if (line.doubt !== undefined || !parent || !lists(folder + parent)) return line;
+        return { ...line, doubt: noMatch(pattern, `all of ${parent} is ignored`) };
+      })));
+    },
+  };
+}
+
+/** Makes a function that tells whether a name is one that `sync` leaves out by default. */
+export function litterMatcher(): (name: string) => boolean {
+  const matcher = matcherOf(litter);
+  return (name) => matcher.ignores(name);
+}
+
+function matcherOf(
+  patterns: readonly string[],
+): { add(patterns: readonly string[]): void; ignores(name: string): boolean } {
+  const create = () => ignore({ ignorecase: false, allowRelativePaths: true });
+  let [matcher, uses] = [create().add(patterns), 0];
+  return {
+    add: (more) => void matcher.add(more),
+    ignores: (name) => {
+      // Replace the matcher periodically to free memory: the `ignore` library caches every result.
+      if (++uses % cachedResultsMax === 0) matcher = create().add(matcher);
+      return matcher.ignores(name);
+    },
+  };
+}
+
+function warningsOf(lines: readonly PatternLine[]): string[] {
+  const all = lines.flatMap(({ place, doubt }) => doubt ? [`${place}: ${doubt}`] : []);
+  if (all.length <= warningsMax) return all;
+  return [
+    ...all.slice(0, warningsMax),
+    `and ${counted(all.length - warningsMax, "more warning")} about ignore patterns`,
+  ];
+}
+
+/** A line of the file in `folder`, as the file at the top would have it. */
+function below(folder: string, written: string): string {
+  const line = written.replaceAll(/(?<!\[)\r/g, "[\r]");
+  const [, not = "", pattern = ""] = /^(!?)(.*)$/s.exec(line) ?? [];
+  if (folder === "" || line.startsWith("#") || /^[ /]*$/.test(pattern)) return line;
+  const isAnchored = pattern.trimEnd().slice(0, -1).includes("/");
+  const literal = folder.replaceAll(/[*?[\]\\]/g, "\\$&");
+  return `${not}/${literal}${isAnchored ? pattern.replace(/^\//, "") : `**/${pattern}`}`;
+}

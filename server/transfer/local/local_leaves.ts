@@ -1,0 +1,62 @@
+// Hashes the leaves of a local file. A push of content that the pool has takes as long as this, so
+// a large file is hashed by several threads.
+
+import { setImmediate as turn } from "node:timers/promises";
+import { MiB } from "../../../shared/base/limits.ts";
+import { type HashedLeaf, hashLeaves, type LeafRange } from "./leaf_worker.ts";
+
+/** One thread hashes so much at a time, in about 10 ms. */
+const partBytes = 8 * MiB;
+/** Smaller files use one thread. Starting another takes as long as hashing 32 MiB. */
+const threadedBytesMin = 64 * MiB;
+/** More threads would wait for the disk. The limit counts for all files together. */
+const workersMax = Math.min(4, navigator.hardwareConcurrency) - 1;
+let workers = 0;
+
+/** The leaves of a file in order; none if it is empty. @throws the system's error */
+export async function* leavesOf(path: string, chunkBytes: number): AsyncGenerator<HashedLeaf> {
+  const isLarge = Deno.statSync(path).size >= threadedBytesMin;
+  const helpers = Array.from({ length: isLarge ? workersMax - workers : 0 }, startHelper);
+  const count = Math.ceil(partBytes / chunkBytes);
+  try {
+    for (let first = 0;; first += count * (helpers.length + 1)) {
+      const part = (at: number) => ({ path, chunkBytes, first: first + at * count, count });
+      const others = helpers.map((helper, at) => helper.hash(part(at + 1)));
+      const parts = [hashLeaves(part(0)), ...await Promise.all(others)];
+      for (const [at, hashed] of parts.entries()) {
+        const leaves = hashed ?? hashLeaves(part(at));
+        yield* leaves;
+        if (leaves[count - 1]?.size !== chunkBytes) return;
+      }
+      await turn(); // transfers of other files go on meanwhile
+    }
+  } finally {
+    for (const helper of helpers) helper.stop();
+  }
+}
+
+/** A thread for one range at a time. From its first failure on, it answers undefined. */
+function startHelper() {
+  const worker = new Worker(new URL("./leaf_worker.ts", import.meta.url), { type: "module" });
+  workers++;
+  let answer: (leaves: HashedLeaf[] | undefined) => void = () => {};
+  let hasFailed = false;
+  worker.onmessage = (event: MessageEvent<HashedLeaf[]>) => answer(event.data);
+  worker.onerror = (event) => {
+    event.preventDefault();
+    hasFailed = true;
+    answer(undefined);
+  };
+  return {
+    hash: (range: LeafRange) =>
+      new Promise<HashedLeaf[] | undefined>((resolve) => {
+        answer = resolve;
+        if (hasFailed) resolve(undefined);
+        else worker.postMessage(range);
+      }),
+    stop() {
+      worker.terminate();
+      workers--;
+    },
+  };
+}

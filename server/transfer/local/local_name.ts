@@ -1,0 +1,68 @@
+// Turns names of the pool into local paths. Other people chose these names. So a path must stay
+// inside the user's folder and must have no special meaning on the local system.
+
+import { posix, win32 } from "node:path";
+import { sha256Text, toHex } from "../../../shared/base/hash.ts";
+import { printable, turningCharacter } from "../../../shared/base/visible.ts";
+import { CliFailure, exitCodes } from "../../command/cli_failure.ts";
+
+/** Files with this prefix belong to this program; `push -r` skips them. */
+const ownPrefix = ".skyring-";
+const partPrefix = `${ownPrefix}part-`;
+const partHashCharacters = 32;
+
+/** Windows reads these characters as separators, drives, streams or patterns. */
+const windowsCharacters = /[\\:*?"<>|]/;
+/** Names of devices, with any extension, and endings that Windows removes. */
+const windowsNames = /^(con|prn|aux|nul|conin\$|conout\$|(com|lpt)[0-9¹²³])\s*(\.|$)|[. ]$/i;
+
+/**
+ * The local path of the file `name` under the folder `root`.
+ * @throws {CliFailure} failed, when `system` cannot have a file with that name
+ */
+export function localPath(
+  root: string,
+  name: string,
+  system: typeof Deno.build.os = Deno.build.os,
+): string {
+  const segments = name.split("/");
+  const refuse = (why: string): never => {
+    const message =
+      `Cannot download ${printable(name)} under its own name: ${why}; download only this file, ` +
+      "and choose a local name";
+    throw new CliFailure(exitCodes.failed, message);
+  };
+  for (const segment of segments) {
+    if (["", ".", ".."].includes(segment)) refuse("it is not a safe relative path");
+    const turning = turningCharacter(segment);
+    if (turning !== undefined) {
+      refuse(`it contains ${turning}, which changes the direction of text`);
+    }
+    if (isOwnName(segment)) refuse(`names with ${ownPrefix} are reserved for Skyring`);
+    if (system !== "windows") continue;
+    if (windowsCharacters.test(segment) || windowsNames.test(segment)) {
+      refuse(`Windows does not allow the file name "${printable(segment)}"`);
+    }
+  }
+  return (system === "windows" ? win32 : posix).join(root, ...segments);
+}
+
+/** Whether a local name is that of an incomplete file, or of the note beside one. */
+export function isPartName(fileName: string): boolean {
+  return fileName.startsWith(partPrefix);
+}
+
+/** The last part of a name. @throws never */
+export function lastSegment(name: string): string {
+  return name.slice(name.lastIndexOf("/") + 1);
+}
+
+/** The name of a file while it is incomplete. @throws never */
+export function partName(fileName: string): string {
+  return partPrefix + toHex(sha256Text(fileName)).slice(0, partHashCharacters);
+}
+
+/** Whether a local name belongs to an unfinished pull or to `sync`. @throws never */
+export function isOwnName(fileName: string): boolean {
+  return fileName.toLowerCase().startsWith(ownPrefix);
+}

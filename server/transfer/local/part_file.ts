@@ -1,0 +1,203 @@
+// A resumable download. Data goes to a temporary "part file", which is renamed to the destination
+// once it is complete and flushed. A progress file records the CID and the number of flushed bytes.
+// A download resumes from that offset, because a power failure can corrupt the bytes after it.
+//
+// Invariants: an OS lock allows only one process to write a part file. Two files downloaded by one
+// command never overwrite each other, even `A` and `a` on a case-insensitive disk.
+
+import { basename, dirname, join } from "node:path";
+import { CliFailure, exitCodes } from "../../command/cli_failure.ts";
+import { infoAt } from "./local_entry.ts";
+import { partName } from "./local_name.ts";
+import { appendSparse } from "./sparse_file.ts";
+import { syncFile, syncFileNow } from "../../platform/work/system.ts";
+import { flushContents } from "../../platform/disk/flush.ts";
+
+/** How often another process may finish a part between its opening and its locking. */
+const opensMax = 5;
+/** How often a download saves its progress, which bounds the work lost in a crash. */
+const checkpointEveryMs = 5_000;
+
+/** The files that one command has written or is writing, by their identity on disk. */
+export type Claims = Set<string>;
+
+/** A part file that only this process writes. */
+export interface PartFile {
+  readonly path: string;
+  /** Bytes that an earlier pull of the same content left. */
+  readonly length: number;
+  /** Cuts the part to `length` bytes of content `cid` and continues after them. */
+  begin(length: number, cid: string): Promise<void>;
+  write(bytes: Uint8Array): Promise<void>;
+  /**
+   * Syncs the part and gives it its name. `onPlace` is called in between, and may throw.
+   * @throws {CliFailure} when a pulled file is there
+   */
+  finish(onPlace?: () => Promise<void> | void): Promise<void>;
+  /** Closes and deletes the part. */
+  discard(): void;
+  /** Keeps an unfinished part for the next pull. */
+  close(): void;
+}
+
+/**
+ * Opens the part of the file at `path`; the expected content is `cid`.
+ * @throws {CliFailure} when another process pulls to the same path; or a system error
+ */
+export async function openPart(
+  path: string,
+  { cid, claims, mode = 0o666 }: {
+    readonly cid: string;
+    readonly claims: Claims;
+    readonly mode?: number;
+  },
+): Promise<PartFile> {
+  await Deno.mkdir(dirname(path), { recursive: true });
+  const part = join(dirname(path), partName(basename(path)));
+  const { file, identity } = await openLocked(part, { path, mode });
+  try {
+    claim(identity, { path, claims });
+    const note = await readNote(`${part}.cid`);
+    const length = note?.cid === cid ? Math.min(note.length, (await file.stat()).size) : 0;
+    return partFile({ path, part, file, identity, claims, length, hasNote: note !== undefined });
+  } catch (error) {
+    file.close();
+    throw error;
+  }
+}
+
+interface Opened {
+  readonly path: string;
+  readonly part: string;
+  readonly file: Deno.FsFile;
+  readonly identity: string;
+  readonly claims: Claims;
+  readonly length: number;
+  readonly hasNote: boolean;
+}
+
+function partFile({ path, part, file, identity, claims, length, hasNote }: Opened): PartFile {
+  let isOpen = true;
+  let end = 0;
+  let unfinishedCid: string | undefined;
+  let checkpointAt = performance.now();
+  const writeNote = () => Deno.writeTextFileSync(`${part}.cid`, `${unfinishedCid}\n${end}`);
+  const close = () => {
+    if (!isOpen) return;
+    isOpen = false;
+    using _closing = file;
+    if (unfinishedCid === undefined) return;
+    try {
+      syncFileNow(file);
+      writeNote();
+    } catch {
+      // Ignore a failure to save progress: the next download resumes from the last saved length.
+    }
+  };
+  return {
+    path: part,
+    length,
+    begin: async (from, cid) => {
+      await file.truncate(from);
+      await file.seek(from, Deno.SeekMode.Start);
+      [unfinishedCid, end] = [cid, from];
+      writeNote();
+      // Flush the progress file, so a power failure cannot bring back its outdated CID and length.
+      if (hasNote) await flushContents([`${part}.cid`]);
+    },
+    write: async (bytes) => {
+      await appendSparse(file, { bytes, length: end });
+      end += bytes.length;
+      if (performance.now() - checkpointAt < checkpointEveryMs) return;
+      await syncFile(file);
+      writeNote();
+      checkpointAt = performance.now();
+    },
+    finish: async (onPlace) => {
+      await syncFile(file);
+      await onPlace?.();
+      // No wait between check and rename, so no other file of this command comes between.
+      const there = identityAt(path);
+      if (there !== undefined && there !== identity) refuseClaimed(there, { path, claims });
+      Deno.renameSync(part, path);
+      unfinishedCid = undefined;
+      // Without inode numbers the path identifies a file, and the path has just changed.
+      const now = identityAt(path);
+      if (now !== undefined) claims.add(now);
+      await Deno.remove(`${part}.cid`);
+    },
+    discard: () => {
+      unfinishedCid = undefined;
+      close();
+      claims.delete(identity); // the disk gives its number to another file
+      for (const each of [part, `${part}.cid`]) if (infoAt(each)) Deno.removeSync(each);
+    },
+    close,
+  };
+}
+
+/** Opens a part and locks it. It tries again when another process finished the part meanwhile. */
+async function openLocked(
+  part: string,
+  { path, mode }: { readonly path: string; readonly mode: number },
+): Promise<{ readonly file: Deno.FsFile; readonly identity: string }> {
+  for (let opens = 0; opens < opensMax; opens++) {
+    const file = await Deno.open(part, { read: true, write: true, create: true, mode });
+    // Some network disks have no locks. Pulls work there without them.
+    if (!await file.tryLock(true).catch(() => true)) {
+      file.close();
+      break;
+    }
+    const identity = identityOf(await file.stat(), part);
+    if (identityAt(part) === identity) return { file, identity };
+    file.close();
+  }
+  throw new CliFailure(
+    exitCodes.failed,
+    `Cannot download to ${path}: another process is already downloading it`,
+  );
+}
+
+function claim(
+  identity: string,
+  { path, claims }: { readonly path: string; readonly claims: Claims },
+): void {
+  refuseClaimed(identity, { path, claims });
+  claims.add(identity);
+}
+
+function refuseClaimed(
+  identity: string,
+  { path, claims }: { readonly path: string; readonly claims: Claims },
+): void {
+  if (!claims.has(identity)) return;
+  throw new CliFailure(
+    exitCodes.failed,
+    `Cannot download to ${path}: this file system cannot distinguish its name from that of ` +
+      "another downloaded file",
+  );
+}
+
+/** The identity of the file at a path; undefined when there is none or only a link. */
+function identityAt(path: string): string | undefined {
+  const info = infoAt(path);
+  return info === undefined || info.isSymlink ? undefined : identityOf(info, path);
+}
+
+/** Without inode numbers (Windows, some network disks), the real path identifies a file. */
+function identityOf({ dev, ino }: Deno.FileInfo, path: string): string {
+  return ino ? `${dev}:${ino}` : Deno.realPathSync(path);
+}
+
+async function readNote(
+  path: string,
+): Promise<{ readonly cid: string; readonly length: number } | undefined> {
+  try {
+    // Earlier releases recorded only the CID, so a missing length means the whole partial file.
+    const [cid = "", length = Infinity] = (await Deno.readTextFile(path)).trimEnd().split("\n");
+    return { cid, length: Number(length) || 0 };
+  } catch (error) {
+    if (error instanceof Deno.errors.NotFound) return undefined;
+    throw error;
+  }
+}

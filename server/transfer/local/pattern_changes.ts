@@ -1,0 +1,129 @@
+// Fills and shortens the lists of unsent_list.ts, for `sync` and `download`. A name enters a list
+// before the patterns may change. It leaves when it is gone, or when a pattern matches it again.
+
+import { basename, dirname, join, resolve } from "node:path";
+import { bare, foldersAbove, topOf } from "../../../shared/sync/sides.ts";
+import type { Command } from "../../command/command.ts";
+import { ignoreFileName, type IgnoreRules, ignoreRulesOf } from "./ignore_rules.ts";
+import { infoAt, reasonOf } from "./local_entry.ts";
+import { type LeftOut, readTree } from "./local_tree.ts";
+import { readUnsent, type UnsentList, writeUnsent } from "./unsent_list.ts";
+
+/** Linux follows no more links in a row. */
+const linksMax = 40;
+
+/** The file names whose change may change the ignore file at a path: it may be a link to a link. */
+export function patternSources(ignoreFile: string): string[] {
+  const names = [ignoreFileName];
+  try {
+    for (let path = ignoreFile; names.length <= linksMax && infoAt(path)?.isSymlink;) {
+      path = resolve(Deno.realPathSync(dirname(path)), Deno.readLinkSync(path));
+      names.push(basename(path));
+    }
+  } catch {
+    // A link that cannot be followed gives no patterns.
+  }
+  return names;
+}
+
+/**
+ * Lists what patterns leave out below some folders of `root`, each "" or "a/b/". A folder that is
+ * `away` or cannot be read is listed as a whole, because it may have ignored files.
+ * @throws the system's error; {CliFailure}
+ */
+export function listIgnored(
+  { args }: Pick<Command, "args">,
+  { root, folders, away = [] }: {
+    readonly root: string;
+    readonly folders: readonly string[];
+    readonly away?: readonly string[];
+  },
+): void {
+  // --exclude must hide nothing here, since the next command may lack it.
+  const rules = ignoreRulesOf({ args: { ...args, flags: new Map() } }, { hasLitter: true });
+  const excluded = ignoreRulesOf({ args }, { hasLitter: false });
+  const { entries, left } = readTree(root, rules);
+  const paths = new Map(entries.map(({ inner, path }) => [inner === "/" ? "" : inner, path]));
+  const found = left.filter(({ kind, isDirectory }) =>
+    kind === "ignored" || (kind === "unread" && isDirectory)
+  );
+  const names = [...found.map(({ inner }) => inner), ...away.map(bare)]
+    .filter((name) => folders.some((folder) => name.startsWith(folder)));
+  const parentOf = (name: string) =>
+    foldersAbove(name).findLast((folder) => paths.has(folder) && !excluded.ignores(folder)) ?? "";
+  const write = (above: string, some: readonly string[]) => {
+    const path = paths.get(above) ?? root;
+    try {
+      writeUnsent(path, [...readUnsent(path), ...some.map((name) => name.slice(above.length))]);
+    } catch (error) {
+      if (above === "") throw error;
+      write(parentOf(above), some);
+    }
+  };
+  // In its own folder's list, a name stays covered when that folder is moved or uploaded alone.
+  for (const [above, some] of Map.groupBy(names, parentOf)) write(above, some);
+}
+
+/**
+ * Drops the names that need no line any more. `held` names are out of sight, and keep theirs.
+ * `released` names lose theirs.
+ * @returns warnings about lists that cannot be written
+ */
+export function shortenLists(
+  { unsent, left, rules, held = new Map(), released }: {
+    readonly unsent: readonly UnsentList[];
+    readonly left: readonly LeftOut[];
+    readonly rules: IgnoreRules;
+    readonly held?: ReadonlyMap<string, unknown>;
+    readonly released?: ReadonlySet<string>;
+  },
+): string[] {
+  if (unsent.length === 0) return [];
+  const ignored = new Set(
+    left.filter(({ kind, inner, isDirectory }) =>
+      kind === "ignored" && rules.lists(isDirectory ? `${inner}/` : inner)
+    ).map(({ inner }) => inner),
+  );
+  const unseen = new Set([...held.keys(), ...left.map(({ inner }) => inner)]);
+  return unsent.flatMap(({ folder, above, names }) => {
+    const isThere = (name: string) =>
+      [name, name.normalize("NFD")].some((form) => infoAt(join(folder, form)) !== undefined);
+    try {
+      const needed = names.filter((name) =>
+        !released?.has(above + name) && !topOf(above + name, ignored) &&
+        (topOf(above + name, unseen) || isThere(name))
+      );
+      if (needed.length < names.length || needed.length === 0) writeUnsent(folder, needed);
+      return [];
+    } catch (error) {
+      return [`cannot update the list of unsent files in ${folder}: ${reasonOf(error)}`];
+    }
+  });
+}
+
+/**
+ * Call it before a download writes to `paths`, and dispose of the result afterwards. `folders` are
+ * those below `root` that may have an ignore file. @throws as listIgnored()
+ */
+export function guardPatterns(
+  command: Pick<Command, "args" | "terminal">,
+  { root, folders, paths }: {
+    readonly root: string;
+    readonly folders: Iterable<string>;
+    readonly paths: readonly string[];
+  },
+): Disposable | undefined {
+  const sources = new Set(
+    ["", ...folders].flatMap((folder) => patternSources(join(root, folder, ignoreFileName))),
+  );
+  if (!paths.some((path) => sources.has(basename(path))) || !infoAt(root)) return undefined;
+  listIgnored(command, { root, folders: [""] });
+  return {
+    [Symbol.dispose]: () => {
+      const rules = ignoreRulesOf(command, { hasLitter: true });
+      for (const line of shortenLists({ ...readTree(root, rules), rules })) {
+        command.terminal.warn(line);
+      }
+    },
+  };
+}

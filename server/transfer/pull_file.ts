@@ -1,0 +1,200 @@
+// Gets one file. The bytes go to a part file beside the target, which gets the target's name when
+// all bytes are on disk. An interrupted pull continues, unless the file has changed (If-Range).
+
+import { partBytesUsual } from "../../shared/api/part_answers.ts";
+import { hasCode, SkyringError } from "../../shared/base/errors.ts";
+import { MiB } from "../../shared/base/limits.ts";
+import { formatSize } from "../../shared/base/units.ts";
+import { kindOf } from "../../shared/files/file_attributes.ts";
+import type { Doubts, KnownFile } from "../../web/client/file_info.ts";
+import type { DecryptWith, FileContent } from "../../web/client/skyring_client.ts";
+import { freeBytes } from "../platform/disk/disk_space.ts";
+import { CliFailure, exitCodes } from "../command/cli_failure.ts";
+import type { Command } from "../command/command.ts";
+import { ChangedMeanwhile, infoAt, reasonOf } from "./local/local_entry.ts";
+import { makeLink, setAttributes, setMode } from "./local/local_files.ts";
+import { type Claims, openPart, type PartFile } from "./local/part_file.ts";
+import type { Progress } from "../command/progress.ts";
+import { copyOf } from "./same_content.ts";
+import type { Target } from "./pull_plan.ts";
+import { decryptionOf } from "../command/secrets.ts";
+
+/** The result of one pull. */
+export interface Pulled {
+  readonly name: string;
+  readonly path: string;
+  readonly size: number;
+  readonly cid: string;
+  /** Bytes that an earlier, interrupted pull left. */
+  readonly resumed: number;
+  /** How many bytes were copied from a local file instead of downloaded. Absent if none were. */
+  readonly unchanged?: number;
+}
+
+/** How one file is pulled. */
+export interface PullOptions extends Target {
+  readonly progress: Progress;
+  readonly claims: Claims;
+  /** A local file whose matching blocks need no download; by default, the file being replaced. */
+  readonly source?: string | undefined;
+  /** No link may lead out of it. */
+  readonly root: string;
+  /** Called with the node's answer, before its bytes are read. It may throw. */
+  readonly onAnswer?: (answer: Doubts & { readonly cid: string }) => void;
+  /** Called just before the file gets its name. It may throw. */
+  readonly onPlace?: () => Promise<void> | void;
+}
+
+/** Smaller files are just tried. A larger one would fill the disk for all other programs. */
+const unmeasuredBytesMax = 1 * MiB;
+/** More than any system allows for the target of a link. */
+const linkBytesMax = 64 * 1024;
+const permissionsOfOwner = 0o600;
+
+/** Gets one file, link or empty folder. @throws {CliFailure} and the errors of the client */
+export async function pullFile(command: Command, options: PullOptions): Promise<Pulled> {
+  const { file, path, claims } = options;
+  let part: PartFile | undefined;
+  try {
+    if (kindOf(file) === "folder") {
+      await Deno.mkdir(path, { recursive: true });
+      setAttributes(path, file);
+    } else if (kindOf(file) === "link") await pullLink(command, options);
+    if (kindOf(file) !== "file") {
+      return { name: file.name, path, size: file.size, cid: file.cid, resumed: 0 };
+    }
+    const decrypt = decryptionOf(command);
+    const mark = decrypt === undefined ? "" : " decrypted";
+    part = await openPart(path, { cid: file.cid + mark, claims });
+    return await fillPart(command, { ...options, part, mark, decrypt });
+  } catch (error) {
+    const isOwn = error instanceof CliFailure || error instanceof SkyringError;
+    // Bytes are worth keeping only if the transfer broke. After a fault of the disk they waste it.
+    const isEmpty = part !== undefined && infoAt(part.path)?.size === 0;
+    if (!command.signal.aborted && (!isOwn || isEmpty || error instanceof ChangedMeanwhile)) {
+      part?.discard();
+    }
+    if (isOwn) throw error;
+    if (command.signal.aborted) {
+      throw new CliFailure(
+        exitCodes.interrupted,
+        "Interrupted; run the same command again to continue",
+      );
+    }
+    const message = `Cannot download ${file.name} to ${path}: ${refusalOf(error)}`;
+    throw new CliFailure(exitCodes.failed, message, { cause: error });
+  } finally {
+    part?.close();
+  }
+}
+
+/** Disks refuse names and links with errors that say something else. */
+function refusalOf(error: unknown): string {
+  const text = String(error);
+  if (/\(os error (2|22|84)\): rename/.test(text)) {
+    return "this file system does not allow its name";
+  }
+  if (/\(os error (1|38|95|1314)\): symlink/.test(text)) {
+    return "this file system does not support symbolic links";
+  }
+  return reasonOf(error);
+}
+
+async function pullLink(command: Command, options: PullOptions): Promise<void> {
+  const { file, path, root, onAnswer, onPlace = () => undefined } = options;
+  if (file.size > linkBytesMax) throw new Error("it is a symbolic link whose target is too long");
+  const content = await command.client.files.get(file.name, {
+    decrypt: decryptionOf(command),
+    at: file.at,
+  });
+  const target = await content.text();
+  onAnswer?.(content);
+  await makeLink(path, { target, root, onPlace });
+}
+
+/** Gets the missing bytes of a part file and gives it its final name. */
+async function fillPart(
+  command: Command,
+  { file, path, progress, part, mark, decrypt, source, onAnswer, onPlace }: PullOptions & {
+    readonly part: PartFile;
+    /** Follows the CID of a part, because encrypted and decrypted bytes differ. */
+    readonly mark: string;
+    readonly decrypt: DecryptWith | undefined;
+  },
+): Promise<Pulled> {
+  // This also fails for a name that the disk cannot have, before any byte is fetched.
+  const old = infoAt(path);
+  // A file without a mode keeps that of the one which it replaces. No part is more public.
+  const mode = file.mode ?? (old?.isFile ? old.mode ?? undefined : undefined);
+  if (mode !== undefined) setMode(part.path, mode | permissionsOfOwner);
+  // The last byte is requested again, because a range must not be empty.
+  const from = part.length <= file.size ? Math.max(0, part.length - 1) : 0;
+  requireRoom(part.path, file.size - from);
+  const isLarge = file.size > partBytesUsual && old?.isFile === true && old.size >= MiB;
+  const similar = source === undefined ? undefined : infoAt(source);
+  const copy = source && similar?.isFile
+    ? { path: source, size: similar.size }
+    : isLarge && { path, size: old.size };
+  let [kept, counted] = [0, 0];
+  const content = await command.client.files.get(file.name, {
+    old: copy ? copyOf(copy) : undefined,
+    onProgress: (state) => kept = state.kept ?? 0,
+    // After renames of folders, two files of an earlier time may have the same name.
+    ...(from > 0 || file.at !== undefined ? { start: from, cid: file.cid } : {}),
+    at: file.at,
+    decrypt,
+  });
+  try {
+    onAnswer?.(content);
+    await part.begin(content.start, content.cid + mark);
+  } catch (error) {
+    await content.body.cancel();
+    throw error;
+  }
+  progress.skip(content.start);
+  for await (const chunk of bodyOf(content, file)) {
+    await part.write(chunk);
+    if (kept > counted) progress.keep(chunk.length);
+    else progress.add(chunk.length);
+    counted = kept;
+  }
+  // Set the modification time before the partial file is flushed, but its permissions only
+  // afterwards. An interrupted download could not resume if the partial file were read-only.
+  if (content.cid === file.cid) setAttributes(part.path, { ...file, mode: undefined });
+  await part.finish(async () => {
+    await onPlace?.();
+    if (content.cid === file.cid && mode !== undefined) setMode(part.path, mode);
+  });
+  const { size, cid, start: resumed } = content;
+  return { name: file.name, path, size, cid, resumed, ...kept > 0 && { unchanged: kept } };
+}
+
+function requireRoom(path: string, bytes: number): void {
+  if (bytes <= unmeasuredBytesMax) return;
+  let free = 0;
+  try {
+    free = freeBytes(path);
+  } catch {
+    // Some disks do not tell, or always say 0. Then the write tells.
+  }
+  if (free === 0 || bytes <= free) return;
+  throw new Error(`no space left on this disk; the file needs ${formatSize(bytes)}`);
+}
+
+/** The bytes of a file. @throws {CliFailure} when the connection breaks */
+export async function* bodyOf(
+  { body }: FileContent,
+  { name }: KnownFile,
+): AsyncGenerator<Uint8Array> {
+  try {
+    yield* body;
+  } catch (cause) {
+    if (hasCode(cause, "cannot_decrypt")) throw cause;
+    throw new CliFailure(
+      exitCodes.failed,
+      `Cannot download ${name}: the connection was lost; run the same command again to ` +
+        "continue. If it stops at the same place, a block may be lost: see `skyring health`",
+      { cause },
+    );
+  }
+}

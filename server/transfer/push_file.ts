@@ -1,0 +1,227 @@
+// Sends one file, link or empty folder, or standard input. If the pool is found to have the
+// content, even under another name, it only gets the name.
+
+import { joined } from "../../shared/base/bytes.ts";
+import { hasCode } from "../../shared/base/errors.ts";
+import { chunkBytesLarge, MiB } from "../../shared/base/limits.ts";
+import { kindOf } from "../../shared/files/file_attributes.ts";
+import { printable } from "../../shared/base/visible.ts";
+import type { FileInfo } from "../../web/client/file_info.ts";
+import type { WriteOptions } from "../../web/client/files.ts";
+import type { Content } from "../../web/client/sent_body.ts";
+import type { EncryptFor } from "../../web/client/skyring_client.ts";
+import { batchedBytesMax } from "../../web/client/upload_batches.ts";
+import { CliFailure, exitCodes, misuse } from "../command/cli_failure.ts";
+import { formOfFlags } from "../command/file_form.ts";
+import type { Command } from "../command/command.ts";
+import {
+  ChangedMeanwhile,
+  cidOfLocal,
+  entryOf,
+  firstCidOfLocal,
+  type LocalEntry,
+  reasonOf,
+  targetOf,
+} from "./local/local_entry.ts";
+import type { Progress } from "../command/progress.ts";
+import type { Source, Task } from "./push_plan.ts";
+import { type Growth, readSteady, rereadBytesMax } from "./local/steady_read.ts";
+
+/** Bytes per read from standard input. */
+const chunkBytes = 256 * 1024;
+/** A pool that has just started or lost a node is ready within seconds. */
+const patienceMs = 60_000;
+/**
+ * A question to all members costs a fifth of sending 1 MiB. So after a file was new, this many
+ * others are sent without one, unless they are large. The node still finds their blocks.
+ */
+const unaskedFiles = 15;
+const unaskedBytesMax = 16 * MiB;
+const unaskedLeft = new WeakMap<Command, number>();
+
+/** A file that changed while it was read is tried this often, unless it is large. */
+const attemptsMax = 3;
+
+/** How one file is pushed. */
+export interface PushOptions extends Pick<WriteOptions, "unlessRenamed"> {
+  readonly task: Task;
+  readonly encrypt: EncryptFor | undefined;
+  readonly progress: Progress;
+  readonly onlyIf?: WriteOptions["onlyIf"];
+  /** Called if the pool had the content, so that the file only got its name. */
+  readonly onUnsent?: () => void;
+  /** Called with the bytes that were not sent, because the replaced version has them. */
+  readonly onKept?: (bytes: number) => void;
+  /** Called if the file grew meanwhile, so that only its beginning is stored. */
+  readonly onGrown?: () => void;
+  /** Called before retrying the upload of a changed file. It throws if the file was replaced. */
+  readonly onRetry?: () => void;
+  /** Whether the file was looked at anew just now, because it had changed. */
+  readonly isAgain?: boolean;
+  /** Whether a small file may share a request with others. */
+  readonly isBatched?: boolean;
+}
+
+/** Pushes a file as it is now, also if it has changed since it was found. */
+export async function pushLatest(command: Command, options: PushOptions): Promise<FileInfo> {
+  for (let attempt = 1, { task } = options;; attempt++) {
+    try {
+      return await pushFile(command, { ...options, task, isAgain: attempt > 1 });
+    } catch (error) {
+      const { local } = task.source;
+      if (!(error instanceof ChangedMeanwhile) || local === undefined) throw error;
+      if (attempt >= (local.size > rereadBytesMax ? 2 : attemptsMax)) throw error;
+      const info = await statLocal(local.path);
+      if (!info.isFile) throw error;
+      options.onRetry?.();
+      const latest = { ...entryOf(local.path, { inner: local.inner, info }), mode: local.mode };
+      task = { ...task, source: { ...task.source, local: latest } };
+    }
+  }
+}
+
+/**
+ * Pushes one file. While the pool is starting or busy, it tries again for a while.
+ * @throws {ChangedMeanwhile}, and then nothing is stored; the errors of disk and client
+ */
+export async function pushFile(
+  command: Command,
+  given: PushOptions,
+): Promise<FileInfo> {
+  const { task, encrypt, progress, onlyIf, onUnsent, onGrown = () => undefined } = given;
+  const { args: { flags }, client } = command;
+  const { source, name } = task;
+  const options = {
+    patienceMs,
+    mtime: source.local?.mtime,
+    mode: source.local?.mode,
+    ...formOfFlags(flags),
+    onlyIf: flags.has("no-overwrite") ? "absent" as const : onlyIf,
+    unlessRenamed: given.unlessRenamed,
+    onWait: ({ message }: Error) => progress.wait(printable(`${name} is waiting: ${message}`)),
+  };
+  // Encrypted content is new each time, and blocks of another size have other hashes.
+  const isOwn = encrypt !== undefined || flags.has("chunk-size");
+  const known = task.deed === "name"
+    ? task.cid
+    : isOwn
+    ? undefined
+    : await knownCid(command, source);
+  if (known !== undefined) {
+    const file = await client.files.link(name, known, options).catch(sendInstead);
+    if (file !== undefined) {
+      progress.skip(source.local?.size ?? 0);
+      onUnsent?.();
+      return file;
+    }
+  }
+  let [sent, most, kept] = [0, 0, 0];
+  const growth = { onGrown, mayHaveGrown: given.isAgain === true };
+  const batch = given.isBatched && task.size <= batchedBytesMax;
+  const stored = await client.files.put(name, await contentOf(source, { growth, isWhole: batch }), {
+    ...options,
+    batch,
+    encrypt,
+    chunkSize: flags.get("chunk-size"),
+    partBytes: partBytesIn(flags),
+    resume: source.local !== undefined,
+    onProgress: (at) => {
+      // An encrypted file is longer than the local one.
+      const done = Math.min(at.done, source.local?.size ?? Infinity);
+      // Bytes that go again are no progress, and must not hide why the upload waits.
+      if (done <= most) progress.skip(done - sent);
+      else if ((at.kept ?? 0) !== kept) progress.keep(done - sent);
+      else progress.add(done - sent);
+      [sent, most, kept] = [done, Math.max(most, done), at.kept ?? 0];
+    },
+  });
+  given.onKept?.(kept);
+  return stored;
+}
+
+/** The help of the flag that partBytesIn() reads. */
+export const partSizeHelp: Readonly<Record<string, string>> = {
+  "--part-size SIZE": "uploads large files in parts of this size (default 16MiB)",
+};
+
+/** What --part-size asks for. @throws {CliFailure} usage */
+export function partBytesIn(flags: Command["args"]["flags"]): number | undefined {
+  const text = flags.get("part-size");
+  if (text === undefined) return undefined;
+  const bytes = Number(/^([1-9]\d{0,3}) ?MiB$/i.exec(text)?.[1]) * MiB;
+  if (bytes > 0) return bytes;
+  throw misuse(`Cannot use --part-size ${text}: expected a whole number of MiB, such as 8MiB`);
+}
+
+/**
+ * The CID of a large file whose first block the pool has. Mostly it has the others, too, and to
+ * hash them takes a tenth of the time that sending takes.
+ */
+async function knownCid(
+  command: Command,
+  { local }: Source,
+): Promise<string | undefined> {
+  if (local === undefined || local.size < chunkBytesLarge) return undefined;
+  const left = unaskedLeft.get(command) ?? 0;
+  if (left > 0 && local.size < unaskedBytesMax) return void unaskedLeft.set(command, left - 1);
+  try {
+    const first = firstCidOfLocal(local.path, chunkBytesLarge);
+    await command.client.request("HEAD", `/api/blocks/${first}?quick=1`);
+    unaskedLeft.delete(command);
+    return await cidOfLocal(local, chunkBytesLarge);
+  } catch {
+    unaskedLeft.set(command, unaskedFiles);
+    return undefined; // the pool does not have it, or else sending tells what is wrong
+  }
+}
+
+/** If the pool has lost blocks of the content, the file is sent again. */
+function sendInstead(error: unknown): undefined {
+  if (!hasCode(error, "unavailable", "not_found")) throw error;
+}
+
+async function contentOf(
+  { local }: Source,
+  { growth, isWhole }: { readonly growth: Growth; readonly isWhole: boolean | undefined },
+): Promise<Content> {
+  if (local === undefined) return readStdin();
+  const kind = kindOf(local);
+  if (kind === "folder") return new Uint8Array(0);
+  if (kind === "link") return targetOf(local.path);
+  if (isWhole) return joined(await Array.fromAsync(readFile(local, growth)));
+  return { size: local.size, stream: () => ReadableStream.from(readFile(local, growth)) };
+}
+
+async function* readFile(local: LocalEntry, growth: Growth): AsyncGenerator<Uint8Array> {
+  try {
+    yield* readSteady(local, growth);
+  } catch (cause) {
+    throw cause instanceof CliFailure ? cause : localFailure(local.path, cause);
+  }
+}
+
+async function* readStdin(): AsyncGenerator<Uint8Array> {
+  while (true) {
+    const buffer = new Uint8Array(chunkBytes);
+    const count = await Deno.stdin.read(buffer);
+    if (count === null) return;
+    yield buffer.subarray(0, count);
+  }
+}
+
+/** What is at a path, or behind a link there. @throws {CliFailure} */
+export async function statLocal(path: string): Promise<Deno.FileInfo> {
+  try {
+    return await Deno.stat(path);
+  } catch (cause) {
+    throw localFailure(path, cause);
+  }
+}
+
+/** A failure to read a local file. */
+export function localFailure(path: string, cause: unknown): CliFailure {
+  if (cause instanceof Deno.errors.NotFound) {
+    return new CliFailure(exitCodes.notFound, `Cannot upload ${path}: no such file`, { cause });
+  }
+  return new CliFailure(exitCodes.failed, `Cannot upload ${path}: ${reasonOf(cause)}`, { cause });
+}

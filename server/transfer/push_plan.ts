@@ -1,0 +1,119 @@
+// Decides whether `push` sends a file, only changes its date, or does nothing, since the pool has
+// it. It asks before it replaces a different file.
+
+import type { KnownFile } from "../../web/client/file_info.ts";
+import { forEachConcurrent } from "../platform/work/semaphore.ts";
+import { CliFailure, exitCodes } from "../command/cli_failure.ts";
+import type { Command } from "../command/command.ts";
+import type { LocalEntry } from "./local/local_entry.ts";
+import { agrees, someOf } from "../command/question.ts";
+import { clockSlackMs, compare, type Likeness } from "./same_content.ts";
+
+/** A local file and its name in the pool. Without `local` it is standard input. */
+export interface Source {
+  readonly name: string;
+  readonly local: LocalEntry | undefined;
+}
+
+/** What happens to one file. `cid` is the content that the pool has under the name. */
+export type Task =
+  & { readonly source: Source; readonly name: string; readonly size: number }
+  & (
+    | { readonly deed: "send" }
+    /** The pool has the content: the name gets a new date, and a file pushed alone its copies. */
+    | { readonly deed: "name"; readonly cid: string }
+  );
+
+export interface PushPlan {
+  readonly tasks: readonly Task[];
+  /** Files that the pool has already. */
+  readonly same: number;
+  /** Files that stay as they are in the pool, although the local ones differ. */
+  readonly kept: readonly string[];
+}
+
+const hashedAtOnce = 4;
+
+/**
+ * Compares all files with those of the pool. `isGuess`: the name is the second operand, which may
+ * also be a local file that is missing.
+ * @throws {CliFailure} when a guessed name would replace a file, and nobody can be asked
+ */
+export async function planPush(
+  command: Command,
+  { sources, isGuess }: { readonly sources: readonly Source[]; readonly isGuess: boolean },
+): Promise<PushPlan> {
+  const { args: { flags }, client } = command;
+  const found = await client.files.find(sources.map(({ name }) => name));
+  const known = new Map(found.map((file) => [file.name, file]));
+  const tasks = new Map<Source, Task>();
+  const others: Source[] = [];
+  let same = 0;
+  await forEachConcurrent(sources, hashedAtOnce, async (source) => {
+    const file = known.get(source.name);
+    const likeness = file && await likenessOf(command, source, file);
+    if (file === undefined) tasks.set(source, { ...taskOf(source), deed: "send" });
+    else if (likeness === "other") others.push(source);
+    else if (
+      likeness === "same" && sources.length > 1 && !flags.has("replicas") && !flags.has("code")
+    ) same++;
+    else if (flags.has("encrypt")) {
+      // Nobody can see for whom a file is encrypted, and "pushed" must mean: for these keys.
+      if (flags.has("skip-existing")) others.push(source);
+      else tasks.set(source, { ...taskOf(source), deed: "send" });
+    } else tasks.set(source, { ...taskOf(source), deed: "name", cid: file.cid });
+  });
+  const replaces = others.length > 0 && await mayReplace(command, { others, isGuess });
+  if (replaces) {
+    for (const source of others) tasks.set(source, { ...taskOf(source), deed: "send" });
+  }
+  return {
+    tasks: sources.flatMap((source) => tasks.get(source) ?? []),
+    same,
+    kept: replaces ? [] : others.map(({ name }) => name),
+  };
+}
+
+/** The size of standard input is not known, so that it counts as large. */
+function taskOf(source: Source) {
+  return { source, name: source.name, size: source.local?.size ?? Infinity };
+}
+
+async function likenessOf(
+  command: Command,
+  { local }: Source,
+  known: KnownFile,
+): Promise<Likeness> {
+  const { flags } = command.args;
+  const isEncrypted = flags.has("encrypt");
+  if (local === undefined || flags.has("chunk-size")) return "other";
+  // A file that was touched after the pool got it may have been changed and dated back.
+  const isTouched = local.ctime > known.modifiedAt - (isEncrypted ? 0 : clockSlackMs);
+  const trustsDate = !isTouched && !flags.has("force");
+  // If it cannot be compared, sending it tells what is wrong, and fails this file alone.
+  return await compare(command, { local, known, isEncrypted, trustsDate }).catch(() => "other");
+}
+
+async function mayReplace(
+  command: Command,
+  { others, isGuess }: { readonly others: readonly Source[]; readonly isGuess: boolean },
+): Promise<boolean> {
+  const { flags } = command.args;
+  if (flags.has("force") || flags.has("no-overwrite")) return true;
+  if (flags.has("skip-existing")) return false;
+  const names = others.map(({ name }) => name);
+  const [name = ""] = names;
+  const what = names.length === 1
+    ? `The pool already has a different file named ${name}.`
+    : `The pool has different versions of ${names.length} files: ${someOf(names)}.`;
+  const answer = await agrees(
+    command,
+    `${what} Replace? Replaced files are kept as earlier versions.`,
+  );
+  if (answer !== undefined || !isGuess) return answer ?? true;
+  throw new CliFailure(
+    exitCodes.failed,
+    `Cannot upload to ${name}: the pool has a different file with this name, and there is no ` +
+      "local file of that name; use --force to overwrite it",
+  );
+}

@@ -1,0 +1,157 @@
+// Whether a local file has some content of the pool. Size and date can show that it has not. That
+// it has, only its bytes show for sure, because programs change files and put their dates back.
+
+import { Buffer } from "node:buffer";
+import { hasCode } from "../../shared/base/errors.ts";
+import { chunkBytesDefault } from "../../shared/base/limits.ts";
+import { chunkBytesOf } from "../../shared/blocks/file_layout.ts";
+import { dateOf, kindOf } from "../../shared/files/file_attributes.ts";
+import { type Content, isSameStamp } from "../../shared/sync/sides.ts";
+import { type OldCopy, PoolVersion, readerOf } from "../../web/client/changed_leaves.ts";
+import type { KnownFile } from "../../web/client/file_info.ts";
+import type { Command } from "../command/command.ts";
+import {
+  changedMeanwhile,
+  cidOfLocal,
+  entryAt,
+  infoAt,
+  type LocalEntry,
+  requireAsFound,
+} from "./local/local_entry.ts";
+
+/** same: content, date and permissions. dated: only the content. other: not the content. */
+export type Likeness = "same" | "dated" | "other";
+
+/** The hashes of one local file by their block size, so that it is read once for each. */
+export type Hashes = Map<number, string>;
+
+/** How far the clocks of this machine and of a node may differ. */
+export const clockSlackMs = 60_000;
+
+/**
+ * Compares both files. `trustsDate`: the same size and date count as the same content. Encrypted
+ * content cannot be hashed here, so without that trust it counts as other content.
+ * @throws the system's error
+ */
+export async function compare(
+  command: Pick<Command, "client">,
+  { local, known, isEncrypted, trustsDate }: {
+    readonly local: LocalEntry;
+    readonly known: KnownFile;
+    readonly isEncrypted: boolean;
+    readonly trustsDate: boolean;
+  },
+): Promise<Likeness> {
+  if (kindOf(local) !== kindOf(known)) return "other";
+  const isDated = local.mtime === dateOf(known);
+  const isFolder = kindOf(local) === "folder";
+  if (isEncrypted && !isFolder) {
+    return isDated && trustsDate && known.size > local.size ? "same" : "other";
+  }
+  const isSame = isFolder || (isDated && trustsDate && local.size === known.size) ||
+    await hasContent(command, { local, content: known, isLikely: isDated });
+  if (!isSame) return "other";
+  return isDated && !hasOtherMode(local, known) ? "same" : "dated";
+}
+
+/** Windows has no permissions of files, and other programs may store files without. */
+function hasOtherMode(local: LocalEntry, known: KnownFile): boolean {
+  return local.mode !== undefined && known.mode !== undefined && local.mode !== known.mode;
+}
+
+/** The CID of a local file in blocks of this size. @throws the system's error */
+export async function hashOf(
+  local: LocalEntry,
+  { chunkBytes, hashes }: { readonly chunkBytes: number; readonly hashes: Hashes },
+): Promise<string> {
+  const hash = hashes.get(chunkBytes) ?? await cidOfLocal(local, chunkBytes);
+  hashes.set(chunkBytes, hash);
+  return hash;
+}
+
+/**
+ * Compares by the hash. A file that S3 joined from uneven parts has a CID that no hash gives. So if
+ * that was never ruled out and a match `isLikely`, its leaves are compared until one differs.
+ * @throws the system's error, SkyringError
+ */
+export async function hasContent(
+  { client }: Pick<Command, "client">,
+  { local, content, isLikely = true, hashes = new Map() }: {
+    readonly local: LocalEntry;
+    readonly content: Content;
+    readonly isLikely?: boolean;
+    readonly hashes?: Hashes;
+  },
+): Promise<boolean> {
+  const { cid, size } = content;
+  if (local.size !== size || kindOf(local) !== kindOf(content)) return false;
+  const hash = await hashOf(local, {
+    chunkBytes: content.chunkBytes || chunkBytesOf(size),
+    hashes,
+  });
+  if (hash === cid || hash === content.hash) return true;
+  if (!isLikely || content.hash !== undefined || size <= chunkBytesDefault) return false;
+  try {
+    const version = new PoolVersion(content, async (inner) => {
+      const answer = await client.request("GET", `/ipfs/${inner}?format=raw`);
+      return new Uint8Array(await answer.arrayBuffer());
+    });
+    const isSame = await version.equals(readerOf(copyOf(local)));
+    if (isSame !== undefined) return isSame;
+    const { body } = await client.request("GET", `/ipfs/${cid}`);
+    return body !== null && await hasBytes(local, body);
+  } catch (error) {
+    if (hasCode(error, "not_found", "unavailable")) return false;
+    throw error;
+  }
+}
+
+/** A local file as a Blob. It is open only for a read: Windows cannot replace an open file. */
+export function copyOf({ path, size }: Pick<LocalEntry, "path" | "size">): OldCopy {
+  const read = async (start: number, end: number) => {
+    using file = await Deno.open(path);
+    await file.seek(start, Deno.SeekMode.Start);
+    const bytes = new Uint8Array(end - start);
+    for (let at = 0; at < bytes.length;) {
+      const count = await file.read(bytes.subarray(at));
+      if (count === null) return bytes.buffer.slice(0, at);
+      at += count;
+    }
+    return bytes.buffer;
+  };
+  return { size, slice: (start, end) => ({ arrayBuffer: () => read(start, end) }) };
+}
+
+async function hasBytes(local: LocalEntry, body: ReadableStream<Uint8Array>): Promise<boolean> {
+  using file = Deno.openSync(local.path);
+  let count = 0;
+  for await (const piece of body) {
+    const own = new Uint8Array(piece.length);
+    for (let at = 0; at < own.length;) {
+      const read = file.readSync(own.subarray(at));
+      if (read === null) return false;
+      at += read;
+    }
+    if (Buffer.compare(own, piece) !== 0) return false;
+    count += piece.length;
+  }
+  return count === local.size;
+}
+
+/**
+ * Requires that a local file has this content of the pool, just before it is replaced or deleted.
+ * @throws {ChangedMeanwhile}; the system's error, SkyringError
+ */
+export async function requireContent(
+  command: Pick<Command, "client">,
+  { path, content }: { readonly path: string; readonly content: Content },
+): Promise<void> {
+  const local = entryAt(path);
+  const isLinked = (infoAt(path)?.nlink ?? 1) > 1;
+  if (local === undefined || !await hasContent(command, { local, content })) {
+    throw changedMeanwhile(path);
+  }
+  requireAsFound(path, local);
+  const now = entryAt(path);
+  if (!isLinked && now !== undefined && !isSameStamp(now, local)) throw changedMeanwhile(path);
+}

@@ -1,0 +1,140 @@
+// The grants of keys that can do less than read or write a whole folder: a prefix, and the actions
+// that are allowed below it. Access keys and the keys of users have the same ones.
+
+import * as v from "valibot";
+import { SkyringError } from "../../base/errors.ts";
+import { isOwnName, ownNameRefused } from "../../names/own_names.ts";
+import {
+  type Access,
+  type Action,
+  actions,
+  actionsOf,
+  type Caller,
+  type Grant,
+  isChange,
+  prefixAt,
+  sees,
+} from "./rights.ts";
+
+/** Nodes without this feature would give such a key all rights of its user. */
+export const grantsFeature = "grants";
+
+/** A grant as it is stored and sent. */
+export const keyGrantShape = v.object({
+  prefix: v.pipe(
+    v.string(),
+    v.description(
+      'A prefix such as "media/up/", a bucket pattern such as "logs-*/", or "" for everything',
+    ),
+  ),
+  actions: v.array(v.picklist(actions)),
+});
+
+export interface KeyGrant {
+  readonly prefix: string;
+  readonly actions: readonly Action[];
+}
+
+/** What a key takes away from the rights of its user. */
+export interface KeyLimits {
+  readonly access: Access;
+  /** undefined: all folders of its user. */
+  readonly folder?: string | undefined;
+  /** They replace `access` and `folder`. */
+  readonly grants?: readonly KeyGrant[] | undefined;
+}
+
+/** A program can store its files and read them, but neither replace nor delete any. */
+export const appendOnly: readonly Action[] = ["list", "read", "create"];
+
+/** All keys of a user must fit into one record. */
+const grantsMax = 50;
+const prefixLengthMax = 1_024;
+
+/**
+ * Grants in their stored form. A prefix without a slash is a whole top folder.
+ * @throws {SkyringError} bad_setting, forbidden
+ */
+export function checkedGrants(wishes: readonly KeyGrant[]): v.InferOutput<typeof keyGrantShape>[] {
+  if (wishes.length === 0 || wishes.length > grantsMax) {
+    throw new SkyringError(
+      "bad_setting",
+      `Cannot use grants: expected 1 to ${grantsMax}; use shorter prefixes or several keys`,
+    );
+  }
+  return wishes.map((wish) => {
+    const name = wish.prefix.replace(/^\//, "").normalize("NFC");
+    const prefix = name === "" || name.includes("/") ? name : `${name}/`;
+    const why = wish.actions.length === 0
+      ? "it needs at least one action"
+      : /\/.*\*/s.test(prefix)
+      ? "only the bucket name may contain a `*`. A prefix covers every name that begins with it"
+      : prefix.length > prefixLengthMax || /\p{Cc}|(^|\/)\.{0,2}\//u.test(prefix)
+      ? "no valid name can begin with it"
+      : undefined;
+    if (why) throw new SkyringError("bad_setting", `Cannot use the prefix ${wish.prefix}: ${why}`);
+    if (isOwnName(prefix)) throw ownNameRefused(prefix);
+    return { prefix, actions: actions.filter((action) => wish.actions.includes(action)) };
+  });
+}
+
+/** The grant of a key as a caller has it. */
+export function asGrant({ prefix, actions }: KeyGrant): Grant {
+  const access = actions.some(isChange) ? "write" : "read";
+  return { folder: prefix, access, actions, .../^[^/]*\*/.test(prefix) && { isPattern: true } };
+}
+
+/** The folder that a grant lies in, and with which it moves. A pattern has none, and gets "". */
+export function folderOfGrant({ folder, isPattern }: Grant): string {
+  return isPattern ? "" : folder.replace(/[^/]*$/, "");
+}
+
+/** Whether any of the grants allows a change. */
+export function allowsChanges(grants: readonly KeyGrant[]): boolean {
+  return grants.some(({ actions }) => actions.some(isChange));
+}
+
+/** The limits of a user's key in one form, however they are stored or sent. */
+export function grantsOfUserKey(
+  { access, folder, grants }: Omit<KeyLimits, "folder"> & {
+    readonly folder?: string | null | undefined;
+  },
+): Grant[] {
+  return grants?.map(asGrant) ?? [{ folder: folder ?? "", access }];
+}
+
+/** A user who comes with a key. The result never has a right that the user lacks. */
+export function limitedBy(caller: Caller, { access, folder, grants: given }: KeyLimits): Caller {
+  const mayWrite = caller.mayWrite && (given ? allowsChanges(given) : access === "write");
+  const limits = given?.map(asGrant) ??
+    (folder === undefined ? undefined : [{ folder, access: "write" } as const]);
+  if (limits === undefined) return mayWrite ? caller : { ...caller, mayWrite, isLimited: true };
+  const grants = caller.role === "admin"
+    ? limits
+    : caller.grants.flatMap((right) => limits.flatMap((limit) => overlapOf(right, limit)));
+  const limited: Caller = {
+    ...caller,
+    role: "member",
+    grants,
+    maySeed: false,
+    mayWrite,
+    isLimited: true,
+  };
+  // `inherited` lists the home folders that the user took over from removed users. `/api/me`
+  // returns this list, so remove the folders that this restricted key may not see.
+  const inherited = caller.inherited?.filter((folder) => sees(limited, folder));
+  return { ...limited, ...inherited && { inherited } };
+}
+
+/** What both a right of a user and a limit of their key allow. */
+function overlapOf(right: Grant, limit: Grant): Grant[] {
+  const common = limit.actions?.filter((action) => actionsOf(right).includes(action));
+  if (common?.length === 0) return [];
+  const access = common?.some(isChange) === false ? "read" : right.access;
+  const allowed = { access, ...common && { actions: common } };
+  if (right.folder === "") return [{ ...limit, ...allowed }];
+  const prefix = prefixAt(limit, right.folder);
+  if (prefix === undefined) return [];
+  if (right.folder.startsWith(prefix)) return [{ folder: right.folder, ...allowed }];
+  return prefix.startsWith(right.folder) ? [{ folder: prefix, ...allowed }] : [];
+}

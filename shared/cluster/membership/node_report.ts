@@ -1,0 +1,173 @@
+// What only a member itself can know about its health: its disk, its clock, the work that waits. It
+// travels in the member's profile, so all nodes judge the pool by the same facts
+// (shared/upkeep/health/).
+//
+// A field is absent while there is nothing to tell.
+// A profile is sent again whenever it changes. So a value must stay the same while its state does:
+// report the time at which something began, never its duration, and round measurements.
+
+import * as v from "valibot";
+
+/** Other nodes that one field may name. The whole profile must fit in `profileBytesMax`. */
+export const reportedNodesMax = 6;
+/** Characters of another node's version. */
+export const reportedVersionMax = 24;
+/** The maximum length of the certificate error message in a node's report. */
+export const reportedFailureCharactersMax = 240;
+/** Access keys that a report names. */
+export const reportedKeysMax = 3;
+/** Characters of the id of each. */
+export const reportedKeyCharactersMax = 40;
+/** Seeding tabs that a report names. */
+export const reportedTabsMax = 4;
+/** Characters of the name of each. */
+export const reportedTabCharactersMax = 24;
+/** Crowd links that a report names. */
+export const reportedCrowdsMax = 4;
+
+const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
+/** Milliseconds since the epoch, on the member's own clock. */
+const time = count;
+/** The end of a node's id: see idEnding(). */
+const node = v.pipe(v.string(), v.maxLength(16));
+const nodes = v.pipe(v.array(node), v.maxLength(reportedNodesMax));
+
+/** A field that this release cannot read is left out, and the rest of the profile still counts. */
+function fact<Shape extends v.GenericSchema>(shape: Shape) {
+  return v.fallback(v.optional(shape), undefined);
+}
+
+/** The owner's decision to keep a pool as it is. Of two, the higher `version` counts. */
+export const acceptanceShape = v.object({
+  version: count,
+  /** The beginning of the roster's lineage, and its epoch at that time. */
+  lineage: v.pipe(v.string(), v.maxLength(16)),
+  epoch: count,
+  /** A hash of the members and their zones; "" when the owner took the decision back. */
+  members: v.pipe(v.string(), v.maxLength(16)),
+});
+
+/** See `acceptanceShape`. */
+export type Acceptance = Readonly<v.InferOutput<typeof acceptanceShape>>;
+
+const namedTab = v.object({
+  /** As tabMark(). */
+  mark: count,
+  name: v.pipe(v.string(), v.maxLength(reportedTabCharactersMax)),
+  blocks: count,
+});
+
+/** A seeding tab that has told its node who it is. */
+export type NamedTab = Readonly<v.InferOutput<typeof namedTab>>;
+
+const crowdCounts = v.object({
+  /** The link's id. */
+  link: v.pipe(v.string(), v.maxLength(24)),
+  /** Pages that take part now. */
+  visitors: count,
+  /** Downloads that were completed. */
+  finished: count,
+  /** Bytes that visitors received from each other, and from nodes. */
+  savedBytes: count,
+  nodeBytes: count,
+});
+
+/** What the visitors of a crowd link have reported. */
+export type CrowdCounts = Readonly<v.InferOutput<typeof crowdCounts>>;
+
+/** The shape of a report. */
+export const nodeReportShape = v.object({
+  /** Damaged blocks: found on this disk, those of them not replaced yet, and the last find. */
+  badBlocks: fact(v.object({ found: count, unrepaired: count, lastAt: time })),
+  /** When all blocks had last been read back (null: never), and whether that is too long ago. */
+  scrub: fact(v.object({ lastAt: v.nullable(time), isOverdue: v.boolean() })),
+  /** Present while syncs of the disk are slow: how long a typical one takes. */
+  slowDisk: fact(v.object({ syncMs: count })),
+  /** Present while the file system has no space, whatever the node's capacity says. */
+  diskFull: fact(v.literal(true)),
+  /** True while the node's file index cannot be used or completed; otherwise absent. */
+  indexFailed: fact(v.literal(true)),
+  /** Present while there is not even space for votes. */
+  cannotVote: fact(v.literal(true)),
+  /** Present while the disk can hold much less than the capacity: how many bytes of blocks. */
+  diskCapacity: fact(count),
+  /** Present while the clock is wrong: how far it is ahead of the others (negative: behind). */
+  clock: fact(v.object({ aheadMs: v.pipe(v.number(), v.safeInteger()) })),
+  /** Present while its HTTPS certificate ends soon, or has ended. */
+  certificateEndsAt: fact(time),
+  /** Present while its files for HTTPS hold no usable pair. */
+  certificateUnusable: fact(v.literal(true)),
+  /** Why the node cannot obtain or renew a certificate, for itself or for a gateway. */
+  certificateFailure: fact(v.pipe(v.string(), v.maxLength(reportedFailureCharactersMax))),
+  /** The limit for the profile's `metadata`, in bytes. */
+  metadataMax: fact(count),
+  /** Present while the collector deletes nothing, to be safe. `reason` follows "because". */
+  collectorWaits: fact(v.object({ since: time, reason: v.pipe(v.string(), v.maxLength(160)) })),
+  /** Present while the registers of some slots have not come any closer since that time. */
+  handoverStuck: fact(v.object({ since: time })),
+  /** Nodes that run, and that this one refuses for their version ("" if they do not tell it). */
+  refused: fact(v.pipe(
+    v.array(v.object({ node, version: v.pipe(v.string(), v.maxLength(reportedVersionMax)) })),
+    v.maxLength(reportedNodesMax),
+  )),
+  /** Members that answer others, and not this one. */
+  unreached: fact(nodes),
+  /** Present while it needs a relay: the members that it reaches so, and those without one. */
+  links: fact(v.object({ relayed: nodes, direct: nodes })),
+  /** Present with --no-relay. */
+  noRelay: fact(v.literal(true)),
+  /** Former members without which the registers of this node's waiting slots cannot be read. */
+  awaited: fact(v.pipe(
+    v.array(v.object({ node, name: v.pipe(v.string(), v.maxLength(128)) })),
+    v.maxLength(reportedNodesMax),
+  )),
+  /** The oldest roster whose deciders it must read for that. */
+  awaitedEpoch: fact(count),
+  /** Background loops that are paused, or whose last step failed. */
+  stoppedWorkers: fact(v.pipe(
+    v.array(v.pipe(v.string(), v.maxLength(64))),
+    v.maxLength(reportedNodesMax),
+  )),
+  /** Stored access keys that the newest group secret of this member does not open. */
+  keysOfOldSecret: fact(v.object({
+    count,
+    ids: v.pipe(
+      v.array(v.pipe(v.string(), v.maxLength(reportedKeyCharactersMax))),
+      v.maxLength(reportedKeysMax),
+    ),
+  })),
+  /** Tabs whose pages come from this member. */
+  tabs: fact(v.pipe(v.array(namedTab), v.maxLength(reportedTabsMax))),
+  /** Crowd links whose visitors meet at this member. */
+  crowds: fact(v.pipe(v.array(crowdCounts), v.maxLength(reportedCrowdsMax))),
+  /** The newest acceptance that this member knows. */
+  accepted: fact(acceptanceShape),
+  /**
+   * Present with an address for notifications, of which `target` is a hash. `posted` has the keys
+   * of the problems that this member has posted and not ended, joined
+   * (shared/upkeep/health/notices.ts).
+   */
+  notify: fact(v.object({
+    target: v.pipe(v.string(), v.maxLength(16)),
+    posted: v.pipe(v.string(), v.maxLength(256)),
+    isFailing: v.boolean(),
+  })),
+});
+
+/** The facts of one member. */
+export type NodeReport = Readonly<v.InferOutput<typeof nodeReportShape>>;
+
+/** The report for a profile that is too long. Every fault stays in it, with fewer details. */
+export function briefReport({ tabs: _, crowds: __, ...report }: NodeReport): NodeReport {
+  const { awaited, collectorWaits, keysOfOldSecret, refused, stoppedWorkers } = report;
+  const reason = "they may belong to files whose metadata was lost";
+  return {
+    ...report,
+    ...report.certificateFailure && { certificateFailure: "see the log" },
+    ...awaited && { awaited: awaited.map(({ node }) => ({ node, name: node })) },
+    ...collectorWaits && { collectorWaits: { ...collectorWaits, reason } },
+    ...keysOfOldSecret && { keysOfOldSecret: { ...keysOfOldSecret, ids: [] } },
+    ...refused && { refused: refused.map(({ node }) => ({ node, version: "" })) },
+    ...stoppedWorkers && { stoppedWorkers: stoppedWorkers.slice(0, 1) },
+  };
+}

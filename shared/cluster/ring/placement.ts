@@ -1,0 +1,196 @@
+// Finds the owners of each slot. They follow from the roster alone, so all nodes of one epoch get
+// the same result. Whether a node answers does not matter here: callers choose stand-ins from
+// `walk`.
+//
+// The rule is in spread.ts. The first question deals the copies of all slots at once, and the
+// result is kept as long as the roster object.
+
+import { assert } from "../../base/assert.ts";
+import { asSlot, type NodeId, type Slot } from "../../base/ids.ts";
+import { decidersUsual, ownersMax, replicasMax, slotCount } from "../../base/limits.ts";
+import type { Member, Roster, VoterCount } from "./roster.ts";
+import type { Spread } from "./dealing.ts";
+import { createSpread, deepen } from "./spread.ts";
+import { createTokenTable } from "./token_table.ts";
+import { tokenCount } from "./token.ts";
+import { voterChooser, voterCount } from "./voters.ts";
+
+/** Owners under one roster. Callers must not change the arrays, since they are shared. */
+export interface Placement {
+  /** All members, in order of id. */
+  readonly members: readonly Member[];
+  /**
+   * Owners of a slot, first owner first. The owners of fewer replicas are a prefix.
+   * @param replicas 1 to ownersMax: the copies of a block, or the k + m shards of a leaf
+   * @returns NodeId[min(replicas, members)], distinct. @throws {AssertionError} on other replicas
+   */
+  ownersOf(slot: Slot, replicas: number): readonly NodeId[];
+  /** Whether a member is among the slot's owners. It allocates nothing. */
+  isOwner(id: NodeId, place: { readonly slot: Slot; readonly replicas: number }): boolean;
+  /** All members, each once: the owners first, then the stand-ins, nearest first. */
+  walk(slot: Slot): Iterable<NodeId>;
+  /** The first of the walk, spread over the zones: three if the members cannot have five. */
+  votersOf(slot: Slot, count: VoterCount): readonly NodeId[];
+  /** Each member's share of all copies. The shares sum to 1. */
+  shares(replicas: number): ReadonlyMap<NodeId, number>;
+  /** Number of a member's tokens. */
+  tokenCountOf(id: NodeId): number;
+}
+
+/**
+ * Number of the placement rule for new rosters. If you change who owns what, keep the old rule
+ * under its number beside the new one: deciders of earlier rosters must still be found.
+ */
+export const placementVersion = 1;
+
+/** Members and the rule that places them. Without a rule, the present one counts. */
+type Placed = Pick<Roster, "members" | "voters"> & Partial<Pick<Roster, "placement">>;
+
+const placements = new WeakMap<readonly Member[], Placement>();
+
+/** Placement under a roster, made once for each members list. @throws {AssertionError} on none */
+export function placement({ members, placement: rule = placementVersion }: Placed): Placement {
+  assert(rule === placementVersion, "the roster's placement rule is known");
+  const known = placements.get(members);
+  if (known !== undefined) return known;
+  const made = createPlacement(members);
+  placements.set(members, made);
+  return made;
+}
+
+/**
+ * Deciders of a slot's registers. In a roster of one or two members, the one that joined first
+ * decides alone. @returns 1, 3 or 5 ids. Source: CONSENSUS.md R11
+ */
+export function decidersOf(roster: Placed, slot: Slot): readonly NodeId[] {
+  if (roster.members.length >= decidersUsual) {
+    const placed = placement(roster);
+    const { voters } = roster;
+    return voters === undefined
+      ? placed.ownersOf(slot, decidersUsual)
+      : placed.votersOf(slot, voters.count);
+  }
+  const [eldest] = roster.members.slice().sort(byStanding);
+  assert(eldest !== undefined, "a roster has at least one member");
+  return [eldest.id];
+}
+
+function byStanding(one: Member, other: Member): number {
+  if (one.since !== other.since) return one.since - other.since;
+  return one.id < other.id ? -1 : 1;
+}
+
+function createPlacement(members: readonly Member[]): Placement {
+  const table = createTokenTable(members);
+  const spread = createSpread(table);
+  const indexOf = new Map(table.members.map((member, index) => [member.id, index]));
+  const idAt = (index: number) => (table.members[index] as Member).id;
+  const owners: (readonly NodeId[] | undefined)[][] = [];
+  const shares = new Map<number, ReadonlyMap<NodeId, number>>();
+  // A pool without points may have nodes that know nine owners. All must walk in the same order.
+  const walkOwners = members.some(({ point }) => point !== undefined) ? ownersMax : replicasMax;
+  const copiesOf = (replicas: number) => {
+    assert(Number.isInteger(replicas) && replicas >= 1 && replicas <= ownersMax, "1 to 12 owners");
+    deepen(spread, replicas);
+    return Math.min(replicas, table.members.length);
+  };
+  const owns = (index: number, place: { readonly slot: Slot; readonly copies: number }) => {
+    const first = place.slot * ownersMax;
+    return spread.chosen.subarray(first, first + place.copies).includes(index);
+  };
+  const walk = (slot: Slot) =>
+    walkIds(spread, { slot, owners: Math.min(walkOwners, table.members.length) });
+  const voters: Partial<Record<VoterCount, (slot: Slot) => readonly NodeId[]>> = {};
+  return {
+    members: table.members,
+    ownersOf: (slot, replicas) => {
+      const copies = copiesOf(replicas);
+      const kept = owners[copies] ??= new Array(slotCount);
+      return kept[slot] ??= ownerIndexes(spread, { slot, copies }).map(idAt);
+    },
+    isOwner: (id, { slot, replicas }) => {
+      const index = indexOf.get(id);
+      return index !== undefined && owns(index, { slot, copies: copiesOf(replicas) });
+    },
+    walk,
+    votersOf: (slot, count) => (voters[count] ??= keptVoters(members, { count, walk }))(slot),
+    shares: (replicas) => {
+      const copies = copiesOf(replicas);
+      const made = shares.get(copies) ?? sharesOf(spread, copies);
+      shares.set(copies, made);
+      return made;
+    },
+    tokenCountOf: (id) => {
+      const index = indexOf.get(id);
+      return index === undefined ? 0 : tokenCount((table.members[index] as Member).capacity);
+    },
+  };
+}
+
+/** Finds the voters of a slot once, and keeps them. */
+function keptVoters(
+  members: readonly Member[],
+  { count, walk }: Pick<Placement, "walk"> & { readonly count: VoterCount },
+): (slot: Slot) => readonly NodeId[] {
+  const choose = voterChooser(members, voterCount({ members, voters: { count, since: 0 } }));
+  const kept = new Array<readonly NodeId[] | undefined>(slotCount);
+  return (slot) => kept[slot] ??= choose(walk(slot));
+}
+
+/** Every slot, ascending. @throws never */
+export function allSlots(): Slot[] {
+  return Array.from({ length: slotCount }, (_, index) => asSlot(index));
+}
+
+function ownerIndexes(
+  spread: Spread,
+  place: { readonly slot: Slot; readonly copies: number },
+): number[] {
+  const first = place.slot * ownersMax;
+  const indexes: number[] = []; // Array.from() takes ten times as long for so few
+  for (let copy = 0; copy < place.copies; copy++) {
+    indexes.push(spread.chosen[first + copy] as number);
+  }
+  return indexes;
+}
+
+function sharesOf(spread: Spread, copies: number): ReadonlyMap<NodeId, number> {
+  const counts = new Uint32Array(spread.table.members.length);
+  for (let slot = 0; slot < slotCount; slot++) {
+    for (let copy = 0; copy < copies; copy++) {
+      const member = spread.chosen[slot * ownersMax + copy] as number;
+      counts[member] = (counts[member] as number) + 1;
+    }
+  }
+  const total = slotCount * copies;
+  return new Map(
+    spread.table.members.map((member, index) => [member.id, (counts[index] as number) / total]),
+  );
+}
+
+/** The owners, then all others clockwise. Most callers stop early, and spare the later rounds. */
+function* walkIds(
+  spread: Spread,
+  place: { readonly slot: Slot; readonly owners: number },
+): Generator<NodeId> {
+  const { table } = spread;
+  const seen = new Uint8Array(table.members.length);
+  let left = table.members.length;
+  for (let copy = 0; copy < place.owners; copy++) {
+    deepen(spread, copy + 1);
+    const index = spread.chosen[place.slot * ownersMax + copy] as number;
+    seen[index] = 1;
+    left -= 1;
+    yield (table.members[index] as Member).id;
+  }
+  let at = table.slotStart[place.slot] as number;
+  while (left > 0) {
+    const index = table.all.owners[at] as number;
+    if (seen[index] === 0) {
+      seen[index] = 1;
+      left -= 1;
+      yield (table.members[index] as Member).id;
+    }
+    at = at + 1 === table.all.owners.length ? 0 : at + 1;
+  }
+}

@@ -1,0 +1,107 @@
+// Decides who owns each slot. A plain walk to the next nodes in other zones would put a third of
+// all copies into the smallest of three zones. So copies are dealt in rounds, as in consistent
+// hashing with bounded loads: copy 1 of every slot, then copy 2, and so on.
+//
+// In a round, a node takes at most its fair share by capacity, and `placementSlack` more. A slot
+// takes the clockwise nearest node with room, in a zone that it uses least. Slots that span the
+// fewest zones choose first, then in bit-reversed order: so the few copies of a small zone spread
+// evenly.
+//
+// The owners of R copies are the first R owners of R + 1 copies. A join or leave moves little.
+// Source: Mirrokni, Thorup, Zadimoghaddam, Consistent Hashing with Bounded Loads, SODA 2018; zones
+// first: Dynamo, SOSP 2007, 6.2, and Ceph's failure domains.
+
+import { ownersMax, placementSlack, slotCount } from "../../base/limits.ts";
+import { asSlot, type Slot } from "../../base/ids.ts";
+import type { Round, Spread } from "./dealing.ts";
+import { nearestMember, nearestWithRoom, zonesSpanned } from "./nearest.ts";
+import type { TokenTable } from "./token_table.ts";
+
+/** An empty spread over a table. @throws never */
+export function createSpread(table: TokenTable): Spread {
+  return {
+    table,
+    chosen: new Uint8Array(slotCount * ownersMax),
+    loads: new Uint32Array(table.members.length),
+    depth: 0,
+  };
+}
+
+/** Deals copies until each slot has `depth` of them, or one on every member. @throws never */
+export function deepen(spread: Spread, depth: number): void {
+  const target = Math.min(depth, ownersMax, spread.table.members.length);
+  while (spread.depth < target) dealRound(spread);
+}
+
+/**
+ * Fair number of copies of a slot on each member, when each slot gets `copies`. It follows the
+ * capacity, but is at most 1. The other members take what the largest cannot.
+ * @returns numbers that sum to `copies`
+ */
+export function fairCopies(capacities: readonly number[], copies: number): Float64Array {
+  const fair = new Float64Array(capacities.length);
+  const byCapacity = capacities.map((_, index) => index)
+    .sort((a, b) => (capacities[b] as number) - (capacities[a] as number) || a - b);
+  let left = Math.min(copies, capacities.length);
+  let weight = capacities.reduce((sum, capacity) => sum + capacity, 0);
+  let members = capacities.length;
+  for (const index of byCapacity) {
+    const capacity = capacities[index] as number;
+    const even = weight > 0 ? (left * capacity) / weight : left / members;
+    fair[index] = Math.min(1, even);
+    left -= fair[index] as number;
+    weight -= capacity;
+    members -= 1;
+  }
+  return fair;
+}
+
+function dealRound(spread: Spread): void {
+  const { table, chosen, loads, depth } = spread;
+  const round = createRound(spread);
+  for (const slot of dealingOrder(spread)) {
+    const member = nearestWithRoom(round, slot) ?? nearestMember(spread, slot);
+    chosen[slot * ownersMax + depth] = member;
+    loads[member] = (loads[member] as number) + 1;
+    if (loads[member] === round.rooms[member]) {
+      const zone = table.zoneOf[member] as number;
+      round.open[zone] = (round.open[zone] as number) - 1;
+      if (round.open[zone] === 0) round.zonesOpen -= 1;
+    }
+  }
+  spread.depth = depth + 1;
+}
+
+function createRound(spread: Spread): Round {
+  const { table, loads, depth } = spread;
+  const fair = fairCopies(table.members.map((member) => member.capacity), depth + 1);
+  const rooms = fair.map((copies) =>
+    Math.min(slotCount, Math.ceil(copies * slotCount * (1 + placementSlack)))
+  );
+  const open = new Uint16Array(table.zones.length);
+  for (const [member, zone] of table.zoneOf.entries()) {
+    if ((loads[member] as number) < (rooms[member] as number)) {
+      open[zone] = (open[zone] as number) + 1;
+    }
+  }
+  return { spread, rooms, open, zonesOpen: open.filter((members) => members > 0).length };
+}
+
+/** The order in which slots choose: those that span the fewest zones first, then bit-reversed. */
+function dealingOrder(spread: Spread): Slot[] {
+  const groups: Slot[][] = Array.from({ length: spread.depth + 1 }, () => []);
+  let slot = 0;
+  for (let rank = 0; rank < slotCount; rank++) {
+    groups[zonesSpanned(spread, asSlot(slot))]?.push(asSlot(slot));
+    slot = nextReversed(slot);
+  }
+  return groups.flat();
+}
+
+/** Adds one to a slot number whose highest bit counts as the lowest. */
+function nextReversed(slot: number): number {
+  let bit = slotCount / 2;
+  let next = slot;
+  for (; (next & bit) !== 0; bit >>= 1) next -= bit;
+  return next + bit;
+}

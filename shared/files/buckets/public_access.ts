@@ -1,0 +1,90 @@
+// What the settings of a bucket open to everybody. Without a setting, nothing is open.
+
+import { SkyringError } from "../../base/errors.ts";
+import type { BucketSettings } from "./bucket_settings.ts";
+import { type Grant, readPolicy } from "./policy.ts";
+
+/** The first segments of a node's own paths. A request without a signature goes there. */
+// deno-fmt-ignore
+export const ownSegments: ReadonlySet<string> = new Set([
+  "api", "dav", "favicon.ico", "health", "invitation", "ipfs", "ipns", "login", "logout", "metrics",
+  "ready", "routing", "s", "ui",
+]);
+
+/** A node keeps one object for each version of a bucket's settings, and every stranger asks. */
+const lastGrants = new WeakMap<BucketSettings, readonly [bucket: string, readonly Grant[]]>();
+
+/** Everything that strangers may do in a bucket. A policy that cannot be read opens nothing. */
+export function grantsOf(settings: BucketSettings, bucket: string): readonly Grant[] {
+  let last = lastGrants.get(settings);
+  if (last?.[0] !== bucket) lastGrants.set(settings, last = [bucket, readGrants(settings, bucket)]);
+  return last[1];
+}
+
+/** Whether the `next` settings have a public grant that the current `settings` lack. */
+export function addsGrant(
+  next: BucketSettings,
+  { bucket, settings }: { readonly bucket: string; readonly settings: BucketSettings },
+): boolean {
+  const existing = grantsOf(settings, bucket);
+  return grantsOf(next, bucket).some(({ actions, resources, prefixes }) =>
+    actions.some((action) => {
+      const allowed = existing.filter((old) =>
+        old.actions.includes(action) &&
+        (old.prefixes.length === 0 || JSON.stringify(old.prefixes) === JSON.stringify(prefixes))
+      ).flatMap((old) => old.resources);
+      return resources.some((resource) => !allowed.some((old) => includesPattern(old, resource)));
+    })
+  );
+}
+
+/** Whether `wide` certainly matches every name that `narrow` matches. */
+function includesPattern(wide: string, narrow: string): boolean {
+  return wide === narrow || wide.endsWith("*") && narrow.startsWith(wide.slice(0, -1));
+}
+
+function readGrants({ policy, acl, blocked }: BucketSettings, bucket: string): Grant[] {
+  const grants: Grant[] = [];
+  if (acl !== undefined && blocked?.IgnorePublicAcls !== true) {
+    const writes = acl === "public-read-write"
+      ? ["PutObject", "DeleteObject", "AbortMultipartUpload"] as const
+      : [];
+    const resources = [bucket, `${bucket}/*`];
+    grants.push({ actions: ["ListBucket", ...writes], resources, prefixes: [] });
+  }
+  if (policy === undefined || blocked?.RestrictPublicBuckets === true) return grants;
+  try {
+    return [...grants, ...readPolicy(policy, { bucket })];
+  } catch (error) {
+    // A later release may have stored a statement that this one does not know.
+    if (error instanceof SkyringError) return grants;
+    throw error;
+  }
+}
+
+/**
+ * Checks a change that may open a bucket.
+ * @throws {SkyringError} bad_setting; forbidden when the bucket blocks public access
+ */
+export function checkOpening(
+  changed: BucketSettings,
+  { bucket, settings }: { readonly bucket: string; readonly settings: BucketSettings },
+): void {
+  const [{ policy, acl }, { blocked }, next] = [changed, settings, { ...settings, ...changed }];
+  if (next.ownership === "BucketOwnerEnforced" && next.acl !== undefined) {
+    const text = `Cannot give ${bucket} both a public ACL and BucketOwnerEnforced: use a policy`;
+    throw new SkyringError("bad_setting", text);
+  }
+  if (policy === undefined && acl === undefined) return;
+  if (ownSegments.has(bucket)) {
+    const text = `Cannot make ${bucket} public: /${bucket} is reserved by Skyring`;
+    throw new SkyringError("bad_setting", text);
+  }
+  if (policy !== undefined) readPolicy(policy, { bucket });
+  if ((policy && blocked?.BlockPublicPolicy) || (acl && blocked?.BlockPublicAcls)) {
+    throw new SkyringError(
+      "forbidden",
+      `Cannot make ${bucket} public: its settings block public access`,
+    );
+  }
+}

@@ -1,0 +1,131 @@
+// Reads from a picture's header what decoding it would cost. A few bytes can describe billions of
+// pixels, and the decoder has no limit of its own.
+// Source: ITU T.81 annex B (JPEG), W3C PNG, GIF89a, RFC 9649 (WebP), BITMAPINFOHEADER (BMP)
+
+import { joined } from "../../base/bytes.ts";
+
+/** A picture as it is stored, before EXIF turns it. */
+export interface PictureHeader {
+  readonly width: number;
+  readonly height: number;
+  /** The decoder's memory for each pixel. */
+  readonly pixelBytes: number;
+  readonly mayBeTransparent: boolean;
+  /** What to give to the decoder. */
+  readonly bytes: Uint8Array;
+}
+
+/** Other chunks, such as texts and colour profiles, may be compressed and of any size. */
+const pngChunks: ReadonlySet<string> = new Set(["IHDR", "PLTE", "tRNS", "eXIf", "IDAT", "IEND"]);
+
+/** The header of a JPEG, PNG, GIF, WebP or BMP file; undefined for anything else. */
+export function readPictureHeader(bytes: Uint8Array): PictureHeader | undefined {
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  try {
+    const found = readerOf(textAt(view, 0, 12))?.(view);
+    if (found === undefined || found.width < 1 || found.height < 1) return undefined;
+    return { bytes, ...found };
+  } catch (error) {
+    if (error instanceof RangeError) return undefined; // the file ends inside its header
+    throw error;
+  }
+}
+
+type Found = Omit<PictureHeader, "bytes"> & { readonly bytes?: Uint8Array } | undefined;
+
+function readerOf(start: string): ((view: DataView) => Found) | undefined {
+  if (start.startsWith("\xff\xd8\xff")) return readJpeg;
+  if (start.startsWith("\x89PNG")) return readPng;
+  if (start.startsWith("GIF8")) return readGif;
+  if (start.startsWith("RIFF") && start.endsWith("WEBP")) return readWebp;
+  return start.startsWith("BM") ? readBmp : undefined;
+}
+
+function readJpeg(view: DataView): Found {
+  for (let at = 2; view.getUint8(at) === 0xff;) {
+    const marker = view.getUint8(at + 1);
+    if (marker === 0xff) at += 1;
+    else if (marker >= 0xc0 && marker <= 0xc2) {
+      // A progressive picture keeps two more bytes for each colour until its last scan.
+      const pixelBytes = Math.max(3, view.getUint8(at + 9)) * (marker === 0xc2 ? 3 : 1);
+      const [height, width] = [view.getUint16(at + 5), view.getUint16(at + 7)];
+      return { width, height, pixelBytes, mayBeTransparent: false };
+    } else if (marker === 0xc4 || marker >= 0xdb) at += 2 + view.getUint16(at + 2);
+    else return undefined;
+  }
+  return undefined;
+}
+
+function readPng(view: DataView): Found {
+  if (textAt(view, 12, 4) !== "IHDR") return undefined;
+  const all = new Uint8Array(view.buffer, view.byteOffset, view.byteLength);
+  const kept: Uint8Array[] = [];
+  let mayBeTransparent = (view.getUint8(25) & 4) !== 0;
+  let keptFrom = 0;
+  for (let at = 8; at + 12 <= all.length;) {
+    const type = textAt(view, at + 4, 4);
+    const end = at + 12 + view.getUint32(at);
+    if (type === "tRNS") mayBeTransparent = true;
+    if (!pngChunks.has(type)) {
+      if (at > keptFrom) kept.push(all.subarray(keptFrom, at));
+      keptFrom = end;
+    }
+    at = end;
+  }
+  return {
+    width: view.getUint32(16),
+    height: view.getUint32(20),
+    pixelBytes: view.getUint8(24) === 16 ? 8 : 4,
+    mayBeTransparent,
+    bytes: keptFrom === 0 ? all : joined([...kept, all.subarray(keptFrom)]),
+  };
+}
+
+function readGif(view: DataView): Found {
+  const [width, height] = [view.getUint16(6, true), view.getUint16(8, true)];
+  const flags = view.getUint8(10);
+  let at = 13 + (flags & 0x80 ? 6 << (flags & 7) : 0);
+  while (view.getUint8(at) === 0x21) {
+    for (at += 2; view.getUint8(at) > 0;) at += 1 + view.getUint8(at);
+    at += 1;
+  }
+  // The first frame has a size of its own.
+  const framePixels = view.getUint16(at + 5, true) * view.getUint16(at + 7, true);
+  if (view.getUint8(at) !== 0x2c || framePixels > width * height) return undefined;
+  return { width, height, pixelBytes: 8, mayBeTransparent: true };
+}
+
+function readWebp(view: DataView): Found {
+  const threeBytes = (at: number) => view.getUint32(at, true) & 0xffffff;
+  switch (textAt(view, 12, 4)) {
+    case "VP8 ": {
+      const [width, height] = [threeBytes(26) & 0x3fff, threeBytes(28) & 0x3fff];
+      return { width, height, pixelBytes: 5, mayBeTransparent: false };
+    }
+    case "VP8L": {
+      const bits = view.getUint32(21, true);
+      const [width, height] = [(bits & 0x3fff) + 1, (bits >>> 14 & 0x3fff) + 1];
+      return { width, height, pixelBytes: 8, mayBeTransparent: (bits >>> 28 & 1) === 1 };
+    }
+    case "VP8X": {
+      const [width, height] = [threeBytes(24) + 1, threeBytes(27) + 1];
+      return { width, height, pixelBytes: 12, mayBeTransparent: (view.getUint8(20) & 0x10) !== 0 };
+    }
+    default:
+      return undefined;
+  }
+}
+
+function readBmp(view: DataView): Found {
+  if (view.getUint32(14, true) < 40) return undefined; // the header of OS/2 has other fields
+  const [width, height] = [view.getInt32(18, true), Math.abs(view.getInt32(22, true))];
+  return { width, height, pixelBytes: 4, mayBeTransparent: view.getUint16(28, true) === 32 };
+}
+
+function textAt(view: DataView, at: number, length: number): string {
+  let text = "";
+  for (let index = 0; index < length; index++) {
+    text += String.fromCharCode(view.getUint8(at + index));
+  }
+  return text;
+}

@@ -1,0 +1,129 @@
+// An attachment is anything that the pool stores about a folder by its name: rights, keys, links,
+// bucket settings and storage policies. This file has their common type, and says who may see and
+// who may end each.
+
+import { topFolderOf } from "../../files/quota.ts";
+import {
+  type Access,
+  type Caller,
+  may,
+  mayRevokeLink,
+  owns,
+  sees,
+} from "../../access/people/rights.ts";
+
+/** A `link` shows its folder as it changes, or takes uploads. A `file-link` shows fixed files. */
+export const attachmentKinds = [
+  "own-folder",
+  "user-right",
+  "group-right",
+  "user-key",
+  "stored-key",
+  "derived-key",
+  "link",
+  "file-link",
+  "setting",
+  "storage-policy",
+] as const;
+
+/** One thing that is attached to a folder. It holds for all names below that folder. */
+export interface Attachment {
+  readonly kind: typeof attachmentKinds[number];
+  /** With its last slash; "" is the whole pool. */
+  readonly folder: string;
+  /** The name of the user, group or setting, the id of the key or link, or the policy's form. */
+  readonly id: string;
+  /** What it is and does, such as "group office may write". It does not name the folder. */
+  readonly text: string;
+  /** The users whose right, key or link it is. */
+  readonly users?: readonly string[];
+  readonly access?: Access;
+  /** Of a link to fixed files: the first few files and folders that were picked for it. */
+  readonly picks?: readonly string[];
+  /** The ID of the file that a link follows. */
+  readonly fileId?: string | undefined;
+  /** Of a folder link or public access: the latest time at which it may have begun, in ms. */
+  readonly showsSince?: number | undefined;
+  /** Of a right: the owner of the folder gave it, and no admin. */
+  readonly isShared?: boolean | undefined;
+}
+
+/** Those that are attached to a folder itself or to one below it. */
+export function attachedWithin<Item extends Pick<Attachment, "folder">>(
+  items: readonly Item[],
+  folder: string,
+): Item[] {
+  return items.filter((item) => item.folder.startsWith(folder));
+}
+
+/** Whether it lets somebody reach the files that are stored under its folder's name later. */
+export function opensFolder({ kind, id }: Pick<Attachment, "kind" | "id">): boolean {
+  if (kind === "setting") return id === "public";
+  return kind !== "file-link" && kind !== "storage-policy";
+}
+
+/** Whether it is a user's or a group's right. */
+export function isRight({ kind }: Pick<Attachment, "kind">): boolean {
+  return kind === "user-right" || kind === "group-right";
+}
+
+/** Whether it belongs to a bucket, which exists without files and which only admins change. */
+export function isOfBucket({ kind }: Attachment): boolean {
+  return kind === "setting" || kind === "stored-key" || kind === "derived-key";
+}
+
+/** Whether a caller may know of it. A member learns who else reaches their files, and no more. */
+export function isKnownTo(caller: Caller, item: Attachment): boolean {
+  if (caller.role === "admin") return true;
+  // These two concern everybody who has a folder below.
+  if (item.kind === "setting" && ["public", "quota"].includes(item.id)) {
+    return sees(caller, item.folder);
+  }
+  if (item.kind === "setting" || item.kind === "storage-policy") {
+    return may(caller, "read", item.folder);
+  }
+  if (caller.isLimited) return false;
+  // A link to fixed files names them.
+  const isNear = item.kind === "file-link"
+    ? may(caller, "read", item.folder)
+    : sees(caller, item.folder);
+  return isNear || isHeldBy(caller, item);
+}
+
+/** Whether it is the caller's own right, key or link, or a right of one of their groups. */
+export function isHeldBy(caller: Caller, item: Attachment): boolean {
+  return !caller.isLimited && item.users?.includes(caller.name ?? "") === true;
+}
+
+/** Whether a caller may end it. A member may end their own keys, and some links and shares. */
+export function mayEnd(caller: Caller, item: Attachment): boolean {
+  if (item.kind === "own-folder" || !caller.mayWrite) return false;
+  if (caller.role === "admin") return true;
+  if (item.isShared) return !caller.isLimited && owns(caller, item.folder);
+  const isOwn = isHeldBy(caller, item);
+  if (item.kind !== "link" && item.kind !== "file-link") return item.kind === "user-key" && isOwn;
+  return mayRevokeLink(caller, { folder: item.folder, isOwn });
+}
+
+/** Its text with its folder, for lists that mix several folders. */
+export function attachmentLine({ text, folder }: Pick<Attachment, "text" | "folder">): string {
+  return `${text} (${folder === "" ? "all folders" : folder})`;
+}
+
+/** The name that a name below `from` gets when that folder becomes `to`. */
+export function renamed(
+  name: string,
+  { from, to }: { readonly from: string; readonly to: string },
+): string {
+  return name.startsWith(from) ? to + name.slice(from.length) : name;
+}
+
+/** The top folder that has a folder in it, or is it, without its slash; "" for the pool. */
+export function topOf(folder: string): string {
+  return topFolderOf(folder) ?? "";
+}
+
+/** The folder that has a folder in it; "" at the top. */
+export function parentOf(folder: string): string {
+  return folder.replace(/[^/]*\/$/, "");
+}

@@ -1,0 +1,190 @@
+// The settings of a bucket as attachments, and what they become when a folder is renamed. Most
+// belong to the top folder. A lifecycle rule or a public policy with a prefix belongs to the folder
+// that the prefix names.
+
+import { formatCount, formatSize } from "../../base/units.ts";
+import { listed } from "../../base/words.ts";
+import type { BucketSettings } from "../../files/buckets/bucket_settings.ts";
+import type { LifecycleRule } from "../../files/buckets/lifecycle.ts";
+import { type Grant, type PolicyAction, withPolicyNames } from "../../files/buckets/policy.ts";
+import { grantsOf } from "../../files/buckets/public_access.ts";
+import { type Attachment, renamed, topOf } from "./attachment.ts";
+
+type Field = keyof BucketSettings;
+
+/**
+ * Lists the settings that move with a renamed folder. Each maps to the ID that the rename uses for
+ * it; null means that the setting does not move. The type requires an entry for every setting.
+ */
+const idsByField = {
+  policy: "public",
+  acl: "public",
+  lifecycle: "expiry",
+  versioning: "versioning",
+  lock: "lock",
+  quota: "quota",
+  trashDays: "trash",
+  isNeverHeld: "hold",
+  website: "website",
+  cors: "cors",
+  tags: "tags",
+  blocked: "blocked",
+  ownership: null,
+  createdAt: null,
+  accessChangedAt: null,
+} as const satisfies Record<Field, string | null>;
+const movedFields = (Object.keys(idsByField) as Field[]).filter((field) => idsByField[field]);
+
+const publicVerbs: Readonly<Partial<Record<PolicyAction, string>>> = {
+  GetObject: "read",
+  ListBucket: "list",
+  PutObject: "upload",
+  DeleteObject: "delete",
+};
+
+/** The settings of a top folder, each at the folder that it holds for. */
+export function settingAttachments(settings: BucketSettings, bucket: string): Attachment[] {
+  const { versioning, lock, quota, trashDays, website, cors, tags, blocked } = settings;
+  const { mode, days = 0, years = 0 } = lock?.retention ?? {};
+  const retention = mode ? `, ${mode.toLowerCase()} for ${daysText(days + 365 * years)}` : "";
+  const texts = {
+    versioning: versioning && `versioning is ${versioning === "Enabled" ? "on" : "suspended"}`,
+    lock: lock && `object lock is on${retention}`,
+    quota: quota !== undefined && `quota of ${formatSize(quota)}`,
+    trash: trashDays !== undefined && `the trash keeps files for ${daysText(trashDays)}`,
+    hold: settings.isNeverHeld && "mass changes do not trigger a hold",
+    website: website && `website with index page ${website.index}`,
+    cors: cors && formatCount(cors.length, "CORS rule"),
+    tags: tags && formatCount(tags.length, "bucket tag"),
+    blocked: blocked && "settings that block public access",
+  } satisfies Record<Exclude<typeof idsByField[Field], "public" | "expiry" | null>, unknown>;
+  return [
+    ...publicAccess(settings, bucket),
+    ...(settings.lifecycle ?? []).map((rule) => expiryAttachment(rule, bucket)),
+    ...Object.entries(texts).flatMap(([id, text]) =>
+      text ? [{ kind: "setting", folder: `${bucket}/`, id, text } as const] : []
+    ),
+  ];
+}
+
+/** The fields of the settings with these ids, as a bucket of another name needs them. */
+export function settingsForBucket(
+  settings: BucketSettings,
+  { ids, bucket }: { readonly ids: readonly string[]; readonly bucket: string },
+): BucketSettings {
+  // A pattern such as `box*` stands for the bucket and for all its keys.
+  const resource = (pattern: string) =>
+    /^[^/]*\*$/.test(pattern) ? `${bucket}*` : pattern.replace(/^[^/]*/, bucket);
+  const policy = settings.policy &&
+    withPolicyNames(settings.policy, { resource, prefix: (prefix) => prefix });
+  const all = { ...settings, policy };
+  const fields = ids.flatMap((id) => movedFields.filter((field) => idsByField[field] === id));
+  return Object.fromEntries(
+    fields.flatMap((field) => all[field] === undefined ? [] : [[field, all[field]]]),
+  );
+}
+
+/** Whether a bucket has a setting that it would not get from `wanted` anyway. */
+export function hasOtherSettings(present: BucketSettings, wanted: BucketSettings): boolean {
+  return movedFields.some((field) =>
+    present[field] !== undefined && JSON.stringify(present[field]) !== JSON.stringify(wanted[field])
+  );
+}
+
+/**
+ * The changed fields when the setting `id` moves from one folder of a bucket to another one.
+ * Without `to`, the rules and statements for that folder are removed.
+ */
+export function withPrefixMoved(
+  { policy, lifecycle }: BucketSettings,
+  { id, from, to }: {
+    readonly id: string;
+    readonly from: string;
+    readonly to?: string | undefined;
+  },
+): BucketSettings {
+  const bucket = `${topOf(from)}/`;
+  const resource = (name: string) =>
+    name.startsWith(from) ? to && renamed(name, { from, to }) : name;
+  const prefix = (key: string) => resource(bucket + key)?.slice(bucket.length);
+  if (id === "public") return { policy: policy && withPolicyNames(policy, { resource, prefix }) };
+  const rules = (lifecycle ?? []).flatMap((rule) => {
+    if (rule.prefix === undefined) return [rule];
+    const next = prefix(rule.prefix);
+    return next === undefined ? [] : [{ ...rule, prefix: next }];
+  });
+  return { lifecycle: rules.length === 0 ? undefined : rules };
+}
+
+/** The changed fields of a bucket that holds only old versions: what protects or expires them. */
+export function settingsOfOldVersions(
+  { versioning, lock, lifecycle }: BucketSettings,
+): BucketSettings {
+  const none = movedFields.map((field) => [field, undefined]);
+  const rules = (lifecycle ?? []).filter((rule) => rule.noncurrentDays !== undefined)
+    .map((rule) => ({ ...rule, days: undefined, date: undefined }));
+  return {
+    ...Object.fromEntries(none),
+    versioning,
+    lock,
+    lifecycle: rules.length === 0 ? undefined : rules,
+  };
+}
+
+function publicAccess(settings: BucketSettings, bucket: string): Attachment[] {
+  // A policy that is blocked now opens the folder again when the block is lifted.
+  const isBlocked = grantsOf(settings, bucket).length === 0;
+  const verbsByFolder = new Map<string, Set<string>>();
+  for (const grant of grantsOf({ ...settings, blocked: undefined }, bucket)) {
+    for (const action of grant.actions) {
+      const verb = publicVerbs[action];
+      if (verb === undefined) continue;
+      for (const folder of foldersOpened(grant, { action, bucket })) {
+        verbsByFolder.set(folder, (verbsByFolder.get(folder) ?? new Set()).add(verb));
+      }
+    }
+  }
+  const item = { kind: "setting", id: "public" } as const;
+  if (verbsByFolder.size === 0 && settings.policy !== undefined) {
+    return [{ ...item, folder: `${bucket}/`, text: "a public policy" }];
+  }
+  return Array.from(verbsByFolder, ([folder, verbs]) => ({
+    ...item,
+    folder,
+    text: `anyone can ${listed([...verbs])}${isBlocked ? ", but public access is blocked" : ""}`,
+  }));
+}
+
+function foldersOpened(
+  { resources, prefixes: [condition] }: Grant,
+  { action, bucket }: { readonly action: PolicyAction; readonly bucket: string },
+): string[] {
+  const keys = action === "ListBucket"
+    ? resources.some((pattern) => !pattern.includes("/")) ? condition?.values ?? [""] : []
+    : resources.filter((pattern) => pattern !== bucket)
+      .map((pattern) => pattern.replace(/^[^/]*\/?/, ""));
+  return keys.map((key) => folderOfKey(bucket, key.replace(/[*?].*/s, "")));
+}
+
+function expiryAttachment(rule: LifecycleRule, bucket: string): Attachment {
+  const { isEnabled, prefix = "", days, date, noncurrentDays } = rule;
+  const folder = folderOfKey(bucket, prefix);
+  const isFiltered = folder !== `${bucket}/${prefix}` ||
+    (rule.tags ?? []).length > 0 || (rule.bytesOver ?? rule.bytesUnder) !== undefined;
+  const some = isFiltered ? "some " : "";
+  const effects = [
+    days !== undefined && `${some}files expire after ${daysText(days)}`,
+    date !== undefined && `${some}files expire on ${new Date(date).toISOString().slice(0, 10)}`,
+    noncurrentDays !== undefined && `${some}old versions expire after ${daysText(noncurrentDays)}`,
+  ].filter((effect) => effect !== false);
+  const text = isEnabled && effects.length > 0 ? effects.join(", ") : `lifecycle rule ${rule.id}`;
+  return { kind: "setting", folder, id: "expiry", text };
+}
+
+function folderOfKey(bucket: string, key: string): string {
+  return `${bucket}/${key.slice(0, key.lastIndexOf("/") + 1)}`;
+}
+
+function daysText(days: number): string {
+  return formatCount(days, "day");
+}

@@ -1,0 +1,117 @@
+// The history of a name as if its folders had always had their current names. The timelines of its
+// earlier names are joined, and the renames of the folders themselves leave no states. So the rules
+// of past_state.ts need not know about them. Such an entry is for reading, and is never stored.
+
+import { type FileEntry, noEntry } from "../../files/file_entry.ts";
+import { clockSkewMsMax } from "../../files/history_time.ts";
+import type { FolderMove, Lineage, MayRead } from "../../files/lineage.ts";
+import { visibleVersions } from "../../files/moved_trash.ts";
+import { shortCid } from "../../files/renames.ts";
+import { hasFile, type NameState, noFile, placeAt } from "../../files/timeline.ts";
+import { timelineOf } from "../../files/timeline_changes.ts";
+
+/** How a view of the past treats the renames of folders. */
+export interface Following {
+  /** The time of the view, in ms since the epoch. */
+  readonly at: number;
+  /** All renames. They decide what the caller may see. */
+  readonly lineage: Lineage;
+  /** Those that the view hides. The others show as renames of single files. */
+  readonly followed: Lineage;
+  /** Those whose trash is still under the old name. */
+  readonly pending: readonly FolderMove[];
+  readonly mayRead: MayRead;
+  readonly recordOf: (name: string) => FileEntry;
+}
+
+/** The entry of a name in such a view. */
+export function followedEntry(name: string, following: Following): FileEntry {
+  const { at, lineage, followed, mayRead, recordOf } = following;
+  const own = recordOf(name);
+  const visible = visibleVersions(own, { name, lineage, mayRead });
+  if (followed.moves.length === 0 && lineage.reveals(mayRead, name, at)) {
+    return visible.length === own.expiring.length ? own : { ...own, expiring: visible };
+  }
+  const parts = followed.formerNames(name).map((former) => {
+    const entry = former === name ? own : recordOf(former);
+    const belongs = (time: number) =>
+      followed.currentName(former, time) === name &&
+      (former !== name || lineage.reveals(mayRead, name, time));
+    const states = timelineOf(entry);
+    const then = belongs(at) ? states[placeAt(states, at)] : undefined;
+    const later = states.filter(({ from }) => from > at && belongs(from));
+    const rename = (state: NameState) => withCurrentNames(state, { ...following, name: former });
+    return { former, entry, then: then && rename(then), later: later.map(rename) };
+  });
+  // After a merge, the file that was there before comes first.
+  const then = parts.find((part) => part.then !== undefined && part.then.content !== noFile)?.then;
+  const [present = { content: noFile, from: at + 1 }] = timelineOf(own);
+  // After a merge, the end of another folder's file must not hide the file that is here.
+  const later = parts.flatMap((part) => part.later)
+    .filter((state) => !hasFile(present) || hasFile(state) || state.from <= present.from)
+    .sort((one, other) => other.from - one.from);
+  const timeline = withoutFolderMoves([...later, ...then ? [then] : []], name);
+  if (present.content !== (timeline[0]?.content ?? noFile)) {
+    const from = Math.max(present.from, timeline[0]?.from ?? 0);
+    timeline.unshift({ ...present, from, other: undefined });
+  }
+  if (timeline.length === 0) return { ...noEntry, expiring: visible };
+  const others = parts.slice(1).map(({ entry }) => entry);
+  const contents = new Set(timeline.map(({ content }) => content));
+  const brought = parts.slice(1).flatMap((part) => versionsLeftBehind(part, following))
+    .filter(({ cid }) => contents.has(shortCid(cid)));
+  return {
+    ...own,
+    timeline,
+    expiring: [...visible, ...brought],
+    objectVersions: [own, ...others].flatMap(({ objectVersions }) => objectVersions),
+    changedAt: own.changedAt || at + 1,
+  };
+}
+
+/**
+ * The versions under a former name that the caller sees. Once the trash has moved, only traces are
+ * left there. No purge of the new name reaches them, so access to the new name must not either.
+ */
+function versionsLeftBehind(
+  { former: name, entry }: { readonly former: string; readonly entry: FileEntry },
+  { at, lineage, pending, mayRead }: Following,
+): FileEntry["expiring"] {
+  const isPending = pending.some(({ from, movedAt }) => movedAt >= at && name.startsWith(from));
+  if (isPending) return entry.expiring;
+  return mayRead(name) ? visibleVersions(entry, { name, lineage, mayRead }) : [];
+}
+
+/**
+ * Applies later folder renames to the paths in one entry of a file's history. For example, "moved
+ * to `a/x`" becomes "moved to `b/x`" if `a/` has since been renamed to `b/`.
+ */
+function withCurrentNames(
+  state: NameState,
+  { name, followed, recordOf }: Following & { readonly name: string },
+): NameState {
+  const { from, other } = state;
+  const keptAt = state.keptAt && followed.currentName(state.keptAt, from);
+  if (other === undefined) return { ...state, keptAt };
+  // Suppose that `x` was moved to `a/x`, and `a/` was renamed just afterwards. With clock skew, the
+  // record of `x` can show these events in the wrong order. If they are within the maximum skew,
+  // take the move's time from the record of `a/x`, which always has the correct order.
+  const isAmbiguous = !hasFile(state) &&
+    followed.departureTimes(other).some((time) => time < from && from - time < clockSkewMsMax);
+  const arrival = isAmbiguous
+    ? timelineOf(recordOf(other)).find((one) =>
+      hasFile(one) && one.other === name && one.from <= from && from - one.from < clockSkewMsMax
+    )
+    : undefined;
+  return { ...state, keptAt, other: followed.currentName(other, arrival?.from ?? from) };
+}
+
+/** Removes the entries of a file's history that record only a rename of the file's folder. */
+function withoutFolderMoves(states: readonly NameState[], name: string): NameState[] {
+  const mapped = states.filter((state) => hasFile(state) || state.other !== name);
+  // A deleted file that arrives with its folder's trash also begins a state.
+  const isMove = ({ content, other }: NameState) => other === name || content === noFile && !other;
+  return mapped
+    .filter((state, place) => !isMove(state) || state.content !== mapped[place + 1]?.content)
+    .map((state) => state.other === name ? { ...state, other: undefined, isRoutine: true } : state);
+}

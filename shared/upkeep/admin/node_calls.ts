@@ -1,0 +1,115 @@
+// The remote procedure calls behind the dashboard's pages for logs, settings, restarts and backups.
+// Any node may serve such a page, so it uses these calls to reach the node that has the data.
+
+import * as v from "valibot";
+import { publicPlanShape, scheduleShape, taskShape } from "../../backup/backup_plan.ts";
+
+const [text, number, flag, nothing] = [v.string(), v.number(), v.boolean(), v.object({})];
+const level = v.picklist(["debug", "info", "warn", "error"]);
+const plan = { id: text };
+/** The login for a backup target. `credentials` may have any format of `--secret-file`. */
+const login = { keyId: text, credentials: text };
+const draft = v.object({ draft: text, target: text, recoveryFile: text, notes: v.array(text) });
+
+/**
+ * The input and output schemas of each remote call. A node started with `--control self` accepts
+ * only read-only (`isRead`) calls from other nodes.
+ */
+export const nodeCalls = {
+  "log.read": {
+    isRead: true,
+    input: v.object({ level, words: v.array(text) }),
+    output: v.object({
+      /** The matching log lines, newest first. */
+      lines: v.array(v.object({ id: number, at: number, level, text })),
+      matches: number,
+      hasDebug: flag,
+    }),
+  },
+  "settings.read": {
+    isRead: true,
+    input: nothing,
+    output: v.array(v.object({
+      flag: text,
+      help: text,
+      allowed: text,
+      /** The value saved in the dashboard; empty if there is none. */
+      saved: text,
+      /** The setting's effective value and its source. Both are null if the default applies. */
+      value: v.nullable(text),
+      origin: v.nullable(text),
+      /** True if a flag or an environment variable overrides the value saved in the dashboard. */
+      isFixed: flag,
+      needsRestart: flag,
+      isPending: flag,
+    })),
+  },
+  "settings.save": {
+    input: v.object({ flag: text, value: v.pipe(text, v.maxLength(128)), isConfirmed: flag }),
+    output: nothing,
+  },
+  "restart.state": {
+    isRead: true,
+    input: nothing,
+    output: v.object({ bootId: text, isReady: flag, seesAll: flag, hasJob: flag }),
+  },
+  /** Restarts the node only if `bootId` is its current boot ID, so the call is idempotent. */
+  "restart.now": { input: v.object({ bootId: text }), output: nothing },
+  "restart.job": { input: v.object({ node: v.optional(text) }), output: nothing },
+  "backup.status": {
+    isRead: true,
+    input: nothing,
+    output: v.object({
+      allowedFolder: v.optional(text),
+      plans: v.array(v.object({
+        ...publicPlanShape.entries,
+        isDisk: flag,
+        nextRunAt: number,
+        progress: v.optional(v.object({ label: text, done: number, total: v.optional(number) })),
+      })),
+    }),
+  },
+  "backup.test": {
+    input: v.object({
+      ...scheduleShape.entries,
+      ...login,
+      isDisk: flag,
+      target: text,
+      region: text,
+      key: text,
+    }),
+    output: draft,
+  },
+  "backup.draft": { input: v.object({ draft: text }), output: draft },
+  "backup.create": { input: v.object({ draft: text, key: text }), output: nothing },
+  "backup.change": {
+    input: v.object({ ...plan, ...scheduleShape.entries, ...login }),
+    output: nothing,
+  },
+  "backup.remove": { input: v.object(plan), output: nothing },
+  "backup.start": { input: v.object({ ...plan, task: taskShape }), output: nothing },
+  "backup.cancel": { input: v.object(plan), output: nothing },
+  /** Lists a folder in a backup run. Returns null while that run is still loading. */
+  "backup.browse": {
+    isRead: true,
+    input: v.object({ ...plan, at: v.optional(number), prefix: text, after: text }),
+    output: v.nullable(v.object({
+      runs: v.array(number),
+      at: number,
+      entries: v.array(v.object({ name: text, files: number, bytes: number })),
+      hasMore: flag,
+      isDamaged: flag,
+    })),
+  },
+} as const;
+
+export type CallName = keyof typeof nodeCalls;
+export type CallInput<Name extends CallName> = v.InferOutput<typeof nodeCalls[Name]["input"]>;
+export type CallOutput<Name extends CallName> = v.InferOutput<typeof nodeCalls[Name]["output"]>;
+
+/** Runs a call on the node with this ID, which may be the local one. @throws {SkyringError} */
+export type CallNode = <Name extends CallName>(
+  node: string,
+  name: Name,
+  input: CallInput<Name>,
+) => Promise<CallOutput<Name>>;

@@ -1,0 +1,34 @@
+// Backups that have failed or are overdue. A pool that was never backed up has no such problem.
+
+import { type BackupReport, conditionOf, lastFault } from "../../backup/backup_report.ts";
+import { sinceText } from "../../base/words.ts";
+import { type Problem, problem } from "./problem.ts";
+
+const forget = "If you no longer use this backup, run `skyring backup --forget TARGET`.";
+
+/** One problem for each backup that has one. */
+export function backupProblems(reports: readonly BackupReport[], now: number): Problem[] {
+  return reports.flatMap((report) => {
+    const { target, since, hasSucceeded, everyMs = 0 } = report;
+    const inDashboard = report.node && "Open the dashboard's Backup page to see what to fix.";
+    const fault = lastFault(report, now);
+    if (fault !== undefined) {
+      const what = fault.state === "done" ? "completed, but a later step failed" : "has failed";
+      return problem("backup_failed", {
+        message: `The last backup to ${target} ${what}. ${
+          fault.error ?? "No reason was reported"
+        }.`,
+        action: inDashboard ?? `Fix the cause, and run the backup again. ${forget}`,
+      });
+    }
+    if (conditionOf(report, now) !== "overdue") return [];
+    const last = hasSucceeded
+      ? `The last one was ${sinceText(now - since)} ago`
+      : "None has completed";
+    return problem("backup_overdue", {
+      message: `A backup to ${target} is due every ${sinceText(everyMs)}. ${last}.`,
+      action: inDashboard ??
+        `Check \`skyring service status\` on the computer that runs the backup. ${forget}`,
+    });
+  });
+}

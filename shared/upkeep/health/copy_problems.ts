@@ -1,0 +1,211 @@
+// Problems of copies: blocks that have too few, and what a single failure would lose.
+
+import { agreeing } from "../../base/plurals.ts";
+import { capital, counted, percent, whole } from "../../base/words.ts";
+import { zoneWithMajority } from "../../cluster/consensus/council_zones.ts";
+import { nodesOfForm } from "../policies/form.ts";
+import { shareOf } from "./layout.ts";
+import { type Problem, problem } from "./problem.ts";
+import { isFull } from "./room.ts";
+import { namesOf, type Survey, verbFor } from "./survey.ts";
+
+/** Blocks that cannot be read, have too few copies, or move. */
+export function copyProblems(pool: Survey): Problem[] {
+  return [...unavailable(pool), ...missing(pool)];
+}
+
+/** Shards at foreign points count for nothing, but downloads and repair use them. */
+function unreadableBlocks({ copies }: Survey): number {
+  return (copies?.blocks[0] ?? 0) - (copies?.foreign ?? 0);
+}
+
+function unavailable(pool: Survey): Problem[] {
+  const { away, layout, unreadableFiles: files } = pool;
+  const none = unreadableBlocks(pool);
+  const isAway = new Set(away.map(({ id }) => id));
+  // The placement gives a guess until there is a count.
+  const uncovered = pool.copies !== undefined
+    ? []
+    : layout.owners.filter(({ nodes }) => nodes.every((id) => isAway.has(id)));
+  if (none === 0 && (uncovered.length === 0 || !pool.hasFiles)) return [];
+  const nodes = [...away, ...pool.expelled];
+  return [problem("blocks_unavailable", {
+    nodes,
+    files,
+    message: none > 0
+      ? pool.hasShards
+        ? `Some files cannot be read: ${counted(none, "block", "has")} neither a copy nor ` +
+          "enough shards on the online nodes."
+        : `Some files cannot be read: no online node has a copy of ${counted(none, "block")}.`
+      : `Some files may be unreadable: for ${percent(shareOf(uncovered))} of all blocks, every ` +
+        "node that should hold them is offline.",
+    action: nodes.length > 0
+      ? `Start ${namesOf(nodes)} again, with ${verbFor(nodes, ["its disk", "their disks"])}.`
+      : "Run `skyring heal`. If files are still unreadable, upload them again or delete them.",
+  })];
+}
+
+function missing(pool: Survey): Problem[] {
+  const { copies, present, away } = pool;
+  const fetching = present.filter((node) => node.blocks.wanted > 0 && !isFull(node));
+  const wanted = fetching.reduce((sum, { blocks }) => sum + blocks.wanted, 0);
+  const fetch = `${namesOf(fetching)} ${verbFor(fetching, ["is", "are"])} fetching ` +
+    counted(wanted, pool.hasShards ? "block" : "copy");
+  const parts = pool.hasShards ? "copies or shards" : "copies";
+  if (copies === undefined) {
+    // Without a majority, a node may not get as far as counting.
+    if (pool.lacksQuorum) return [];
+    return [problem("counting", {
+      message: wanted > 0
+        ? `${fetch}, and the nodes are recounting.`
+        : "The nodes are counting how many copies each block has.",
+      action: "Wait. In a large pool this takes a few minutes.",
+    })];
+  }
+  const short = copies.short - unreadableBlocks(pool);
+  if (short <= 0) {
+    if (wanted === 0 || copies.short > 0) return [];
+    const action = `Wait. Every block keeps all its ${parts} while they are being moved.`;
+    return [problem("moving_copies", { nodes: fetching, message: `${fetch}.`, action })];
+  }
+  const full = present.filter(isFull);
+  const widest = Math.max(pool.replicas, ...pool.codes.map(nodesOfForm));
+  const isBlocked = full.length > 0 && present.length - full.length < widest;
+  const last = Math.min(short, copies.blocks[1] + (copies.foreign ?? 0));
+  const bare = pool.hasShards ? "none to spare" : "only one";
+  const some = `, and ${whole(last)} of them ${agreeing(last, "has")} ${bare}`;
+  const worst = last === 0 ? "" : last === short ? `: ${bare}` : some;
+  const [nodes, action] = isBlocked
+    ? [
+      full,
+      `There is no space for the repair on ${namesOf(full)}. Add space or a node, or delete ` +
+      "files.",
+    ]
+    : away.length > 0
+    ? [away, `Start ${namesOf(away)} again.`]
+    : wanted > 0
+    ? [fetching, `Wait for the repair: ${fetch}.`]
+    : [[], "Wait for the repair, or start it now with `skyring heal`."];
+  const have = short === 1 ? "has" : "have";
+  const message = `${counted(short, "block")} ${have} too few ${parts}${worst}.`;
+  return [problem("copies_missing", { nodes, message, action })];
+}
+
+/** What one failure would lose, because of how the pool is built. */
+export function designProblems(pool: Survey): Problem[] {
+  const lost = singleZone(pool);
+  // The loss of files says enough about a zone.
+  const isTold = ({ nodes }: Problem) => lost.some((one) => one.nodes[0]?.id === nodes[0]?.id);
+  return [...fewCopies(pool), ...lost, ...neededZones(pool).filter((one) => !isTold(one))];
+}
+
+/** The end of the advice for a problem of design. */
+export const orAccept = "To keep the pool as it is, run `skyring health --accept`.";
+
+function fewCopies(pool: Survey): Problem[] {
+  const { members, replicas } = pool;
+  if (members.length >= replicas && replicas > 1) return [];
+  const more = counted(Math.max(1, replicas - members.length), "more node");
+  const action = replicas === 1
+    ? `${
+      pool.hasShards
+        ? "Choose more copies with `skyring policy`"
+        : "Start the nodes with a higher --replicas"
+    }. ${orAccept}`
+    : `Add ${more} (see \`skyring invite\`). ${orAccept}`;
+  const elder = elderWords(pool);
+  const message = members.length === 1
+    ? `${namesOf(members)} is the only node: if its disk fails, all files are lost.`
+    : replicas === 1
+    ? "Files have one copy: if any disk fails, some files are lost."
+    : `Files have ${members.length} of ${replicas} copies${elder ? `, and ${elder}` : ""}.`;
+  return [problem("few_copies", { nodes: members, message, action })];
+}
+
+/** What a pool of two cannot do without its elder. */
+function elderWords({ members, layout }: Survey): string | undefined {
+  const sole = members.find(({ id }) => id === layout.soleDecider);
+  return sole && members.length > 1
+    ? `nothing can be saved while ${sole.name} is offline`
+    : undefined;
+}
+
+function singleZone({ members, layout, replicas }: Survey): Problem[] {
+  if (members.length < 2 || replicas < 2) return [];
+  const zoneOf = new Map(members.map(({ id, zone }) => [id, zone]));
+  const alone = layout.owners.filter(({ nodes }) =>
+    nodes.every((id) => zoneOf.get(id) === zoneOf.get(nodes[0] ?? ""))
+  );
+  return [...Map.groupBy(alone, ({ nodes }) => zoneOf.get(nodes[0] ?? ""))].map(
+    ([zone, groups]) => {
+      const nodes = members.filter((one) => one.zone === zone);
+      const isAll = nodes.length === members.length;
+      return problem("single_zone", {
+        nodes,
+        message: isAll
+          ? "All nodes are on one machine or in one zone: if it fails, all files are lost."
+          : `${capital(percent(shareOf(groups)))} of all blocks have every copy in zone ${zone}: ` +
+            "if it fails, the affected files are lost.",
+        action: isAll
+          ? `Start a node on another machine. ${orAccept}`
+          : `Add space outside of zone ${zone}. ${orAccept}`,
+      });
+    },
+  );
+}
+
+/** Zones that have most of the council, or most deciders of some names. */
+function neededZones({ members, layout, roster }: Survey): Problem[] {
+  const zones = Map.groupBy(members, ({ zone }) => zone);
+  if (zones.size < 2 || layout.soleDecider !== undefined) return [];
+  const council = roster?.council ?? [];
+  // A council of one grows within seconds of the third member's entry.
+  const ruling = council.length > 1 ? zoneWithMajority(council, members) : undefined;
+  const zoneOf = new Map(members.map(({ id, zone }) => [id, zone]));
+  // One pass, since a large pool has thousands of groups. Only one zone can have most votes.
+  const byMajority = Map.groupBy(layout.deciders, ({ nodes }) => {
+    const theirs = nodes.map((id) => zoneOf.get(id));
+    return theirs.find((zone) => theirs.filter((one) => one === zone).length * 2 > nodes.length);
+  });
+  return [...zones].filter(([, nodes]) => nodes.length > 1).flatMap(([zone, nodes]) => {
+    const share = zone === ruling ? 1 : shareOf(byMajority.get(zone) ?? []);
+    if (share === 0) return [];
+    const what = share === 1 ? "nothing can" : `${percent(share)} of all files cannot`;
+    const advice = zones.size < 3
+      ? "Start a node on a third machine, or in a third zone if you use --zone."
+      : zone === ruling
+      ? "Upgrade and start all nodes: the pool then stops depending on one machine."
+      : "Run `skyring voters 3` to spread the voters across different machines.";
+    return [problem("zone_needed", {
+      nodes,
+      message:
+        `${namesOf(nodes)} are on one machine or in one zone: while it is offline, ${what} be ` +
+        "saved.",
+      action: `${advice} ${orAccept}`,
+    })];
+  });
+}
+
+/** What a pool without problems can bear. `accepted` are its accepted problems. */
+export function wellSummary(pool: Survey, accepted: readonly Problem[]): string {
+  const least = pool.copies?.blocks.findIndex((count) => count > 0) ?? -1;
+  const stored = least < 0
+    ? "Nothing is stored yet."
+    : pool.hasShards
+    ? "Every block has all its copies or shards."
+    : `Every block has ${least >= 3 ? "3" : "all its"} copies.`;
+  if (accepted.length > 0) return stored;
+  if (least === 1) {
+    return `${stored} Some files were stored with only one copy.`;
+  }
+  const elder = elderWords(pool);
+  if (elder !== undefined) return `${stored} But ${elder}.`;
+  const hasFive = (pool.layout.deciders[0]?.nodes.length ?? 0) >= 5;
+  if (!hasFive && pool.roster?.voters?.count === 5) {
+    return `${stored} Only one node can be offline at a time: this pool has three ` +
+      "voters instead of five.";
+  }
+  const bearsTwo = hasFive && (pool.roster?.council.length ?? 0) >= 5 &&
+    (least < 0 ? pool.replicas : least) >= 3;
+  return `${stored} Any ${bearsTwo ? "two nodes" : "one node"} can be offline.`;
+}

@@ -1,0 +1,63 @@
+// What the placement of a roster means for its health: which nodes hold blocks
+// together, and how much of each file a node gets. It walks all slots, so a caller keeps it for as
+// long as the roster.
+
+import { asSlot, type Slot } from "../../base/ids.ts";
+import { decidersUsual } from "../../base/limits.ts";
+import { allSlots, decidersOf, placement } from "../../cluster/ring/placement.ts";
+import type { Roster } from "../../cluster/ring/roster.ts";
+
+/** Nodes that have some slots in common, and the part of all slots that these are. */
+export interface Group {
+  readonly nodes: readonly string[];
+  readonly share: number;
+}
+
+/** The placement, without the single slots. */
+export interface Layout {
+  /** The member that decides all names alone, in a pool of one or two. */
+  readonly soleDecider: string | undefined;
+  readonly owners: readonly Group[];
+  readonly deciders: readonly Group[];
+  /** For each member, the bytes that it gets of one byte of a file: 0 to 1. */
+  readonly loads: ReadonlyMap<string, number>;
+}
+
+/** The layout of a roster whose files have `replicas` copies. */
+export function layoutOf(roster: Pick<Roster, "members" | "voters">, replicas: number): Layout {
+  if (roster.members.length === 0) {
+    return { soleDecider: undefined, owners: [], deciders: [], loads: new Map() };
+  }
+  const placed = placement(roster);
+  const owners = groupsOf(allSlots(), (slot) => placed.ownersOf(slot, replicas));
+  const loads = new Map<string, number>();
+  for (const { nodes, share } of owners) {
+    for (const id of nodes) loads.set(id, (loads.get(id) ?? 0) + share);
+  }
+  const [first, second] = decidersOf(roster, asSlot(0));
+  const deciders = replicas === decidersUsual && second !== undefined && !roster.voters
+    ? owners
+    : groupsOf(allSlots(), (slot) => decidersOf(roster, slot));
+  return { soleDecider: second === undefined ? first : undefined, owners, deciders, loads };
+}
+
+/** The distinct sets of nodes that slots have. */
+function groupsOf(
+  slots: readonly Slot[],
+  nodesOf: (slot: Slot) => readonly string[],
+): Group[] {
+  const groups = new Map<string, { nodes: readonly string[]; share: number }>();
+  for (const slot of slots) {
+    const nodes = nodesOf(slot).toSorted();
+    const key = nodes.join();
+    const group = groups.get(key) ?? { nodes, share: 0 };
+    group.share += 1 / slots.length;
+    groups.set(key, group);
+  }
+  return [...groups.values()];
+}
+
+/** The part of all slots that these groups have. */
+export function shareOf(groups: readonly Group[]): number {
+  return groups.reduce((sum, { share }) => sum + share, 0);
+}

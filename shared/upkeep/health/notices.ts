@@ -1,0 +1,173 @@
+// Decides which problems a node posts to --notify, so that the pool posts each once when it begins
+// and once when it ends. Members with the same address tell each other in their profiles what they
+// have posted. The first of them that answers posts new problems. Whoever posted one also ends it,
+// and the first member takes that over from one that is away.
+//
+// A post may come twice when a node dies right after it, or on both sides of a network cut. That is
+// better than silence.
+
+import { sha256Text, toHex } from "../../base/hash.ts";
+import { isCalmChange, type Problem } from "./problem.ts";
+
+/** A problem must last this long to be posted, and be gone this long to count as ended. */
+const steadyMs = 10_000;
+const keyLength = 6;
+/** The keys must fit in a profile. Further problems wait until some have ended. */
+const postedMax = 24;
+/** Calm notices last for days, and must leave room for warnings. */
+const calmPostedMax = postedMax / 2;
+
+/** Another member that posts to the same address. */
+export interface Poster {
+  readonly id: string;
+  readonly isAlive: boolean;
+  readonly isFailing: boolean;
+  /** As in its report. */
+  readonly posted: string;
+}
+
+/** One message to post. */
+export interface Notice {
+  readonly key: string;
+  readonly event: "problem" | "resolved";
+  readonly problem: Problem;
+}
+
+/** The pool at one moment. `now` is in milliseconds that never go back. */
+export interface NoticeMoment {
+  readonly now: number;
+  readonly problems: readonly Problem[];
+  readonly self: Pick<Poster, "id" | "isFailing">;
+  readonly others: readonly Poster[];
+}
+
+/** What one node has posted and seen. */
+export class Notices {
+  readonly #posted: Map<string, Problem>;
+  /** Problems that exist or that some member has posted, and since when they exist or are gone. */
+  readonly #seen = new Map<string, { problem: Problem; isOn: boolean; since: number }>();
+  /** Keys that this node took over, with the member: its last profile lists them for ever. */
+  readonly #taken = new Set<string>();
+
+  /** @param posted the result of posted() before the last stop */
+  constructor(posted: readonly Problem[]) {
+    this.#posted = new Map(posted.map((problem) => [keyOf(problem), problem]));
+  }
+
+  /** The problems that this node has posted and not ended. */
+  posted(): readonly Problem[] {
+    return [...this.#posted.values()];
+  }
+
+  /** The same for the profile. */
+  postedKeys(): string {
+    return [...this.#posted.keys()].join("");
+  }
+
+  /** What to post now. It stays due until delivered() is called for it. */
+  due(moment: NoticeMoment): Notice[] {
+    const { now, problems, self, others } = moment;
+    this.#observe(moment);
+    const rank = ({ id, isFailing }: NoticeMoment["self"]) => `${Number(isFailing)} ${id}`;
+    const alive = others.filter(({ isAlive }) => isAlive);
+    const isFirst = alive.every((other) => rank(self) < rank(other));
+    for (const other of alive) {
+      if (rank(other) > rank(self)) continue;
+      for (const key of keysOf(other)) this.#posted.delete(key);
+    }
+    // A node without a majority may be the one that is cut off, so it tells only that.
+    const isApart = problems.some(({ code }) => code === "no_quorum");
+    this.#takeOver(others, isFirst && !isApart);
+    const isUnsure = isApart || problems.some(({ code }) => code === "starting");
+    const isCounting = problems.some(({ code }) => code === "counting");
+    const elsewhere = new Set(alive.flatMap(keysOf));
+    const notices: Notice[] = [];
+    for (const [key, { problem, isOn, since }] of this.#seen) {
+      if (now - since < steadyMs) continue;
+      if (this.#posted.has(key)) {
+        const isCounted = ["copies_missing", "blocks_unavailable"].includes(problem.code);
+        if (isOn || isUnsure || (isCounted && isCounting)) continue;
+        // Nothing was wrong, or the change has turned into an alarm: neither is a resolution.
+        // An alarm that was posted before its undo does get one.
+        if ([problem, this.#posted.get(key) ?? problem].every(isCalmChange)) {
+          this.#posted.delete(key);
+        } else notices.push({ key, event: "resolved", problem });
+      } else if (isOn && isFirst && !elsewhere.has(key) && this.#hasRoomFor(problem, notices)) {
+        if (!isApart || problem.code === "no_quorum") {
+          notices.push({ key, event: "problem", problem });
+        }
+      }
+    }
+    return notices;
+  }
+
+  /** Notes that the receiver has a notice. */
+  delivered({ key, event, problem }: Notice): void {
+    if (event === "problem") this.#posted.set(key, problem);
+    else this.#posted.delete(key);
+  }
+
+  #hasRoomFor(problem: Problem, due: readonly Notice[]): boolean {
+    const calm = [...this.posted(), ...due.map((one) => one.problem)].filter(isCalmChange).length;
+    return this.#posted.size < postedMax && (!isCalmChange(problem) || calm < calmPostedMax);
+  }
+
+  #observe({ now, problems, others }: NoticeMoment): void {
+    const present = new Map(problems.filter(isWorthPosting).map((one) => [keyOf(one), one]));
+    for (const [key, problem] of [...this.#posted, ...present]) {
+      const known = this.#seen.get(key);
+      if (known === undefined) this.#seen.set(key, { problem, isOn: present.has(key), since: now });
+      else if (present.has(key)) known.problem = problem;
+    }
+    const listed = new Set(others.flatMap(keysOf));
+    for (const [key, known] of this.#seen) {
+      const isOn = present.has(key);
+      if (isOn !== known.isOn) Object.assign(known, { isOn, since: now });
+      if (!isOn && !this.#posted.has(key) && !listed.has(key)) this.#seen.delete(key);
+    }
+  }
+
+  #takeOver(others: readonly Poster[], isOnDuty: boolean): void {
+    const left = others.filter(({ isAlive }) => !isAlive)
+      .flatMap((other) => keysOf(other).map((key) => ({ key, mark: `${other.id} ${key}` })));
+    for (const mark of this.#taken) {
+      if (!left.some((one) => one.mark === mark)) this.#taken.delete(mark);
+    }
+    for (const { key, mark } of isOnDuty ? left : []) {
+      const problem = this.#seen.get(key)?.problem;
+      if (problem === undefined || this.#taken.has(mark)) continue;
+      this.#taken.add(mark);
+      if (this.#posted.size < postedMax) this.#posted.set(key, problem);
+    }
+  }
+}
+
+function isWorthPosting({ severity, code }: Problem): boolean {
+  return code === "mass_change" || severity !== "info" && code !== "notify_failed";
+}
+
+/** Problems of the whole pool stay the same problem while the nodes that they name change. */
+const poolCodes: ReadonlySet<string> = new Set([
+  "no_quorum",
+  "blocks_unavailable",
+  "names_blocked",
+  "pool_full",
+  "copies_missing",
+  "space_low",
+  "version_differs",
+  "few_copies",
+  "single_zone",
+  "zone_breaks_code",
+  "zone_needed",
+  "single_relay",
+]);
+
+function keyOf({ code, id, nodes, files }: Problem): string {
+  const ids = poolCodes.has(code) ? [] : nodes.map(({ id }) => id).sort();
+  const folders = code === "mass_change" ? [...files, ...id === undefined ? [] : [id]] : [];
+  return toHex(sha256Text([code, ...ids, ...folders].join(" "))).slice(0, keyLength);
+}
+
+function keysOf({ posted }: Poster): string[] {
+  return posted.match(new RegExp(`.{${keyLength}}`, "g")) ?? [];
+}

@@ -1,0 +1,91 @@
+// How much more a pool can store, in the form that a file gets where no folder has a policy.
+
+import { GiB } from "../../base/limits.ts";
+import { isGone } from "../../cluster/membership/status.ts";
+import { costOfForm } from "../policies/form.ts";
+import { fillingOf } from "../policies/room.ts";
+import type { MemberFacts, PoolFacts } from "./facts.ts";
+import type { Room } from "./problem.ts";
+
+/** The rest of each node stays free for repair. */
+const usableShare = 0.9;
+/** A node limits the room if more than this part of the free space is left over. */
+const strandedShareMax = 0.2;
+
+/** The room of the members that run. */
+export function roomOf(
+  { members, layout, replicas, codes }: Pick<
+    PoolFacts,
+    "members" | "layout" | "replicas" | "codes"
+  >,
+): Room {
+  const alive = members.filter(({ state }) => !isGone(state));
+  const pools = codes.find(({ folders }) => folders.includes(""));
+  // Without a shard to spare, new files are stored as copies.
+  const code = pools && alive.length > pools.need ? pools : undefined;
+  const need = code?.need ?? 1;
+  const form = { need, replicas: Math.min(replicas, Math.max(1, alive.length - need + 1)) };
+  const { loads } = code?.layout ?? layout;
+  const nodes = alive.map((node) => {
+    return { name: node.name, load: loads.get(node.id) ?? 0, free: freeOf(node) };
+  });
+  const { bytes, last, stranded } = fillingOf(nodes, form);
+  const isLimited = stranded > sum(nodes.map(({ free }) => free)) * strandedShareMax;
+  return {
+    used: Math.floor(sum(alive.map(({ used }) => used)) / costOfForm(form)),
+    free: Math.max(0, Math.round(bytes)),
+    copies: form.replicas,
+    ...code && { need },
+    limitedBy: isLimited ? last ?? null : null,
+  };
+}
+
+/** The free room once the present files lie on `then`, which is the pool after a change. */
+export function freeRoomAfter(now: Room, then: Parameters<typeof roomOf>[0]): number {
+  const members = then.members.map((node) => ({
+    ...node,
+    capacity: capacityOf(node),
+    used: 0,
+    phase: { ...node.phase, phase: "seeding" as const },
+    report: undefined,
+  }));
+  return Math.max(0, roomOf({ ...then, members }).free - now.used);
+}
+
+/** Whether a member takes no more blocks. */
+export function isFull({ phase, report }: MemberFacts): boolean {
+  return phase.phase === "full" || report?.diskFull === true;
+}
+
+/** The bytes of blocks that a member can hold: its capacity, unless its disk has less room. */
+export function capacityOf(
+  { capacity, used, report }: Pick<MemberFacts, "capacity" | "used" | "report">,
+): number {
+  return Math.min(capacity, report?.diskFull ? used : report?.diskCapacity ?? Infinity);
+}
+
+/** Whether other files leave a member that still takes blocks little room on its disk. */
+export function isDiskNearlyFull(node: MemberFacts): boolean {
+  if (node.report?.diskCapacity === undefined || isFull(node)) return false;
+  const tenthOf = (bytes: number) => bytes * (1 - usableShare);
+  const littleBytes = Math.max(tenthOf(capacityOf(node)), Math.min(GiB, tenthOf(node.capacity)));
+  return capacityOf(node) - node.used < littleBytes;
+}
+
+/**
+ * Returns the `diskCapacity` of a node's report, or undefined while the disk has enough room. The
+ * node tells each change to all others, so this rounds down, by at most a 32nd.
+ */
+export function diskCapacityOf(capacityBytes: number, possibleBytes: number): number | undefined {
+  if (possibleBytes >= capacityBytes * usableShare) return undefined;
+  const step = 2 ** Math.max(0, Math.floor(Math.log2(possibleBytes)) - 5);
+  return Math.floor(possibleBytes / step) * step;
+}
+
+function freeOf(node: MemberFacts): number {
+  return isFull(node) ? 0 : Math.max(0, capacityOf(node) * usableShare - node.used);
+}
+
+function sum(numbers: readonly number[]): number {
+  return numbers.reduce((all, each) => all + each, 0);
+}

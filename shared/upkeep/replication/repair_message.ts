@@ -1,0 +1,208 @@
+// The messages of the repair protocol `/skyring/<group>/repair/1.0.0`. Members ask small questions,
+// and each gets one answer. Messages are CBOR arrays, and every list has a limit. The decoder
+// refuses any message of another shape.
+//
+//   vouch   [0, lineage, epoch, [[cid, replicas], ...]]   -> [0, [mine, ...]]
+//   heal    [1, begin]          walk and repair now        -> [1, done, wanted, restored, lost]
+//   pushes  [2]                 what may still be written  -> [2, oldest push, quiet pass: ms ago]
+//   read    [3, after]          read the next blocks back  -> [3, next, read, held, bad]
+//   remake  [4, shard id]       check your shard           -> [4]
+
+import { encode } from "cborg";
+import * as v from "valibot";
+import { readMessage } from "../../base/cbor.ts";
+import { asLineage, type Cid, type Lineage } from "../../base/ids.ts";
+import { lostCidsMax, replicasMax, vouchBlocksMax } from "../../base/limits.ts";
+import { cidToBytes } from "../../blocks/cid.ts";
+import { parseBlockId } from "../../blocks/shard_id.ts";
+
+/** A block in a question, and how many copies the asker expects. */
+export interface VouchBlock {
+  readonly cid: Cid;
+  readonly replicas: number;
+}
+
+/** A question to a member. */
+export type RepairRequest =
+  | {
+    readonly kind: "vouch";
+    readonly lineage: Lineage;
+    readonly epoch: number;
+    readonly blocks: readonly VouchBlock[];
+  }
+  /** `begin` starts a walk and repair now. Without it, the node only reports its progress. */
+  | { readonly kind: "heal"; readonly begin: boolean }
+  | { readonly kind: "pushes" }
+  /** Reads blocks back for about a second, in the order of their CIDs. null: from the first. */
+  | { readonly kind: "read"; readonly after: Cid | null }
+  /** Compares the answerer's shard with the others of its leaf, and replaces a wrong one. */
+  | { readonly kind: "remake"; readonly cid: Cid };
+
+export interface BlockAmount {
+  readonly blocks: number;
+  readonly bytes: number;
+}
+
+/** What one step of a full check did on a node. */
+export interface ReadStep {
+  /** Where the next step begins; null after the last block. */
+  readonly next: Cid | null;
+  readonly read: BlockAmount;
+  /** Everything that the node holds. */
+  readonly held: BlockAmount;
+  /** Blocks of this step that were damaged. */
+  readonly bad: number;
+}
+
+/** How far a node is with a healing. Counts are blocks. */
+export interface HealState {
+  /** Whether the walk has ended and every block that some node holds is here. */
+  readonly done: boolean;
+  readonly wanted: number;
+  /** Blocks that this node has fetched since the healing began. */
+  readonly restored: number;
+  /** The first `lostCidsMax` wanted blocks that no answering node has. */
+  readonly lost: readonly Cid[];
+}
+
+/** An answer. */
+export type RepairReply =
+  /**
+   * In the order of the question: whether the answerer owns the block and holds a verified copy.
+   */
+  | { readonly kind: "vouched"; readonly mine: readonly boolean[] }
+  | { readonly kind: "healing"; readonly state: HealState }
+  | { readonly kind: "read"; readonly step: ReadStep }
+  | { readonly kind: "checked" }
+  /**
+   * `oldestMs`: ms since the oldest running push began, 0 when none runs. `quietMs`: ms since the
+   * last quiet pass over the registers began, null without one (settlement.ts).
+   */
+  | { readonly kind: "pushing"; readonly oldestMs: number; readonly quietMs: number | null };
+
+const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
+const cid = v.pipe(
+  v.instance(Uint8Array),
+  v.rawTransform(({ dataset, addIssue, NEVER }) => {
+    const id = parseBlockId(dataset.value);
+    if (id !== undefined) return id;
+    addIssue({ message: "no block id" });
+    return NEVER;
+  }),
+);
+const copies = v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(replicasMax));
+const lineage = v.pipe(v.string(), v.maxLength(128), v.transform(asLineage));
+const block = v.strictTuple([cid, copies]);
+
+const amount = v.pipe(
+  v.strictTuple([count, count]),
+  v.transform(([blocks, bytes]): BlockAmount => ({ blocks, bytes })),
+);
+
+const request = v.union([
+  v.pipe(
+    v.strictTuple([
+      v.literal(0),
+      lineage,
+      count,
+      v.pipe(v.array(block), v.maxLength(vouchBlocksMax)),
+    ]),
+    v.transform(([, of, epoch, asked]): RepairRequest => {
+      const blocks = asked.map(([id, replicas]) => ({ cid: id, replicas }));
+      return { kind: "vouch", lineage: of, epoch, blocks };
+    }),
+  ),
+  v.pipe(
+    v.strictTuple([v.literal(1), v.boolean()]),
+    v.transform(([, begin]): RepairRequest => ({ kind: "heal", begin })),
+  ),
+  v.pipe(v.strictTuple([v.literal(2)]), v.transform((): RepairRequest => ({ kind: "pushes" }))),
+  v.pipe(
+    v.strictTuple([v.literal(3), v.nullable(cid)]),
+    v.transform(([, after]): RepairRequest => ({ kind: "read", after })),
+  ),
+  v.pipe(
+    v.strictTuple([v.literal(4), cid]),
+    v.transform(([, id]): RepairRequest => ({ kind: "remake", cid: id })),
+  ),
+]);
+const reply = v.union([
+  v.pipe(v.strictTuple([v.literal(4)]), v.transform((): RepairReply => ({ kind: "checked" }))),
+  v.pipe(
+    v.strictTuple([v.literal(3), v.nullable(cid), amount, amount, count]),
+    v.transform(([, next, read, held, bad]): RepairReply => ({
+      kind: "read",
+      step: { next, read, held, bad },
+    })),
+  ),
+  v.pipe(
+    v.strictTuple([v.literal(0), v.pipe(v.array(v.boolean()), v.maxLength(vouchBlocksMax))]),
+    v.transform(([, mine]): RepairReply => ({ kind: "vouched", mine })),
+  ),
+  v.pipe(
+    v.strictTuple([
+      v.literal(1),
+      v.boolean(),
+      count,
+      count,
+      v.pipe(v.array(cid), v.maxLength(lostCidsMax)),
+    ]),
+    v.transform(([, done, wanted, restored, lost]): RepairReply => ({
+      kind: "healing",
+      state: { done, wanted, restored, lost },
+    })),
+  ),
+  v.pipe(
+    v.strictTuple([v.literal(2), count, v.nullable(count)]),
+    v.transform(([, oldestMs, quietMs]): RepairReply => ({ kind: "pushing", oldestMs, quietMs })),
+  ),
+]);
+
+/** A question as bytes, at most `repairMessageBytesMax`. @throws never */
+export function encodeRepairRequest(asked: RepairRequest): Uint8Array {
+  switch (asked.kind) {
+    case "vouch": {
+      const blocks = asked.blocks.map((one) => [cidToBytes(one.cid), one.replicas]);
+      return encode([0, asked.lineage, asked.epoch, blocks]);
+    }
+    case "heal":
+      return encode([1, asked.begin]);
+    case "pushes":
+      return encode([2]);
+    case "read":
+      return encode([3, asked.after && cidToBytes(asked.after)]);
+    case "remake":
+      return encode([4, cidToBytes(asked.cid)]);
+  }
+}
+
+/** A question from bytes. @throws {SkyringError} bad_message */
+export function decodeRepairRequest(bytes: Uint8Array): RepairRequest {
+  return readMessage(request, bytes, "repair message");
+}
+
+/** An answer as bytes. @throws never */
+export function encodeRepairReply(answer: RepairReply): Uint8Array {
+  switch (answer.kind) {
+    case "vouched":
+      return encode([0, answer.mine]);
+    case "healing": {
+      const { done, wanted, restored, lost } = answer.state;
+      return encode([1, done, wanted, restored, lost.slice(0, lostCidsMax).map(cidToBytes)]);
+    }
+    case "checked":
+      return encode([4]);
+    case "pushing":
+      return encode([2, answer.oldestMs, answer.quietMs]);
+    case "read": {
+      const { next, read, held, bad } = answer.step;
+      const amounts = [read, held].map(({ blocks, bytes }) => [blocks, bytes]);
+      return encode([3, next && cidToBytes(next), ...amounts, bad]);
+    }
+  }
+}
+
+/** An answer from bytes. @throws {SkyringError} bad_message */
+export function decodeRepairReply(bytes: Uint8Array): RepairReply {
+  return readMessage(reply, bytes, "repair message");
+}

@@ -1,0 +1,68 @@
+// Rates of background work. Each grows with the node, so that the work takes the
+// same number of days on a large disk. Small nodes have a lowest rate, and are done sooner.
+
+import { KiB, MiB, scrubAgainMs, sweepEveryMs, trimApartMs } from "../../base/limits.ts";
+
+const daySeconds = 86_400;
+/**
+ * The factor by which maintenance speeds up on an otherwise idle disk, so the disk can spin down.
+ */
+const restingSpeedUp = 16;
+
+/** The pauses of a round take two thirds of its week. Reading takes the rest. */
+export function scrubRate(heldBytes: number): number {
+  return Math.max(4 * MiB, heldBytes / (scrubAgainMs / 1_000 * 2 / 3));
+}
+
+/** Finding and noting a block takes as long as reading so many bytes. */
+const blockCostBytes = 16 * KiB;
+/** The least pause between two steps of the scrubber while uploads and downloads run. */
+const busyPauseMs = 500;
+
+/**
+ * The pause after a step of the scrubber, which has `read` some blocks and `skipped` others.
+ * Passing over all blocks takes at most half a day.
+ */
+export function scrubPauseMs(
+  { bytes, read, skipped }: Readonly<Record<"bytes" | "read" | "skipped", number>>,
+  node: {
+    readonly blocks: number;
+    readonly blockBytes: number;
+    readonly isBusy: boolean;
+    readonly isDiskResting?: boolean;
+  },
+): number {
+  const heldCost = node.blockBytes + node.blocks * blockCostBytes;
+  const cost = bytes + read * blockCostBytes;
+  const skipsPerSecond = Math.max(250, node.blocks / (daySeconds / 2));
+  const pauseMs = 1_000 * (cost / scrubRate(heldCost) + skipped / skipsPerSecond);
+  if (node.isDiskResting && !node.isBusy) return pauseMs / restingSpeedUp;
+  // A large node cannot afford longer pauses: it may be busy all week.
+  return pauseMs + (node.isBusy ? Math.min(busyPauseMs, pauseMs / 8) : 0);
+}
+
+/**
+ * How many batches the next round of trim has. A batch waits seconds for its second answer, so a
+ * node with much to drop asks for several: as many as the owners verify in good time.
+ */
+export function trimBatches(
+  last: { readonly batches: number; readonly askedMs: number; readonly isBusy: boolean },
+): number {
+  if (last.askedMs > trimApartMs) return Math.ceil(last.batches / 2);
+  return Math.min(last.isBusy ? 2 : 16, last.batches + (last.askedMs < trimApartMs / 2 ? 1 : 0));
+}
+
+/** Repair while uploads and downloads run: it fills an empty disk in four days. */
+export function busyRepairRate(capacityBytes: number): number {
+  return Math.max(8 * MiB, capacityBytes / (4 * daySeconds));
+}
+
+/** The rest after a step of the check of references: it takes a 500th of the time at any size. */
+export function checkRestMs(stepMs: number, isDiskResting = false): number {
+  return Math.min(500 * stepMs, 60_000) / (isDiskResting ? restingSpeedUp : 1);
+}
+
+/** The rest after a walk of the collector. It adds little to the keep time, or to the load. */
+export function collectRestMs(walkMs: number, keepMs: number): number {
+  return Math.max(Math.min(sweepEveryMs, keepMs / 24), Math.min(50 * walkMs, keepMs));
+}

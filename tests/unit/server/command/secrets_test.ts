@@ -1,0 +1,54 @@
+// Encrypted pushes and pulls.
+
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { generateIdentity, identityToRecipient } from "age-encryption";
+import { encryptedBody } from "../../../../web/client/encryption.ts";
+import { bodyOf } from "../../../../web/client/sent_body.ts";
+import { identity, recipient } from "../../../client/encryption_cases.ts";
+import { change, textsOf } from "../sync/synced_folders.ts";
+import { withVerbs } from "../apps/cli/verb_bench.ts";
+
+Deno.test("push --encrypt stores what only the key's owner can pull", async () => {
+  await withVerbs(async ({ folder, pool, run }) => {
+    const text = "my will ".repeat(20_000);
+    await Deno.writeTextFile(join(folder, "will"), text);
+    await Deno.writeTextFile(join(folder, "key"), `# created for a test\n${identity}\n`);
+    await run("push", "--encrypt", "--to", recipient, "will");
+    assert.ok((pool.files().get("will")?.size ?? 0) > text.length);
+    await run("pull", "--identity", "key", "will", "back");
+    assert.equal(await Deno.readTextFile(join(folder, "back")), text);
+    await run("pull", "will", "sealed");
+    assert.match(await Deno.readTextFile(join(folder, "sealed")), /^age-encryption\.org\/v1\n/);
+    await Deno.writeTextFile(join(folder, "plain"), text);
+    await run("push", "plain");
+    await assert.rejects(run("pull", "--identity", "key", "plain", "x"), /not encrypted/);
+    await assert.rejects(run("push", "--to", recipient, "plain"), /requires --encrypt/);
+  });
+});
+
+Deno.test("push --encrypt stores nothing for a file without keys, and obeys new keys", async () => {
+  await withVerbs(async ({ folder, pool, run }) => {
+    const other = await generateIdentity();
+    const otherRecipient = await identityToRecipient(other);
+    change(folder, "empty", "# no key yet\n\n");
+    change(folder, "key", `\ufeff${other}\r\n`);
+    for (const name of ["a", "b"]) change(folder, `dir/${name}`, name);
+    await Deno.symlink("a", join(folder, "dir/link"));
+    await assert.rejects(run("push", "--encrypt", "--to", "empty", "dir/a"), /only comments/);
+    assert.equal(pool.files().size, 0);
+    await run("push", "-r", "--encrypt", "--to", recipient, "dir");
+    for (const name of pool.files().keys()) await pool.redate(name, Date.now());
+    const again = await run("push", "-r", "--encrypt", "--to", otherRecipient, "dir");
+    assert.match(again.complaints, /skipped 3 unchanged files; use --force/);
+    await run("push", "--encrypt", "--to", otherRecipient, "--as", "dir/a", "dir/a");
+    await run("pull", "--identity", "key", "dir/a", "alone");
+    await run("push", "-r", "--force", "--encrypt", "--to", otherRecipient, "dir");
+    await run("pull", "-r", "--identity", "key", "dir", "back");
+    assert.deepEqual(textsOf(join(folder, "back")), { a: "a", b: "b", link: "-> a" });
+  });
+});
+
+Deno.test("the client library refuses to encrypt for an empty list of keys", async () => {
+  await assert.rejects(encryptedBody(bodyOf("text"), { recipients: [] }), /no key was given/);
+});

@@ -1,0 +1,172 @@
+// Parts of the engine that walk the whole catalog must not name a record with a secret.
+
+import assert from "node:assert/strict";
+import * as v from "valibot";
+import {
+  recordKeyOf,
+  registerKey,
+} from "../../../../../../shared/cluster/consensus/register_key.ts";
+import type { RecordKey } from "../../../../../../shared/cluster/consensus/value.ts";
+import { accountFolder, linkFolder, ownFolders } from "../../../../../../shared/names/own_names.ts";
+import { featuresOfRecord } from "../../../../../../shared/files/record_features.ts";
+import { OwnRecords } from "../../../../../../server/engine/files/own/own_records.ts";
+import { createPool } from "../../../../../../server/engine/files/pool_service.ts";
+import { saveRecords } from "../../../../../../server/engine/files/own/own_backup.ts";
+import { restoreRecord } from "../../../../../../server/engine/upkeep/rescue/own_restore.ts";
+import { filesWith } from "../../../../../../server/engine/upkeep/replication/losses.ts";
+import { createPoolRecords } from "../../../../../../server/engine/upkeep/rescue/pool_records.ts";
+import { createPoolPorts, withPoolPorts } from "../real_pool.ts";
+import { sortedById } from "../../../../../../server/engine/files/own/record_index.ts";
+import {
+  changeSettings,
+  currentSettings,
+} from "../../../../../../server/engine/files/buckets/settings.ts";
+import { createPrng } from "../../../../../../shared/base/prng.ts";
+
+const unused = () => Promise.reject(new Error("not used by this test"));
+
+Deno.test("neither the cursors of a backup nor the list of damaged files name a secret", () =>
+  withPoolPorts(Date.now, async (ports) => {
+    const own = createPool({ ...ports, isOwn: true });
+    for (const name of [".a", `${ownFolders.secret}alice`, `${ownFolders.secret}bob`, "z"]) {
+      await own.push(new Blob([]).stream(), { name });
+    }
+    const records = createPoolRecords({
+      ...ports,
+      records: { ...ports.records, decided: unused },
+      offers: { operate: unused },
+      useFeature: unused,
+    });
+    const names: string[] = [];
+    let after: RecordKey | null = null;
+    do {
+      const { items, next } = await records.page({ after, limit: 1 });
+      names.push(...items.map(({ key }) => key.name));
+      assert.doesNotMatch(next?.name ?? "", /alice|bob/);
+      after = next && (recordKeyOf(registerKey(next)) ?? null);
+    } while (after !== null);
+    assert.deepEqual(names, [".a", "z"]);
+
+    const cids = new Set([(await own.stat("z")).cid]);
+    const damaged = await filesWith({ ...ports, loadInner: unused }, { cids, withinMs: 60_000 });
+    assert.deepEqual(damaged.files, [".a", "z"]);
+  }));
+
+Deno.test("OwnRecords stores no secret before the feature is on, and peek() follows a change", () =>
+  withPoolPorts(Date.now, async (ports) => {
+    const useFeature = (name: string) => Promise.reject(new Error(`cannot switch on ${name}`));
+    const own = new OwnRecords(createPool({ ...ports, isOwn: true }), { ...ports, useFeature });
+    const shape = v.object({ count: v.number() });
+    const secret = { folder: ownFolders.secret, shape };
+    await assert.rejects(own.change(secret, { id: "a", edit: () => ({ count: 1 }) }), /on secrets/);
+    assert.equal(await own.peek(secret, "a"), undefined);
+    const plain = { folder: ownFolders.records, shape };
+    for (const count of [1, 2]) {
+      await own.change(plain, { id: "a", edit: () => ({ count }) });
+      assert.deepEqual((await own.peek(plain, "a"))?.value, { count });
+    }
+  }));
+
+Deno.test("restoreRecord() stores no secret while a node would serve it", () =>
+  withPoolPorts(Date.now, async (ports) => {
+    const files = createPool({ ...ports, isOwn: true });
+    const names = [`${ownFolders.records}plain`, `${ownFolders.secret}users/alice`];
+    for (const name of names) await files.push(new Blob([]).stream(), { name });
+    const useFeature = (name: string) => Promise.reject(new Error(`a node lacks ${name}`));
+    const backup = {
+      own: new OwnRecords(files, { ...ports, useFeature }),
+      poolKeys: () => [new Uint8Array(32)],
+    };
+    const { items: [plain, sealed] } = await saveRecords(backup, { cursor: undefined, limit: 9 });
+    const nextPorts = createPoolPorts(Date.now);
+    const next = createPool({ ...nextPorts, isOwn: true });
+    const target = { ...backup, own: new OwnRecords(next, { ...nextPorts, useFeature }) };
+    assert.ok(plain !== undefined && sealed !== undefined);
+    assert.equal((await restoreRecord(target, plain)).outcome, "added");
+    await assert.rejects(restoreRecord(target, sealed), /a node lacks secrets/);
+    await assert.rejects(next.stat(names[1] ?? ""), { code: "not_found" });
+  }));
+
+Deno.test("restoreRecord() switches on what a link or a user needs, and nothing for a plain link", () =>
+  withPoolPorts(Date.now, async (ports) => {
+    const files = createPool({ ...ports, isOwn: true });
+    const used: string[] = [];
+    const useFeature = (name: string) => Promise.resolve(void used.push(name));
+    const own = new OwnRecords(files, { ...ports, useFeature });
+    const backup = { own, poolKeys: () => [new Uint8Array(32)] };
+    const cases = [
+      [linkFolder, { kind: "files" }, []],
+      [linkFolder, { kind: "files", endedAt: 1 }, ["links"]],
+      [linkFolder, { kind: "files", password: "x" }, ["links"]],
+      [linkFolder, { kind: "upload" }, ["links"]],
+      [accountFolder, { user: null }, ["secrets", "accounts"]],
+      [accountFolder, { user: { suspendedAt: 1 } }, ["secrets", "accounts", "login-rules"]],
+      [accountFolder, { user: { secondFactor: {} } }, ["secrets", "accounts", "login-rules"]],
+    ] as const;
+    for (const [folder, value, features] of cases) {
+      const kind = { folder, shape: v.looseObject({}) };
+      await own.change(kind, { id: "a", edit: () => value });
+      const key = { kind: "file", name: `${folder}a` } as const;
+      const stored = ports.catalog.get(key)?.value;
+      assert.deepEqual(stored && featuresOfRecord(key, stored), features);
+      const { items } = await saveRecords(backup, { cursor: undefined, limit: 9 });
+      await own.remove(kind, "a");
+      used.length = 0;
+      for (const saved of items) await restoreRecord(backup, saved);
+      assert.deepEqual(used, features);
+      await own.remove(kind, "a");
+    }
+  }));
+
+Deno.test("an index finds the same records as a scan, after random changes and a reset", () =>
+  withPoolPorts(Date.now, async (ports) => {
+    const own = new OwnRecords(createPool({ ...ports, isOwn: true }), ports);
+    const shape = v.object({ keys: v.array(v.string()) });
+    const kind = {
+      folder: ownFolders.records,
+      shape,
+      keysOf: ({ keys }: { keys: string[] }) => keys,
+    };
+    const [index, prng] = [await own.index(kind), createPrng(1)];
+    const folders = ["", "a/", "a/b/", "a/b/c/", "ab/", "b/", "\u{1F600}/", "\uFB01/"];
+    for (let step = 0; step < 200; step++) {
+      const [id = "", ...rest] = prng.shuffle([..."abcdefgh"]);
+      const [asked = "", ...others] = prng.shuffle(folders);
+      if (step === 100) await ports.catalog.clear();
+      if (rest[0] === "a") await own.remove(kind, id);
+      else await own.change(kind, { id, edit: () => ({ keys: others.slice(0, step % 4) }) });
+      const { items } = await own.list(kind, { limit: 100 });
+      const scan = (test: (key: string) => boolean) =>
+        items.filter(({ value }) => value.keys.some(test));
+      assert.deepEqual(sortedById(index.all()), items);
+      assert.deepEqual([...index.at(asked)], scan((key) => key === asked));
+      assert.deepEqual(sortedById(index.below(asked)), scan((key) => key.startsWith(asked)));
+      assert.deepEqual(
+        sortedById(index.above(asked)),
+        scan((key) => key !== asked && asked.startsWith(key)),
+      );
+    }
+  }));
+
+Deno.test("granting public access waits for pending commits, but blocking it does not", () =>
+  withPoolPorts(Date.now, async (ports) => {
+    const own = new OwnRecords(createPool({ ...ports, isOwn: true }), ports);
+    const change = (fields) =>
+      changeSettings({ own, now: Date.now }, { bucket: "site", edit: () => fields });
+    await change({ acl: "public-read" });
+    const { accessChangedAt } = await currentSettings(own, "site");
+    assert.ok(accessChangedAt > 0);
+
+    const { settled } = ports.catalog;
+    own.refresh = () => Promise.resolve(true);
+    ports.catalog.settled = () => Promise.reject(new Error("commits are pending"));
+    try {
+      await change({ blocked: { IgnorePublicAcls: true } });
+      await assert.rejects(change({ blocked: undefined }), /commits are pending/);
+    } finally {
+      ports.catalog.settled = settled;
+    }
+    const after = await currentSettings(own, "site");
+    assert.equal(after.blocked?.IgnorePublicAcls, true);
+    assert.equal(after.accessChangedAt, accessChangedAt);
+  }));

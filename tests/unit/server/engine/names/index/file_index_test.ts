@@ -1,0 +1,221 @@
+import assert from "node:assert/strict";
+import { DatabaseSync } from "node:sqlite";
+import { createPrng } from "../../../../../../shared/base/prng.ts";
+import { memoryDatabase } from "../../files/real_pool.ts";
+import { assertMatchesScan } from "./full_scan.ts";
+import { entryOf, fileOfSize, type IndexedNode, openNode, randomEntry } from "./indexed_node.ts";
+import {
+  IndexBuild,
+  type IndexCall,
+  type IndexSource,
+} from "../../../../../../server/engine/names/index/index_build.ts";
+import { countFiles, scanChanged } from "../../../../../../server/engine/names/changed_scan.ts";
+import { systemClock } from "../../../../../../server/platform/work/clock.ts";
+
+const start = 1_700_000_000_000;
+
+function temporaryIndex() {
+  const folder = Deno.makeTempDirSync();
+  const remove = () => Deno.removeSync(folder, { recursive: true });
+  return { path: `${folder}/index.db`, now: () => start, [Symbol.dispose]: remove };
+}
+
+async function fill({ catalog }: IndexedNode, names: readonly string[]): Promise<void> {
+  await catalog.merge(names.map((name) => entryOf(name, { current: fileOfSize(1) })));
+}
+
+const numbered = (folder: string, length: number) =>
+  Array.from({ length }, (_, at) => `${folder}scan-${at}.jpg`);
+
+Deno.test("the file index equals a full scan after random changes and crashes", async () => {
+  using file = temporaryIndex();
+  let time = start;
+  const [prng, database, { path }, now] = [createPrng(77), memoryDatabase(), file, () => time];
+  const change = async ({ catalog }: IndexedNode) => {
+    for (let batch = 0; batch < 4; batch++) {
+      // Sometimes move the clock backwards, so that expired trash entries become visible again.
+      time += prng.int(1_500_000) - 500_000;
+      await catalog.merge(Array.from({ length: prng.int(25) }, () => randomEntry(prng, time)));
+    }
+    await catalog.dropOldTombstones();
+  };
+  let crashImage: (readonly [string, Uint8Array])[] = [];
+  const events: Record<string, () => unknown> = {
+    "a clean stop": () => {},
+    "a crash": () => crashImage.forEach(([name, bytes]) => Deno.writeFileSync(name, bytes)),
+    "lost catalog commits": () =>
+      database.write([{ sql: "DELETE FROM catalog WHERE stamp_ms >= ?", params: [time] }]),
+    "an earlier release": async () => await change(await openNode(database, { now })),
+    "damage": () => Deno.writeFileSync(path, Deno.readFileSync(path).fill(7, 12_288)),
+  };
+  let last = "";
+  for (const event of prng.shuffle(Array(2).fill(Object.keys(events)).flat())) {
+    const node = await openNode(database, { path, now });
+    for (let step = 0; step < 2; step++) {
+      // In the first iteration, these calls run while the reopened index is still recovering.
+      await Promise.all([node.usage.of("a"), node.catalog.index.status(), change(node)]);
+      await assertMatchesScan(node);
+    }
+    await node.catalog.index.check();
+    assert.deepEqual(await node.catalog.index.status(), { state: "ready" }, `after ${last}`);
+    assert.equal(node.errors.length > 0, last === "damage", `after ${last}: ${node.errors}`);
+    crashImage = [path, `${path}-wal`].map((name) => [name, Deno.readFileSync(name)]);
+    await change(node);
+    await node.catalog.close();
+    await events[last = event]?.();
+  }
+});
+
+Deno.test("during a build, results are exact or marked as partial", async () => {
+  const node = await openNode(memoryDatabase(), { now: () => start });
+  await fill(node, [...numbered("big/", 12_000), "small/a", "small/b", "z/deep/last"]);
+  const { pool, usage } = node;
+  const top = await pool.level("", { limit: 9 });
+  assert.deepEqual(top.folders.map(({ prefix }) => prefix), ["big/", "small/", "z/"]);
+  assert.ok(!top.isWhole && top.folders.every(({ isPartial }) => isPartial));
+  assert.equal((await pool.recent([""], "uploads")).isWhole, false);
+  const small = await pool.level("small/", { limit: 9 });
+  assert.deepEqual([small.isWhole, small.fileCount], [true, 2]);
+  const search = async (...words: string[]) =>
+    (await pool.list({ prefix: "", words, after: undefined, limit: 2, counted: false }))
+      .items.map(({ name }) => name);
+  assert.deepEqual(await search("-9999."), ["big/scan-9999.jpg"]);
+  const impatient = node.catalog.index.readComplete(["big/"], () => Promise.resolve(), 0);
+  await assert.rejects(impatient, { code: "not_ready" });
+  assert.equal((await usage.of("big")).bytes, 12_000);
+
+  await node.catalog.index.check();
+  const { files, isWhole } = await pool.level("big/", { from: 11_999, limit: 9 });
+  assert.deepEqual([isWhole, files.map(({ name }) => name)], [true, ["big/scan-11999.jpg"]]);
+  assert.deepEqual(await search("n-9"), ["big/scan-9.jpg", "big/scan-90.jpg"]);
+  assert.deepEqual(await search("z"), ["z/deep/last"]);
+  const adjacent = { previous: "big/scan-9.jpg", next: "big/scan-11.jpg" };
+  assert.deepEqual(await pool.adjacentPictures("big/scan-10.jpg"), adjacent);
+  await node.catalog.clear();
+  assert.deepEqual([(await pool.totals("")).files, (await usage.of("big")).bytes], [0, 0]);
+});
+
+Deno.test("a clean restart trusts the index, and check() repairs wrong rows", async () => {
+  using file = temporaryIndex();
+  const database = memoryDatabase();
+  let node = await openNode(database, file);
+  await fill(node, numbered("a/", 9));
+  await node.catalog.index.status();
+  for (
+    const [sql, problem] of [
+      ["UPDATE folders SET files = 1 WHERE name = ''", /totals of the top folder/],
+      ["UPDATE usage SET bytes = 1", /quota usage of a/],
+      ["DELETE FROM contents", /CID/],
+      ["UPDATE names SET mark = 'old'", /outdated/],
+    ] as const
+  ) {
+    await node.catalog.close();
+    const sqlite = new DatabaseSync(file.path);
+    sqlite.exec(sql);
+    sqlite.close();
+    node = await openNode(database, file);
+    await node.usage.of("a");
+    await node.catalog.index.check();
+    assert.match((await node.catalog.index.status()).problem ?? "", problem);
+    const totals = [(await node.pool.totals("")).files, (await node.usage.of("a")).bytes];
+    assert.deepEqual(totals, [9, 9]);
+  }
+  await node.catalog.close();
+});
+
+Deno.test("an index file that cannot be created is replaced by one in memory", async () => {
+  using file = temporaryIndex();
+  const node = await openNode(memoryDatabase(), { ...file, path: `${file.path}/missing/index.db` });
+  await fill(node, [...numbered("a/", 3), "a/empty/"]);
+  assert.equal((await node.pool.totals("a/")).files, 3);
+  assert.equal((await node.catalog.index.status()).state, "ready");
+  await node.catalog.close();
+  assert.deepEqual([node.catalog.index.hasFailed, node.catalog.index.markers], [false, 1]);
+});
+
+Deno.test("the trash and file search work while the index has failed", async () => {
+  using file = temporaryIndex();
+  // Make the index fail by putting a non-empty directory in place of its database file.
+  Deno.mkdirSync(`${file.path}/blocked`, { recursive: true });
+  const node = await openNode(memoryDatabase(), file);
+  const expiring = [{ ...fileOfSize(2), writtenAt: 1, replacedAt: start }];
+  await node.catalog.merge([entryOf("a/gone", { expiring, changedAt: start })]);
+  await fill(node, ["a/here"]);
+  assert.equal((await node.catalog.index.status()).state, "failed");
+  assert.deepEqual(await node.pool.trashSize("a/"), { files: 1, bytes: 2 });
+  const search = { prefix: "", words: ["here"], after: undefined, limit: 9, counted: false };
+  assert.equal((await node.pool.list(search)).items.length, 1);
+  assert.ok(node.catalog.index.hasFailed);
+  const ports = { ...node, clock: systemClock };
+  const changed = await Array.fromAsync(scanChanged(ports, { prefix: "a/", since: start }));
+  assert.deepEqual(changed.flat().map(({ key }) => key.name), ["a/gone"]);
+  assert.deepEqual(await countFiles(ports, { prefix: "a/", signal: undefined }), {
+    files: 1,
+    bytes: 1,
+  });
+  await node.catalog.close();
+});
+
+Deno.test("a large build pauses on a full disk, and resumes where it stopped", async () => {
+  let [pages, hasSpace] = [0, false];
+  const source = {
+    marks: () => undefined,
+    preloadPage: () => {},
+    betweenMerges: (read: () => unknown) => read(),
+    page: () => ({ records: [], last: ++pages < 300 ? `${pages}` : undefined }),
+  } as unknown as IndexSource;
+  const call = (operation: string) => Promise.resolve(operation === "commit" ? hasSpace : 500);
+  const build = new IndexBuild(source, call as IndexCall);
+  await assert.rejects(build.cover("", Infinity), /disk is full/);
+  assert.deepEqual([pages, build.needsSpace, await build.cover("")], [200, true, false]);
+  hasSpace = true;
+  assert.deepEqual([await build.cover("", Infinity), pages, build.needsSpace], [true, 300, false]);
+});
+
+Deno.test("short words and recent changes are found beyond the first scanned names", async () => {
+  const node = await openNode(memoryDatabase(), { now: () => start });
+  const names = [...numbered("a/", 3_000), "b/Q3 plan", 'b/q"', "b/年度報告"];
+  await node.catalog.merge(
+    names.map((name, at) => entryOf(name, { current: fileOfSize(1), changedAt: at + 1 })),
+  );
+  for (
+    const words of [["q3"], ["q"], ['"'], ["報告"], ["告"], ["q", "plan"], ["zz"], ["-9", "8."]]
+  ) {
+    const query = { prefix: "", words, after: undefined, limit: 99, counted: false };
+    assert.deepEqual(
+      (await node.pool.list(query)).items.map(({ name }) => name),
+      names.filter((name) => words.every((word) => name.toLowerCase().includes(word))).sort(),
+    );
+  }
+  // Other matching files sort between these allowed prefixes, and the search must not return them.
+  const within = ["a/scan-1", "a/scan-28", "a/scan-7", "b/Q"];
+  for (const words of [[], ["77.jpg"], ["q"], ["scan"]]) {
+    const found: string[] = [];
+    let after: string | null | undefined;
+    while (after !== null) {
+      const page = await node.pool.list({
+        prefix: "",
+        within,
+        words,
+        after,
+        limit: 101,
+        counted: false,
+      });
+      found.push(...page.items.map(({ name }) => name));
+      after = page.next;
+    }
+    const allowed = names.filter((name) => within.some((prefix) => name.startsWith(prefix)));
+    assert.deepEqual(
+      found,
+      allowed.filter((name) => name.toLowerCase().includes(words.join())).sort(),
+    );
+  }
+  for (const since of [1, 1_500, 2_004, 2_005, 2_999]) {
+    const query = { prefix: "a/", since, after: "a/scan-1600.jpg" };
+    const pages = await Array.fromAsync(scanChanged({ ...node, clock: systemClock }, query));
+    assert.deepEqual(
+      pages.flat().map(({ key }) => key.name),
+      names.slice(since - 1, 3_000).filter((name) => name > query.after).sort(),
+    );
+  }
+});

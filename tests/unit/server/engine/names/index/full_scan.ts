@@ -1,0 +1,173 @@
+// Compares every query of the file index with the result of reading the whole catalog.
+
+import assert from "node:assert/strict";
+import { foldName } from "../../../../../../shared/base/name.ts";
+import { decodeEntry, type FileEntry } from "../../../../../../shared/files/file_entry.ts";
+import { countedIn } from "../../../../../../shared/files/quota.ts";
+import { type TrashRow, trashRows } from "../../../../../../shared/files/trash_level.ts";
+import { LevelCount, levelOrders, sortLevel } from "../../../../../../shared/names/folder_level.ts";
+import { type RecentChange, RecentChanges } from "../../../../../../shared/names/recent_changes.ts";
+import { visitorName } from "../../../../../../shared/access/people/account_forms.ts";
+import { compareAsListed } from "../../../../../../shared/access/people/rights.ts";
+import type { Pool, TrashCursor } from "../../../../../../server/engine/files/pool.ts";
+import { guardedLists } from "../../../../../../server/engine/access/people/guarded_lists.ts";
+import { cids, type IndexedNode, keepVersionsMs } from "./indexed_node.ts";
+
+type Named = FileEntry & { readonly name: string };
+interface View {
+  readonly pool: Omit<ReturnType<typeof guardedLists>, "keptList"> | Pool;
+  readonly prefix: string;
+  /** The records below the prefix that the caller may see, in catalog order. */
+  readonly records: readonly Named[];
+  readonly cutoff: number;
+}
+
+const granted = ["a/a/", "a/b/a/", "b/"];
+const sum = (values: readonly number[]) => values.reduce((all, value) => all + value, 0);
+const namesOf = (rows: readonly { name: string }[]) => rows.map(({ name }) => name);
+
+/** Checks several folders as an admin, and the top folder as a member. */
+export async function assertMatchesScan(node: IndexedNode): Promise<void> {
+  const all = node.catalog.page({ after: null, limit: 1e6 })
+    .map(({ key: { name }, value }) => ({ name, ...decodeEntry(value) }));
+  const below = (...prefixes: string[]) =>
+    all.filter(({ name }) => prefixes.some((prefix) => name.startsWith(prefix)));
+  const grants = granted.map((folder) => ({ folder, access: "write" as const }));
+  const member = { kind: "user", name: "b", role: "member", mayWrite: true, grants } as const;
+  const cutoff = node.now() - keepVersionsMs;
+  const views: View[] = ["", "a/", "a/a/", "Été 9/", "a/a"].map((prefix) => {
+    const records = below(prefix).filter(({ name }) => !name.startsWith(".skyring/"));
+    return { pool: node.pool, prefix, records, cutoff };
+  });
+  const pool = guardedLists(node.pool, member, "list");
+  for (const view of [...views, { pool, prefix: "", records: below(...granted), cutoff }]) {
+    for (const check of [checkLevel, checkSearch, checkTrash, checkRecent]) await check(view);
+  }
+  assert.equal(node.catalog.userFiles, liveFiles(views[0] ?? assert.fail()).length);
+  assert.equal((await node.pool.totals(".skyring/secret/")).files, 0);
+  const [files, parts] = [usageOf(below("a/")), usageOf(below(".skyring/uploads/a/"))];
+  const usage = { ...files, bytes: files.bytes + parts.bytes, partBytes: parts.bytes };
+  assert.deepEqual(await node.usage.of("a"), usage);
+  const past = await node.catalog.index.read(["a/"], (call) => call("readPastSize", "a/"));
+  const kept = below("a/").flatMap(({ expiring }) => expiring).filter((v) => v.replacedAt > cutoff);
+  assert.equal(past.versions + past.deleted, kept.length);
+  assert.equal(past.hasKeptVersions, below("a/").some((one) => one.objectVersions.length > 0));
+}
+
+function usageOf(records: readonly Named[]) {
+  const counts = records.map(countedIn);
+  const renamed = new Set(counts.flatMap((one) => one.renamed.map(({ size }) => size)));
+  const bytes = sum([...counts.map((one) => one.bytes), ...renamed]);
+  return { bytes, spareBytes: sum(counts.map((one) => one.spareBytes)) };
+}
+
+function liveFiles({ records }: View) {
+  return records.flatMap(({ name, current }) => current ? { ...current, name } : []);
+}
+
+function deletedFiles({ records, cutoff }: View) {
+  return records.flatMap(({ name, current, gone, expiring, changedAt }) => {
+    const kept = current ? [] : expiring.filter(({ replacedAt }) => replacedAt > cutoff);
+    const file = kept.find(({ cid }) => cid === gone?.cid) ?? kept[0];
+    return file ? { ...file, name, changedAt, deletedAt: (kept[0] ?? file).replacedAt } : [];
+  });
+}
+
+async function checkLevel(view: View): Promise<void> {
+  const { pool, prefix } = view;
+  const count = new LevelCount(prefix.replace(/[^/]*$/, ""));
+  for (const file of liveFiles(view)) count.add({ ...file, changedAt: file.mtime ?? 0 });
+  for (const order of levelOrders) {
+    const { folders, files } = sortLevel(count.result(true), order);
+    const rows = [];
+    for (let from = 0, end = 1; from < end; from += 4) {
+      const page = await pool.level(prefix, { order, from, limit: 4 });
+      // A member also sees granted folders that do not exist yet.
+      rows.push(...page.folders.filter((row) => row.changedAt > 0), ...namesOf(page.files));
+      end = page.folderCount + page.fileCount;
+    }
+    assert.deepEqual(rows, [...folders, ...namesOf(files).filter((name) => !name.endsWith("._x"))]);
+  }
+  const { files, bytes } = await pool.totals(prefix);
+  assert.equal(files, liveFiles(view).filter(({ name }) => !name.endsWith("/")).length);
+  assert.equal(bytes, sum(liveFiles(view).map(({ size }) => size)));
+}
+
+async function checkSearch(view: View): Promise<void> {
+  const [{ pool, prefix }, names] = [view, namesOf(liveFiles(view))];
+  for (const words of [["ÉTE", "jpg"], ['"ete"'], ["9/a"], ["x"], ["😀😀😀"], ["nothing\0"]]) {
+    const found: string[] = [];
+    let after: string | null | undefined;
+    while (after !== null) {
+      const page = await pool.list({ prefix, words, after, limit: 25, counted: false });
+      found.push(...namesOf(page.items));
+      after = page.next;
+    }
+    const matches = (name: string) => words.every((one) => foldName(name).includes(foldName(one)));
+    assert.deepEqual(found, names.filter(matches));
+  }
+  const folders = names.flatMap((name) =>
+    [...name.matchAll(/ \d+\//g)].map((match) => name.slice(0, match.index) + match[0])
+  );
+  const { items } = await pool.findFolders([prefix], { words: ["ete"], limit: 999 });
+  assert.deepEqual(items.map((row) => row.prefix), [...new Set(folders)].sort(compareAsListed));
+  for (const cid of cids) {
+    const found = await Array.fromAsync(pool.filesByContent([prefix], cid));
+    assert.equal(found.length, liveFiles(view).filter((file) => file.cid === cid).length);
+  }
+}
+
+async function checkTrash(view: View): Promise<void> {
+  const [{ pool, prefix, cutoff }, files] = [view, deletedFiles(view)];
+  for (const [by, since] of [[], ["anna"], ["ben", cutoff + 3_600_000]] as const) {
+    const some = files.filter((one) =>
+      (!by || one.deletedBy === by) && one.deletedAt >= (since ?? 0)
+    );
+    const size = { files: some.length, bytes: sum(some.map(({ size }) => size)) };
+    assert.deepEqual(await pool.trashSize(prefix, { by, since }), size);
+  }
+  const listed: string[] = [];
+  let after: TrashCursor | null | undefined;
+  while (after !== null) {
+    const page = await pool.deleted({ prefix, after, limit: 7 });
+    listed.push(...namesOf(page.items));
+    after = page.next;
+  }
+  assert.deepEqual(listed.sort(compareAsListed), namesOf(files));
+  const described = (rows: readonly TrashRow<{ cid: string }>[]) =>
+    rows.map((row) => [row.name, row.files, row.bytes, [...row.deletedBy].sort(), row.file?.cid])
+      .sort();
+  for (const words of [[], ["jpg"]]) {
+    const place = { folder: prefix.replace(/[^/]*$/, ""), words, home: "b/" };
+    const [expected, rows] = [trashRows(files, place), [] as TrashRow<{ cid: string }>[]];
+    for (let from = 0; from <= expected.length; from += 5) {
+      const page = await pool.trashLevel([prefix], { ...place, from, limit: 5 });
+      assert.equal(page.rowCount, expected.length);
+      rows.push(...page.rows);
+    }
+    assert.deepEqual(described(rows), described(expected));
+    assert.deepEqual(rows, rows.toSorted((one, other) => other.deletedAt - one.deletedAt));
+  }
+}
+
+async function checkRecent(view: View): Promise<void> {
+  const { pool, prefix } = view;
+  if (/[^/]$/.test(prefix)) return;
+  const [uploads, deletions] = [new RecentChanges(), new RecentChanges()];
+  const isFile = ({ name }: { name: string }) => !name.endsWith("/");
+  for (const file of liveFiles(view).filter(isFile)) {
+    uploads.add({ ...file, at: file.writtenAt ?? 0 });
+  }
+  for (const { name, deletedAt: at, deletedBy: by } of deletedFiles(view).filter(isFile)) {
+    deletions.add({ name, at, by });
+  }
+  const assertSame = (...both: (readonly RecentChange[])[]) => {
+    const [actual, expected] = both
+      .map((changes) => changes.map((one) => ({ ...one, latest: namesOf(one.latest) })));
+    assert.deepEqual(actual, expected);
+  };
+  assertSame((await pool.recent([prefix], "uploads")).items, uploads.result());
+  const byLink = uploads.result().filter(({ by }) => by === visitorName);
+  assertSame((await pool.recent([prefix], "link uploads")).items, byLink);
+  assertSame(await pool.recentDeletions([prefix]), deletions.result());
+}

@@ -1,0 +1,102 @@
+// Three members with one address post each problem once, whoever of them stops.
+
+import assert from "node:assert/strict";
+import { Notices } from "../../../../../shared/upkeep/health/notices.ts";
+import {
+  type Problem,
+  problem,
+  type ProblemCode,
+} from "../../../../../shared/upkeep/health/problem.ts";
+import { named } from "./sample_pool.ts";
+
+const about = (code: ProblemCode, name = "x") =>
+  problem(code, { nodes: [named(name)], message: "", action: "" });
+
+function createPool() {
+  const nodes = new Map([..."abc"].map((id) => [id, new Notices([])]));
+  const [down, failing] = [new Set<string>(), new Set<string>()];
+  let now = 0;
+  /** Lets time pass with these problems. @returns the posts */
+  const pass = (seconds: number, problems: readonly Problem[]) => {
+    const posts: string[] = [];
+    for (const end = now + seconds * 1_000; now < end; now += 1_000) {
+      // Profiles are a second old.
+      const told = [...nodes].map(([id, node]) => {
+        return {
+          id,
+          isAlive: !down.has(id),
+          isFailing: failing.has(id),
+          posted: node.postedKeys(),
+        };
+      });
+      for (const self of told.filter(({ isAlive }) => isAlive)) {
+        const node = nodes.get(self.id) as Notices;
+        const others = told.filter((one) => one !== self);
+        for (const notice of node.due({ now, problems, self, others })) {
+          if (self.isFailing) continue;
+          node.delivered(notice);
+          posts.push(`${self.id} ${notice.event} ${notice.problem.code}`);
+        }
+      }
+    }
+    return posts;
+  };
+  const restart = (id: string) => nodes.set(id, new Notices(nodes.get(id)?.posted() ?? []));
+  return { pass, down, failing, restart };
+}
+
+Deno.test("a problem is posted once and ended once, and a short or harmless one never", () => {
+  const { pass, restart } = createPool();
+  assert.deepEqual(pass(5, [about("disk_slow")]), []);
+  assert.deepEqual(pass(60, [about("counting")]), []);
+  assert.deepEqual(pass(60, [about("disk_slow")]), ["a problem disk_slow"]);
+  assert.deepEqual(pass(5, []), []);
+  restart("a");
+  assert.deepEqual(pass(15, [about("starting")]), []);
+  assert.deepEqual(pass(60, [about("disk_slow")]), []);
+  assert.deepEqual(pass(60, []), ["a resolved disk_slow"]);
+});
+
+Deno.test("the next member ends what a dead one has posted, and posts that death", () => {
+  const { pass, down, restart } = createPool();
+  const slow = about("disk_slow");
+  assert.deepEqual(pass(20, [slow]), ["a problem disk_slow"]);
+  down.add("a");
+  assert.deepEqual(pass(60, [slow, about("node_down", "a")]), ["b problem node_down"]);
+  down.delete("a");
+  restart("a");
+  assert.deepEqual(pass(60, [slow]), ["b resolved node_down"]);
+  down.add("a");
+  assert.deepEqual(pass(60, []), ["b resolved disk_slow"]);
+});
+
+Deno.test("a member that cannot deliver leaves it to the next one", () => {
+  const { pass, failing } = createPool();
+  failing.add("a");
+  assert.deepEqual(pass(60, [about("disk_full")]), ["b problem disk_full"]);
+  failing.delete("a");
+  assert.deepEqual(pass(60, [about("disk_full")]), []);
+});
+
+Deno.test("a node without a majority posts only that, and ends nothing", () => {
+  const { pass, down } = createPool();
+  pass(20, [about("disk_slow")]);
+  down.add("b").add("c");
+  const problems = [about("no_quorum"), about("node_down", "b"), about("node_down", "c")];
+  assert.deepEqual(pass(60, problems), ["a problem no_quorum"]);
+});
+
+Deno.test("each mass change is posted, and harmless ones never keep an alarm waiting", () => {
+  const { pass } = createPool();
+  const change = (id: number, severity: Problem["severity"]): Problem => ({
+    ...problem("mass_change", { files: ["office/"], message: "", action: "" }),
+    id: String(id),
+    severity,
+  });
+  const calm = Array.from({ length: 30 }, (_, id) => change(id, "info"));
+  assert.deepEqual(pass(20, calm.slice(0, 1)), ["a problem mass_change"]);
+  assert.ok(pass(20, calm).length > 0);
+  assert.deepEqual(pass(20, [...calm, change(99, "warning")]), ["a problem mass_change"]);
+  assert.deepEqual(pass(20, [change(99, "info")]), [], "the alarm was undone");
+  assert.deepEqual(pass(20, []), ["a resolved mass_change"]);
+});
