@@ -28,27 +28,31 @@ export const firstRelease: Release = {
   cli: "server/apps/cli/main.ts",
 };
 
-/**
- * For tests that need a node without the additions of 0.5.0, such as folder renames or the
- * features `grants`, `short-names`, `sso` and `voters`.
- */
+/** The first release with features, such as users and erasure coding. */
 export const secondRelease: Release = {
   commit: "b8d1abad74887fd04bcc333daf51299c5beccf2a",
   version: "0.4.3",
   cli: "server/apps/cli/main.ts",
 };
 
-/** Release 0.5.0, for tests that need a node without 0.6.0's features, such as jobs. */
+/** The first release that renames folders, and has restricted keys. */
 export const thirdRelease: Release = {
   commit: "59fe9565e2593ced0030261b8790abf4d3bacaf5",
   version: "0.5.0",
   cli: "server/apps/cli/main.ts",
 };
 
-/** The release before this one, with which nodes must work in one pool. */
-export const lastRelease: Release = {
+/** The last release without file IDs or a change feed. */
+export const fourthRelease: Release = {
   commit: "ff8a35f4f59da5f6904987642eb31e64be497b69",
   version: "0.6.0",
+  cli: "server/apps/cli/main.ts",
+};
+
+/** The release before this one, with which nodes must work in one pool. */
+export const lastRelease: Release = {
+  commit: "fc7917e66c16cb44089eb50a5a46f4ebbdd6891f",
+  version: "0.7.0",
   cli: "server/apps/cli/main.ts",
 };
 
@@ -57,6 +61,7 @@ export const releases: readonly Release[] = [
   firstRelease,
   secondRelease,
   thirdRelease,
+  fourthRelease,
   lastRelease,
 ];
 

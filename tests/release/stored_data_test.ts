@@ -11,6 +11,7 @@ import {
   cliOf,
   firstFormat,
   firstRelease,
+  fourthRelease,
   lastRelease,
   presentProgram,
   programOf,
@@ -48,6 +49,7 @@ const formats = [
   [firstRelease, sinceSecond],
   [secondRelease, sinceThird],
   [thirdRelease, { ...sinceThird, restrictedKey }],
+  [fourthRelease, { ...sinceThird, restrictedKey }],
   [lastRelease, { ...sinceThird, restrictedKey }],
 ] as const;
 
