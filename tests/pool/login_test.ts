@@ -170,7 +170,7 @@ Deno.test({
         for (const line of lines.slice(-3)) log.info("audit", { subject: ` ${line}` });
       }
     }
-    const manual = await Deno.readTextFile(new URL("../../docs/login.md", import.meta.url));
+    const manual = await Deno.readTextFile(new URL("../../docs/keys.md", import.meta.url));
     const folder = await Deno.makeTempDir();
     const [logFile, filter] = [join(folder, "log"), join(folder, "skyring.conf")];
     await Deno.writeTextFile(logFile, `${lines.join("\n")}\n`);

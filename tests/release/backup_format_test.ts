@@ -1,4 +1,4 @@
-// The encrypted format of backups stays as docs/backup-format.md describes it. The reader here
+// Encrypted backups keep the format of docs/internals/backup-format.md. The reader here
 // follows that page, and uses nothing of the product.
 
 import * as dagPb from "@ipld/dag-pb";

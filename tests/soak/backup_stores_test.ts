@@ -48,7 +48,7 @@ async function outputOf(program: string, args: string[], input = ""): Promise<st
 
 /** Gives `key` the manual's policy, and `weak` only Get, Put, Delete and List. */
 async function addMinioUsers(mc: Mc, folder: string): Promise<void> {
-  const page = Deno.readTextFileSync(join(checkout, "docs/backup-stores.md"));
+  const page = Deno.readTextFileSync(join(checkout, "docs/backup.md"));
   const minimal = /```json\n([^`]*)/.exec(page)?.[1]?.replaceAll("BUCKET", `${Bucket}*`) ?? "";
   const plain = JSON.parse(minimal);
   for (const statement of plain.Statement) {

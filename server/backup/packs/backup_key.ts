@@ -1,7 +1,7 @@
 // The key of an encrypted backup, its file, and the one way in which anything is sealed with it.
 // Each object has a key of its own, which follows from its name. So an object opens under no other
 // name, and no key seals enough messages for random nonces to meet.
-// Source: RFC 8439. docs/backup-format.md describes the bytes.
+// Source: RFC 8439. docs/internals/backup-format.md describes the bytes.
 
 import { Buffer } from "node:buffer";
 import { createCipheriv, createDecipheriv, createHmac, randomBytes } from "node:crypto";

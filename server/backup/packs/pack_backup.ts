@@ -1,4 +1,4 @@
-// An encrypted backup: format 2, which docs/backup-format.md describes.
+// An encrypted backup: format 2, which docs/internals/backup-format.md describes.
 //
 //   skyring-encrypted-backup   says what this is, and tells whether a key is the right one
 //   packs/, index/             all blocks (pack_index.ts)

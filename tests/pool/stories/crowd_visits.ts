@@ -1,5 +1,5 @@
 // The requests with which the page of a crowd link downloads a file.
-// Source: docs/crowd-links.md
+// Source: docs/links.md
 
 import { Violation } from "./step.ts";
 import type { Answer, Visitor } from "./visitor.ts";

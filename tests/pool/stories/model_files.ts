@@ -1,5 +1,5 @@
 // What writes, deletes and moves do with the files of the model, and what they count for a quota.
-// Source: docs/files.md, docs/versions.md, docs/buckets.md
+// Source: docs/files.md, docs/buckets.md
 
 import {
   type Content,

@@ -202,7 +202,7 @@ export function allOf(...needs: readonly (Outcome | boolean)[]): Outcome {
  * - The caller sets `mustFit`, which requires the result to be within the quota.
  * - The change is a multipart upload, which frees the replaced file's space only on completion.
  * - Two files have the same content, so the pool may have counted them only once.
- * Source: docs/versions.md
+ * Source: docs/buckets.md
  */
 export function byQuota(
   model: Model,

@@ -1,4 +1,4 @@
-// Logs login attempts. Operators match these lines with fail2ban (docs/login.md), so the event
+// Logs login attempts. Operators match these lines with fail2ban (docs/keys.md), so the event
 // names must not change, and the address must come before any text that a client controls.
 
 import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
