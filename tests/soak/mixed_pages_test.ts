@@ -23,9 +23,9 @@ Deno.test("an old node follows shares, and stays a member beside the new pages",
     const body = new URLSearchParams({ url: "http://127.0.0.1:9/" });
     assert.equal((await admin("POST /ui/settings/notify", { body })).status, 303);
     const { id } = await old.json("/api/status");
-assert.equal((await admin(`GET /ui/node/${page}?node=${id}`)).status, 200);
-}
-
+    for (const page of ["log", "settings"]) {
+      assert.equal((await admin(`GET /ui/node/${page}?node=${id}`)).status, 200);
+    }
 
     const keyOf = async (name: string): Promise<string> => {
       await admin("POST /api/users", { body: { name, displayName: name.toUpperCase() } });
