@@ -1,4 +1,4 @@
-# What somebody should look at, by the codes of docs/monitoring.md. Every node reports the problems
+# What somebody should look at, by the codes of docs/problems.md. Every node reports the problems
 # of the whole pool, so the rules take the highest value. alerts_test.yml has an example of each.
 groups:
   - name: skyring

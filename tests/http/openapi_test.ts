@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import * as v from "valibot";
 import { pathsOf } from "../../server/api/rest/openapi.ts";
+import { routeDetails } from "../../server/api/rest/route_details.ts";
 import type { Operation } from "../../server/api/app/routes.ts";
 import { openSetNodes } from "../unit/server/engine/files/sets/set_nodes.ts";
 import { ssoId, ssoRecords } from "../../server/engine/access/people/account_records.ts";
@@ -272,4 +273,7 @@ Deno.test("/api/docs shows every operation with its fields", async () => {
   assert.match(page, /items\[\]\.replicas\.wanted/);
   assert.match(page, /<td>body<\/td><td><code>setCount<\/code>/);
   assert.match(page, /integer from 1 to 1000/);
+  assert.match(page, /<p>Cursors survive restarts/);
+  const routes = new Set<string>(app.operations.map(({ at }) => at));
+  assert.deepEqual(Object.keys(routeDetails).filter((at) => !routes.has(at)), []);
 });

@@ -14,7 +14,7 @@ import { makeReferencePages } from "./reference_pages.ts";
 const pages = readPages();
 const textOf = (path: string) => pages.find((page) => page.path === path)?.text ?? "";
 
-Deno.test("the pages of commands and settings are what `deno task docs` makes", async () => {
+Deno.test("the reference pages are what `deno task docs` makes", async () => {
   for (const { path, text } of await makeReferencePages()) {
     assert.equal(textOf(path), text, `${path} is out of date: run deno task docs`);
   }

@@ -1,4 +1,4 @@
-// Makes docs/commands.md and docs/settings.md from the tables that the program itself reads, so the
+// Makes the reference pages of docs/ from the tables that the program itself reads, so the
 // manual cannot differ from `--help`.
 
 import { execFile } from "node:child_process";
@@ -11,6 +11,7 @@ import { verbGroups } from "../../server/command/command.ts";
 import { verbs } from "../../server/apps/cli/verb_table.ts";
 import { type Setting, settingTable } from "../../server/apps/launch/setting_table.ts";
 import { type Page, root } from "./pages.ts";
+import { problemRows, workerRows } from "./problem_tables.ts";
 
 const exitMeanings: Readonly<Record<keyof typeof exitCodes, string>> = {
   done: "success",
@@ -22,11 +23,12 @@ const exitMeanings: Readonly<Record<keyof typeof exitCodes, string>> = {
   interrupted: "interrupted by Ctrl-C",
 };
 
-/** Both pages, as `deno fmt` writes them. */
+/** All generated pages, as `deno fmt` writes them. */
 export function makeReferencePages(): Promise<Page[]> {
   return Promise.all([
     commandsPage().then((text) => finished("docs/commands.md", text)),
     finished("docs/settings.md", settingsPage()),
+    finished("docs/problems.md", problemsPage()),
   ]);
 }
 
@@ -135,6 +137,23 @@ and trailing spaces, are ignored.
 ## All settings
 
 ${entries.join("\n")}
+`;
+}
+
+function problemsPage(): string {
+  return `# Problems and workers
+
+## Problems
+
+The [health report](monitoring.md) uses these codes, and suggests a fix with each problem.
+
+${table(["code", "severity", "meaning"], problemRows())}
+
+## Workers
+
+\`skyring workers\` shows the state of a node's background tasks.
+
+${table(["worker", "task"], workerRows())}
 `;
 }
 

@@ -7,6 +7,7 @@ import { descriptionAnswer } from "../../../shared/api/node_answers.ts";
 import { jsonResponse } from "../http/responses.ts";
 import { type App, type Operation, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
+import { routeDetails } from "./route_details.ts";
 
 /** Adds the route. */
 export function routeOpenapi(app: App, services: Services): void {
@@ -104,6 +105,7 @@ function operationObject(
   ]);
   return {
     summary,
+    description: routeDetails[operation.at]?.replace(/^ +/gm, ""),
     ...(operation.access === "public" ? { security: [] } : {}),
     parameters: parametersOf(operation),
     ...requestBodyOf(operation),

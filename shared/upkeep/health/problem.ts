@@ -1,5 +1,5 @@
 // What can be wrong with a pool: the codes, and the report that lists them. Codes are part of the
-// API, and alert rules use them. So a code is never renamed, and docs/monitoring.md explains each.
+// API, and alert rules use them. So a code is never renamed, and docs/problems.md explains each.
 
 /**
  * `critical`: requests fail now. `warning`: they work, but somebody must act. `info`: the pool is

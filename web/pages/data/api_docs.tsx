@@ -9,6 +9,7 @@ export interface DocsOperation {
   readonly method: string;
   readonly path: string;
   readonly summary: string;
+  readonly paragraphs: readonly string[];
   readonly rows: readonly DocsRow[];
 }
 
@@ -62,12 +63,13 @@ export function ApiDocsPage(
 }
 
 function Operation({ operation }: { readonly operation: DocsOperation }) {
-  const { method, path, summary, rows } = operation;
+  const { method, path, summary, paragraphs, rows } = operation;
   return (
     <details class="block-s">
       <summary>
         <code>{method} {path}</code> {summary}
       </summary>
+      {paragraphs.map((text) => <p>{text}</p>)}
       {rows.length > 0 && (
         <Table
           label={`${method} ${path}`}

@@ -32,6 +32,7 @@ const documentShape = v.object({
       v.string(),
       v.object({
         summary: v.string(),
+        description: v.optional(v.string()),
         parameters: v.array(v.object({ name: v.string(), in: v.string(), schema })),
         requestBody: v.optional(v.object({ content }), { content: {} }),
         responses: v.record(v.string(), v.object({ content })),
@@ -78,7 +79,8 @@ export function docsOf(document: unknown): DocsView {
         ...rowsOf("body", requestBody.content, schemas),
         ...answersOf(responses).flatMap(([status, types]) => rowsOf(status, types, schemas)),
       ];
-      group?.operations.push({ method: method.toUpperCase(), path, summary, rows });
+      const paragraphs = operation.description?.split("\n\n") ?? [];
+      group?.operations.push({ method: method.toUpperCase(), path, summary, paragraphs, rows });
     }
   }
   return groups.filter(({ operations }) => operations.length > 0);

@@ -306,7 +306,7 @@ function withBackup(report: Partial<BackupReport>): PoolFacts {
 
 Deno.test("every code has a row in the table above, and in the manual", async () => {
   const manual = await Deno.readTextFile(
-    new URL("../../../../../docs/monitoring.md", import.meta.url),
+    new URL("../../../../../docs/problems.md", import.meta.url),
   );
   const tried = new Set(table.flatMap(([, codes]) => codes.split(" ")));
   for (const code of problemCodes) {

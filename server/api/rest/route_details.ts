@@ -1,0 +1,68 @@
+// The protocol rules that a route's summary and schemas cannot express, for the API reference.
+
+import type { Operation } from "../app/routes.ts";
+
+/** Plain text for each route that needs it. A blank line separates paragraphs. */
+export const routeDetails: Readonly<Record<Operation["at"], string>> = {
+  "POST /api/uploads": `Stores up to 64 files in up to 4 MiB. The first line of the body is JSON
+    such as {"files": [{"name": "a.txt", "size": 2}]}, and the concatenated contents follow. A
+    file's optional "query" and "headers" are objects, and work as in PUT /api/files/NAME. Each file
+    succeeds or fails independently. If the body's length does not match the list, nothing is
+    stored.`,
+  "PUT /api/files/*": `For the erasure code k+m, "need" is k and "replicas" is m+1. Without "need",
+    "replicas" is a number of full copies, unless it equals the storage policy's own value, in which
+    case the policy applies. ?from=CID&like=OTHER copies a file, and stores it like the file OTHER.
+    To rename, use POST /api/moves: ?from=CID&formerly=OLD counts toward the quota as a copy while
+    an earlier rename of the same content has not deleted its old name.`,
+  "PATCH /api/files/*": `If the conversion times out after a minute, repeat the request to resume
+    it.`,
+  "GET /api/files/*": `"at" selects an earlier time. ?view=thumbnail returns a small JPEG or PNG, or
+    404 if there is none.`,
+  "PUT /api/policies/*": `{"need": 4, "replicas": 3} selects the code 4+2; for copies, "need" is 1.
+    With ?dry-run=1, the response has only the plan. A plan with warnings fails with 409 unless you
+    add ?force=1. A code that needs more nodes than the pool has cannot be forced.`,
+  "POST /api/trash": `Files that a newer link or public access would expose are skipped, and listed
+    in "unconfirmed", unless you add ?confirm=1. "taken" lists them too, along with the files whose
+    names are in use.`,
+  "POST /api/parts": `Only "name" is required. "partBytes" is a multiple of 1 MiB (default 16 MiB),
+    and every part but the last must have that size. With "size", a file that would not fit is
+    rejected immediately. Set "key" to a unique string to make this request safe to retry. Send
+    conditions such as If-Match both here and on completion; only the second check is atomic with
+    the write. If an error has the field "sendWhole", use a single PUT: the top-level folder's name
+    is too long, or its quota cannot hold both the parts and the old file.
+
+    Only the credentials that started an upload can continue it, but other S3 keys for the bucket
+    can list and abort it. Parts count toward the quota immediately. An idle upload is deleted after
+    a day, or after 15 minutes if its owner needs the space for a new one.
+
+    For the upload link /s/ABC/, use /s/parts/ABC instead. There, "size" is required, parts cannot
+    be listed, and other visitors must not be able to guess your "key".`,
+  "PATCH /api/parts/:id/:number": `Sends a part in pieces, each with a Content-Length. After the
+    first, add ?after=CID from the previous response. A mismatch returns 412 with the part's current
+    "cid" and "size".
+
+    To copy unchanged bytes from the same positions in the old file, add
+    ?base=CID&keep=0-1048575,2097152-16777215, with up to 64 inclusive ranges of the part. POST
+    /api/parts returns "base" if you may read that file. Send the other bytes in order, without a
+    digest header, and verify the returned CID. After a 412, the old file has changed, so send the
+    whole part.`,
+  "GET /api/changes": `"more" means that another page is ready. "renames" lists folder renames, with
+    a null "movedAt" until each finishes; a folder that you cannot access is null. The moved files
+    are in "items" too. To protect an upload, move or file deletion from a folder rename, send your
+    cursor in the header Skyring-Unless-Renamed; after a 412, read the changes and retry. That check
+    can miss a simultaneous rename.
+
+    Cursors survive restarts. The "reason" of a 410 is "scope" if the prefix or your permissions
+    under it changed. It is "history" after 250,000 changes (fewer with long names), or if the node
+    lost its record of them. It is "node" if the cursor's node is offline; you first get 503 for 10
+    seconds, or up to two minutes for a large prefix.`,
+  "GET /health": `To tell a slow request from a frozen node, send that request with the header
+    Skyring-Request: ID, using any random ID, and this one with Skyring-Pending: ID. The response
+    has Skyring-Pending: true while the node is working on it.`,
+  "GET /api/health": `A problem's "files" lists up to ten unreadable files known to this node.
+    "forget" lists the nodes that you can forget if their disks are lost, and is empty on a node
+    that is cut off from the majority. "room" is in bytes of file content, and its "limitedBy" names
+    a node whose size limits the pool.`,
+  "POST /login": `With a second factor, send "code" with either "name" and "password", or the
+    "challenge" from the 401 response to those.`,
+};
