@@ -3,6 +3,11 @@
 import * as v from "valibot";
 import { answer, bytes, cid, count, link, listOf, text, texts, time } from "./fields.ts";
 
+const runningJob = v.pipe(
+  v.optional(v.object({ id: text, done: count, total: count })),
+  v.description("The job that is still running, with its progress in files"),
+);
+
 const content = {
   cid,
   size: bytes,
@@ -105,6 +110,7 @@ export const trashDoneAnswer = answer(
     foreign: v.optional(
       v.pipe(count, v.description("Files kept because the caller does not own their folder")),
     ),
+    job: runningJob,
   }),
 );
 
@@ -136,10 +142,7 @@ export const operationFields = {
     v.description("The total number of failures, if `stayed` is truncated"),
   ),
   isDone: v.pipe(v.boolean(), v.description("If false, repeat the request to wait for completion")),
-  job: v.pipe(
-    v.optional(v.object({ id: text, done: count, total: count })),
-    v.description("The job that is still running, with its progress in files"),
-  ),
+  job: runningJob,
 };
 
 /** The result of a move, or its progress. */

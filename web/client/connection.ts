@@ -60,8 +60,6 @@ export interface Ask extends CallOptions {
   readonly isCleanup?: boolean;
   /** Nodes that have failed this caller. They are asked again only when there is no other. */
   readonly except?: readonly string[];
-  /** Sends the request to this base URL only, without failover. */
-  readonly onlyBase?: string;
   /** How another request for the same change has failed before. */
   readonly doubt?: SkyringError;
 }
@@ -92,8 +90,6 @@ export interface WholeAnswer {
 export interface JsonAnswer {
   readonly value: Readonly<Record<string, unknown>>;
   readonly headers: Headers;
-  /** The base URL of the node that responded. */
-  readonly base: string;
 }
 
 /** A connection to the nodes at `urls`. @throws {SkyringError} bad_setting, for a bad URL */
@@ -135,9 +131,9 @@ export function connect(urls: readonly string[], options: ConnectionOptions): Co
       (await askWith(asked, { method, path, isWhole: false })).response,
     askWhole,
     askJson: async (method, path, asked) => {
-      const { response, bytes, base } = await askWhole(method, path, asked);
+      const { response, bytes } = await askWhole(method, path, asked);
       const text = new TextDecoder().decode(bytes);
-      return { value: objectOf(text, response.url), headers: response.headers, base };
+      return { value: objectOf(text, response.url), headers: response.headers };
     },
   };
 }
@@ -173,13 +169,13 @@ export function bothOf(one?: AbortSignal, other?: AbortSignal): AbortSignal | un
   return either.signal;
 }
 
-async function askAny(nodes: Nodes, given: Request): Promise<WholeAnswer & { base: string }> {
+async function askAny(nodes: Nodes, given: Request): Promise<WholeAnswer> {
   const giveUpAt = performance.now() + (given.patienceMs ?? 10_000);
   const request = withKey(given);
   let doubt = given.doubt && mayHaveHappened(given.doubt) ? given.doubt : undefined;
   for (;;) {
     let last: Failure | undefined;
-    const bases = request.onlyBase ? [request.onlyBase] : nodes.inOrder(request.except);
+    const bases = nodes.inOrder(request.except);
     for (const base of bases) {
       // A request's timeout is normally extended while the node reports that it is still working.
       // But a node with a hung disk reports that too. Extend a read's timeout only if no other node
@@ -188,7 +184,7 @@ async function askAny(nodes: Nodes, given: Request): Promise<WholeAnswer & { bas
       const answer = await askOne(base, request, { mayExtend });
       if ("response" in answer) {
         nodes.answered(base);
-        return { ...answer, base };
+        return answer;
       }
       if (!mayRepeat(request, answer.error)) throw settled(answer.error, doubt);
       if (!isRead(request) && mayHaveHappened(answer.error)) doubt = answer.error;

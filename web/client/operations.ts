@@ -34,14 +34,15 @@ interface OperationRequest<Read> extends CallOptions {
   readonly onAnswer: (answer: Read) => void;
 }
 
-const waitMs = 1_000;
+/** How long a node waits for a job before it responds with the progress. */
+export const jobWaitMs = 1_000;
 
 /** Runs an operation. @returns the last answer; undefined if the node does not know the route */
 export async function runAtNode<Read extends Answer>(
   connection: Connection,
   { method, path, query, read, onAnswer, ...request }: OperationRequest<Read>,
 ): Promise<Read | undefined> {
-  const search = new URLSearchParams({ ...query, wait: String(waitMs) });
+  const search = new URLSearchParams({ ...query, wait: String(jobWaitMs) });
   for (;;) {
     let answer: Read;
     try {

@@ -9,8 +9,6 @@ const pageSize = 1_000;
 export interface Page {
   readonly items: readonly unknown[];
   readonly headers: Headers;
-  /** The base URL of the node that responded. */
-  readonly base: string;
   /** In a list of an earlier time: the names that it cannot tell. */
   readonly unknown?: unknown;
   readonly withheld?: unknown;
@@ -28,12 +26,12 @@ export async function* pagesOf(
   do {
     const search = new URLSearchParams({ limit: String(pageSize), ...asked });
     if (typeof cursor === "string") search.set("cursor", cursor);
-    const { value, headers, base } = await connection.askJson("GET", `${route}?${search}`, call);
+    const { value, headers } = await connection.askJson("GET", `${route}?${search}`, call);
     const { items, next } = value;
     if (!Array.isArray(items)) {
       throw new SkyringError("bad_message", "Cannot read the response: it is not a list");
     }
-    yield { items, headers, base, unknown: value["unknown"], withheld: value["withheld"] };
+    yield { items, headers, unknown: value["unknown"], withheld: value["withheld"] };
     cursor = next;
   } while (typeof cursor === "string");
 }

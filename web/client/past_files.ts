@@ -8,6 +8,7 @@ import {
   versionsShape,
 } from "../../shared/api/file_answers.ts";
 import { readShape } from "./answer_shape.ts";
+import type { JobProgress } from "./operations.ts";
 
 const fields = [
   "size",
@@ -41,6 +42,7 @@ const trashChangeShape = fieldsOf(trashDoneAnswer, [
   "held",
   "foreign",
   "next",
+  "job",
 ]);
 
 /** A version that was replaced or deleted. Size in bytes, times in ms since the epoch. */
@@ -105,7 +107,9 @@ export function readDeleted(value: unknown): DeletedFile {
   return readShape(deletedShape, value);
 }
 
-/** One page of a change, and where the next one begins. @throws {SkyringError} bad_message */
-export function readTrashChange(value: unknown): TrashChange & { readonly next: string | null } {
+/** One page of a change, or its running job. @throws {SkyringError} bad_message */
+export function readTrashChange(
+  value: unknown,
+): TrashChange & { readonly next: string | null; readonly job?: JobProgress | undefined } {
   return readShape(trashChangeShape, value);
 }

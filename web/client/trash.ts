@@ -2,10 +2,10 @@
 
 import { restoreObstaclesAnswer } from "../../shared/api/file_answers.ts";
 import { allFieldsOf } from "../../shared/api/fields.ts";
-import { hasCode, SkyringError, undefinedIf } from "../../shared/base/errors.ts";
 import { readShape } from "./answer_shape.ts";
-import type { Ask, CallOptions, Connection } from "./connection.ts";
+import type { CallOptions, Connection } from "./connection.ts";
 import type { NameCipher } from "./hidden_names.ts";
+import { type JobProgress, jobWaitMs } from "./operations.ts";
 import { pagesOf } from "./pages.ts";
 import { type DeletedFile, readDeleted, readTrashChange, type TrashChange } from "./past_files.ts";
 import { type Doubts, doubtsOf } from "./file_info.ts";
@@ -17,6 +17,11 @@ const filesAtOnce = 200;
 export interface TrashOptions extends CallOptions {
   /** Called with the number of files that are done. */
   readonly onProgress?: (files: number) => void;
+  /**
+   * Lets the node run a large change as a job, which continues after an abort. Called with the
+   * progress of that job, instead of `onProgress`.
+   */
+  readonly onJob?: (job: JobProgress) => void;
   /** Also restores the files that a newer link or public access would show. */
   readonly confirm?: boolean | undefined;
   /** Restores only the files that were deleted by the operation with this ID. */
@@ -28,14 +33,6 @@ function hiddenPrefix(names: NameCipher | undefined, prefix: string): string {
   const folder = prefix.slice(0, prefix.lastIndexOf("/") + 1);
   if (names === undefined) return prefix;
   return folder === "" ? "" : `${names.hide(folder.slice(0, -1))}/`;
-}
-
-/** Rethrows an undo's error, with a clearer message if the node is too old to have the route. */
-function explainMissingUndo(cause: unknown): never {
-  if (!hasCode(cause, "not_found") || cause.message !== "Cannot find that path") throw cause;
-  const text = "Cannot undo the deletion: the request reached a node older than 0.7.0. " +
-    "Try again, or upgrade all nodes";
-  throw new SkyringError("not_found", text, { cause });
 }
 
 /** The trash of a pool. All methods throw SkyringError, or the reason of an abort. */
@@ -66,27 +63,16 @@ export class Trash {
   }
 
   /** Restores all deleted files below a folder (`DIR/`), or all of them. */
-  async restore(folder = "", options: TrashOptions = {}): Promise<TrashChange> {
-    const { operation, signal } = options;
-    if (operation === undefined) return await this.#changeAll("POST", folder, options);
-    // A 0.6.0 node cannot undo a deletion by its operation ID, and omits those IDs from the trash
-    // listing. So send the undo to a node whose listing contains the ID.
-    const query = { prefix: hiddenPrefix(await this.#names(), folder) };
-    for await (const page of pagesOf(this.#connection, "/api/trash", { signal, query })) {
-      if (!page.items.some((item) => readDeleted(item).operation === operation)) continue;
-      return await this.#changeAll("POST", folder, { ...options, onlyBase: page.base })
-        .catch(explainMissingUndo);
-    }
-    return { files: 0, bytes: 0, taken: [] };
+  restore(folder = "", options: TrashOptions = {}): Promise<TrashChange> {
+    return this.#changeAll("POST", folder, options);
   }
 
   /** The links and public access that would newly show a content deleted or replaced at a time. */
   async obstacles(name: string, at: number, call: CallOptions = {}): Promise<readonly string[]> {
     const query = { name: (await this.#names())?.hide(name) ?? name, at: String(at) };
     const path = `/api/trash/obstacles?${new URLSearchParams(query)}`;
-    // Nodes of 0.5.0 do not have the route.
-    const answer = await undefinedIf("not_found", this.#connection.askJson("GET", path, call));
-    return answer ? readShape(allFieldsOf(restoreObstaclesAnswer), answer.value).obstacles : [];
+    const { value } = await this.#connection.askJson("GET", path, call);
+    return readShape(allFieldsOf(restoreObstaclesAnswer), value).obstacles;
   }
 
   /** Permanently deletes those of these files that the caller may purge. */
@@ -97,21 +83,25 @@ export class Trash {
   async #changeAll(
     method: "POST" | "DELETE",
     folder: string,
-    { onProgress, confirm, operation, ...call }: TrashOptions & Pick<Ask, "onlyBase">,
+    { onProgress, onJob, confirm, operation, ...call }: TrashOptions,
   ): Promise<TrashChange> {
     const names = await this.#names();
     const prefix = hiddenPrefix(names, folder);
     const shown = (name: string): string => names?.show(name) ?? name;
     let all: TrashChange = { files: 0, bytes: 0, taken: [] };
-    let cursor: string | null = null;
-    do {
-      const search = new URLSearchParams({ prefix, limit: String(filesAtOnce) });
-      if (cursor !== null) search.set("cursor", cursor);
-      if (operation !== undefined) search.set("operation", operation);
-      if (confirm) search.set("confirm", "1");
+    const search = new URLSearchParams({ prefix, limit: String(filesAtOnce) });
+    if (operation !== undefined) search.set("operation", operation);
+    if (confirm) search.set("confirm", "1");
+    if (onJob) search.set("wait", String(jobWaitMs));
+    for (;;) {
       const path = `/api/trash${operation === undefined ? "" : "/undo"}?${search}`;
       const { value } = await this.#connection.askJson(method, path, call);
       const { next, files, bytes, taken, held = 0, foreign = 0, ...page } = readTrashChange(value);
+      if (page.job !== undefined) {
+        onJob?.(page.job);
+        search.set("job", page.job.id);
+        continue;
+      }
       const unconfirmed = [...all.unconfirmed ?? [], ...(page.unconfirmed ?? []).map(shown)];
       const obstacles = [...new Set([...all.obstacles ?? [], ...page.obstacles ?? []])];
       const [allHeld, allForeign] = [(all.held ?? 0) + held, (all.foreign ?? 0) + foreign];
@@ -124,8 +114,8 @@ export class Trash {
         taken: [...all.taken, ...taken.map(shown)],
       };
       onProgress?.(all.files);
-      cursor = next;
-    } while (cursor !== null);
-    return all;
+      if (next === null) return all;
+      search.set("cursor", next);
+    }
   }
 }

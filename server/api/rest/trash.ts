@@ -1,5 +1,5 @@
 // Replaced and deleted files over HTTP: the versions of a name, and the trash. A change of many
-// files ends after a page, and the answer says where to go on.
+// files handles one page per request, or runs as a job if the client offers to `wait` for one.
 
 import {
   deletedListAnswer,
@@ -9,19 +9,23 @@ import {
 } from "../../../shared/api/file_answers.ts";
 import { isOn, type Shaped, text, time } from "../../../shared/api/fields.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
+import { isOlderRelease } from "../../../shared/base/version.ts";
+import { assertNoFailure } from "../../../shared/files/tally.ts";
 import { mtimeMax } from "../../../shared/files/file_attributes.ts";
-import type { DeletedFile, Pool, TrashCursor } from "../../engine/files/pool.ts";
+import type { Pool, TrashCursor } from "../../engine/files/pool.ts";
 import {
   changeOnePage,
   parseTrashCursor,
   trashCursorText,
 } from "../../engine/jobs/bulk/trash_pages.ts";
-import { RestoreAccess } from "../../engine/jobs/folders/restore_access.ts";
+import type { Outcome } from "../../engine/jobs/folders/operations.ts";
+import { RestoreAccess, WithheldFiles } from "../../engine/jobs/folders/restore_access.ts";
 import { assertMay } from "../../engine/access/people/guarded_pool.ts";
 import { urlOf } from "../http/plain_request.ts";
 import { encodeCursor, pageOf, queryInteger } from "../http/requests.ts";
 import { type JsonResponse, jsonResponse } from "../http/responses.ts";
 import { staleHeader } from "./file_pull.ts";
+import { runOrFollow, waitQuery } from "./operation_answers.ts";
 import { type App, pageQuery, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 
@@ -43,21 +47,19 @@ export function routeTrash(app: App, services: Services): void {
     },
   });
   route(app, "POST /api/trash", {
-    summary: "Restores files from the trash, one page of results per request",
+    summary: "Restores files from the trash, by page or as a job",
     access: "member",
-    query: { prefix: text, confirm: isOn, operation: text, ...pageQuery },
+    query: { prefix: text, confirm: isOn, operation: text, ...pageQuery, ...waitQuery },
     gives: trashDoneAnswer,
-    handle: ({ req }) => restorePage(services, req.raw),
+    handle: ({ req }) => changeTrash(services, req.raw),
   });
-  // A 0.6.0 node ignores `operation` in POST /api/trash, and restores every file under the prefix.
-  // It answers this path with 404, so clients can safely send it through a load balancer.
   route(app, "POST /api/trash/undo", {
-    summary: "Restores the files that one `operation` deleted, one page of results per request",
+    summary: "Restores the files that one `operation` deleted, by page or as a job",
     access: "member",
-    query: { prefix: text, confirm: isOn, operation: text, ...pageQuery },
+    query: { prefix: text, confirm: isOn, operation: text, ...pageQuery, ...waitQuery },
     gives: trashDoneAnswer,
     handle: ({ req }) => {
-      if (operationIn(req.raw) !== undefined) return restorePage(services, req.raw);
+      if (operationIn(req.raw) !== undefined) return changeTrash(services, req.raw);
       throw new SkyringError("bad_setting", "Cannot undo a deletion: operation is required");
     },
   });
@@ -74,15 +76,11 @@ export function routeTrash(app: App, services: Services): void {
     },
   });
   route(app, "DELETE /api/trash", {
-    summary: "Permanently deletes files from the trash, one page of results per request",
+    summary: "Permanently deletes files from the trash, by page or as a job",
     access: "member",
-    query: { prefix: text, ...pageQuery },
+    query: { prefix: text, ...pageQuery, ...waitQuery },
     gives: trashDoneAnswer,
-    handle: async ({ req: { raw } }) => {
-      const page = { ...trashPage(raw), purger: services, signal: raw.signal };
-      const done = await changeOnePage(pool, { ...page, kind: "purge" });
-      return jsonResponse({ ...done, next: wireCursor(done.next) });
-    },
+    handle: ({ req }) => changeTrash(services, req.raw),
   });
 }
 
@@ -112,29 +110,51 @@ function trashPage({ url }: Request) {
   return { prefix, limit, after: parseTrashCursor(after) };
 }
 
-/** Programs that know nothing of `confirm` find the withheld files in `taken`, and report them. */
-async function restorePage(services: Services, request: Request) {
-  const access = new RestoreAccess(services);
-  const [unconfirmed, obstacles] = [new Array<string>(), new Set<string>()];
-  const isWithheld = async ({ name, deletedAt }: DeletedFile): Promise<boolean> => {
-    const found = await access.obstacles(name, deletedAt);
-    for (const obstacle of found) obstacles.add(obstacle);
-    if (found.length > 0) unconfirmed.push(name);
-    return found.length > 0;
-  };
+/** Restores (POST) or purges (DELETE) deleted files. */
+async function changeTrash(services: Services, request: Request) {
+  const { url, method, signal } = request;
+  const page = trashPage(request);
+  const isRestore = method === "POST";
+  const change = {
+    kind: isRestore ? "restore" : "purge",
+    prefix: page.prefix,
+    operation: isRestore ? operationIn(request) : undefined,
+    isConfirmed: urlOf(request).searchParams.get("confirm") === "1",
+    listsSkipped: isRestore,
+  } as const;
+  if (await usesJob(services, request)) {
+    return jsonResponse(jobFields(await runOrFollow(services, { url, operation: change })));
+  }
+  const withheld = new WithheldFiles(services, change);
   const done = await changeOnePage(services.pool, {
-    ...trashPage(request),
-    kind: "restore",
-    operation: operationIn(request),
-    signal: request.signal,
-    isWithheld: new URL(request.url).searchParams.get("confirm") === "1" ? undefined : isWithheld,
+    ...page,
+    ...change,
+    signal,
+    purger: services,
+    isWithheld: withheld.check,
   });
-  return jsonResponse({
-    ...done,
-    taken: [...done.taken, ...unconfirmed],
-    ...unconfirmed.length > 0 && { unconfirmed, obstacles: [...obstacles] },
-    next: wireCursor(done.next),
-  });
+  return jsonResponse({ ...done, ...withheld.addTo(done.taken), next: wireCursor(done.next) });
+}
+
+async function usesJob({ pool, nodes }: Services, request: Request): Promise<boolean> {
+  const query = urlOf(request).searchParams;
+  if (query.has("job")) return true;
+  if (!query.has("wait") || query.has("cursor")) return false;
+  // A node of 0.7.0 would treat a poll as a new request. If it took the job over, it would also
+  // restore the files that need a confirmation.
+  const isUpgraded = nodes().every(({ state, version }) =>
+    state === "left" || isOlderRelease("0.7.0", { than: version })
+  );
+  // A single page is not worth a job's record.
+  return isUpgraded && (await pool.deleted({ ...trashPage(request), fresh: true })).next !== null;
+}
+
+/** Clients add up the counts, so only the last response has them. */
+function jobFields({ isDone, job, stayed, files, bytes, held, foreign = 0, skipped }: Outcome) {
+  if (!isDone) return { files: 0, bytes: 0, taken: [], next: null, job };
+  assertNoFailure(stayed);
+  const kept = { ...held > 0 && { held }, ...foreign > 0 && { foreign } };
+  return { files, bytes, taken: [], ...skipped, ...kept, next: null };
 }
 
 function wireCursor(next: TrashCursor | null): string | null {

@@ -1,5 +1,5 @@
 // `rm`: moves files and folders to the trash. A node deletes a folder as a job. The command deletes
-// file by file only if names are hidden, or if the node is of release 0.5.0.
+// file by file only if names are hidden.
 
 import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { formatCount } from "../../../../shared/base/units.ts";
@@ -209,8 +209,7 @@ async function warnOfLinks({ client, terminal }: Command, names: readonly string
     }
   } catch (error) {
     if (!(error instanceof SkyringError)) throw error;
-    // Warn only about temporary failures. The link lookup always fails with a restricted key or on
-    // a node older than 0.7.0.
+    // Warn only about temporary failures. The link lookup always fails with a restricted key.
     if (error.retriable) terminal.warn(`cannot check for links to these files: ${error.message}`);
   }
   for (const { id, names, follow } of links.values()) {

@@ -20,7 +20,7 @@ import {
   restoreKept,
   wasReplacedAt,
 } from "./kept_versions.ts";
-import { startProgress } from "../../../command/progress.ts";
+import { withJobProgress } from "../../../command/job_progress.ts";
 import { agrees, someOf } from "../../../command/question.ts";
 import { readTime, timeOf } from "../../../command/read_time.ts";
 import { checkedName, incompleteListing } from "../../../command/remote_file.ts";
@@ -266,8 +266,8 @@ async function restoreBelow(
   const missing = expected - done.files - done.taken.length;
   if (missing > 0) {
     const text = `Cannot find ${formatCount(missing, "file")} of that deletion in the trash. ` +
-      "Files that were since restored, replaced, moved or purged are skipped, as are those " +
-      "deleted through a node of 0.6.0; check with `skyring trash`";
+      "Files that were since restored, replaced, moved or purged are skipped; " +
+      "check with `skyring trash`";
     throw new CliFailure(exitCodes.failed, text);
   }
   return done.taken.length === 0 ? undefined : exitCodes.failed;
@@ -283,13 +283,11 @@ async function acceptsWarnings(
 }
 
 /** Shows how many files are done. */
-async function withCount<T>(
-  { terminal, now }: Command,
-  change: (options: TrashOptions) => Promise<T>,
-): Promise<T> {
-  const progress = startProgress({ label: "0 files", total: undefined, terminal, now });
-  const onProgress = (files: number) => progress.label(formatCount(files, "file"));
-  return await change({ onProgress }).finally(progress.end);
+function withCount<T>(command: Command, change: (options: TrashOptions) => Promise<T>): Promise<T> {
+  return withJobProgress(
+    command,
+    (show) => change({ onJob: show, onProgress: (done) => show({ done }) }),
+  );
 }
 
 /** Asks before files go for good. @throws {CliFailure} when there are none, or the answer is no */

@@ -31,6 +31,13 @@ export interface FolderWork extends Work {
   readonly wholePool: Pool;
 }
 
+/** The files that a restore skipped. Those that need a confirmation are in both lists. */
+export interface SkippedFiles {
+  readonly taken: string[];
+  readonly unconfirmed?: string[];
+  readonly obstacles?: string[];
+}
+
 /** What has become of the attachments of the folders, as far as the caller may know them. */
 export interface Remarks {
   /** Of a move: one line for each attachment that has moved, and for each that was removed. */
@@ -42,6 +49,8 @@ export interface Remarks {
   readonly detached?: readonly Attachment[];
   readonly attached?: readonly Attachment[];
   readonly hasHidden?: boolean;
+  /** Of a restore: the files that it left in the trash. */
+  readonly skipped?: SkippedFiles;
 }
 
 /** One kind of operation. */
@@ -60,7 +69,9 @@ export interface OperationKind<Request, Planned extends Plan> {
   cancellationNote?(tally: Tally, plan: Planned): string | undefined;
   remarks?(
     ports: FolderPorts,
-    result: { readonly plan: Planned; readonly failed: number; readonly isRepeated: boolean },
+    result:
+      & { readonly plan: Planned; readonly isRepeated: boolean }
+      & Pick<Tally, "failed" | "shortfall">,
   ): Promise<Remarks>;
 }
 

@@ -217,11 +217,11 @@ export class Operations {
       this.#ports.portsOf(caller),
       new SharedRefresh(this.#ports.wholePool),
     );
+    const shortfall = progress?.tally.shortfall;
     const remarks = await retryBriefly(
-      async () => await kind?.remarks?.(ports, { plan, failed, isRepeated }),
+      async () => await kind?.remarks?.(ports, { plan, failed, shortfall, isRepeated }),
       "The job has finished, but its summary is not available yet",
     );
-    const shortfall = progress?.tally.shortfall;
     return {
       ...outcome,
       ...remarks,

@@ -13,6 +13,8 @@ import type { Caller } from "../../../../shared/access/people/rights.ts";
 import { attachmentsOf, type FolderPorts } from "./attachments.ts";
 import { someObstacles } from "./folder_renames.ts";
 import type { FolderLinks } from "./folder_links.ts";
+import type { SkippedFiles } from "./operation_kind.ts";
+import type { DeletedFile } from "../../files/pool.ts";
 
 /** The warning about an attachment that would open restored files. */
 export const appliesWords = "the restored files would be exposed";
@@ -55,6 +57,34 @@ export class RestoreAccess {
     return (await this.#last.attached)
       .filter(({ folder, showsSince = 0 }) => showsSince > leftAt && composed.startsWith(folder))
       .map((item) => warningAbout(item, { caller: this.#ports.caller, effect: appliesWords }));
+  }
+}
+
+/** Collects the deleted files that cannot be restored without a confirmation, and the reasons. */
+export class WithheldFiles {
+  readonly #access: RestoreAccess | undefined;
+  readonly #names: string[] = [];
+  readonly #obstacles = new Set<string>();
+
+  constructor(ports: FolderPorts, { isConfirmed }: { readonly isConfirmed?: boolean | undefined }) {
+    this.#access = isConfirmed ? undefined : new RestoreAccess(ports);
+  }
+
+  /** Returns whether a file must stay in the trash, and records it if so. */
+  readonly check = async ({ name, deletedAt }: DeletedFile): Promise<boolean> => {
+    const found = await this.#access?.obstacles(name, deletedAt) ?? [];
+    for (const obstacle of found) this.#obstacles.add(obstacle);
+    if (found.length > 0) this.#names.push(name);
+    return found.length > 0;
+  };
+
+  /** Adds the withheld files to `taken`, where programs that predate `confirm` look for them. */
+  addTo(taken: readonly string[]): SkippedFiles {
+    const unconfirmed = this.#names;
+    return {
+      taken: [...taken, ...unconfirmed],
+      ...unconfirmed.length > 0 && { unconfirmed, obstacles: [...this.#obstacles] },
+    };
   }
 }
 

@@ -12,8 +12,14 @@ import type { Pass } from "../bulk/runner.ts";
 import { purgeFiles } from "../bulk/purges.ts";
 import { entryOf, isLater, listPage, surveyRecent } from "../bulk/work.ts";
 import type { FolderPorts } from "./attachments.ts";
-import { type FolderWork, type OperationKind, type Plan, shownNames } from "./operation_kind.ts";
-import { assertNoObstacles, RestoreAccess } from "./restore_access.ts";
+import {
+  type FolderWork,
+  type OperationKind,
+  type Plan,
+  shownNames,
+  type SkippedFiles,
+} from "./operation_kind.ts";
+import { assertNoObstacles, WithheldFiles } from "./restore_access.ts";
 import { requireWhole } from "../../files/pool_reads.ts";
 
 /** Which part of the trash to restore, or to delete permanently. */
@@ -24,10 +30,17 @@ export interface TrashRequest extends TrashSelection {
   readonly includesVersions?: boolean | undefined;
   /** Of a restore: whether to continue although a newer link or public access would show files. */
   readonly isConfirmed?: boolean | undefined;
+  /**
+   * Of a restore: skips and lists the files that need a confirmation or whose names are in use.
+   * Nodes of 0.7.0 ignore this field, so they must not take such a job over.
+   */
+  readonly listsSkipped?: boolean | undefined;
 }
 
 /** The total only scales the progress bar. */
 const countedMax = 20_000;
+const skippedText =
+  "Some files stay in the trash: their names are in use, or they need a confirmation";
 
 interface TrashPlan extends Plan, TrashRequest {
   /** The newest record stamp below the prefix at the start. Absent in plans of 0.6.0. */
@@ -45,61 +58,75 @@ function trashKind(verb: string): TrashKind {
   return {
     verb,
     async plan({ ports, ports: { pool }, names }, request) {
-      const { kind, prefix, picks, since, by, operation, includesVersions } = request;
+      const { kind, prefix, picks, since, operation } = request;
       const { stale = false } = await pool.deleted({ prefix, limit: 1, fresh: true });
       if (kind === "restore") requireWhole({ stale });
-      if (kind === "restore" && !request.isConfirmed) {
-        assertNoObstacles("these files", await findObstacles(ports, request));
+      if (kind === "restore" && !request.isConfirmed && !request.listsSkipped) {
+        const { obstacles = [] } = await listSelected(ports, request);
+        assertNoObstacles("these files", obstacles);
       }
-      const total = picks === undefined && since === undefined
+      const total = (picks ?? since ?? operation) === undefined
         ? (await pool.trashSize(prefix)).files
         : (await readTrash(pool, { prefix, limit: countedMax })).files
           .filter(trashFilter(request)).length;
       return {
+        ...request,
         what: picks
           ? `${kind} ${shownNames(picks)} from the trash`
           : `${kind} the trash${prefix && ` of ${shownNames([prefix])}`}`,
         total,
         ...await surveyRecent(names, prefix),
-        kind,
-        prefix,
-        picks,
-        since,
-        by,
-        operation,
-        includesVersions,
       };
     },
-    passes: (work, plan) => [{
-      page: async (after) =>
-        trashCursorText(
-          await changeTrashPage(work, {
-            ...plan,
-            purger: work.ports,
-            // The share dialog asks for this purge, and does not mention holds.
-            obeysHolds: plan.includesVersions,
-            after: parseTrashCursor(after),
-            isLater(name) {
-              const entry = entryOf(work.names, name);
-              // A folder rename can bring in old deleted files while this job runs. The job must
-              // skip them, and only their records' write time shows that they are new.
-              return isLater(work, entry) || entry.changedAt > (plan.lastStamp ?? plan.begunAt);
-            },
-          }),
-        ),
-    }, ...plan.includesVersions ? [purgeVersions(work, plan)] : []],
+    passes: (
+      work,
+      plan,
+    ) => [trashPass(work, plan), ...plan.includesVersions ? [purgeVersions(work, plan)] : []],
+    // A job's record has no space for all skipped names, but the trash still lists them.
+    remarks: async (ports, { plan, shortfall }) =>
+      shortfall ? { skipped: await listSelected(ports, plan) } : {},
   };
 }
 
-async function findObstacles(ports: FolderPorts, request: TrashRequest): Promise<string[]> {
-  const [access, isSelected] = [new RestoreAccess(ports), trashFilter(request)];
-  const found = new Set<string>();
+function trashPass(work: FolderWork, plan: TrashPlan): Pass {
+  return {
+    async page(after) {
+      const withheld = new WithheldFiles(work.ports, plan);
+      const taken: string[] = [];
+      const next = await changeTrashPage(work, {
+        ...plan,
+        ...plan.listsSkipped && { isWithheld: withheld.check, onTaken: (name) => taken.push(name) },
+        purger: work.ports,
+        // The share dialog asks for this purge, and does not mention holds.
+        obeysHolds: plan.includesVersions,
+        after: parseTrashCursor(after),
+        isLater(name) {
+          const entry = entryOf(work.names, name);
+          // A folder rename can bring in old deleted files while this job runs. The job must
+          // skip them, and only their records' write time shows that they are new.
+          return isLater(work, entry) || entry.changedAt > (plan.lastStamp ?? plan.begunAt);
+        },
+      });
+      if (withheld.addTo(taken).taken.length > 0) work.tally.shortfall = skippedText;
+      return trashCursorText(next);
+    },
+  };
+}
+
+/** Lists the selected files that are in the trash, except those deleted after a job began. */
+async function listSelected(
+  ports: FolderPorts,
+  request: TrashRequest & Partial<TrashPlan>,
+): Promise<SkippedFiles> {
+  const [withheld, isSelected] = [new WithheldFiles(ports, request), trashFilter(request)];
+  const until = Math.max(request.begunAt ?? Infinity, request.lastStamp ?? 0);
+  const others: string[] = [];
   for await (const { items } of trashPages(ports.pool, request.prefix)) {
-    for (const { name, deletedAt } of items.filter(isSelected)) {
-      for (const obstacle of await access.obstacles(name, deletedAt)) found.add(obstacle);
+    for (const file of items.filter(isSelected)) {
+      if (file.deletedAt <= until && !await withheld.check(file)) others.push(file.name);
     }
   }
-  return [...found];
+  return withheld.addTo(others);
 }
 
 /** Purges the versions of current files that were replaced before the job began. */

@@ -1,0 +1,90 @@
+// Restores and purges of the trash that run as jobs.
+
+import assert from "node:assert/strict";
+import { SkyringClient } from "../../web/client/skyring_client.ts";
+import { until } from "../e2e/until.ts";
+import { type Office, withCommandLine, withOffice } from "./office.ts";
+
+/** Runs a test in a pool whose nodes report this release. */
+function withRelease(version: string, use: (office: Office) => Promise<void>): Promise<void> {
+  return withOffice(async (office) => {
+    const [node] = office.services.nodes();
+    const before = { ...node };
+    Object.assign(node, { version });
+    await use(office).finally(() => Object.assign(node, before));
+  });
+}
+
+async function putInTrash({ bob }: Office, names: string[], operation = "a"): Promise<void> {
+  for (const name of names) {
+    await bob(`PUT /api/files/${name}`, { body: "x" });
+    await bob(`DELETE /api/files/${name}?operation=${operation}`);
+  }
+}
+
+for (const [flag, method] of [["--restore", "restore"], ["--empty", "giveUp"]]) {
+  Deno.test(`\`trash ${flag}\` finishes on the node after Ctrl-C`, () =>
+    withRelease(
+      "0.8.0",
+      (office) =>
+        withCommandLine(office, async ({ run, interrupt, warnings }) => {
+          const { order, ports: { pool } } = office;
+          await putInTrash(office, Array.from({ length: 205 }, (_, index) => `bob/d${index}`));
+          const change = pool[method];
+          pool[method] = (...args) => {
+            interrupt();
+            return change(...args);
+          };
+          await assert.rejects(run("trash", flag, "bob"));
+          assert.match(warnings.join(), /continues in the pool/);
+          await until(
+            "an empty trash",
+            async () => (await order("GET /api/trash")).items.length === 0,
+          );
+          const { items: restored } = await order("GET /api/files?prefix=bob/d&limit=999");
+          assert.equal(restored.length, flag === "--restore" ? 205 : 0);
+        }),
+    ));
+}
+
+Deno.test("a restore job lists every skipped file, and exposes none without confirmation", () =>
+  withRelease("0.8.0", async (office) => {
+    const { bob, link, endpoint, ports: { pool } } = office;
+    // These names do not fit into the failures of a job's record.
+    const secrets = Array.from({ length: 205 }, (_, index) => `bob/d/${"s".repeat(90)}${index}`)
+      .sort();
+    await putInTrash(office, [...secrets, "bob/free", "bob/used"]);
+    await putInTrash(office, ["bob/other"], "b");
+    const [{ deletedAt }] = (await bob("GET /api/trash")).json.items;
+    await until("a later time", () => Date.now() > deletedAt + 5, { everyMs: 1 });
+    for (const name of ["d/new", "used/file"]) {
+      await bob(`PUT /api/files/bob/${name}`, { body: "" });
+    }
+    await link(bob, { kind: "folder", names: ["bob/d/"] });
+    const [{ restore }, polled] = [pool, Promise.withResolvers()];
+    pool.restore = (...args) => polled.promise.then(() => restore(...args));
+    const { trash } = new SkyringClient(endpoint, { token: bob.key.secret }).files;
+    const options = { operation: "a", onJob: polled.resolve };
+    const { files, taken, unconfirmed, obstacles } = await trash.restore("", options);
+    assert.equal((await polled.promise).total, 207);
+    assert.deepEqual([files, obstacles.length, unconfirmed.toSorted()], [1, 1, secrets]);
+    assert.deepEqual(taken.toSorted(), [...secrets, "bob/used"]);
+    const confirmed = await trash.restore("", { ...options, confirm: true });
+    assert.deepEqual(confirmed, { files: 205, bytes: 205, taken: ["bob/used"] });
+  }));
+
+Deno.test("a purge job counts the files that its caller may not purge", () =>
+  withRelease("0.8.0", async (office) => {
+    await putInTrash(office, ["bob/a", "bob/b"]);
+    await office.anna("DELETE /api/files/team/offers/a.txt");
+    const { json } = await office.bob("DELETE /api/trash?limit=1&wait=15000");
+    assert.deepEqual(json, { files: 2, bytes: 2, taken: [], foreign: 1, next: null });
+  }));
+
+Deno.test("a pool with a node of 0.7.0 restores one page per request", () =>
+  withRelease("0.7.0", async (office) => {
+    await putInTrash(office, ["bob/a", "bob/b", "bob/c"]);
+    assert.equal((await office.bob("POST /api/trash/undo")).status, 422);
+    const { json } = await office.bob("POST /api/trash?operation=a&limit=1&wait=15000");
+    assert.deepEqual([json.files, typeof json.next], [1, "string"]);
+  }));
