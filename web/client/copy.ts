@@ -4,17 +4,12 @@ import * as v from "valibot";
 import { fieldsOf } from "../../shared/api/fields.ts";
 import { jobAnswer } from "../../shared/api/job_answers.ts";
 import { hasCode, SkyringError } from "../../shared/base/errors.ts";
-import { waitFor } from "../../shared/peer/wait.ts";
 import { readShape } from "./answer_shape.ts";
 import type { CallOptions, Connection } from "./connection.ts";
-import type { JobProgress } from "./operations.ts";
+import { type JobProgress, pollJob } from "./operations.ts";
 
 const jobShape = fieldsOf(jobAnswer, ["id", "state", "blocks", "error"]);
 const startShape = v.object({ job: v.nullable(jobShape) });
-
-const pollMs = 250;
-/** Long enough for the job's node to restart, or for another node to take the job over. */
-const silenceMsMax = 120_000;
 
 /** How a file or a folder is copied. */
 export interface CopyOptions extends CallOptions {
@@ -44,19 +39,13 @@ export async function copyAtNode(
   });
   let { job } = readShape(startShape, started.value);
   if (job === null) return { files: 1 };
-  const path = `/api/copy/${job.id}`;
-  for (let heardAt = Date.now(); job.state === "running" || job.state === "waiting";) {
-    onProgress?.({ id: job.id, ...job.blocks });
-    await waitFor(pollMs, call.signal);
-    try {
-      job = readShape(jobShape, (await connection.askJson("GET", path, call)).value);
-      heardAt = Date.now();
-    } catch (error) {
-      const isAborted = call.signal?.aborted || connection.signal?.aborted;
-      const isFinal = isAborted || hasCode(error, "unauthorized", "forbidden");
-      if (isFinal || Date.now() - heardAt > silenceMsMax) throw error;
-    }
-  }
+  job = await pollJob(connection, {
+    ...call,
+    job,
+    path: `/api/copy/${job.id}`,
+    read: (value) => readShape(jobShape, value),
+    onAnswer: ({ id, blocks }) => onProgress?.({ id, ...blocks }),
+  });
   onProgress?.({ id: job.id, ...job.blocks });
   if (job.state === "done") return { files: job.blocks.done };
   const outcome = job.state === "failed" ? "failed" : `was ${job.state}`;

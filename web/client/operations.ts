@@ -2,6 +2,7 @@
 // its request until the job is done.
 
 import { hasCode } from "../../shared/base/errors.ts";
+import { waitFor } from "../../shared/peer/wait.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 
 /** The job of an operation, with its progress in files. */
@@ -36,6 +37,32 @@ interface OperationRequest<Read> extends CallOptions {
 
 /** How long a node waits for a job before it responds with the progress. */
 export const jobWaitMs = 1_000;
+const pollMs = 250;
+/** Long enough for the job's node to restart, or for another node to take the job over. */
+const silenceMsMax = 120_000;
+
+/** Polls a job at `path` until it has ended, and returns its last state. */
+export async function pollJob<Job extends { readonly state: string }>(
+  connection: Connection,
+  { job, path, read, onAnswer, ...call }:
+    & CallOptions
+    & Pick<OperationRequest<Job>, "path" | "read" | "onAnswer">
+    & { readonly job: Job },
+): Promise<Job> {
+  for (let heardAt = Date.now(); job.state === "running" || job.state === "waiting";) {
+    onAnswer(job);
+    await waitFor(pollMs, call.signal);
+    try {
+      job = read((await connection.askJson("GET", path, call)).value);
+      heardAt = Date.now();
+    } catch (error) {
+      const isAborted = call.signal?.aborted || connection.signal?.aborted;
+      const isFinal = isAborted || hasCode(error, "unauthorized", "forbidden");
+      if (isFinal || Date.now() - heardAt > silenceMsMax) throw error;
+    }
+  }
+  return job;
+}
 
 /** Runs an operation. @returns the last answer; undefined if the node does not know the route */
 export async function runAtNode<Read extends Answer>(

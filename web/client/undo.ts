@@ -9,17 +9,13 @@ import {
   undoPlanAnswer,
 } from "../../shared/api/undo_answers.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
-import { waitFor } from "../../shared/peer/wait.ts";
 import { readShape } from "./answer_shape.ts";
 import type { CallOptions, Connection } from "./connection.ts";
+import { pollJob } from "./operations.ts";
 
 const holdsShape = v.object({ items: v.array(allFieldsOf(holdListAnswer.entries.items.item)) });
 const planShape = allFieldsOf(undoPlanAnswer);
 const jobShape = fieldsOf(jobAnswer, ["id", "state", "note", "blocks", "error", "startedAt"]);
-
-const pollMs = 250;
-/** The job goes on when its node is back, so a restart of that node is waited for. */
-const silenceMsMax = 60_000;
 
 /** A top folder whose earlier versions are held. It has the fields of its most urgent change. */
 export interface Hold extends HeldChange {
@@ -246,22 +242,15 @@ export class Undo {
       trashNewer,
       ...confirm && { confirm },
     };
-    const ask = async (method: "GET" | "POST", path: string, given = {}) =>
-      readShape(
-        jobShape,
-        (await this.#connection.askJson(method, path, { ...call, ...given })).value,
-      );
-    let job = await ask("POST", "/api/undo", { json });
-    for (let heardAt = Date.now(); job.state === "running" || job.state === "waiting";) {
-      onProgress?.(job.blocks);
-      await waitFor(pollMs, call.signal);
-      try {
-        [job, heardAt] = [await ask("GET", `/api/undo/${job.id}`), Date.now()];
-      } catch (error) {
-        const isAborted = call.signal?.aborted || this.#connection.signal?.aborted;
-        if (isAborted || Date.now() - heardAt > silenceMsMax) throw error;
-      }
-    }
+    const read = (value: unknown) => readShape(jobShape, value);
+    let job = read((await this.#connection.askJson("POST", "/api/undo", { ...call, json })).value);
+    job = await pollJob(this.#connection, {
+      ...call,
+      job,
+      path: `/api/undo/${job.id}`,
+      read,
+      onAnswer: ({ blocks }) => onProgress?.(blocks),
+    });
     if (job.state === "done") return { id: job.id, note: job.note, startedAt: job.startedAt };
     const outcome = job.state === "failed" ? "failed" : `was ${job.state}`;
     const text = job.error?.detail ??

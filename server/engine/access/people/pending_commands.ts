@@ -2,7 +2,7 @@
 // A command stores its record before its first write, and deletes it after its audit entry.
 //
 // The record lets a repeated command tell an interrupted run from a wrong name, and lets any node
-// finish a command whose node has crashed (folders/interrupted_commands.ts).
+// finish a command whose node has crashed (shares/interrupted_commands.ts).
 //
 // Invariant: access never depends on such a record, so a command also runs if the pool refuses it.
 
@@ -223,14 +223,11 @@ export async function takeOverCommands(
   for (const { id, value } of await Array.fromAsync(own.all(pendingRecords))) {
     if (value.hasFailed && now() - value.claimedAt > keepMs) await own.remove(pendingRecords, id);
     if (value.hasFailed || !isIdle(value)) continue;
-    const claim: { won?: PendingCommand | undefined } = {};
-    const edit = (record: PendingCommand) => {
-      claim.won = isIdle(record) ? { ...record, claimedAt: now() } : undefined;
-      return claim.won ?? record;
-    };
-    if (!await own.changeIfThere(pendingRecords, { id, edit }) || !claim.won) continue;
+    const change = { claimedAt: now() };
+    const claimed = await own.changeIf(pendingRecords, { id, test: isIdle, change });
+    if (claimed === undefined) continue;
     try {
-      await finish(claim.won);
+      await finish(claimed);
       finished++;
     } catch (error) {
       if (!isRefusal(error)) throw error;

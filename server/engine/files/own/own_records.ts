@@ -41,6 +41,12 @@ export interface OwnKind<Value extends Fields> extends IndexedKind<Value> {
   readonly endsForGood?: boolean;
 }
 
+/** The fields to set in a record that passes a test. The test may run several times. */
+export interface ConditionalChange<Value> {
+  readonly test: (value: Value) => boolean;
+  readonly change: Partial<NoInfer<Value>>;
+}
+
 export interface OwnPage<Value> {
   readonly items: readonly OwnRecord<Value>[];
   /** The `after` of the next page. */
@@ -238,6 +244,22 @@ export class OwnRecords {
     }
     await this.#changed(kind, id);
     return true;
+  }
+
+  /**
+   * Sets fields of a record if its value passes a test, in one atomic step. Nodes claim unfinished
+   * work this way. @returns the new value; undefined if there is no record, or the test failed
+   */
+  async changeIf<Value extends Fields>(
+    kind: OwnKind<Value>,
+    { id, test, change }: ConditionalChange<Value> & { readonly id: string },
+  ): Promise<Value | undefined> {
+    let changed: Value | undefined;
+    const edit = (value: Value): Value => {
+      changed = test(value) ? { ...value, ...change } : undefined;
+      return changed ?? value;
+    };
+    return await this.changeIfThere(kind, { id, edit }) ? changed : undefined;
   }
 
   /** Deletes a record, which may be gone already. It does not go to the trash. */

@@ -147,26 +147,18 @@ export class JobRecords {
    * Changes a record. With `node`, it does so only if the job belongs to that node.
    * @returns the new record; undefined if there is none, or if it belongs to another node
    */
-  async update(
+  update(
     id: string,
     { node, change }: { readonly node?: string; readonly change: Partial<JobRecord> },
   ): Promise<JobRecord | undefined> {
-    let updated: JobRecord | undefined;
-    const edit = (record: JobRecord): JobRecord => {
-      updated = node === undefined || record.node === node ? { ...record, ...change } : undefined;
-      return updated ?? record;
-    };
-    return await this.#own.changeIfThere(records, { id, edit }) ? updated : undefined;
+    const test = (record: JobRecord) => node === undefined || record.node === node;
+    return this.#own.changeIf(records, { id, test, change });
   }
 
   /** Ends a job from outside. @returns false if it has already ended */
   async end(id: string, ended: JobRecord["ended"]): Promise<boolean> {
-    let wasRunning = false;
-    const edit = (record: JobRecord): JobRecord => {
-      wasRunning = record.ended === undefined;
-      return wasRunning ? { ...record, ended } : record;
-    };
-    return await this.#own.changeIfThere(records, { id, edit }) && wasRunning;
+    const test = (record: JobRecord) => record.ended === undefined;
+    return await this.#own.changeIf(records, { id, test, change: { ended } }) !== undefined;
   }
 
   /**

@@ -34,7 +34,7 @@ export interface ConversionJobPorts extends WorkPorts {
   readonly self: string;
   readonly nameOf: (node: string) => string;
   readonly policies: Pick<KnownPolicies, "table">;
-  readonly store: Pick<PolicyStore, "get" | "change" | "finish">;
+  readonly store: Pick<PolicyStore, "get" | "changeIf" | "finish">;
   /** Brings the changes of all members into the catalog. @returns whether all answered */
   readonly fresh: () => Promise<boolean>;
   /** Aborts the job's signal at once. */
@@ -181,14 +181,9 @@ class ConversionRun {
       policy?.setAt === params["setAt"] && policy?.conversion?.node === self &&
       policy.conversion.job === null;
     let policy = await store.get(this.#folder);
-    if (isOpen(policy)) {
-      await store.change(
-        this.#folder,
-        (now) =>
-          isOpen(now) && now.conversion
-            ? { ...now, conversion: { ...now.conversion, job: id } }
-            : now,
-      );
+    if (policy?.conversion && isOpen(policy)) {
+      const change = { conversion: { ...policy.conversion, job: id } };
+      await store.changeIf(this.#folder, { test: isOpen, change });
       policy = await store.get(this.#folder);
     }
     if (policy && (policy.setAt !== params["setAt"] || policy.conversion?.isStopped)) cancel(id);

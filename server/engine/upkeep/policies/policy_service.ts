@@ -40,7 +40,7 @@ import type { KnownPolicies } from "./policy_table.ts";
 export interface PolicyPorts extends Pick<WorkPorts, "catalog" | "converter" | "clock"> {
   readonly self: string;
   readonly policies: Pick<KnownPolicies, "table">;
-  readonly store: Pick<PolicyStore, "get" | "set" | "change">;
+  readonly store: Pick<PolicyStore, "get" | "set" | "changeIf">;
   /** The node's --replicas. */
   readonly replicas: number;
   /** undefined before this node has joined. */
@@ -266,12 +266,9 @@ export async function takeOverConversions(ports: PolicyPorts): Promise<void> {
     const next = job?.state === "cancelled"
       ? { ...conversion, isStopped: true }
       : conversionHere(ports);
-    let isChanged = false;
-    await ports.store.change(folder, (now) => {
-      isChanged = now.conversion?.since === conversion.since &&
-        now.conversion.job === conversion.job;
-      return isChanged ? { ...now, conversion: next } : now;
-    });
-    if (isChanged && !next?.isStopped) await startJob(ports, policy, { isTakenOver: true });
+    const test = (now: Policy) =>
+      now.conversion?.since === conversion.since && now.conversion.job === conversion.job;
+    const claimed = await ports.store.changeIf(folder, { test, change: { conversion: next } });
+    if (claimed && !next?.isStopped) await startJob(ports, policy, { isTakenOver: true });
   }
 }

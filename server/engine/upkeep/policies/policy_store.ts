@@ -1,14 +1,11 @@
 // The records of policies, read and changed through a quorum.
 
-import { hasCode } from "../../../../shared/base/errors.ts";
-import { valueHeader } from "../../../../shared/names/own_names.ts";
 import {
   type Policy,
   policyIdOf,
   policyRecords,
 } from "../../../../shared/upkeep/policies/policy.ts";
-import type { KnownFile } from "../../files/pool.ts";
-import type { OwnRecords } from "../../files/own/own_records.ts";
+import type { ConditionalChange, OwnRecords } from "../../files/own/own_records.ts";
 
 /** Methods throw as those of OwnRecords. Edits may run several times. */
 export class PolicyStore {
@@ -27,28 +24,18 @@ export class PolicyStore {
     await this.#own.change(policyRecords, { id: policyIdOf(folder), edit });
   }
 
-  /** Changes a policy, if the folder has one. */
-  async change(folder: string, edit: (policy: Policy) => Policy): Promise<void> {
-    await this.#own.changeIfThere(policyRecords, { id: policyIdOf(folder), edit });
+  /** Changes a policy that passes a test. @returns the new policy, if it did */
+  changeIf(folder: string, change: ConditionalChange<Policy>): Promise<Policy | undefined> {
+    return this.#own.changeIf(policyRecords, { id: policyIdOf(folder), ...change });
   }
 
   /** Notes that the files are converted, if `isIt` still holds. An unset policy then goes. */
   async finish(folder: string, isIt: (policy: Policy) => boolean): Promise<void> {
     const policy = await this.get(folder);
     if (policy === undefined || !isIt(policy)) return;
-    if (!policy.isUnset) {
-      return await this.change(folder, (now) => isIt(now) ? { ...now, conversion: null } : now);
-    }
-    const allows = (record: KnownFile | undefined) =>
-      record !== undefined && isIt(JSON.parse(record.headers?.[valueHeader] ?? "{}"));
-    const removal = {
-      isOwn: true,
-      isForGood: true,
-      condition: { kind: "judged", allows },
-    } as const;
-    await this.#own.files.remove(policyRecords.folder + policyIdOf(folder), removal)
-      .catch((error) => {
-        if (!hasCode(error, "not_found", "precondition_failed")) throw error;
-      });
+    if (policy.isUnset) {
+      const kind = { ...policyRecords, endsForGood: true };
+      await this.#own.removeIf(kind, { id: policyIdOf(folder), test: isIt });
+    } else await this.changeIf(folder, { test: isIt, change: { conversion: null } });
   }
 }

@@ -185,7 +185,7 @@ Deno.test("a cancelled job stays so, and a job fails with the name of an unreada
     const [{ cid }] = await Promise.all([put("lost"), put("well", { seed: 2 })]);
     const { job } = await order("", "4+2");
     assert.ok(job);
-    await ports.store.change("", (policy) => ({
+    await ports.store.set("", (policy) => ({
       ...policy,
       conversion: policy.conversion && { ...policy.conversion, job: job.id },
     }));
