@@ -3,6 +3,7 @@
 
 import { dirname } from "node:path";
 import * as v from "valibot";
+import { parseKeepRule } from "../../shared/backup/keep_rule.ts";
 import { clockToleranceMs, runsUpTo, timeOfNewRun } from "../../shared/backup/run_times.ts";
 import { hasCode, messageOf, SkyringError } from "../../shared/base/errors.ts";
 import type { Cid } from "../../shared/base/ids.ts";
@@ -17,15 +18,13 @@ import {
 import { isDiskFull } from "../platform/disk/disk_errors.ts";
 import { statIfThere } from "../platform/disk/durable_file.ts";
 import { CliFailure, type ExitCode, exitCodes, failureOf } from "../command/cli_failure.ts";
-import type { Command } from "../command/command.ts";
-import { startProgress } from "../command/progress.ts";
+import type { BackupPorts } from "./backup_ports.ts";
 import { timeText } from "../command/terminal.ts";
 import type { PackBackup } from "./packs/pack_backup.ts";
 import type { Pruned } from "./packs/pack_prune.ts";
 import { PackRun } from "./packs/pack_run.ts";
 import { refusalCauseOf } from "../transfer/s3/store_errors.ts";
 import { proxyWarning } from "../transfer/s3/store_proxy.ts";
-import type { BackupWish } from "./backup_flags.ts";
 import { writePlainBackup } from "./backup_folder.ts";
 import { pruneBackup } from "./backup_prune.ts";
 import { Reporter } from "./backup_reporter.ts";
@@ -34,8 +33,17 @@ import { lockBackup, readBackup, type Target } from "./backup_target.ts";
 import { futureRunsText } from "./chosen_run.ts";
 
 /** What to do, and where. */
-export interface JobOrder extends BackupWish {
+export interface JobOrder {
   readonly target: Target;
+  /** The retention rule, such as `7d,4w`. Without one, or with `all`, nothing is pruned. */
+  readonly keep: string | undefined;
+  readonly everyMs: number | undefined;
+  /** The part of the backup that is read back, from 0 to 1. */
+  readonly checkedShare: number;
+  /** Whether to write the target's key file if it is missing. */
+  readonly createsKey?: boolean;
+  /** Whether to accept a target that has another pool's runs. */
+  readonly isForced?: boolean;
   /** The minimum age at which a backup run may be pruned. */
   readonly keptAgeMs?: number;
 }
@@ -49,7 +57,7 @@ interface PoolFacts {
   readonly latestTime: number;
 }
 
-interface Job extends Command, JobOrder, PoolFacts {
+interface Job extends BackupPorts, JobOrder, PoolFacts {
   readonly reporter: Reporter;
 }
 
@@ -69,32 +77,32 @@ const roomShape = v.object({ room: v.optional(v.object({ used: v.number() })) })
 const lineageShape = v.object({ roster: v.object({ lineage: v.string() }) });
 
 /** Backs the pool up once. @throws {CliFailure} if no run was written */
-export async function backUp(command: Command, order: JobOrder): Promise<ExitCode> {
-  const { terminal } = command;
+export async function backUp(ports: BackupPorts, order: JobOrder): Promise<ExitCode> {
+  const { output } = ports;
   const { target, everyMs } = order;
-  using reporter = new Reporter(command, { place: target, everyMs });
+  using reporter = new Reporter(ports, order);
   const warning = target.inBucket && proxyWarning(target.inBucket.url, Deno.env.get);
-  if (warning) terminal.warn(warning);
+  if (warning) output.warn(warning);
   let written: Written;
   try {
     // This also finds a pool that does not answer, before anything is made at the target.
-    const job = { ...command, ...order, reporter, ...await readPoolFacts(command) };
-    if (everyMs !== undefined || target.encrypted && !command.args.flags.has("new-key")) {
+    const job = { ...ports, ...order, reporter, ...await readPoolFacts(ports) };
+    if (everyMs !== undefined || target.encrypted && !order.createsKey) {
       await requireTarget(job);
     }
     written = target.encrypted ? await toEncrypted(job, target.encrypted) : await toFolder(job);
   } catch (error) {
     const failure = failureAt(target, error);
     // The run that has the lock tells its own outcome.
-    const isNews = !command.signal.aborted && (reporter.hasBegun || !hasCode(error, "locked"));
+    const isNews = !ports.signal.aborted && (reporter.hasBegun || !hasCode(error, "locked"));
     if (isNews) await reporter.end({ state: "failed", error: failure.message });
     throw failure;
   }
   const { counts, totals: { files, bytes, failed }, fetched, badBlocks, faults, pruned } = written;
   const sums = { newBlocks: fetched.blocks, newBytes: fetched.bytes, badBlocks };
-  terminal.give({ ...counts.json(), ...sums, checkedBytes: written.checkedBytes, pruned });
+  output.give?.({ ...counts.json(), ...sums, checkedBytes: written.checkedBytes, pruned });
   const code = counts.exitCode("backed up") || (faults[0]?.exitCode ?? exitCodes.done);
-  for (const { message } of faults) terminal.warn(message);
+  for (const { message } of faults) output.warn(message);
   const error = failed > 0
     ? `${formatCount(failed, "name")} not copied completely`
     : faults[0]?.message ?? written.warning;
@@ -134,7 +142,7 @@ export function failureAt(
 }
 
 /** The pool's clock minus this computer's, in ms; 0 if the pool does not tell. */
-export async function readSkewMs({ client }: Command): Promise<number> {
+export async function readSkewMs({ client }: BackupPorts): Promise<number> {
   const status = await client.request("GET", "/api/status").catch(() => undefined);
   await status?.arrayBuffer();
   return status === undefined ? 0 : skewIn(status);
@@ -145,13 +153,13 @@ function skewIn({ headers }: Pick<Response, "headers">): number {
 }
 
 /** @throws {CliFailure} if this computer's clock is ahead, and as the client */
-async function readPoolFacts({ client, terminal }: Command): Promise<PoolFacts> {
+async function readPoolFacts({ client, output }: BackupPorts): Promise<PoolFacts> {
   const { room } = readShape(roomShape, await client.json("GET", "/api/health"));
   const status = await client.request("GET", "/api/status");
   const skewMs = skewIn(status);
   const { roster: { lineage } } = readShape(lineageShape, await status.json());
   if (skewMs > clockToleranceMs) {
-    terminal.warn(`this computer's clock is ${sinceText(skewMs)} behind the pool's`);
+    output.warn(`this computer's clock is ${sinceText(skewMs)} behind the pool's`);
   }
   const latestTime = Date.now() + Math.max(0, skewMs);
   if (skewMs >= -clockToleranceMs) return { poolBytes: room?.used ?? 0, lineage, latestTime };
@@ -186,16 +194,17 @@ async function toFolder(job: Job): Promise<Written> {
 }
 
 async function toEncrypted(job: Job, encrypted: Required<Target>["encrypted"]): Promise<Written> {
-  const { keep, terminal, target, signal, latestTime: now } = job;
-  await using locked = await lockBackup(job, { ...encrypted, isForPrune: false, now });
+  const { output, target, signal, createsKey, keptAgeMs, latestTime: now } = job;
+  const keep = parseKeepRule(job.keep ?? "");
+  await using locked = await lockBackup(job, { ...encrypted, isForPrune: false, createsKey, now });
   const { backup, lock } = locked;
   await backup.loadIndex();
-  for (const fault of backup.index.faults) terminal.warn(`in ${backup.name}, ${fault}`);
+  for (const fault of backup.index.faults) output.warn(`in ${backup.name}, ${fault}`);
   const writer = new PackRun(backup, { lock, hasContent: await hadFiles(backup) });
   const isFaulty = backup.index.faults.length > 0;
   const written = await copyPool(job, writer, { isFaulty });
   if (writer.archived !== undefined) {
-    terminal.warn(
+    output.warn(
       `older backup data cannot be checked or restored now: ${messageOf(writer.archived)}`,
     );
   }
@@ -205,16 +214,14 @@ async function toEncrypted(job: Job, encrypted: Required<Target>["encrypted"]): 
       return written.faults[written.faults.length] = failureAt(target, error);
     });
   await attempt(extendLocks(backup, writer).then((warning) => written.warning = warning));
-  if (written.warning !== undefined) terminal.warn(written.warning);
+  if (written.warning !== undefined) output.warn(written.warning);
   const hasDamage = isFaulty || written.badBlocks > 0;
   if (job.checkedShare > 0 || hasDamage) await attempt(requireWholeRuns(backup));
   if (keep === undefined) return written;
-  if (written.totals.failed > 0) terminal.warn("skipped pruning because this run is incomplete");
+  if (written.totals.failed > 0) output.warn("skipped pruning because this run is incomplete");
   else {
-    const pruning = pruneBackup(job, { backup, lock, keep, now, keptAgeMs: job.keptAgeMs }).then((
-      one,
-    ) => written.pruned = one);
-    written.pruneFault = await attempt(pruning);
+    const pruning = pruneBackup(job, { backup, lock, keep, now, keptAgeMs, followsRun: true });
+    written.pruneFault = await attempt(pruning.then((pruned) => written.pruned = pruned));
   }
   return written;
 }
@@ -245,23 +252,20 @@ async function placeAmong(
   job: Job,
   earlier: BackupWriter["earlier"],
 ): Promise<{ readonly at: number; readonly foreign: RunTotals | undefined }> {
-  const { latestTime: now, terminal } = job;
+  const { latestTime: now, output } = job;
   const at = timeOfNewRun(earlier.runs, { startedAt: Date.now(), now });
   const dated = runsUpTo(earlier.runs, now);
-  if (dated.length < earlier.runs.length) terminal.warn(futureRunsText(earlier.runs, dated));
-  return { at, foreign: await foreignRun(job, earlier) };
+  if (dated.length < earlier.runs.length) output.warn(futureRunsText(earlier.runs, dated));
+  return { at, foreign: job.isForced ? undefined : await foreignRun(job, earlier) };
 }
 
-/** The last run's totals if another pool made that run, unless `--force` accepts it. */
+/** The last run's totals if another pool made that run. */
 async function foreignRun(
-  { reporter, latestTime, lineage, args }: Pick<
-    Job,
-    "reporter" | "latestTime" | "lineage" | "args"
-  >,
+  { reporter, latestTime, lineage }: Pick<Job, "reporter" | "latestTime" | "lineage">,
   earlier: BackupWriter["earlier"],
 ): Promise<RunTotals | undefined> {
   const [last] = runsUpTo(earlier.runs, latestTime);
-  if (last === undefined || args.flags.has("force")) return undefined;
+  if (last === undefined) return undefined;
   // A pool that has backed up here before is not new, even if its lineage has changed.
   if (await reporter.hasSucceeded()) return undefined;
   const totals = await earlier.totalsOf(last).catch((error) => {
@@ -272,16 +276,16 @@ async function foreignRun(
 
 /** Refuses a prune by a pool whose run would be refused as another pool's. @throws {CliFailure} */
 export async function requireOwnRuns(
-  command: Command,
+  ports: BackupPorts,
   { backup, reporter, now }: { backup: PackBackup; reporter: Reporter; now: number },
 ): Promise<void> {
-  const { args, client } = command;
+  const { client } = ports;
   const { lineage } = readShape(lineageShape, await client.json("GET", "/api/status")).roster;
-  const foreign = await foreignRun({ args, reporter, lineage, latestTime: now }, backup);
+  const foreign = await foreignRun({ reporter, lineage, latestTime: now }, backup);
   if (foreign === undefined) return;
   await backup.loadIndex();
   const has = (cid: Cid) => backup.index.packOf(cid) !== undefined;
-  const { doubt } = await compareWithPool(command, { foreign, has });
+  const { doubt } = await compareWithPool(ports, { foreign, has });
   if (doubt === undefined) return;
   const text = `Cannot prune ${backup.name}: its last run ${doubt}. To recover those files, use ` +
     "--restore. To prune the other pool's runs anyway, add --force";
@@ -304,13 +308,13 @@ async function copyPool(
   writer: BackupWriter,
   { isFaulty = false } = {},
 ): Promise<Written> {
-  const { terminal, checkedShare, target: { name, encrypted }, poolBytes, lineage, signal } = job;
+  const { output, checkedShare, target: { name, encrypted }, poolBytes, lineage, signal } = job;
   let checkedBytes = 0;
   let result: RunResult;
   try {
     const place = await placeAmong(job, writer.earlier);
     await job.reporter.begin();
-    const progress = startProgress({ ...job, label: "reading back", total: undefined });
+    const progress = job.startProgress("reading back");
     await writer.check(checkedShare, (bytes) => {
       signal.throwIfAborted();
       checkedBytes += bytes;
@@ -334,10 +338,10 @@ async function copyPool(
   const news = `${formatCount(fetched.blocks, "new block")} (${formatSize(fetched.bytes)})`;
   const sound = writer.badCopies === 0 && !isFaulty ? " without damage" : "";
   const checked = checkedShare === 0 ? "" : `; read back ${formatSize(checkedBytes)}${sound}`;
-  if (!terminal.quiet) terminal.say(`backed up ${counts.text()} to ${name}: ${news}${checked}`);
+  output.say(`backed up ${counts.text()} to ${name}: ${news}${checked}`);
   if (writer.badCopies > 0) {
     const found = `found ${formatCount(writer.badCopies, "damaged block")} in ${name}`;
-    terminal.warn(`${found}; those still in the pool were copied again`);
+    output.warn(`${found}; those still in the pool were copied again`);
   }
   return { ...result, checkedBytes, badBlocks: writer.badCopies, faults: [] };
 }

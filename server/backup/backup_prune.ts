@@ -15,7 +15,7 @@ import { dayMs } from "../../shared/files/buckets/lifecycle.ts";
 import { readShape } from "../../web/client/answer_shape.ts";
 import { isDamage } from "../engine/upkeep/rescue/backup_port.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
-import type { Command } from "../command/command.ts";
+import type { BackupPorts } from "./backup_ports.ts";
 import type { PackBackup } from "./packs/pack_backup.ts";
 import { type Pruned, prunePacks } from "./packs/pack_prune.ts";
 import { refusalCauseOf } from "../transfer/s3/store_errors.ts";
@@ -26,17 +26,19 @@ const healthShape = v.object({ problems: v.array(v.object({ code: v.string() }))
 interface PruneRequest extends Pick<LockedBackup, "backup" | "lock"> {
   readonly keep: KeepRule;
   readonly keptAgeMs?: number | undefined;
+  /** Whether to prune even if runs are damaged or the pool has shrunk. */
+  readonly isForced?: boolean;
+  /** Whether this prune is the last step of a backup run. */
+  readonly followsRun?: boolean;
   /** The latest of all known clocks. */
   readonly now: number;
 }
 
 /** Prunes by a rule, and says so. @throws {CliFailure} with the reason if it may not, or cannot */
 export async function pruneBackup(
-  command: Command,
-  { backup, lock, keep, now, keptAgeMs = -Infinity }: PruneRequest,
+  { client, output, signal }: BackupPorts,
+  { backup, lock, keep, now, keptAgeMs = -Infinity, isForced = false, followsRun }: PruneRequest,
 ): Promise<Pruned> {
-  const { args, client, terminal, signal } = command;
-  const isForced = args.flags.has("force");
   const refusal = (why: string) =>
     new CliFailure(exitCodes.failed, `Cannot prune ${backup.name}: ${why}`);
   const { problems } = readShape(healthShape, await client.json("GET", "/api/health"));
@@ -60,21 +62,21 @@ export async function pruneBackup(
   const pruned = await prunePacks(backup, order).catch((error) => {
     if (hasCode(error, "corrupt")) throw refusal(error.message);
     if (refusalCauseOf(error) !== "denied") throw error;
-    const first = args.flags.has("prune") ? "Run" : "Leave out --keep, and run";
+    const first = followsRun ? "Leave out --keep, and run" : "Run";
     const text = `${error.message}. ${first} --prune with an access key that has delete permission`;
     throw refusal(text);
   });
   const isHidden = (await backup.store.blindSpots()).versions;
   if (isHidden) {
     pruned.freedBytes = 0;
-    terminal.warn("the bucket keeps the deleted objects until a lifecycle rule expires them");
+    output.warn("the bucket keeps the deleted objects until a lifecycle rule expires them");
   }
   const { runs: count, freedBytes, lockedRuns } = pruned;
   const days = Math.round(await backup.store.retentionMs() / dayMs);
   const period = days === 0 ? "" : ` (the bucket locks a new run for ${formatCount(days, "day")})`;
   const locked = lockedRuns === 0 ? "" : `; object lock still keeps ${lockedRuns} more${period}`;
   const freed = formatSize(Math.max(0, freedBytes));
-  if (!terminal.quiet) terminal.say(`pruned ${formatCount(count, "run")}, freed ${freed}${locked}`);
+  output.say(`pruned ${formatCount(count, "run")}, freed ${freed}${locked}`);
   return pruned;
 }
 

@@ -5,35 +5,36 @@ import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
 import { backupListAnswer } from "../../shared/api/backup_answers.ts";
 import {
-  backupIdOf,
   type BackupNews,
   reportEveryMs,
   reportTextMax,
 } from "../../shared/backup/backup_report.ts";
 import { messageOf } from "../../shared/base/errors.ts";
 import { readShape } from "../../web/client/answer_shape.ts";
-import type { Command } from "../command/command.ts";
-import { isStoreUrl } from "../transfer/s3/store_login.ts";
-import { type Place, placeOf } from "./backup_target.ts";
+import type { BackupPorts } from "./backup_ports.ts";
+import type { Place } from "./backup_target.ts";
 import { isNotOffered } from "./pool_blocks.ts";
 
 type Outcome = Omit<NonNullable<BackupNews["run"]>, "id">;
 
 /** The reports of one run. */
 export class Reporter implements Disposable {
-  readonly #command: Command;
+  readonly #ports: BackupPorts;
   readonly #head: BackupNews;
   readonly #id = randomBytes(8).toString("hex");
   #timer: ReturnType<typeof setInterval> | undefined;
   #last: Promise<unknown> = Promise.resolve();
 
   constructor(
-    command: Command,
-    { place, everyMs }: { readonly place: Place; readonly everyMs: number | undefined },
+    ports: BackupPorts,
+    { target, everyMs, keep }: {
+      readonly target: Place;
+      readonly everyMs?: number | undefined;
+      readonly keep?: string | undefined;
+    },
   ) {
-    this.#command = command;
-    const keep = command.args.flags.get("keep");
-    this.#head = { target: reportedName(place), ...everyMs && { everyMs }, ...keep && { keep } };
+    this.#ports = ports;
+    this.#head = { target: reportedName(target), ...everyMs && { everyMs }, ...keep && { keep } };
   }
 
   get hasBegun(): boolean {
@@ -43,7 +44,7 @@ export class Reporter implements Disposable {
   /** Whether the pool knows of a complete run to this target. @throws as the client */
   async hasSucceeded(): Promise<boolean> {
     try {
-      const answer = await this.#command.client.json("GET", "/api/backups");
+      const answer = await this.#ports.client.json("GET", "/api/backups");
       return readShape(backupListAnswer, answer).items
         .some(({ target, hasSucceeded }) => hasSucceeded && target === this.#head.target);
     } catch (error) {
@@ -76,7 +77,7 @@ export class Reporter implements Disposable {
     const run = { id: this.#id, ...outcome, ...error && { error: error.slice(0, reportTextMax) } };
     const failure = await this.#send({ ...this.#head, run, onlyIfKnown });
     if (failure === undefined || isNotOffered(failure) || outcome.state === "failed") return;
-    this.#command.terminal.warn(`could not report this run to the pool: ${messageOf(failure)}`);
+    this.#ports.output.warn(`could not report this run to the pool: ${messageOf(failure)}`);
   }
 
   [Symbol.dispose](): void {
@@ -85,21 +86,9 @@ export class Reporter implements Disposable {
 
   /** @returns why it did not arrive */
   #send(json: BackupNews): Promise<unknown> {
-    const send = () => this.#command.client.json("POST", "/api/backups", { json });
+    const send = () => this.#ports.client.json("POST", "/api/backups", { json });
     return this.#last = this.#last.then(send).then(() => undefined, (error) => error);
   }
-}
-
-/** `backup --forget`: the pool no longer expects runs to a target. @throws as the client */
-export async function forgetBackup(command: Command): Promise<void> {
-  const { args: { operands: [given = ""] }, client, terminal, userFolder } = command;
-  // Health names the folder of any computer as HOST:PATH.
-  const isReported = !isStoreUrl(given) && /^[^/\\]{2,}:/.test(given);
-  const target = isReported ? given : reportedName(placeOf(given, userFolder));
-  await client.json("DELETE", `/api/backups/${backupIdOf(target)}`);
-  terminal.report(`the pool no longer monitors the backup to ${target}; its data is kept`, {
-    target,
-  });
 }
 
 /** The name of a target in the pool's reports: its URL, or HOST:PATH. */

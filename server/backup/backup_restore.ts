@@ -28,21 +28,22 @@ import {
 } from "../engine/upkeep/rescue/saved_record.ts";
 import { forEachConcurrent, Semaphore } from "../platform/work/semaphore.ts";
 import { CliFailure, type ExitCode, exitCodes } from "../command/cli_failure.ts";
-import type { Command } from "../command/command.ts";
-import { startProgress } from "../command/progress.ts";
+import type { BackupPorts } from "./backup_ports.ts";
 import { timeText } from "../command/terminal.ts";
 import { chooseRun, type ChosenRun } from "./chosen_run.ts";
 import { RecordCounts } from "./record_counts.ts";
 import { BlockSender, type SenderPorts } from "./restored_blocks.ts";
 
 interface RestoreOptions {
-  /** Whether to keep pool files that changed since the backup, even with `--replace`. */
+  /** Whether to restore changed and deleted files too, as new versions. */
+  readonly replaces: boolean;
+  /** Whether to keep pool files that changed since the backup, even with `replaces`. */
   readonly keepsChanged?: boolean;
   /** Formats the restore's summary line. The default is written for a terminal. */
   readonly summarize?: (counts: Record<"files" | "equal" | "changed", number>) => string;
 }
 
-interface Run extends Command, SenderPorts, RestoreOptions {
+interface Run extends BackupPorts, SenderPorts, RestoreOptions {
   readonly counts: RecordCounts;
   /** The keys, users and settings that it has added, and those that the pool had deleted. */
   readonly subjects: Record<"added" | "deleted", string[]>;
@@ -68,21 +69,22 @@ const restoreQuietMs = 3_600_000;
 
 /** Runs `backup --restore`, for the whole pool or one folder. @throws {CliFailure} */
 export async function restoreBackup(
-  command: Command,
-  { backup, folder, now, ...options }: RestoreOptions & {
+  ports: BackupPorts,
+  { backup, folder, until, now, ...options }: RestoreOptions & {
     readonly backup: Backup;
     readonly folder: string | undefined;
+    readonly until: number | undefined;
     readonly now: number;
   },
 ): Promise<ExitCode> {
-  const counts = new RecordCounts(command);
+  const counts = new RecordCounts(ports);
   const onDamage = (what: string, reason: string) => counts.fail(what, reason);
-  const saved = await chooseRun(command, { backup, folder, onDamage, now });
+  const saved = await chooseRun(ports, { backup, folder, until, onDamage, now });
   const run: Run = {
-    ...command,
+    ...ports,
     ...options,
     blocks: saved.blocks,
-    progress: startProgress({ ...command, label: "restoring", total: undefined }),
+    progress: ports.startProgress("restoring"),
     room: new Semaphore(() => readAheadBytes),
     counts,
     subjects: { added: [], deleted: [] },
@@ -100,10 +102,10 @@ export async function restoreBackup(
     run.progress.end();
   }
   const code = tell(run, saved.at);
-  const isDefault = folder === undefined && !command.args.flags.has("at");
+  const isDefault = folder === undefined && until === undefined;
   const larger = isDefault ? await largerRunBefore(backup, saved.at) : undefined;
   if (larger === undefined) return code;
-  command.terminal.warn(
+  ports.output.warn(
     `an earlier run has far more files: ${larger.files}. To restore it, add --at ` +
       timeText(larger.at),
   );
@@ -128,32 +130,26 @@ async function largerRunBefore(
 }
 
 function tell(run: Run, at: number): ExitCode {
-  const { terminal, counts, present, left, states, subjects: { added, deleted } } = run;
+  const { output, counts, present, left, states, subjects: { added, deleted } } = run;
   const compared = Object.values(states).every((count) => count === 0)
     ? ""
     : `; in the pool, ${states.equal} equal, ${states.changed} changed, ${states.deleted} deleted`;
   const summary = run.summarize?.({ ...states, files: Number(counts.json()["files"]) }) ??
     `restored ${counts.text()} from the backup of ${timeText(at)}${compared}`;
-  terminal.report(summary, {
-    ...counts.json(),
-    ...states,
-    present,
-    at,
-    added,
-    leftOut: deleted,
-  });
-  for (const subject of added) terminal.remark(`added ${subject}`);
-  for (const subject of deleted) terminal.warn(`skipped ${subject}: deleted after the backup`);
+  output.say(summary);
+  output.give?.({ ...counts.json(), ...states, present, at, added, leftOut: deleted });
+  for (const subject of added) output.remark?.(`added ${subject}`);
+  for (const subject of deleted) output.warn(`skipped ${subject}: deleted after the backup`);
   if (run.hasCopied) {
-    terminal.remark(
+    output.remark?.(
       "some files are stored as copies, because this pool cannot use their erasure code",
     );
   }
   if (left > 0) {
-    const advice = run.args.flags.has("replace")
+    const advice = run.replaces
       ? "A file set that is in use or unfinished is never replaced"
       : `Add --replace to restore ${left === 1 ? "it as a new version" : "them as new versions"}`;
-    terminal.warn(`${formatCount(left, "changed or deleted name")} not restored. ${advice}`);
+    output.warn(`${formatCount(left, "changed or deleted name")} not restored. ${advice}`);
   }
   return counts.exitCode("restored") || (left > 0 ? exitCodes.failed : exitCodes.done);
 }
@@ -251,7 +247,7 @@ async function post(
   run: Run,
   { records, dryRun }: { readonly records: readonly SavedRecord[]; readonly dryRun: boolean },
 ): Promise<SavedRecord[]> {
-  const replaces = run.args.flags.has("replace");
+  const { replaces } = run;
   const query = [dryRun && "dry-run=1", replaces && "replace=1"].filter(Boolean).join("&");
   const answer = await run.client.json("POST", `/api/backup/records?${query}`, {
     json: { items: records.map(jsonOfRecord) },

@@ -24,8 +24,7 @@ import {
 } from "../engine/upkeep/rescue/saved_record.ts";
 import { forEachConcurrent, Semaphore } from "../platform/work/semaphore.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
-import type { Command } from "../command/command.ts";
-import { type Progress, startProgress } from "../command/progress.ts";
+import type { BackupPorts, BackupProgress } from "./backup_ports.ts";
 import { isNotOffered, PoolBlocks } from "./pool_blocks.ts";
 import { RecordCounts } from "./record_counts.ts";
 
@@ -52,10 +51,10 @@ export interface RunResult {
   readonly fetched: { blocks: number; bytes: number };
 }
 
-interface Run extends Command, RunOrder, RunResult {
+interface Run extends BackupPorts, RunOrder, RunResult {
   readonly totals: { files: number; bytes: number; failed: number };
   readonly pool: PoolBlocks;
-  readonly progress: Progress;
+  readonly progress: BackupProgress;
   /** Blocks on their way, which two files may share. */
   readonly fetching: Map<Cid, Promise<Uint8Array>>;
   /** Bytes of those blocks. */
@@ -69,20 +68,16 @@ const blocksAtOnce = 8;
 const roomBytes = 8 * MiB;
 
 /** Copies the pool. @throws {CliFailure}, and as the client and the writer */
-export async function runBackup(command: Command, order: RunOrder): Promise<RunResult> {
-  await requireRestored(command, order);
-  const keys = await poolKeys(command, order);
-  const own = await ownRecords(command);
+export async function runBackup(ports: BackupPorts, order: RunOrder): Promise<RunResult> {
+  await requireRestored(ports, order);
+  const keys = await poolKeys(ports, order);
+  const own = await ownRecords(ports);
   const run: Run = {
-    ...command,
+    ...ports,
     ...order,
-    pool: new PoolBlocks(command.client),
-    progress: startProgress({
-      ...command,
-      label: "backing up",
-      total: order.poolBytes || undefined,
-    }),
-    counts: new RecordCounts(command),
+    pool: new PoolBlocks(ports.client),
+    progress: ports.startProgress("backing up", order.poolBytes || undefined),
+    counts: new RecordCounts(ports),
     totals: { files: 0, bytes: 0, failed: 0 },
     fetching: new Map(),
     room: new Semaphore(() => roomBytes),
@@ -99,7 +94,7 @@ export async function runBackup(command: Command, order: RunOrder): Promise<RunR
 
 /** Whoever reads a folder without encryption must not get what follows from a pool's secret. */
 async function poolKeys(
-  { client, terminal }: Command,
+  { client, output }: BackupPorts,
   { isEncrypted }: RunOrder,
 ): Promise<PoolKeys | undefined> {
   try {
@@ -113,7 +108,7 @@ async function poolKeys(
     }
     if (!isNotOffered(error)) throw error;
     const needed = "you will need the pool secret to restore users, keys and links";
-    return void terminal.remark(`this node cannot export the pool's keys, so ${needed}`);
+    return void output.remark?.(`this node cannot export the pool's keys, so ${needed}`);
   }
 }
 
@@ -140,11 +135,11 @@ async function* savedPages(run: Run): AsyncGenerator<readonly SavedRecord[]> {
  * Refuses a new pool that nobody has restored yet, whose run the next restore would take. It comes
  * before any copying, or a second attempt would find that pool's content in the backup.
  */
-async function requireRestored(command: Command, order: RunOrder): Promise<void> {
+async function requireRestored(ports: BackupPorts, order: RunOrder): Promise<void> {
   const { foreign, writer, name } = order;
   if (foreign === undefined) return;
   const has = (cid: Cid) => writer.has(cid);
-  const { doubt, isEmpty } = await compareWithPool(command, { foreign, has });
+  const { doubt, isEmpty } = await compareWithPool(ports, { foreign, has });
   // An empty pool is refused later, whoever made the last run.
   if (isEmpty || doubt === undefined) return;
   const text = `Cannot back up: the last run in ${name} ${doubt}. To recover those files, run ` +
@@ -155,11 +150,11 @@ async function requireRestored(command: Command, order: RunOrder): Promise<void>
 
 /** Compares another pool's run with this pool. `doubt` is set if this pool lacks most of it. */
 export async function compareWithPool(
-  command: Command,
+  ports: BackupPorts,
   { foreign, has }: { readonly foreign: RunTotals; readonly has: (cid: Cid) => boolean },
 ): Promise<{ readonly isEmpty: boolean; readonly doubt: string | undefined }> {
   let [isEmpty, files] = [true, 0];
-  for await (const answer of answersOf(command, "/api/backup/records")) {
+  for await (const answer of answersOf(ports, "/api/backup/records")) {
     for (const record of readShape(savedRecordsAnswer, answer).items.map(recordOfJson)) {
       isEmpty = false;
       if (record.key.kind !== "file" || record.value.deleted) continue;
@@ -175,7 +170,7 @@ export async function compareWithPool(
 }
 
 /** The node makes the next page while the caller works on this one. */
-async function* answersOf({ client }: Command, path: string): AsyncGenerator<unknown> {
+async function* answersOf({ client }: BackupPorts, path: string): AsyncGenerator<unknown> {
   const ask = (cursor?: string) => {
     const query = new URLSearchParams({ limit: "1000", ...cursor && { cursor } });
     const answer = client.json("GET", `${path}?${query}`);
@@ -190,10 +185,10 @@ async function* answersOf({ client }: Command, path: string): AsyncGenerator<unk
   }
 }
 
-async function ownRecords(command: Command): Promise<Record<"lines" | "unreadable", string[]>> {
+async function ownRecords(ports: BackupPorts): Promise<Record<"lines" | "unreadable", string[]>> {
   const own = { lines: [] as string[], unreadable: [] as string[] };
   const { unreadable } = savedRecordListAnswer.entries;
-  for await (const answer of answersOf(command, "/api/records")) {
+  for await (const answer of answersOf(ports, "/api/records")) {
     const page = readShape(v.object({ items: v.array(v.unknown()), unreadable }), answer);
     own.lines.push(...page.items.map((item) => JSON.stringify(item)));
     own.unreadable.push(...page.unreadable);

@@ -5,7 +5,7 @@ import { retryDelayMs, runsUpTo } from "../../shared/backup/run_times.ts";
 import { hasCode } from "../../shared/base/errors.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { CliFailure, failureOf } from "../command/cli_failure.ts";
-import type { Command } from "../command/command.ts";
+import type { BackupPorts } from "./backup_ports.ts";
 import { timeText } from "../command/terminal.ts";
 import { backUp, type JobOrder } from "./backup_job.ts";
 import { Reporter } from "./backup_reporter.ts";
@@ -16,20 +16,20 @@ const lookMs = 30_000;
 
 /** Never returns. @throws the signal's reason; {CliFailure} that only a new start can mend */
 export async function backUpRegularly(
-  given: Command,
+  given: BackupPorts & { readonly reconnect?: () => Promise<BackupPorts["client"]> },
   order: JobOrder & { readonly everyMs: number },
 ): Promise<never> {
-  const { terminal, signal } = given;
-  const { target, everyMs } = order;
-  let command = given;
+  const { output, signal } = given;
+  const { everyMs } = order;
+  let ports = given;
   // A wrong token needs a person. A node that does not answer may still be starting.
-  await command.client.json("GET", "/api/health").catch((error) => {
+  await ports.client.json("GET", "/api/health").catch((error) => {
     if (hasCode(error, "unauthorized", "forbidden")) throw error;
   });
-  await new Reporter(command, { place: target, everyMs }).announce();
+  await new Reporter(ports, order).announce();
   let dueAt = Math.min(Date.now(), await lastRunAt(order)) + everyMs;
   for (let [failures, isFirst] = [0, true];; isFirst = false) {
-    if (dueAt > Date.now()) terminal.remark(`the next run is at ${timeText(dueAt)}`);
+    if (dueAt > Date.now()) output.remark?.(`the next run is at ${timeText(dueAt)}`);
     // A clock that was put back must not delay a run.
     while (dueAt > Date.now() && dueAt <= Date.now() + everyMs) {
       await waitFor(Math.min(lookMs, dueAt - Date.now()), signal);
@@ -39,15 +39,15 @@ export async function backUpRegularly(
     try {
       // The node may have moved, or have another token.
       if (failures > 0) {
-        command = { ...given, client: await given.reconnect?.() ?? given.client };
+        ports = { ...given, client: await given.reconnect?.() ?? given.client };
       }
-      await backUp(command, order);
+      await backUp(ports, order);
       failures = 0;
     } catch (error) {
       signal.throwIfAborted();
       const cause = error instanceof CliFailure ? error.cause : error;
       if (isFirst && hasCode(cause, "bad_setting", "cannot_decrypt")) throw error;
-      terminal.warn(failureOf(error).message);
+      output.warn(failureOf(error).message);
       dueAt = Date.now() + Math.min(retryDelayMs(++failures), everyMs);
     }
   }

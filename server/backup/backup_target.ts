@@ -1,4 +1,4 @@
-// Opens the target that a command line names. With `--key-file` it is an encrypted backup in a
+// Opens the target of a backup. With a key it is an encrypted backup in a
 // folder or a bucket, and otherwise a folder without encryption.
 
 import { resolve } from "node:path";
@@ -7,16 +7,15 @@ import { unquoted } from "../../shared/base/pasted.ts";
 import type { Backup } from "../engine/upkeep/rescue/backup_port.ts";
 import { namesIn, removeIfThere, statIfThere } from "../platform/disk/durable_file.ts";
 import { misuse } from "../command/cli_failure.ts";
-import type { Command } from "../command/command.ts";
+import type { BackupPorts } from "./backup_ports.ts";
 import { S3Store } from "../transfer/s3/s3_store.ts";
-import { isStoreUrl, keyPathOf, storeLoginOf, storeUrlOf } from "../transfer/s3/store_login.ts";
+import { isStoreUrl, storeUrlOf } from "../transfer/s3/store_login.ts";
 import { BackupKey } from "./packs/backup_key.ts";
 import { BucketStore } from "./packs/bucket_store.ts";
 import { folderStore } from "./packs/folder_store.ts";
-import { type ObjectStore, type Pace, paceOf, type StoreLock } from "./packs/object_store.ts";
+import { type ObjectStore, type Pace, type StoreLock } from "./packs/object_store.ts";
 import { markName, PackBackup } from "./packs/pack_backup.ts";
-import { readRate } from "./backup_flags.ts";
-import { isPlainBackup, readPlainBackup } from "./backup_folder.ts";
+import { readPlainBackup } from "./backup_folder.ts";
 import type { S3Login } from "../transfer/s3/signed_headers.ts";
 
 /** Where a backup is. */
@@ -44,24 +43,6 @@ export interface LockedBackup extends AsyncDisposable {
   readonly lock: StoreLock;
 }
 
-/** The flags that say how a target is reached, for `backup` and `rescue`. */
-export const targetFlags = {
-  "key-file": "value",
-  id: "value",
-  "secret-file": "value",
-  region: "value",
-  "limit-rate": "value",
-} as const;
-
-/** What those flags mean. */
-export const targetFlagHelp = {
-  "--key-file FILE": "the key of an encrypted backup",
-  "--id ID": "the access key of the S3 store",
-  "--secret-file FILE": "that key's secret, or the provider's credentials file (default: prompt)",
-  "--region NAME": "the region of the store (default us-east-1)",
-  "--limit-rate RATE": "bandwidth limit to and from the target, such as 2MB/s",
-} as const;
-
 /** The place that an operand names. @throws {SkyringError} bad_setting */
 export function placeOf(operand: string, userFolder: string): Place {
   if (!isStoreUrl(operand)) return { name: resolve(userFolder, operand) };
@@ -78,35 +59,6 @@ export function placeOf(operand: string, userFolder: string): Place {
   } catch (error) {
     throw misuse(`Cannot use this URL: ${messageOf(error)}`);
   }
-}
-
-/** The target of a command. Nothing is sent yet. @throws {SkyringError} bad_setting */
-export function targetOf(command: Pick<Command, "args" | "userFolder" | "signal">): Target {
-  const { args: { flags, operands: [operand = ""] }, userFolder, signal } = command;
-  const place = placeOf(operand, userFolder);
-  const { name, inBucket } = place;
-  const [keyFile, rate] = [flags.get("key-file"), readRate(flags)];
-  const pace = rate === undefined ? undefined : paceOf(rate, signal);
-  if (inBucket === undefined && ["id", "secret-file", "region"].some((flag) => flags.has(flag))) {
-    throw misuse(`Cannot use an access key for the folder ${name}: an S3 URL begins with https://`);
-  }
-  if (keyFile === undefined) {
-    if (inBucket === undefined && !flags.has("new-key") && !isEncryptedFolder(name)) {
-      return { name, pace };
-    }
-    throw misuse(`Cannot use ${name} without a key: specify the key file with --key-file`);
-  }
-  if (inBucket === undefined && isPlainBackup(name)) {
-    const advice = "omit --key-file, or use a new folder";
-    throw misuse(`Cannot use a key for ${name}: that backup is not encrypted; ${advice}`);
-  }
-  const bucket = inBucket && { ...inBucket, login: storeLoginOf(command, inBucket.url) };
-  // Another program renews temporary credentials in their file.
-  const loginOf = ({ login, url }: NonNullable<typeof bucket>) =>
-    login.token !== undefined && flags.has("every") ? storeLoginOf(command, url) : login;
-  // A store remembers the settings of its bucket, so each run gets a new one.
-  const store = () => storeAt(place, { login: bucket && loginOf(bucket), pace, signal });
-  return { ...place, pace, encrypted: { key: keyPathOf(keyFile, userFolder), store } };
 }
 
 /** Opens the folder or bucket of an encrypted backup. A bucket requires `login`. */
@@ -140,18 +92,21 @@ export async function readBackup({ name, encrypted }: Target, now = Date.now()):
 }
 
 /**
- * Locks an encrypted backup, and for a run makes one in an empty place. `--new-key` writes
+ * Locks an encrypted backup, and for a run makes one in an empty place. `createsKey` writes
  * its key then. @throws {SkyringError} bad_setting, cannot_decrypt, locked, and as the store
  */
 export async function lockBackup(
-  { args: { flags }, terminal }: Command,
-  { key: source, store: storeOf, isForPrune, now }: Required<Target>["encrypted"] & {
-    isForPrune: boolean;
-    now: number;
-  },
+  { output }: BackupPorts,
+  { key: source, store: storeOf, isForPrune, createsKey = false, now }:
+    & Required<Target>["encrypted"]
+    & {
+      isForPrune: boolean;
+      createsKey?: boolean | undefined;
+      now: number;
+    },
 ): Promise<LockedBackup> {
   const keyPath = typeof source === "string" ? source : undefined;
-  const isNewKey = keyPath !== undefined && flags.has("new-key") &&
+  const isNewKey = keyPath !== undefined && createsKey &&
     await statIfThere(keyPath) === undefined;
   // The file KEY_FILE.unused marks a generated key that no backup uses yet. It lets the user repeat
   // a failed --new-key command even though the key file now exists.
@@ -164,7 +119,7 @@ export async function lockBackup(
   undo.use(backup);
   if (!await backup.find(now)) {
     if (isForPrune) throw misuse(`Cannot use ${store.name}: it contains no backup`);
-    if (flags.has("new-key") && !isUnusedKey) {
+    if (createsKey && !isUnusedKey) {
       throw misuse(`Cannot write a new key: ${keyPath} exists. To use it, leave out --new-key`);
     }
     await store.prepare();
@@ -175,11 +130,11 @@ export async function lockBackup(
   if (!await backup.find(now)) {
     if (isNewKey) await key.save(keyPath, { marker: unusedMarker });
     if (isUnusedKey) {
-      terminal.warn(
+      output.warn(
         `wrote a new key to ${keyPath}. Keep a copy elsewhere, such as in a password manager: ` +
           "without the key, nobody can read this backup",
       );
-    } else terminal.remark(`started a new backup, because ${store.name} had none`);
+    } else output.remark?.(`started a new backup, because ${store.name} had none`);
     await backup.create();
   }
   if (isUnusedKey) await removeIfThere(unusedMarker);

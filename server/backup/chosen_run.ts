@@ -6,8 +6,7 @@ import type { Backup, OnDamage, SavedRun } from "../engine/upkeep/rescue/backup_
 import { LatestRecords } from "../engine/upkeep/rescue/latest_records.ts";
 import type { SavedRecord } from "../engine/upkeep/rescue/saved_record.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
-import type { Command } from "../command/command.ts";
-import { readTime } from "../command/read_time.ts";
+import type { BackupPorts } from "./backup_ports.ts";
 import { timeText } from "../command/terminal.ts";
 import { isStoreUrl } from "../transfer/s3/store_login.ts";
 
@@ -22,24 +21,26 @@ export interface ChosenRun extends SavedRun {
 }
 
 /**
- * The last run up to `--at`. With `folder`, its records are only the files below that, or the one
+ * The last run up to `until`. With `folder`, its records are only the files below that, or the one
  * of that name. @throws {CliFailure} without such a run, or after the records without such a file
  */
 export async function chooseRun(
-  { args, terminal }: Command,
-  { backup, folder, onDamage, now = Date.now() }: {
+  { output }: BackupPorts,
+  { backup, folder, until, withVersions, onDamage, now = Date.now() }: {
     readonly backup: Backup;
     readonly folder: string | undefined;
+    readonly until: number | undefined;
+    /** Whether a deleted file counts as found. */
+    readonly withVersions?: boolean;
     readonly onDamage: OnDamage;
     /** The latest of all known clocks. */
     readonly now?: number;
   },
 ): Promise<ChosenRun> {
-  const text = args.flags.get("at");
   const dated = runsUpTo(backup.runs, now);
-  const latest = text === undefined ? dated[0] ?? Infinity : readTime(text, Date.now());
-  if (text === undefined && dated.length > 0 && dated.length < backup.runs.length) {
-    terminal.warn(futureRunsText(backup.runs, dated));
+  const latest = until ?? dated[0] ?? Infinity;
+  if (until === undefined && dated.length > 0 && dated.length < backup.runs.length) {
+    output.warn(futureRunsText(backup.runs, dated));
   }
   const at = backup.runs.find((time) => time <= latest);
   if (at === undefined) throw noRunIn(backup);
@@ -51,7 +52,7 @@ export async function chooseRun(
     for await (const record of run.records()) {
       if (record.key.kind !== "file") continue;
       if (name && !`${record.key.name.normalize("NFC")}/`.startsWith(`${name}/`)) continue;
-      if (record.value.deleted && !args.flags.has("versions")) isDeleted = true;
+      if (record.value.deleted && !withVersions) isDeleted = true;
       else isFound = true;
       yield record;
     }

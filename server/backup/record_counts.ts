@@ -3,18 +3,18 @@
 import { formatCount } from "../../shared/base/units.ts";
 import type { SavedRecord } from "../engine/upkeep/rescue/saved_record.ts";
 import { type ExitCode, exitCodes } from "../command/cli_failure.ts";
-import type { Command } from "../command/command.ts";
+import type { BackupPorts } from "./backup_ports.ts";
 
 /** Counts the records of a backup or a restore, and names those that failed. */
 export class RecordCounts {
   /** Records of the pool itself. */
   own = 0;
-  readonly #terminal: Command["terminal"];
+  readonly #output: BackupPorts["output"];
   readonly #counts = { files: 0, deletedFiles: 0, keys: 0, sets: 0 };
   readonly #failed: string[] = [];
 
-  constructor({ terminal }: Pick<Command, "terminal">) {
-    this.#terminal = terminal;
+  constructor({ output }: Pick<BackupPorts, "output">) {
+    this.#output = output;
   }
 
   add({ key: { kind }, value: { deleted } }: SavedRecord): void {
@@ -27,7 +27,7 @@ export class RecordCounts {
 
   fail(name: string, reason: string): void {
     this.#failed.push(name);
-    this.#terminal.warn(`${name}: ${reason}`);
+    this.#output.warn(`${name}: ${reason}`);
   }
 
   text(): string {
@@ -50,7 +50,7 @@ export class RecordCounts {
   /** Says how many failed, if any. `done` is what happened to the others. */
   exitCode(done: string): ExitCode {
     if (this.#failed.length === 0) return exitCodes.done;
-    this.#terminal.warn(
+    this.#output.warn(
       `${formatCount(this.#failed.length, "name")} not ${done} completely: see above`,
     );
     return exitCodes.notEnough;

@@ -10,12 +10,11 @@ import { bodyOf } from "../../web/client/sent_body.ts";
 import { blocksOf } from "../engine/blocks/dag_blocks.ts";
 import { type BlockSource, isDamage } from "../engine/upkeep/rescue/backup_port.ts";
 import type { Semaphore } from "../platform/work/semaphore.ts";
-import type { Command } from "../command/command.ts";
-import type { Progress } from "../command/progress.ts";
+import type { BackupPorts, BackupProgress } from "./backup_ports.ts";
 
-export interface SenderPorts extends Pick<Command, "client"> {
+export interface SenderPorts extends Pick<BackupPorts, "client"> {
   readonly blocks: BlockSource;
-  readonly progress: Progress;
+  readonly progress: BackupProgress;
   /** Bytes that all senders together may hold outside of their CARs. */
   readonly room: Semaphore;
 }

@@ -10,10 +10,9 @@ import type { CliArguments, VerbUsage } from "./cli_arguments.ts";
 import { CliFailure, type ExitCode, failureOf } from "./cli_failure.ts";
 import type { Login } from "./login_file.ts";
 import type { Terminal } from "./terminal.ts";
-import type { ProgressOptions } from "./progress.ts";
 
 /** One run of one verb. */
-export interface Command extends Pick<ProgressOptions, "onProgress"> {
+export interface Command {
   readonly args: CliArguments;
   readonly client: SkyringClient;
   /** Chooses the node and its token again, for a command that runs for days. */

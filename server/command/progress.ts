@@ -27,16 +27,7 @@ export interface Progress {
   end(): void;
 }
 
-/** How far a transfer is, in bytes. */
-export interface ProgressState {
-  readonly label: string;
-  readonly done: number;
-  readonly total: number | undefined;
-}
-
 export interface ProgressOptions {
-  /** Receives progress updates. If it is set, no progress bar is drawn. */
-  readonly onProgress?: (state: ProgressState) => void;
   readonly label: string;
   /** All bytes; undefined when unknown (standard input). */
   readonly total: number | undefined;
@@ -53,7 +44,7 @@ export function startProgress(options: ProgressOptions): Progress {
   let { label } = options;
   let waiting: string | undefined;
   let ended = false;
-  const isLive = terminal.errorIsTerminal || options.onProgress !== undefined;
+  const isLive = terminal.errorIsTerminal;
   let shownAt = isLive ? -Infinity : now();
   let delayed: ReturnType<typeof setTimeout> | undefined;
   const show = (force: boolean): void => {
@@ -67,7 +58,6 @@ export function startProgress(options: ProgressOptions): Progress {
     delayed = undefined;
     shownAt = now();
     const reading = { ...meter.read(), donePerSecond: pace.read().bytesPerSecond };
-    if (options.onProgress) return options.onProgress({ label, total, done: reading.done });
     const line = progressLine({ label: waiting ?? label, total, ...reading }, terminal);
     terminal.complain(terminal.errorIsTerminal ? `\r\x1b[K${line}` : `${line}\n`);
   };

@@ -5,8 +5,7 @@ import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { pruneBackup } from "../../server/backup/backup_prune.ts";
 import { lockBackup } from "../../server/backup/backup_target.ts";
-import type { Command } from "../../server/command/command.ts";
-import { createTerminal } from "../../server/command/terminal.ts";
+import type { BackupPorts } from "../../server/backup/backup_ports.ts";
 import { folderStore } from "../../server/backup/packs/folder_store.ts";
 import { retentionDelayMs } from "../../shared/backup/backup_plan.ts";
 import { SkyringClient } from "../../web/client/skyring_client.ts";
@@ -221,20 +220,19 @@ async function turnOff(scene: Scene): Promise<void> {
 
 async function pruneAfterWeek(scene: Scene): Promise<void> {
   const [, second = 0, third] = (await runsOnDisk(scene)).sort();
-  const command = {
-    args: { flags: new Map() },
+  const ports = {
     client: new SkyringClient(scene.url, { token: testToken }),
-    terminal: createTerminal({ json: false, quiet: true }),
+    output: { say() {}, warn: assert.fail },
     signal: new AbortController().signal,
-  } as unknown as Command;
+  } as unknown as BackupPorts;
   const now = second + retentionDelayMs - 1;
-  await using locked = await lockBackup(command, {
+  await using locked = await lockBackup(ports, {
     key: join(scene.pool.folder, "key"),
     store: () => folderStore(join(scene.pool.folder, "usb/pool"), undefined),
     isForPrune: true,
     now,
   });
-  await pruneBackup(command, { ...locked, keep: { d: 1 }, keptAgeMs: retentionDelayMs, now });
+  await pruneBackup(ports, { ...locked, keep: { d: 1 }, keptAgeMs: retentionDelayMs, now });
   assert.deepEqual((await runsOnDisk(scene)).sort(), [second, third]);
 }
 

@@ -3,7 +3,6 @@
 
 import type { CallInput, CallOutput } from "../../../shared/upkeep/admin/node_calls.ts";
 import { type BackupTask, retentionDelayMs } from "../../../shared/backup/backup_plan.ts";
-import { parseKeepRule } from "../../../shared/backup/keep_rule.ts";
 import { hasCode } from "../../../shared/base/errors.ts";
 import { parseRate } from "../../../shared/base/units.ts";
 import { counted } from "../../../shared/base/words.ts";
@@ -15,9 +14,7 @@ import { reportedName } from "../backup_reporter.ts";
 import { restoreBackup } from "../backup_restore.ts";
 import { placeOf, readBackup, storeAt, type Target } from "../backup_target.ts";
 import { misuse } from "../../command/cli_failure.ts";
-import type { Command } from "../../command/command.ts";
-import type { ProgressState } from "../../command/progress.ts";
-import { createTerminal } from "../../command/terminal.ts";
+import type { BackupPorts, BackupProgress } from "../backup_ports.ts";
 import { BackupKey } from "../packs/backup_key.ts";
 import { paceOf } from "../packs/object_store.ts";
 import { PackBackup } from "../packs/pack_backup.ts";
@@ -39,8 +36,16 @@ export interface TestedTarget extends Pick<Plan, "name" | "target" | "key" | "lo
   readonly notes: string[];
 }
 
+/** How far a transfer is, in bytes. */
+export interface ProgressState {
+  readonly label: string;
+  readonly done: number;
+  readonly total: number | undefined;
+}
+
 type OnPlan = BackupFolders & { readonly plan: Plan };
 
+const progressMs = 100;
 const testMsMax = 20_000;
 /** How long a backup waits for an unavailable pool, for example during a rolling restart. */
 const patienceMs = 60_000;
@@ -104,20 +109,20 @@ export class BackupOperations {
     const [{ everyMs, keep }, target] = [on.plan, await targetOf(on)];
     const lines: string[] = [];
     if (task.kind !== "restore") {
-      const code = await backUp(this.#command({ keep }, lines), {
-        action: "run",
+      const code = await backUp(this.#ports(lines), {
         target,
         everyMs,
-        keep: parseKeepRule(keep),
+        keep,
         keptAgeMs: retentionDelayMs,
         checkedShare: task.kind === "verify" ? 1 : 0,
       });
       return { isOk: code === 0, lines };
     }
     using backup = await readBackup(target);
-    const at = new Date(requireRun(backup, task.at)).toISOString();
-    const code = await restoreBackup(this.#command({ at, replace: "" }, lines), {
+    const code = await restoreBackup(this.#ports(lines), {
       backup,
+      until: requireRun(backup, task.at),
+      replaces: true,
       folder: task.name,
       now: Date.now(),
       keepsChanged: !task.replaces,
@@ -149,21 +154,25 @@ export class BackupOperations {
     }
   }
 
-  /** Creates a CLI command context that keeps its last output lines in `lines`. */
-  #command(flags: Readonly<Record<string, string>>, lines: string[]): Command {
+  /** Creates ports that keep the last output lines in `lines`. */
+  #ports(lines: string[]): BackupPorts {
     const say = (line: string): void => {
       if (lines.push(line.slice(0, lineCharactersMax)) > linesMax) lines.shift();
     };
-    const terminal = createTerminal({ json: false, quiet: false });
     return {
-      args: { verb: "backup", operands: [], flags: new Map(Object.entries(flags)) },
       client: new SkyringClient("http://127.0.0.1", { patienceMs }),
-      terminal: { ...terminal, say, report: say, warn: say, remark() {}, complain() {} },
-      onProgress: this.#onProgress,
-      userFolder: "",
       signal,
-      now: () => performance.now(),
+      output: { say, warn: say },
+      startProgress: (label, total) => this.#startProgress(label, total),
     };
+  }
+
+  #startProgress(label: string, total: number | undefined): BackupProgress {
+    const state = { label, total, done: 0 };
+    const add = (bytes: number): void => void (state.done += bytes);
+    const timer = setInterval(this.#onProgress, progressMs, state);
+    this.#onProgress(state);
+    return { add, skip: add, label: (text) => state.label = text, end: () => clearInterval(timer) };
   }
 }
 

@@ -2,8 +2,7 @@
 // delay requests, and so that a node loads the backup code only while it uses it.
 
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
-import type { ProgressState } from "../../command/progress.ts";
-import type { BackupOperations } from "./backup_operations.ts";
+import type { BackupOperations, ProgressState } from "./backup_operations.ts";
 import type { FromWorker, ToWorker } from "./backup_worker.ts";
 
 /** Serves the worker's requests to the pool. */

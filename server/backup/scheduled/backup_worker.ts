@@ -5,8 +5,7 @@
 
 import { orAborted } from "../../platform/work/until_aborted.ts";
 import { failureOf } from "../../command/cli_failure.ts";
-import type { ProgressState } from "../../command/progress.ts";
-import { BackupOperations } from "./backup_operations.ts";
+import { BackupOperations, type ProgressState } from "./backup_operations.ts";
 
 type Failure = { kind: "failure"; id: number; message: string };
 

@@ -1,22 +1,26 @@
 // `backup`: copies a whole pool to a folder or an S3 store, and lists, prunes or restores its runs.
 
+import { backupIdOf } from "../../../../shared/backup/backup_report.ts";
+import { parseKeepRule } from "../../../../shared/backup/keep_rule.ts";
+import { isStoreUrl } from "../../../transfer/s3/store_login.ts";
 import type { ExitCode } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
-import { type BackupWish, readBackupWish } from "../../../backup/backup_flags.ts";
-import { backUp, failureAt, readSkewMs, requireOwnRuns } from "../../../backup/backup_job.ts";
-import { listRuns } from "./backup_list.ts";
-import { pruneBackup } from "../../../backup/backup_prune.ts";
-import { forgetBackup, Reporter } from "../../../backup/backup_reporter.ts";
-import { restoreBackup } from "../../../backup/backup_restore.ts";
-import { backUpRegularly } from "../../../backup/backup_schedule.ts";
 import {
-  lockBackup,
-  readBackup,
-  type Target,
+  backupPortsOf,
+  type BackupWish,
+  readBackupWish,
+  runTimeOf,
   targetFlagHelp,
   targetFlags,
   targetOf,
-} from "../../../backup/backup_target.ts";
+} from "./backup_flags.ts";
+import { backUp, failureAt, readSkewMs, requireOwnRuns } from "../../../backup/backup_job.ts";
+import { listRuns } from "./backup_list.ts";
+import { pruneBackup } from "../../../backup/backup_prune.ts";
+import { reportedName, Reporter } from "../../../backup/backup_reporter.ts";
+import { restoreBackup } from "../../../backup/backup_restore.ts";
+import { backUpRegularly } from "../../../backup/backup_schedule.ts";
+import { lockBackup, placeOf, readBackup, type Target } from "../../../backup/backup_target.ts";
 
 /** The verb `backup`. */
 export const backupVerb: Verb = {
@@ -69,8 +73,9 @@ export const backupVerb: Verb = {
     const { everyMs, ...wish } = readBackupWish(command.args);
     if (wish.action === "forget") return await forgetBackup(command);
     const order = { ...wish, everyMs, target: targetOf(command) };
-    if (everyMs !== undefined) return await backUpRegularly(command, { ...order, everyMs });
-    if (wish.action === "run") return await backUp(command, order);
+    const ports = { ...command, ...backupPortsOf(command) };
+    if (everyMs !== undefined) return await backUpRegularly(ports, { ...order, everyMs });
+    if (wish.action === "run") return await backUp(ports, order);
     return await useRuns(command, order).catch((error) => {
       throw failureAt(order.target, error);
     });
@@ -79,18 +84,33 @@ export const backupVerb: Verb = {
 
 async function useRuns(
   command: Command,
-  { action, keep, target }: BackupWish & { readonly target: Target },
+  { action, keep: rule, isForced = false, target }: BackupWish & { readonly target: Target },
 ): Promise<ExitCode | void> {
+  const { args: { flags, operands: [, folder] }, terminal } = command;
+  const [ports, keep] = [backupPortsOf(command), parseKeepRule(rule ?? "")];
   // If this computer's clock is behind, the newest runs must not count as dated in the future.
-  const now = Date.now() + (action === "list" ? 0 : Math.max(0, await readSkewMs(command)));
+  const now = Date.now() + (action === "list" ? 0 : Math.max(0, await readSkewMs(ports)));
   if (keep !== undefined && target.encrypted !== undefined) {
-    await using locked = await lockBackup(command, { ...target.encrypted, isForPrune: true, now });
-    const reporter = new Reporter(command, { place: target, everyMs: undefined });
-    await requireOwnRuns(command, { backup: locked.backup, reporter, now });
-    command.terminal.give({ pruned: await pruneBackup(command, { ...locked, keep, now }) });
+    await using locked = await lockBackup(ports, { ...target.encrypted, isForPrune: true, now });
+    const reporter = new Reporter(ports, { target, keep: rule });
+    if (!isForced) await requireOwnRuns(ports, { backup: locked.backup, reporter, now });
+    terminal.give({ pruned: await pruneBackup(ports, { ...locked, keep, isForced, now }) });
     return await reporter.pruned();
   }
   using backup = await readBackup(target, now);
   if (action === "list") return await listRuns(command, backup);
-  return await restoreBackup(command, { backup, folder: command.args.operands[1], now });
+  const choice = { folder, until: runTimeOf(flags), replaces: flags.has("replace") };
+  return await restoreBackup(ports, { ...choice, backup, now });
+}
+
+/** `backup --forget`: the pool no longer expects runs to a target. @throws as the client */
+async function forgetBackup(command: Command): Promise<void> {
+  const { args: { operands: [given = ""] }, client, terminal, userFolder } = command;
+  // Health names the folder of any computer as HOST:PATH.
+  const isReported = !isStoreUrl(given) && /^[^/\\]{2,}:/.test(given);
+  const target = isReported ? given : reportedName(placeOf(given, userFolder));
+  await client.json("DELETE", `/api/backups/${backupIdOf(target)}`);
+  terminal.report(`the pool no longer monitors the backup to ${target}; its data is kept`, {
+    target,
+  });
 }

@@ -22,16 +22,12 @@ import { type Command, operandsMax, type Verb } from "../../../command/command.t
 import { type Progress, startProgress } from "../../../command/progress.ts";
 import { isStoreUrl } from "../../../transfer/s3/store_login.ts";
 import { failureAt } from "../../../backup/backup_job.ts";
-import {
-  isEncryptedFolder,
-  readBackup,
-  targetFlagHelp,
-  targetFlags,
-  targetOf,
-} from "../../../backup/backup_target.ts";
+import { isEncryptedFolder, readBackup } from "../../../backup/backup_target.ts";
 import { chooseRun } from "../../../backup/chosen_run.ts";
 import { isUsableOutput, openOutput, type RescueOutput } from "../../../backup/rescue_output.ts";
 import { timeText } from "../../../command/terminal.ts";
+import { someOf } from "../../../command/question.ts";
+import { backupPortsOf, runTimeOf, targetFlagHelp, targetFlags, targetOf } from "./backup_flags.ts";
 
 /** The verb `rescue`. */
 export const rescueVerb: Verb = {
@@ -125,9 +121,10 @@ async function rescueRun(command: Command): Promise<ExitCode> {
     isDamaged = true;
     terminal.warn(`${what}: ${reason}`);
   };
-  const run = await chooseRun(command, { backup, folder: flags.get("folder"), onDamage });
-  terminal.remark(`reading the run of ${timeText(run.at)}`);
   const withVersions = flags.has("versions");
+  const choice = { folder: flags.get("folder"), until: runTimeOf(flags), withVersions };
+  const run = await chooseRun(backupPortsOf(command), { ...choice, backup, onDamage });
+  terminal.remark(`reading the run of ${timeText(run.at)}`);
   const items = namedItems({ records: run.records(), blocks: run.blocks, withVersions });
   const tally = await saveAll(command, { items, target });
   for (const reason of tally.reasons) terminal.warn(`in ${backup.name}, ${reason}`);
@@ -144,7 +141,7 @@ async function saveAll(
   },
 ): Promise<Tally> {
   const { terminal, signal } = command;
-  const output = target === undefined ? undefined : await openOutput(command, target);
+  const output = target === undefined ? undefined : await openOutput(sourceOf(command), target);
   const tally = new Tally(command);
   const progress = startProgress({ ...command, label: "checking", total: undefined });
   try {
@@ -154,7 +151,11 @@ async function saveAll(
       if (isLine && terminal.errorIsTerminal) terminal.complain("\r\x1b[K");
       tally.add(outcome, isLine);
     }
-    tally.unverified = await output?.finish() ?? 0;
+    const leftovers = await output?.finish() ?? [];
+    tally.unverified = leftovers.length;
+    if (leftovers.length > 0) {
+      terminal.warn(`not verified, because this run did not write them: ${someOf(leftovers)}`);
+    }
   } finally {
     progress.end();
   }
@@ -209,10 +210,16 @@ async function outputOf(
     if (!`${target}${sep}`.startsWith(join(await Deno.realPath(path), sep))) continue;
     throw misuse(`Cannot rescue to ${target}: it is inside ${path}, which is being rescued`);
   }
-  if ((await statIfThere(target))?.isFile || !isUsableOutput(command, target)) {
+  if ((await statIfThere(target))?.isFile || !isUsableOutput(sourceOf(command), target)) {
     throw misuse(`Cannot rescue to ${target}: expected a new or empty folder`);
   }
   return target;
+}
+
+/** Identifies what is rescued, so that only the same command can resume into its output folder. */
+function sourceOf({ args: { operands, flags }, userFolder }: Command): string {
+  const sources = operands.map((operand) => resolve(userFolder, operand)).sort();
+  return JSON.stringify([sources, flags.get("at"), flags.get("folder")]);
 }
 
 async function realPathOf(path: string): Promise<string> {

@@ -60,12 +60,12 @@ Deno.test("startProgress() redraws no more than ten times a second", () => {
 
 Deno.test("startProgress() shows the last update of a burst", async () => {
   const { promise, resolve } = Promise.withResolvers();
-  const onProgress = ({ done }) => done > 0 && resolve(done);
-  const { terminal } = fakeTerminal({ errorIsTerminal: false });
-  const progress = startProgress({ label: "f", total: 9, terminal, now: () => 0, onProgress });
+  const terminal = { ...fakeTerminal().terminal };
+  const progress = startProgress({ label: "f", total: 9, terminal, now: () => 0 });
+  terminal.complain = resolve;
   progress.add(2);
   progress.add(3);
-  assert.equal(await promise, 5);
+  assert.match(await promise, /\b5 B/);
   progress.end();
 });
 

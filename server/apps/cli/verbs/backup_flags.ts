@@ -1,0 +1,166 @@
+// Reads and checks the flags of `backup`. `service install` uses it too, so that a mistake is told
+// at once and not at the first run.
+
+import { parseKeepRule } from "../../../../shared/backup/keep_rule.ts";
+import { KiB } from "../../../../shared/base/limits.ts";
+import { parseDuration, parseRate } from "../../../../shared/base/units.ts";
+import type { CliArguments } from "../../../command/cli_arguments.ts";
+import { misuse } from "../../../command/cli_failure.ts";
+import type { Command } from "../../../command/command.ts";
+import { startProgress } from "../../../command/progress.ts";
+import { readTime } from "../../../command/read_time.ts";
+import { keyPathOf, storeLoginOf } from "../../../transfer/s3/store_login.ts";
+import { isPlainBackup } from "../../../backup/backup_folder.ts";
+import type { JobOrder } from "../../../backup/backup_job.ts";
+import type { BackupPorts } from "../../../backup/backup_ports.ts";
+import { isEncryptedFolder, placeOf, storeAt, type Target } from "../../../backup/backup_target.ts";
+import { paceOf } from "../../../backup/packs/object_store.ts";
+
+/** What a command line asks for. */
+export interface BackupWish extends Omit<JobOrder, "target"> {
+  readonly action: keyof typeof flagsOf;
+}
+
+/** The flags that say how a target is reached, for `backup` and `rescue`. */
+export const targetFlags = {
+  "key-file": "value",
+  id: "value",
+  "secret-file": "value",
+  region: "value",
+  "limit-rate": "value",
+} as const;
+
+/** What those flags mean. */
+export const targetFlagHelp = {
+  "--key-file FILE": "the key of an encrypted backup",
+  "--id ID": "the access key of the S3 store",
+  "--secret-file FILE": "that key's secret, or the provider's credentials file (default: prompt)",
+  "--region NAME": "the region of the store (default us-east-1)",
+  "--limit-rate RATE": "bandwidth limit to and from the target, such as 2MB/s",
+} as const;
+
+/** The flags that belong to some actions only. Each action but `run` is a flag itself. */
+const flagsOf = {
+  run: ["new-key", "check", "sample", "keep", "every", "force"],
+  restore: ["at", "replace"],
+  list: [],
+  prune: ["keep", "force"],
+  forget: [],
+} as const;
+const everyMsMin = 1_000;
+
+/** @throws {SkyringError} bad_setting */
+export function readBackupWish({ flags, operands }: CliArguments): BackupWish {
+  const actions = Object.keys(flagsOf) as (keyof typeof flagsOf)[];
+  const [action = "run", other] = actions.filter((name) => flags.has(name));
+  if (other !== undefined) throw misuse(`Cannot use --${action} with --${other}`);
+  for (const flag of flags.keys()) {
+    const owners = actions.filter((name) => flagsOf[name].some((one) => one === flag));
+    if (owners.length === 0 || owners.includes(action)) continue;
+    const why = action === "run" ? `without --${owners[0]}` : `with --${action}`;
+    throw misuse(`Cannot use --${flag} ${why}`);
+  }
+  if (operands.length > 1 && action !== "restore") {
+    throw misuse("Cannot back up part of the pool: FOLDER can be used only with --restore");
+  }
+  if (flags.has("force") && flags.has("keep") && !flags.has("prune")) {
+    throw misuse("Cannot use --force with --keep: the backup could prune another pool's runs");
+  }
+  if (flags.has("force") && flags.has("every")) {
+    throw misuse(
+      "Cannot use --force with --every: run the backup once with --force, then schedule it",
+    );
+  }
+  if (action === "prune" && !flags.has("keep")) throw misuse("Cannot prune: give --keep RULE");
+  if (flags.has("keep") && !flags.has("key-file")) {
+    throw misuse(
+      "Cannot use --keep: only encrypted backups can be pruned. Start one with --new-key",
+    );
+  }
+  valueOf(flags, { flag: "keep", read: parseKeepRule, like: "7d,4w,12mo" });
+  const everyMs = valueOf(flags, {
+    flag: "every",
+    read: (text) => atLeast(parseDuration(text), everyMsMin),
+    like: "6h or 1d",
+  });
+  const sample = valueOf(flags, { flag: "sample", read: parseShare, like: "5%" });
+  readRate(flags);
+  return {
+    action,
+    keep: flags.get("keep"),
+    createsKey: flags.has("new-key"),
+    isForced: flags.has("force"),
+    everyMs,
+    checkedShare: sample ?? Number(flags.has("check")),
+  };
+}
+
+/** The target of a command. Nothing is sent yet. @throws {SkyringError} bad_setting */
+export function targetOf(command: Pick<Command, "args" | "userFolder" | "signal">): Target {
+  const { args: { flags, operands: [operand = ""] }, userFolder, signal } = command;
+  const place = placeOf(operand, userFolder);
+  const { name, inBucket } = place;
+  const [keyFile, rate] = [flags.get("key-file"), readRate(flags)];
+  const pace = rate === undefined ? undefined : paceOf(rate, signal);
+  if (inBucket === undefined && ["id", "secret-file", "region"].some((flag) => flags.has(flag))) {
+    throw misuse(`Cannot use an access key for the folder ${name}: an S3 URL begins with https://`);
+  }
+  if (keyFile === undefined) {
+    if (inBucket === undefined && !flags.has("new-key") && !isEncryptedFolder(name)) {
+      return { name, pace };
+    }
+    throw misuse(`Cannot use ${name} without a key: specify the key file with --key-file`);
+  }
+  if (inBucket === undefined && isPlainBackup(name)) {
+    const advice = "omit --key-file, or use a new folder";
+    throw misuse(`Cannot use a key for ${name}: that backup is not encrypted; ${advice}`);
+  }
+  const bucket = inBucket && { ...inBucket, login: storeLoginOf(command, inBucket.url) };
+  // Another program renews temporary credentials in their file.
+  const loginOf = ({ login, url }: NonNullable<typeof bucket>) =>
+    login.token !== undefined && flags.has("every") ? storeLoginOf(command, url) : login;
+  // A store remembers the settings of its bucket, so each run gets a new one.
+  const store = () => storeAt(place, { login: bucket && loginOf(bucket), pace, signal });
+  return { ...place, pace, encrypted: { key: keyPathOf(keyFile, userFolder), store } };
+}
+
+/** `--at` in ms since the epoch. @throws {SkyringError} bad_setting */
+export function runTimeOf(flags: CliArguments["flags"]): number | undefined {
+  const text = flags.get("at");
+  return text === undefined ? undefined : readTime(text, Date.now());
+}
+
+/** Connects a backup to the command's pool and terminal. */
+export function backupPortsOf({ client, signal, terminal, now }: Command): BackupPorts {
+  return {
+    client,
+    signal,
+    output: { ...terminal, say: (line) => terminal.quiet || terminal.say(line) },
+    startProgress: (label, total) => startProgress({ label, total, terminal, now }),
+  };
+}
+
+/** `--limit-rate` in bytes a second. @throws {SkyringError} bad_setting */
+function readRate(flags: CliArguments["flags"]): number | undefined {
+  const read = (text: string) => atLeast(parseRate(text), 16 * KiB);
+  return valueOf(flags, { flag: "limit-rate", read, like: "2MB/s or 10Mbit/s, at least 16KiB/s" });
+}
+
+function valueOf<Value>(
+  flags: CliArguments["flags"],
+  { flag, read, like }: { flag: string; read: (text: string) => Value | undefined; like: string },
+): Value | undefined {
+  const text = flags.get(flag);
+  const value = text === undefined ? undefined : read(text);
+  if (text === undefined || value !== undefined) return value;
+  throw misuse(`Cannot use --${flag} ${text}: expected a value such as ${like}`);
+}
+
+function atLeast(value: number | undefined, least: number): number | undefined {
+  return value !== undefined && value >= least ? value : undefined;
+}
+
+function parseShare(text: string): number | undefined {
+  const percent = Number(/^\s*(\d+(?:\.\d+)?)\s*%\s*$/.exec(text)?.[1]);
+  return percent > 0 && percent <= 100 ? percent / 100 : undefined;
+}
