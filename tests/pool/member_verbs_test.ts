@@ -1,6 +1,7 @@
 // Verbs that ask for more after their change must not fail for a member, who may not ask for it.
 
 import assert from "node:assert/strict";
+import { SkyringClient } from "../../web/client/skyring_client.ts";
 import { inProcess, LocalPool } from "./local_pool.ts";
 import { runVerb } from "./local_verbs.ts";
 
@@ -22,5 +23,16 @@ Deno.test({
       assert.equal(code, 0, `${line}: ${text}`);
     }
     assert.deepEqual((await node.json("/api/trash")).items, []);
+
+    // One request handles several pages only if it starts a job.
+    for (const name of ["b", "c", "d"]) {
+      await node.json(`/api/files/anna/job/${name}`, { method: "PUT", body: name });
+    }
+    const member = new SkyringClient(node.url, { token });
+    for (const method of ["POST", "DELETE"]) {
+      await member.folders.delete("anna/job/");
+      const { bytes, next } = await member.json(method, "/api/trash?limit=1&wait=15000");
+      assert.deepEqual([bytes, next], [3, null]);
+    }
   },
 });
