@@ -1,5 +1,5 @@
 // Reconstructs the folder renames that the change feed could not report, because the cursor had
-// expired or the node is of an earlier release. The pool remembers where each folder went.
+// expired. The pool remembers where each folder went.
 
 import { renamed } from "../../shared/jobs/folders/attachment.ts";
 import { type FolderRename, inSequence } from "../../shared/sync/folder_renames.ts";

@@ -1,5 +1,5 @@
 // Keeps the remote tree up to date from the change feed, and queues the folder renames that the
-// feed reports. It lists the pool only if there is no usable cursor, or the node has no feed.
+// feed reports. It lists the pool only if there is no usable cursor.
 
 import { hasCode, SkyringError } from "../../shared/base/errors.ts";
 import { kindOf, modeOf } from "../../shared/files/file_attributes.ts";
@@ -8,8 +8,8 @@ import { bare, isFolder } from "../../shared/sync/sides.ts";
 import type { ChangePage, RenameCondition } from "../../web/client/changes.ts";
 import type { KnownFile } from "../../web/client/file_info.ts";
 import type { Command } from "../command/command.ts";
-import { ifKnown } from "../command/folder_reports.ts";
 import type { SyncState } from "./sync_state.ts";
+import { requireRoute } from "../../web/client/old_node.ts";
 
 /** One busy node is enough for an incomplete list, and `--once` has no later pass. */
 const retryPausesMs = [250, 1_000];
@@ -18,6 +18,8 @@ const retryPausesMs = [250, 1_000];
  * transfers to a renamed folder stop early.
  */
 const renameCheckMs = 1_000;
+/** A cursor can expire while the folder is listed, which then has to be listed again. */
+const listingsMax = 3;
 
 /** Maintains the local copy of the pool's file list during a pass. Methods throw SkyringError. */
 export class RemoteTree {
@@ -40,14 +42,17 @@ export class RemoteTree {
     this.#state = state;
   }
 
-  /** Reads all changes. @throws {SkyringError} no_quorum if some may be missing */
+  /**
+   * Reads all changes. The state then has a cursor.
+   * @throws {SkyringError} no_quorum or not_ready if some may be missing
+   */
   async update(): Promise<void> {
     const { signal, now } = this.#command;
     // Let a background read of the feed finish, so that its pages are applied in order.
     await this.#check;
     for (const pauseMs of [...retryPausesMs, undefined]) {
       try {
-        if (!await this.#readFeed() || this.#isDistrusted) await this.#list();
+        await this.#catchUp();
         break;
       } catch (error) {
         if (pauseMs === undefined || !hasCode(error, "no_quorum")) throw error;
@@ -68,7 +73,7 @@ export class RemoteTree {
    */
   async hasNewRenames({ waits = true } = {}): Promise<boolean> {
     const { now } = this.#command;
-    if (this.#state.cursor !== undefined && now() - this.#checkedAt > renameCheckMs) {
+    if (now() - this.#checkedAt > renameCheckMs) {
       this.#checkedAt = Infinity;
       this.#check = this.#readAhead().catch(() => true).then((hasRenames) => {
         if (!hasRenames) this.#checkedAt = now();
@@ -118,6 +123,17 @@ export class RemoteTree {
     }
   }
 
+  async #catchUp(): Promise<void> {
+    // A listing is not atomic, so the feed is also read after it.
+    for (let listings = 0; !await this.#readFeed() || this.#isDistrusted; listings++) {
+      if (listings === listingsMax) {
+        const text = "Cannot read the pool's changes: the cursor keeps expiring";
+        throw new SkyringError("not_ready", text, { retriable: true });
+      }
+      await this.#list();
+    }
+  }
+
   async #readAhead(): Promise<boolean> {
     for (;;) {
       const page = await this.#fetch(this.#pages.at(-1)?.cursor ?? this.#state.cursor);
@@ -146,7 +162,8 @@ export class RemoteTree {
 
   async #fetch(cursor: string | undefined): Promise<ChangePage | undefined> {
     try {
-      return await ifKnown(this.#command.client.files.changes(this.#prefix, { cursor }));
+      const page = this.#command.client.files.changes(this.#prefix, { cursor });
+      return await requireRoute("sync", page);
     } catch (error) {
       // `not_ready` means that the node that issued the change feed cursor is down. Drop the cursor
       // and list the folder through another node, instead of waiting minutes for that node.
@@ -201,8 +218,6 @@ export class RemoteTree {
     }
     for (const name of missing) this.record({ name: prefix + name, file: null });
     state.cursor = start;
-    // Apply the changes that were made while the listing ran, since a listing is not atomic.
-    await this.#readFeed();
   }
 }
 

@@ -131,9 +131,6 @@ async function renameInPool(pass: Pass, rename: FolderRename): Promise<void> {
     const { stayed: [stayed], carried = [], ended = [] } = await command.client.files
       .move(from, to, { confirm, ...pass.remote.condition });
     if (stayed !== undefined) throw new SkyringError("conflict", stayed.detail);
-    if (state.cursor === undefined) {
-      state.renames.push({ ...rename, isCommitted: true, isOwn: true, activeAt: 0 });
-    }
     pass.tally.addChange();
     for (const line of ended) command.terminal.warn(`revoked: ${line}`);
     if (command.terminal.quiet) return;
@@ -160,7 +157,7 @@ async function renameInPool(pass: Pass, rename: FolderRename): Promise<void> {
     }
     if (!isRefusal(error) || isFailureOfPool(error)) throw error;
     state.requested.pop();
-    // Use a temporary name, since nodes up to 0.6.0 cannot move a folder onto its own ancestor.
+    // The pool cannot move `a/b/` onto `a/` in one step if `a/b/b/` exists.
     if (hasCode(error, "bad_request") && from.startsWith(to)) {
       const between = temporaryName(rename.to, takenInPool(database));
       return await renameInPool(pass, { ...rename, to: between });

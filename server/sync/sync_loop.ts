@@ -139,16 +139,11 @@ async function keepInStep(command: Command, given: SyncSession): Promise<ExitCod
 
 /** Returns how long to wait before the next sync pass if no change is detected. */
 function pauseAfter(
-  { failed, awaitsRename, cursor }: RunResult,
+  { failed, awaitsRename }: RunResult,
   { session, now }: { readonly session: SyncSession; readonly now: number },
 ): number {
   if (awaitsRename || failed.some(({ error }) => isFailureOfPool(error))) return retryMs;
-  // Sync more often with an older node that has no change feed, since its events can be lost.
-  const idleMs = cursor === undefined
-    ? scanEveryMsMin
-    : failed.length > 0
-    ? scanEveryMsMax
-    : passEveryMsMax;
+  const idleMs = failed.length > 0 ? scanEveryMsMax : passEveryMsMax;
   return session.failures.values().filter(({ error }) => !(error instanceof OutwardLink))
     .reduce((ms, { retryAt }) => Math.min(ms, Math.max(retryMs, retryAt - now)), idleMs);
 }

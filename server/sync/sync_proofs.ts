@@ -11,9 +11,11 @@ import { forEachConcurrent } from "../platform/work/semaphore.ts";
 import type { Command } from "../command/command.ts";
 import { someOf } from "../command/question.ts";
 import type { SyncState } from "./sync_state.ts";
+import { nodeTooOld } from "../../web/client/old_node.ts";
+import { isOlderRelease, oldestPeerVersion } from "../../shared/base/version.ts";
 
 const askedAtOnce = 4;
-const statusShape = fieldsOf(statusAnswer, ["roster", "bootId"]);
+const statusShape = fieldsOf(statusAnswer, ["roster", "bootId", "version"]);
 
 interface ProofOptions {
   readonly folder: string;
@@ -21,11 +23,13 @@ interface ProofOptions {
   readonly sides: Sides;
 }
 
-/** Which pool answers, and which start of which node. @throws {SkyringError} */
+/** Which pool answers, and which start of which node. @throws {SkyringError} as nodeTooOld() */
 export async function statusOf(
   { client }: Command,
 ): Promise<{ readonly roster: { readonly lineage: string }; readonly bootId: string }> {
-  return readShape(statusShape, await client.json("GET", "/api/status"));
+  const status = readShape(statusShape, await client.json("GET", "/api/status"));
+  if (isOlderRelease(status.version, { than: oldestPeerVersion })) throw nodeTooOld("sync");
+  return status;
 }
 
 /**

@@ -48,7 +48,7 @@ export class RestoreGuard {
   readonly #command: Command;
   readonly #pass: Pass;
   readonly #settled: Set<string>;
-  /** Undefined if the node is of an earlier release. */
+  /** Undefined before update(), or if the key may not read the folder's restores. */
   #list: RestoreList | undefined;
   #replacements = 0;
 

@@ -54,7 +54,7 @@ export interface RunResult {
   readonly conflicts: readonly string[];
   /** A fingerprint of the synced folder's identity and of the disks mounted inside the folder. */
   readonly disks: string;
-  /** The position in the change feed, if the node has one. */
+  /** The position in the change feed. */
   readonly cursor: string | undefined;
   /** Whether some names were skipped because the pool is still renaming their folder. */
   readonly awaitsRename: boolean;
@@ -134,11 +134,7 @@ async function runBatch(rounds: Rounds, after: string): Promise<string | undefin
   const { state, restores, root } = rounds;
   rounds.attempts.clear();
   for (let round = 1, renameRounds = 0, batch: Batch = { after };; rounds.busyRounds++) {
-    // If the node has no change feed, reuse the previous listing of the pool folder. Listing it
-    // again for every batch of files would take quadratic time.
-    const skipsPool = state.cursor === undefined && after !== "" && round <= 2 && !renameRounds;
-    const hasFollowed = await updateTrees(rounds, { skipsPool });
-    if (hasFollowed) rounds.busyRounds++;
+    if (await updateTrees(rounds)) rounds.busyRounds++;
     const held = await sendLocalRenames(rounds, { isPaused: restores.isHolding });
     if (held === undefined) {
       if (++renameRounds <= renameRoundsMax) continue;
@@ -167,13 +163,10 @@ async function runBatch(rounds: Rounds, after: string): Promise<string | undefin
  * Reads the changes in the pool and on disk, and applies the pool's folder renames locally.
  * @returns whether there were such renames
  */
-async function updateTrees(
-  rounds: Rounds,
-  { skipsPool }: { skipsPool: boolean },
-): Promise<boolean> {
+async function updateTrees(rounds: Rounds): Promise<boolean> {
   const { root, seen, state } = rounds;
   try {
-    if (!skipsPool) await rounds.remote.update();
+    await rounds.remote.update();
   } catch (error) {
     if (!hasCode(error, "forbidden")) throw error;
     // Check whether access was denied because the folder was renamed, taking its permissions along.

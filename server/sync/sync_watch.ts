@@ -12,7 +12,7 @@ import { isOwnName } from "../transfer/local/local_name.ts";
 import { unsentListName } from "../transfer/local/unsent_list.ts";
 import type { SyncedFolder, SyncSession } from "./sync_pass.ts";
 
-/** The polling interval for the local folder or the pool when change events are unavailable. */
+/** The polling interval for a local folder that cannot be watched. */
 export const pollMs = 10_000;
 /**
  * Sync waits until no local file has been deleted for `removalPauseMs`, but at most `removalsMsMax`
@@ -41,7 +41,6 @@ export class SyncWatch {
   #watcher: Deno.FsWatcher | undefined;
   #last: Parameters<SyncWatch["follow"]>[0] | undefined;
   #cursor: string | undefined;
-  #events: AbortController | undefined;
   #removals = { firstAt: -Infinity, lastAt: -Infinity };
 
   constructor(command: Command, synced: Watched) {
@@ -78,13 +77,7 @@ export class SyncWatch {
       this.#noteLostEvents();
     }
     this.#last = pass;
-    if (this.#synced.host?.poolChanged) return;
-    this.#cursor = pass.cursor;
-    if (pass.cursor !== undefined) this.#events = void this.#events?.abort(workIsOver);
-    else if (this.#events === undefined) {
-      this.#events = new AbortController();
-      this.#tasks.push(this.#watchEvents(AbortSignal.any([this.#signal, this.#events.signal])));
-    }
+    if (!this.#synced.host?.poolChanged) this.#cursor = pass.cursor;
   }
 
   /** Waits while files are being deleted. @returns whether it had to wait */
@@ -193,24 +186,6 @@ export class SyncWatch {
       // Ignore the error: the next sync pass contacts the pool too, and reports any failure.
       await waitFor(pollMs / 2, signal);
       if (!signal.aborted) this.#note();
-    }
-  }
-
-  /** Watches the pool's event stream for changes, since nodes up to 0.6.0 have no change feed. */
-  async #watchEvents(signal: AbortSignal): Promise<void> {
-    const [command, synced] = [this.#command, this.#synced];
-    while (!signal.aborted) {
-      try {
-        for await (const { kind, data } of command.client.events({ signal })) {
-          const isOurs = command.args.flags.has("hide-names") ||
-            `${data["name"]}`.startsWith(`${synced.folder}/`);
-          if (kind === "resync" || (kind === "file" && isOurs)) this.#note();
-        }
-      } catch {
-        // Ignore the error: the next sync pass contacts the pool too, and reports any failure.
-      }
-      await waitFor(pollMs, signal);
-      this.#note();
     }
   }
 }

@@ -47,7 +47,7 @@ export const node: NodeSnapshot = {
   http: "http://127.0.0.1:7000",
   line: null,
   addresses: [],
-  version: "0.0.0",
+  version: "1.0.0",
   capacity: 1_000,
   used: 10,
   metadata: 5,

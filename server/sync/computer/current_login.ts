@@ -15,6 +15,7 @@ import {
   matchesAccount,
   requireFolderAccount,
 } from "./folder_account.ts";
+import { statusOf } from "../sync_proofs.ts";
 
 const checkMs = 2_000;
 const startRetryMs = 5_000;
@@ -37,11 +38,13 @@ export class CurrentLogin implements AsyncDisposable {
 
   /**
    * Waits for a working login that may sync the local folder `root`, and then starts following new
-   * logins. With --once, it does neither. @throws the signal's reason
+   * logins. With --once, it only checks the node's version.
+   * @throws the signal's reason; with --once, as statusOf()
    */
   async start(root: string): Promise<void> {
     const { reconnect, now, args: { flags } } = this.#command;
-    if (reconnect === undefined || flags.has("once")) return;
+    if (flags.has("once")) return void await statusOf(this.#command);
+    if (reconnect === undefined) return;
     let [saved, triedAt] = [savedLogin(), now()];
     let first = saved;
     await this.retry(async () => {

@@ -61,7 +61,6 @@ export class DashboardLink implements AsyncDisposable {
     });
     this.#reporter = new SyncReporter({
       now,
-      isLegacy: () => this.#updates.isLegacy,
       read: () => {
         const folders = [...this.#folders];
         const isStarting = folders.length === 0 || folders.some((one) => !one.hasFinishedPass);
@@ -129,7 +128,7 @@ export class DashboardLink implements AsyncDisposable {
       }
       // With --all, refer the user to the dashboard, since --force would apply to every folder.
       const isNewQuestion = status.questions.length > previous.questions.length;
-      if (isNewQuestion && isWholeView && !this.#updates.isLegacy) {
+      if (isNewQuestion && isWholeView) {
         this.#command.terminal.remark(
           `${status.folder}/ needs a decision; answer in the dashboard, under "Computers"`,
         );
@@ -176,7 +175,7 @@ export class DashboardLink implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stop.abort(workIsOver);
     await this.#polling;
-    await Promise.all([this.#updates.close(), this.#reporter.close()]);
+    await this.#reporter.close();
   }
 
   async #receive(signal: AbortSignal): Promise<void> {

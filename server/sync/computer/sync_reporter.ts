@@ -7,8 +7,6 @@ import { type SyncReport, syncReportEveryMs } from "../../../shared/team/compute
 interface ReporterPorts {
   readonly read: () => SyncReport;
   readonly post: (report: SyncReport) => Promise<unknown>;
-  /** Whether the node runs 0.6.0, which takes every status report to mean that a sync finished. */
-  readonly isLegacy: () => boolean;
   readonly now: () => number;
 }
 
@@ -67,7 +65,6 @@ export class SyncReporter {
   async #send(): Promise<void> {
     const { post, now } = this.#ports;
     const report = this.#read();
-    if (report === undefined) return;
     const [json, age] = [JSON.stringify(report), now() - this.#sent.at];
     if (json === this.#sent.json && age < syncReportEveryMs) {
       return this.schedule(syncReportEveryMs - age);
@@ -77,18 +74,16 @@ export class SyncReporter {
       this.#sent = { json, at: now() };
       this.schedule(syncReportEveryMs);
     } catch (error) {
-      const isLasting = hasCode(error, "forbidden", "unauthorized", "not_found");
+      const isLasting = hasCode(error, "forbidden", "unauthorized");
       this.#retryAt = now() + (isLasting ? syncReportEveryMs : retryMs);
       this.schedule();
     }
   }
 
-  #read(): SyncReport | undefined {
-    const { read, now, isLegacy } = this.#ports;
+  #read(): SyncReport {
+    const { read, now } = this.#ports;
     const { details, ...summary } = read();
-    if (details === undefined || isLegacy()) {
-      return details?.progress || details?.failedFolders ? undefined : summary;
-    }
+    if (details === undefined) return summary;
     const json = JSON.stringify(details.progress ?? null);
     if (json !== this.#current.json) this.#current = { json, since: now() };
     const isStalled = details.progress !== undefined && now() - this.#current.since >= stalledMs;

@@ -4,33 +4,34 @@
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { Lineage } from "../../../shared/files/lineage.ts";
 import type { ChangePage } from "../../../web/client/changes.ts";
-import type { KnownFile } from "../../../web/client/file_info.ts";
 import type { GetOptions, LinkOptions } from "../../../web/client/files.ts";
 import type { SkyringClient } from "../../../web/client/skyring_client.ts";
 import { poolFolder, type World } from "./world.ts";
+import { version } from "../../../shared/base/version.ts";
 
 const pageSize = 12;
-const status = { bootId: "1", roster: { epoch: 1, lineage: "00", members: 1, council: [] } };
+const status = {
+  version,
+  bootId: "1",
+  roster: { epoch: 1, lineage: "00", members: 1, council: [] },
+};
 const decoder = new TextDecoder();
 
 export function createClient(world: World, owner: string): SkyringClient {
   const { pool } = world;
   const request = requester(world, owner);
-  const shown = (file: KnownFile) => world.hasFeed ? file : { ...file, id: undefined };
   const open = request((name: string) => ({ ...pool.get(name), text: pool.textOf(name) }));
   const link = (name: string, cid: string, options: LinkOptions) => {
     pool.requireNotRenamed(name, options);
-    world.noteWrite(owner, { name, texts: [pool.texts.get(cid) ?? ""] });
-    return shown(pool.link(name, cid, options));
+    return pool.link(name, cid, options);
   };
   const files = {
-    info: request((name: string) => shown(pool.get(name))),
+    info: request((name: string) => pool.get(name)),
     link: request(link),
     put: request((name: string, bytes: Uint8Array, options: LinkOptions) => {
-      world.noteWrite(owner, { name, texts: [decoder.decode(bytes)] });
       world.noteTransfer(owner, { name, bytes: bytes.length });
       pool.requireNotRenamed(name, options);
-      return shown(pool.put(name, decoder.decode(bytes), options));
+      return pool.put(name, decoder.decode(bytes), options);
     }),
     delete: request((name: string, options: LinkOptions & { cid: string }) => {
       pool.requireNotRenamed(name, options);
@@ -42,18 +43,11 @@ export function createClient(world: World, owner: string): SkyringClient {
     move: request(async (from: string, to: string, options: LinkOptions) => {
       for (const name of [from, to]) pool.requireNotRenamed(name, options);
       world.trace(`${owner} asks to rename ${from} to ${to}`);
-      world.noteWrite(owner, {
-        name: to,
-        texts: pool.namesIn(from).map((one) => pool.textOf(one)),
-      });
       return { stayed: await pool.move({ from, to }) };
     }),
     changes: request((_prefix: string, { cursor }: { cursor?: string }) => readFeed(world, cursor)),
     async *list(prefix: string) {
-      yield* await request(() => {
-        world.noteRead(owner);
-        return pool.namesIn(prefix).map((name) => shown(pool.get(name)));
-      })();
+      yield* await request(() => pool.namesIn(prefix).map((name) => pool.get(name)))();
     },
     async get(name: string, { old }: GetOptions) {
       world.hotName = name.slice(poolFolder.length);
@@ -113,7 +107,6 @@ function readFeed(
   cursor: string | undefined,
 ): ChangePage {
   const { log, epoch, files } = world.pool;
-  if (!world.hasFeed) throw new SkyringError("not_found", "Cannot find this route");
   const [issued = epoch, start = log.length] = cursor?.split(".").map(Number) ?? [];
   if (issued !== epoch) throw new SkyringError("cursor_expired", "Cannot use this cursor");
   const entries = log.slice(start, start + pageSize);

@@ -45,7 +45,7 @@ export async function simulateSync(
   await settle(world, computers);
   for (let phase = 0; phase < 2 && world.violations.length === 0; phase++) {
     const kind = prng.pick(["all users", "all users", "sole writer", "renames"]);
-    world.trace(`PHASE ${kind}, ${world.hasFeed ? "with" : "without"} the feed`);
+    world.trace(`PHASE ${kind}`);
     const faults = allFaults.filter(() => prng.chance(0.5));
     if (kind === "all users") {
       await play(world, { computers, users, acts: allActs, faults });

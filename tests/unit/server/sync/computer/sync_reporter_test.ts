@@ -23,42 +23,38 @@ const idle: SyncStatus = {
 };
 const overview = { id: "a", root: "/a", flags: new Map(), isStarting: false };
 
-for (const isLegacy of [false, true]) {
-  const node = isLegacy ? "a node of 0.6.0" : "a current node";
-  Deno.test(`SyncReporter never makes a hanging pass look healthy to ${node}`, async () => {
-    let [status, time] = [idle, 0];
-    const reports: SyncReport[] = [];
-    const reporter = new SyncReporter({
-      read: () => reportOf([status], overview),
-      post: (report) => Promise.resolve(reports.push(report)),
-      isLegacy: () => isLegacy,
-      now: () => time,
-    });
-    const stay = async (phase: SyncStatus["phase"], ms: number) => {
-      status = { ...status, phase };
-      reporter.schedule();
-      for (const end = time + ms; time < end;) {
-        time += 1_000;
-        mock.timers.tick(1_000);
-        for (let turn = 0; turn < 9; turn++) await Promise.resolve();
-      }
-      return reports.splice(0);
-    };
-    mock.timers.enable({ apis: ["setTimeout"] });
-    try {
-      assert.equal((await stay("idle", 1.5 * syncReportEveryMs)).length, 2);
-      assert.deepEqual([await stay("scanning", 1_000), await stay("idle", 9_000)], [[], []]);
-      const during = await stay("scanning", 4 * syncReportEveryMs);
-      const stalled = during.map(({ details }) => details?.isStalled);
-      assert.deepEqual(stalled, isLegacy ? [] : [false, false, false, true]);
-      assert.equal((await stay("idle", 9_000)).length, 1);
-      await reporter.close();
-      assert.deepEqual(reports.map(({ details }) => details?.hasExited), isLegacy ? [] : [true]);
-    } finally {
-      mock.timers.reset();
-    }
+Deno.test("SyncReporter never makes a hanging pass look healthy", async () => {
+  let [status, time] = [idle, 0];
+  const reports: SyncReport[] = [];
+  const reporter = new SyncReporter({
+    read: () => reportOf([status], overview),
+    post: (report) => Promise.resolve(reports.push(report)),
+    now: () => time,
   });
-}
+  const stay = async (phase: SyncStatus["phase"], ms: number) => {
+    status = { ...status, phase };
+    reporter.schedule();
+    for (const end = time + ms; time < end;) {
+      time += 1_000;
+      mock.timers.tick(1_000);
+      for (let turn = 0; turn < 9; turn++) await Promise.resolve();
+    }
+    return reports.splice(0);
+  };
+  mock.timers.enable({ apis: ["setTimeout"] });
+  try {
+    assert.equal((await stay("idle", 1.5 * syncReportEveryMs)).length, 2);
+    assert.deepEqual([await stay("scanning", 1_000), await stay("idle", 9_000)], [[], []]);
+    const during = await stay("scanning", 4 * syncReportEveryMs);
+    const stalled = during.map(({ details }) => details?.isStalled);
+    assert.deepEqual(stalled, [false, false, false, true]);
+    assert.equal((await stay("idle", 9_000)).length, 1);
+    await reporter.close();
+    assert.deepEqual(reports.map(({ details }) => details?.hasExited), [true]);
+  } finally {
+    mock.timers.reset();
+  }
+});
 
 Deno.test("reportOf() fits a request, and has no names with --hide-names", () => {
   const name = "秘".repeat(1_000);
