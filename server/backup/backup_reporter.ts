@@ -9,11 +9,10 @@ import {
   reportEveryMs,
   reportTextMax,
 } from "../../shared/backup/backup_report.ts";
-import { messageOf } from "../../shared/base/errors.ts";
+import { hasCode, messageOf } from "../../shared/base/errors.ts";
 import { readShape } from "../../web/client/answer_shape.ts";
 import type { BackupPorts } from "./backup_ports.ts";
 import type { Place } from "./backup_target.ts";
-import { isNotOffered } from "./pool_blocks.ts";
 
 type Outcome = Omit<NonNullable<BackupNews["run"]>, "id">;
 
@@ -48,7 +47,7 @@ export class Reporter implements Disposable {
       return readShape(backupListAnswer, answer).items
         .some(({ target, hasSucceeded }) => hasSucceeded && target === this.#head.target);
     } catch (error) {
-      if (isNotOffered(error)) return false;
+      if (hasCode(error, "forbidden")) return false;
       throw error;
     }
   }
@@ -76,7 +75,9 @@ export class Reporter implements Disposable {
     clearInterval(this.#timer);
     const run = { id: this.#id, ...outcome, ...error && { error: error.slice(0, reportTextMax) } };
     const failure = await this.#send({ ...this.#head, run, onlyIfKnown });
-    if (failure === undefined || isNotOffered(failure) || outcome.state === "failed") return;
+    if (failure === undefined || hasCode(failure, "forbidden") || outcome.state === "failed") {
+      return;
+    }
     this.#ports.output.warn(`could not report this run to the pool: ${messageOf(failure)}`);
   }
 

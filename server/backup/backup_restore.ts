@@ -27,12 +27,13 @@ import {
   withWidePagesOpened,
 } from "../engine/upkeep/rescue/saved_record.ts";
 import { forEachConcurrent, Semaphore } from "../platform/work/semaphore.ts";
-import { CliFailure, type ExitCode, exitCodes } from "../command/cli_failure.ts";
+import { type ExitCode, exitCodes } from "../command/cli_failure.ts";
 import type { BackupPorts } from "./backup_ports.ts";
 import { timeText } from "../command/terminal.ts";
 import { chooseRun, type ChosenRun } from "./chosen_run.ts";
 import { RecordCounts } from "./record_counts.ts";
 import { BlockSender, type SenderPorts } from "./restored_blocks.ts";
+import { nodeTooOld } from "../../web/client/old_node.ts";
 
 interface RestoreOptions {
   /** Whether to restore changed and deleted files too, as new versions. */
@@ -255,10 +256,7 @@ async function post(
     quietMs: restoreQuietMs,
   });
   const { items, needMax = 1, canReplace } = readShape(restoredAnswer, answer);
-  if (replaces && !canReplace) {
-    const text = "Cannot use --replace: the node runs an earlier release; upgrade it first";
-    throw new CliFailure(exitCodes.failed, text);
-  }
+  if (replaces && !canReplace) throw nodeTooOld("use --replace");
   run.needMax = needMax;
   return records.filter(({ key }, index) => {
     const { outcome = "failed", reason = "the node gave no reason", state } = items[index] ?? {};

@@ -25,8 +25,9 @@ import {
 import { forEachConcurrent, Semaphore } from "../platform/work/semaphore.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
 import type { BackupPorts, BackupProgress } from "./backup_ports.ts";
-import { isNotOffered, PoolBlocks } from "./pool_blocks.ts";
+import { PoolBlocks } from "./pool_blocks.ts";
 import { RecordCounts } from "./record_counts.ts";
+import { requireRoute } from "../../web/client/old_node.ts";
 
 /** What a run is to do. */
 export interface RunOrder {
@@ -98,15 +99,15 @@ async function poolKeys(
   { isEncrypted }: RunOrder,
 ): Promise<PoolKeys | undefined> {
   try {
-    const answer = await client.json("POST", "/api/backup/keys", { isRepeatable: true });
-    const { keys, hasSecret } = readShape(poolKeysAnswer, answer);
+    const answer = client.json("POST", "/api/backup/keys", { isRepeatable: true });
+    const { keys, hasSecret } = readShape(poolKeysAnswer, await requireRoute("back up", answer));
     return isEncrypted || !hasSecret ? keys : undefined;
   } catch (error) {
-    if (isEncrypted && hasCode(error, "forbidden")) {
+    if (!hasCode(error, "forbidden")) throw error;
+    if (isEncrypted) {
       const why = "otherwise users, keys and links could not be restored";
       throw new CliFailure(exitCodes.notAllowed, `Cannot back up: use the admin token; ${why}`);
     }
-    if (!isNotOffered(error)) throw error;
     const needed = "you will need the pool secret to restore users, keys and links";
     return void output.remark?.(`this node cannot export the pool's keys, so ${needed}`);
   }

@@ -13,11 +13,6 @@ import { Semaphore } from "../platform/work/semaphore.ts";
 const lanes = 2;
 const singlesAtOnce = 8;
 
-/** Whether an error says that a node has no such route, or not for this caller. */
-export function isNotOffered(error: unknown): boolean {
-  return hasCode(error, "not_found", "method_not_allowed", "forbidden");
-}
-
 /** The blocks of a pool. */
 export class PoolBlocks {
   readonly #client: SkyringClient;
@@ -68,7 +63,7 @@ export class PoolBlocks {
         at = end;
       }
     } catch (error) {
-      if (!isNotOffered(error)) throw error;
+      if (!hasCode(error, "forbidden")) throw error;
       this.#hasBatches = false;
     }
     return found;

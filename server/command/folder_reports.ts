@@ -13,18 +13,11 @@ const hiddenText = "other users' access, which only admins can see";
 
 /**
  * The answer about a folder; undefined if there is none to get. The folder may be missing or
- * closed, its name encrypted, or the node of an earlier release.
+ * closed, or its name encrypted.
  */
 export function ifKnown<Answer>(answer: Promise<Answer>): Promise<Answer | undefined> {
   return answer.catch((error) => {
-    const codes = [
-      "not_found",
-      "forbidden",
-      "method_not_allowed",
-      "bad_setting",
-      "bad_name",
-    ] as const;
-    if (!hasCode(error, ...codes)) throw error;
+    if (!hasCode(error, "not_found", "forbidden", "bad_setting", "bad_name")) throw error;
     return undefined;
   });
 }

@@ -103,7 +103,6 @@ export class BlockAsker {
   #arriving: Arriving | undefined;
   #retired = false;
   #getsParts = false;
-  #reportsProgress = false;
   readonly #deadline: BlockDeadline;
   #timer: ReturnType<typeof setTimeout> | undefined;
   /** When block data was last sent or received on this stream. */
@@ -154,11 +153,6 @@ export class BlockAsker {
   /** Requests without an answer yet. */
   get inFlight(): number {
     return this.#asks.size;
-  }
-
-  /** Whether the peer reports progress while it receives a block. Releases up to 0.6.0 do not. */
-  get reportsProgress(): boolean {
-    return this.#reportsProgress;
   }
 
   /** How long requests have been pending without progress. */
@@ -262,8 +256,6 @@ export class BlockAsker {
     this.#timer = undefined;
     const asks = this.#asks.items();
     const transfersMax = this.#transfers + asks.length + overtakenMax;
-    // Allow extra time during writes to an older node, which sends nothing until a block is stored.
-    const isBlind = !this.#reportsProgress && asks.some(({ put }) => put !== undefined);
     for (const ask of asks) {
       let seenAt = this.#progressAt;
       const isProgressing = () => {
@@ -272,7 +264,7 @@ export class BlockAsker {
         return hasMoved && (this.#transfers < transfersMax || this.#arriving?.ask === ask);
       };
       ask.cancelDeadline ??= this.#deadline(
-        { workMs: ask.timeoutMs, sentBytes: isBlind ? blockBytesMax : 0, isProgressing },
+        { workMs: ask.timeoutMs, isProgressing },
         () => this.#giveUp(ask.id),
       );
     }
@@ -426,7 +418,7 @@ export class BlockAsker {
     const bytes = decodeCredit(payload);
     if (bytes === undefined) return false;
     if (bytes === 0) this.#getsParts = true;
-    if (id === progressId) [this.#reportsProgress, this.#progressAt] = [true, performance.now()];
+    if (id === progressId) this.#progressAt = performance.now();
     this.#putCredit = Math.min(this.#putCredit + bytes, 2 ** 32);
     this.#sendPuts();
     return true;

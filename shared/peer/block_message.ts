@@ -40,7 +40,6 @@ export const blockFrame = {
 /**
  * The ID that marks a zero-byte flow-control credit as a progress report, meaning that a block is
  * still being received. A server announces support by sending one report when the stream opens.
- * Releases up to 0.6.0 ignore the ID of a credit message.
  */
 export const progressId = 2 ** 32 - 1;
 
@@ -179,8 +178,8 @@ export function decodeStored(payload: Uint8Array): StoredOutcome | undefined {
 }
 
 /**
- * Payload of a credit. One of 0 bytes says that its sender answers part frames: earlier releases
- * ignore it, and would end the stream at a part frame. @returns Uint8Array[4]
+ * Payload of a credit. One of 0 bytes says that its sender answers part frames. A tab does not,
+ * and would end the stream at one. @returns Uint8Array[4]
  */
 export function encodeCredit(bytes: number): Uint8Array {
   const payload = new Uint8Array(4);

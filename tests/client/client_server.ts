@@ -21,9 +21,6 @@ const faults: Readonly<Record<string, Fault>> = {
   dead: () => Promise.resolve(new Response(broken(new Uint8Array()))),
   starting: () => Promise.resolve(refusal("not_ready")),
   full: () => Promise.resolve(refusal("full")),
-  /** A node of a release without uploads in parts. */
-  older: async (request, answer) =>
-    request.url.includes("/api/parts") ? refusal("not_found") : await answer(request),
   /** A proxy that takes 1 MiB. */
   narrow: async (request, answer) =>
     Number(request.headers.get("content-length") ?? 0) > 2 ** 20

@@ -26,7 +26,7 @@ export const fileCases: readonly ClientTest[] = [
     },
   },
   {
-    name: "client sends a large file in parts, and whole to an older node",
+    name: "client sends a large file in parts",
     run: async (bench) => {
       const [bytes, partBytes] = [madeBytes(2_500_000), 2 ** 20];
       const { files } = clientOf(bench, "");
@@ -34,14 +34,12 @@ export const fileCases: readonly ClientTest[] = [
       async function* stream() {
         yield* [bytes.subarray(0, 7), bytes.subarray(7)];
       }
-      for (const node of ["/narrow", "/older"]) {
-        for (const content of [new Blob([bytes]), stream()]) {
-          let last = 0;
-          const onProgress = ({ done }: { done: number }) => last = done;
-          const options = { partBytes, onProgress, mtime: 5 };
-          const stored = await clientOf(bench, node).files.put("large", content, options);
-          same([stored.cid, stored.mtime, last], [cid, 5, bytes.length]);
-        }
+      for (const content of [new Blob([bytes]), stream()]) {
+        let last = 0;
+        const onProgress = ({ done }: { done: number }) => last = done;
+        const options = { partBytes, onProgress, mtime: 5 };
+        const stored = await clientOf(bench, "/narrow").files.put("large", content, options);
+        same([stored.cid, stored.mtime, last], [cid, 5, bytes.length]);
       }
       same(await codeOf(files.put("large", stream(), { partBytes, size: 3e6 })), "short_body");
       const absent = { partBytes, onlyIf: "absent" } as const;

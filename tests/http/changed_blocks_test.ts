@@ -140,10 +140,6 @@ const troubles: Record<string, (pool: FixturePool, request: Request) => ReturnTy
   "the base loses a block": async (pool) => {
     await pool.lose([cidOfDigest(sha256(base.subarray(5 * MiB)), "raw")]);
   },
-  "a node of 0.5.0 gets the request": async (_, request) => {
-    await request.arrayBuffer();
-    return Response.json({ code: "not_found", detail: "no such route" }, { status: 404 });
-  },
   "a node reports other content": async (_, request) => {
     await request.arrayBuffer();
     const number = Number(new URL(request.url).pathname.split("/").at(-1));

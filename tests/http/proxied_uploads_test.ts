@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { KiB, MiB } from "../../shared/base/limits.ts";
 import { SkyringClient } from "../../web/client/skyring_client.ts";
-import { assertSameBytes, bytesOf } from "../e2e/content.ts";
+import { bytesOf } from "../e2e/content.ts";
 import { withS3Server } from "./s3_server.ts";
 import { testToken as token } from "./token_fetch.ts";
 
@@ -63,19 +63,6 @@ Deno.test("an upload sends smaller requests after a proxy has cut one off", asyn
       assert.ok(appends > 2 && !asked.includes("DELETE"), asked.join());
     });
   }
-});
-
-Deno.test("a node that cannot append gets whole parts", () => {
-  let hasCut = false;
-  return withProxy(({ method, pass }) => {
-    if (method === "PUT" && !hasCut) return (hasCut = true, cutOff());
-    return method === "PATCH" ? Promise.resolve(failure(404)) : pass();
-  }, async ({ files }, asked) => {
-    const bytes = bytesOf(2, MiB + 1);
-    await files.put("film", bytes);
-    assertSameBytes(await (await files.get("film")).bytes(), bytes);
-    assert.deepEqual(asked.slice(0, 6), ["PUT", "GET", "POST", "PATCH", "PUT", "POST"]);
-  });
 });
 
 Deno.test("Cloudflare's errors are retried, and never delete parts", () => {

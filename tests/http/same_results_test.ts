@@ -3,7 +3,6 @@
 import assert from "node:assert/strict";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { dateOf } from "../../shared/files/file_attributes.ts";
-import { problemResponse } from "../../server/api/http/problems.ts";
 import { CliFailure } from "../../server/command/cli_failure.ts";
 import { withVerbs } from "../unit/server/apps/cli/verb_bench.ts";
 import { now } from "./app_fixture.ts";
@@ -126,8 +125,7 @@ type WithApi<Given> = (given: Given, use: (api: Api) => Promise<void>) => Promis
 
 const isFolder = (name: string) => name.endsWith("/");
 
-/** The command line, with a node that may be too old for /api/moves. */
-const withCommandLine = (isOld: boolean): WithApi<Sender> => (fixture, use) =>
+const withCommandLine: WithApi<Sender> = (fixture, use) =>
   withVerbs(
     ({ run }) =>
       use({
@@ -137,10 +135,7 @@ const withCommandLine = (isOld: boolean): WithApi<Sender> => (fixture, use) =>
           }),
         delete: (name) => run("rm", ...(isFolder(name) ? ["-r"] : []), name),
       }),
-    (request) =>
-      isOld && request.url.endsWith("/api/moves")
-        ? problemResponse(new SkyringError("not_found", "Cannot find that path"))
-        : fixture.app.fetch(request),
+    (request) => fixture.app.fetch(request),
   );
 
 const folderApis: Readonly<Record<string, WithApi<Sender>>> = {
@@ -164,7 +159,7 @@ const folderApis: Readonly<Record<string, WithApi<Sender>>> = {
       },
       delete: (pick) => send("POST /ui/files/delete", { body: new URLSearchParams({ pick }) }),
     }),
-  "the command line": withCommandLine(false),
+  "the command line": withCommandLine,
 };
 
 const apis: Readonly<Record<string, WithApi<RealFixture>>> = {
@@ -187,7 +182,6 @@ const apis: Readonly<Record<string, WithApi<RealFixture>>> = {
       takes: ([verb, name]) => verb === "delete" && /^[^/]+\/.*[^/]$/.test(name),
     });
   },
-  "the command line with an earlier node": withCommandLine(true),
 };
 
 async function stateOf(fixture: RealFixture): Promise<Required<Omit<Case, "name" | "steps">>> {

@@ -1,14 +1,12 @@
-// Changed blocks on real nodes: with an erasure code while a node stops, and with the last release.
+// Changed blocks on real nodes: with an erasure code while a node stops.
 
 import assert from "node:assert/strict";
 import { MiB } from "../../shared/base/limits.ts";
 import { SkyringClient } from "../../web/client/skyring_client.ts";
-import { createFleet } from "../bench/node_fleet.ts";
 import { assertSameBytes, bytesOf } from "../e2e/content.ts";
 import { openLine } from "../e2e/cut_line.ts";
 import { testToken as token } from "../http/token_fetch.ts";
 import { inProcess, LocalPool } from "../pool/local_pool.ts";
-import { programOf, thirdRelease } from "../release/releases.ts";
 
 const old = bytesOf(1, 64 * MiB);
 const edited = old.with(5 * MiB, 1).with(5 * MiB + 1, 2).with(60 * MiB, 1).with(60 * MiB + 1, 2);
@@ -37,25 +35,5 @@ Deno.test({
     assertSameBytes(await got.bytes(), edited);
     assert.ok(second.sent < 3 * MiB && second.received < 3 * MiB, `${second.sent} bytes sent`);
     assertSameBytes(await (await direct.files.get("coded/file")).bytes(), edited);
-  },
-});
-
-Deno.test({
-  ...inProcess,
-  name: "a node of 0.5.0 gets whole parts, and sends only the changed blocks",
-  async fn() {
-    const folder = await Deno.makeTempDir();
-    const fleet = createFleet({ folder, program: await programOf(thirdRelease) });
-    try {
-      await using line = await openLine((await fleet.add()).url);
-      await fleet.untilReady(1);
-      const { files } = new SkyringClient(line.url, { token });
-      for (const bytes of [old, edited]) await files.put("file", bytes);
-      assertSameBytes(await (await files.get("file", { old: new Blob([old]) })).bytes(), edited);
-      assert.ok(line.received < 3 * MiB, `${line.received} bytes received`);
-    } finally {
-      await fleet.stop();
-      await Deno.remove(folder, { recursive: true });
-    }
   },
 });

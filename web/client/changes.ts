@@ -28,7 +28,7 @@ export interface ChangeOptions extends CallOptions {
 export interface RenameCondition {
   /**
    * A change feed cursor. The call fails with `precondition_failed` if one of the file's parent
-   * folders was renamed after the cursor was issued. Nodes up to 0.6.0 ignore this option.
+   * folders was renamed after the cursor was issued.
    */
   readonly unlessRenamed?: string | undefined;
 }

@@ -3,10 +3,11 @@
 import * as v from "valibot";
 import { fieldsOf } from "../../shared/api/fields.ts";
 import { jobAnswer } from "../../shared/api/job_answers.ts";
-import { hasCode, SkyringError } from "../../shared/base/errors.ts";
+import { SkyringError } from "../../shared/base/errors.ts";
 import { readShape } from "./answer_shape.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import { type JobProgress, pollJob } from "./operations.ts";
+import { requireRoute } from "./old_node.ts";
 
 const jobShape = fieldsOf(jobAnswer, ["id", "state", "blocks", "error"]);
 const startShape = v.object({ job: v.nullable(jobShape) });
@@ -32,12 +33,8 @@ export async function copyAtNode(
     readonly to: string;
   },
 ): Promise<Copied> {
-  const request = { ...call, json: { from, to, replace } };
-  const started = await connection.askJson("POST", "/api/copy", request).catch((error) => {
-    if (!hasCode(error, "not_found") || error.data["name"] !== undefined) throw error;
-    throw new SkyringError("conflict", `Cannot copy ${from}: the node must be upgraded first`);
-  });
-  let { job } = readShape(startShape, started.value);
+  const started = connection.askJson("POST", "/api/copy", { ...call, json: { from, to, replace } });
+  let { job } = readShape(startShape, (await requireRoute(`copy ${from}`, started)).value);
   if (job === null) return { files: 1 };
   job = await pollJob(connection, {
     ...call,

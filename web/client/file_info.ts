@@ -34,14 +34,14 @@ export interface FileInfo extends KnownFile {
 /** The same without its copies, which nobody counted. */
 export interface KnownFile extends FileAttributes {
   readonly name: string;
-  /** Identifies the file across overwrites and renames. Nodes before 0.7.0 do not send it. */
+  /** Identifies the file across overwrites and renames. */
   readonly id?: string | undefined;
   /** Names the content: the same bytes have the same CID. */
   readonly cid: string;
   /** Bytes. */
   readonly size: number;
   readonly blocks: number;
-  /** Bytes of each block but the last. Old nodes do not say it. */
+  /** Bytes of each block but the last. */
   readonly chunkBytes?: number | undefined;
   /** The k of its erasure code k+m; m is `replicas.wanted` - 1. Absent for whole copies. */
   readonly need?: number | undefined;

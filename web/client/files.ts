@@ -44,6 +44,7 @@ import {
   type RenameCondition,
   renameHeaders,
 } from "./changes.ts";
+import { nodeTooOld } from "./old_node.ts";
 
 /** A header for some hundred recipients fits. Small files come whole with it. */
 const beginningBytes = 64 * 1024;
@@ -220,7 +221,7 @@ export class Files {
     const answer = await this.#connection.ask(method, path + query, { ...call, headers });
     if (query.startsWith("?at=") && !answer.headers.has(atHeader)) {
       await answer.body?.cancel();
-      throw noPast();
+      throw nodeTooOld("read past files");
     }
     const found = /"(.*)"/.exec(answer.headers.get("etag") ?? "")?.[1] ?? "";
     // A proxy may drop the length of a HEAD response, or set it to 0. Any other length is verified
@@ -278,7 +279,7 @@ export class Files {
       : { prefix: folder === "" ? "" : `${names.hide(folder.slice(0, -1))}/` };
     if (at !== undefined) query["at"] = String(at);
     for await (const page of pagesOf(this.#connection, "/api/files", { ...call, query })) {
-      if (at !== undefined && !page.headers.has(atHeader)) throw noPast();
+      if (at !== undefined && !page.headers.has(atHeader)) throw nodeTooOld("read past files");
       onDoubts?.(doubtsOf(page.headers));
       if (typeof page.withheld === "number" && page.withheld > 0) onWithheld?.(page.withheld);
       for (const hidden of Array.isArray(page.unknown) ? page.unknown.map(String) : []) {
@@ -298,7 +299,7 @@ export class Files {
 
   /**
    * The changes under a prefix since `options.cursor`. After the error `cursor_expired`, get a new
-   * cursor and list again. Nodes up to 0.6.0 fail with `not_found`.
+   * cursor and list again.
    */
   async changes(prefix = "", options: ChangeOptions = {}): Promise<ChangePage> {
     const cipher = await this.#cipher();
@@ -324,8 +325,7 @@ export class Files {
         if (!isRenameOverQuota(error, { from: file.name, to: name })) throw error;
         const from = await this.#hidden(file.name, checkOldName);
         const to = await this.#hidden(name, checkName);
-        if (await moveAtNode(this.#connection, { ...call, from, to, replace })) return;
-        throw error;
+        return void await moveAtNode(this.#connection, { ...call, from, to, replace });
       }
       await this.delete(file.name, { ...call, cid, moved: name.normalize("NFC") });
     };
@@ -335,9 +335,8 @@ export class Files {
       return { files: 1, stayed: [] };
     }
     const move = { ...options, from, to: allowed(checkMark(to)) };
-    const isHidden = this.#nameSecret !== undefined;
-    return (isHidden ? undefined : await moveAtNode(this.#connection, move)) ??
-      await moveEach({ files: this, rename }, move);
+    if (this.#nameSecret === undefined) return await moveAtNode(this.#connection, move);
+    return await moveEach({ files: this, rename }, move);
   }
 
   /**
@@ -523,12 +522,4 @@ function contentOf(
 ): FileContent {
   const bytes = () => bytesIn(body);
   return { ...facts, body, bytes, text: async () => new TextDecoder().decode(await bytes()) };
-}
-
-/** A node of 0.4.3 ignores the time, and answers with the present. */
-function noPast(): SkyringError {
-  return new SkyringError(
-    "conflict",
-    "Cannot read files at an earlier time: the node must be upgraded first",
-  );
 }

@@ -1,5 +1,5 @@
-// Moves a folder. A node does it if it can. Nodes of earlier releases cannot, and no node can with
-// hidden names, because each of them depends on its folder. Then the client renames file by file.
+// Moves a folder. A node does it, unless names are hidden: each of those depends on its folder, so
+// the client renames file by file.
 
 import { movedAnswer } from "../../shared/api/file_answers.ts";
 import { hasCode, SkyringError, undefinedIf } from "../../shared/base/errors.ts";
@@ -40,32 +40,21 @@ interface FolderMove extends MoveOptions {
   readonly to: string;
 }
 
-/** Asks a node to move a folder or a file. @returns undefined if the node lacks the route */
+/** Asks a node to move a folder or a file. */
 export async function moveAtNode(
   connection: Connection,
   { from, to, replace = false, confirm, onProgress, unlessRenamed, ...call }: FolderMove,
-): Promise<Moved | undefined> {
-  let files = 0;
-  const [carried, ended] = [new Set<string>(), new Set<string>()];
-  const last = await runAtNode(connection, {
+): Promise<Moved> {
+  const { files, stayed, failed, carried = [], ended = [] } = await runAtNode(connection, {
     ...call,
     method: "POST",
     path: "/api/moves",
     headers: renameHeaders(unlessRenamed),
-    // Nodes of earlier releases refuse a field that they do not know.
-    json: { from, to, replace, confirm: confirm || undefined },
+    json: { from, to, replace, confirm },
     read: (value) => readShape(movedAnswer, value),
-    // Nodes of 0.5.0 report a part of the result in each answer.
-    onAnswer(answer) {
-      files += answer.files;
-      onProgress?.(answer.job?.done ?? files, answer.job);
-      for (const line of answer.carried ?? []) carried.add(line);
-      for (const line of answer.ended ?? []) ended.add(line);
-    },
+    onAnswer: ({ job, files }) => onProgress?.(job?.done ?? files, job),
   });
-  if (last === undefined) return undefined;
-  const { stayed, failed } = last;
-  const attached = carried.size + ended.size > 0 && { carried: [...carried], ended: [...ended] };
+  const attached = carried.length + ended.length > 0 && { carried, ended };
   return { files, stayed, ...failed !== undefined && { failed }, ...attached };
 }
 

@@ -101,14 +101,14 @@ export class Folders {
   /**
    * Moves a folder to the trash, and waits until the node has finished. The deletion continues
    * after an abort. It keeps files that are written after it has started.
-   * @returns undefined if no node can do that: names are hidden, or the node is of release 0.5.0
+   * @returns undefined if names are hidden, because a node cannot do it then
    */
   async delete(
     name: string,
     { detach, until, operation, onProgress, ...call }: DeleteFolderOptions = {},
   ): Promise<DeletedFolder | undefined> {
     if (this.#hidesNames) return undefined;
-    const last = await runAtNode(this.#connection, {
+    const { isDone: _isDone, job: _job, ...deleted } = await runAtNode(this.#connection, {
       ...call,
       method: "DELETE",
       path: "/api/folders",
@@ -121,8 +121,6 @@ export class Folders {
       read: (value) => readShape(allFieldsOf(deletedFolderAnswer), value),
       onAnswer: ({ job }) => job && onProgress?.(job),
     });
-    if (last === undefined) return undefined;
-    const { isDone: _isDone, job: _job, ...deleted } = last;
     return deleted;
   }
 

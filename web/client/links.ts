@@ -24,11 +24,11 @@ export interface LinkInfo {
   readonly bytes: number;
   readonly bytesMax: number | null;
   readonly hasPassword: boolean;
-  /** Whether the link always serves its file's latest version. Older nodes omit this field. */
+  /** Whether the link always serves its file's latest version. */
   readonly follow?: boolean | undefined;
   /** Set if the link is inactive because the file that it follows is deleted. */
   readonly isFileDeleted?: boolean | undefined;
-  /** Whether visitors pass its files to each other. Older nodes do not report it. */
+  /** Whether visitors pass its files to each other. */
   readonly crowd?: boolean | undefined;
   /** A user's name; null for the admin token. */
   readonly createdBy: string | null;

@@ -4,6 +4,7 @@
 import { hasCode } from "../../shared/base/errors.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import type { CallOptions, Connection } from "./connection.ts";
+import { requireRoute } from "./old_node.ts";
 
 /** The job of an operation, with its progress in files. */
 export interface JobProgress {
@@ -64,27 +65,17 @@ export async function pollJob<Job extends { readonly state: string }>(
   return job;
 }
 
-/** Runs an operation. @returns the last answer; undefined if the node does not know the route */
+/** Runs an operation. @returns the last answer */
 export async function runAtNode<Read extends Answer>(
   connection: Connection,
   { method, path, query, read, onAnswer, ...request }: OperationRequest<Read>,
-): Promise<Read | undefined> {
+): Promise<Read> {
   const search = new URLSearchParams({ ...query, wait: String(jobWaitMs) });
   for (;;) {
-    let answer: Read;
-    try {
-      answer = read((await connection.askJson(method, `${path}?${search}`, request)).value);
-    } catch (error) {
-      if (search.has("job") || !isUnknownRoute(error)) throw error;
-      return undefined;
-    }
+    const response = connection.askJson(method, `${path}?${search}`, request);
+    const answer = read((await requireRoute("change a folder", response)).value);
     onAnswer(answer);
     if (answer.isDone) return answer;
     if (answer.job !== undefined) search.set("job", answer.job.id);
   }
-}
-
-function isUnknownRoute(error: unknown): boolean {
-  return hasCode(error, "method_not_allowed") ||
-    hasCode(error, "not_found") && error.data["name"] === undefined;
 }

@@ -44,6 +44,7 @@ import {
 import { bodyOf, type Progress, type SentBody } from "./sent_body.ts";
 import { isCutOff, requestBytesMin, UploadWindow } from "./upload_window.ts";
 import { isBrowser } from "./browser_upload.ts";
+import { requireRoute } from "./old_node.ts";
 
 /** Of all files together, but each file has one. While a part waits for disks, others travel. */
 const partsAtOnce = 3;
@@ -69,8 +70,6 @@ type StoredPart = Shaped<typeof partAnswer>;
 interface Begun extends Shaped<typeof partUploadAnswer> {
   /** The path of the upload itself. */
   readonly path: string;
-  /** False once a node of an earlier release has refused to append to a part. */
-  canAppend: boolean;
   /** The version that the upload replaces, until a node refuses to take bytes from it. */
   current: PoolVersion | undefined;
 }
@@ -205,7 +204,7 @@ export class PartUploads {
     }
   }
 
-  /** @returns undefined if the file must go in a single request, as to an older node */
+  /** @returns undefined if the node asks for the file in a single request */
   async #begin(upload: LargeUpload): Promise<Begun | undefined> {
     const { name, body: { size }, partBytes, query, headers, partsPath = "/api/parts" } = upload;
     const key = upload.key ?? toHex(crypto.getRandomValues(new Uint8Array(16)));
@@ -215,14 +214,14 @@ export class PartUploads {
       const path = `${partsPath}?${new URLSearchParams(query)}`;
       const request = { ...ask, quietMs: completeQuietMs.least, isRepeatable: true };
       const begin = (more: Ask) => this.#connection.askJson("POST", path, { ...request, ...more });
-      const { value } = await (upload.insists ? this.#insist(upload, begin) : begin({}));
+      const response = upload.insists ? this.#insist(upload, begin) : begin({});
+      const { value } = await requireRoute(`upload ${name}`, response);
       const begun = readShape(uploadShape, value);
       const base = upload.usesBase ? begun.base : undefined;
       const current = base &&
         new PoolVersion(base, (cid) => blockOf(this.#connection, cid, { signal, patienceMs }));
-      return { ...begun, path: `${partsPath}/${begun.id}`, canAppend: true, current };
+      return { ...begun, path: `${partsPath}/${begun.id}`, current };
     } catch (error) {
-      if (hasCode(error, "not_found", "method_not_allowed")) return undefined;
       if (error instanceof SkyringError && error.data["sendWhole"] === true) return undefined;
       throw causeOf(error);
     }
@@ -307,17 +306,10 @@ export class PartUploads {
     { ask, before }: { readonly ask: Ask; readonly before: StoredPart | undefined },
   ): Promise<StoredPart | undefined> {
     const { begun, part, number, base, onSent, onWait } = sending;
-    const start = begun.canAppend ? before?.size ?? 0 : 0;
-    const rest = {
-      start,
-      bytes: Infinity,
-      kept: begun.canAppend && begun.current ? base.ranges : [],
-    };
+    const start = before?.size ?? 0;
+    const rest = { start, bytes: Infinity, kept: begun.current ? base.ranges : [] };
     const lease = await this.#window.take(nextRequest(part, rest).body.size, ask.signal);
-    const { body: slice, kept, end } = nextRequest(part, {
-      ...rest,
-      ...begun.canAppend && { bytes: lease.bytes },
-    });
+    const { body: slice, kept, end } = nextRequest(part, { ...rest, bytes: lease.bytes });
     const keptBytes = end - start - slice.size;
     const method = slice.size === part.size ? "PUT" : "PATCH";
     const query = new URLSearchParams(start > 0 ? { after: `${before?.cid}` } : {});
@@ -328,13 +320,13 @@ export class PartUploads {
     const search = String(query); // Safari 16 lacks URLSearchParams.size.
     const path = `${begun.path}/${number}${search && `?${search}`}`;
     try {
-      const { value } = await this.#connection.askJson(method, path, {
+      const response = this.#connection.askJson(method, path, {
         ...ask,
         ...keptBytes > 0 && { quietMs: baseQuietMs.least + baseQuietMs.perMiB * end / MiB },
         body: bodyOfPart(slice),
         onSent: ({ done }) => onSent(start + done),
       });
-      const stored = readShape(partShape, value);
+      const stored = readShape(partShape, (await requireRoute("upload", response)).value);
       if (stored.size !== end) {
         throw new SkyringError(
           "bad_message",
@@ -350,7 +342,7 @@ export class PartUploads {
       return stored;
     } catch (error) {
       // A smaller request is a new attempt, and does not count against the patience.
-      if (lease.fail(error) && begun.canAppend && slice.size > requestBytesMin) {
+      if (lease.fail(error) && slice.size > requestBytesMin) {
         onWait?.(error as SkyringError);
         return before;
       }
@@ -456,21 +448,10 @@ async function afterRefusedAppend(
   error: unknown,
 ): Promise<StoredPart | undefined> {
   const cause = causeOf(error);
-  if (!(cause instanceof SkyringError)) throw error;
+  if (!hasCode(cause, "precondition_failed")) throw error;
   // The part is not as this client left it, for example after a lost response.
-  if (cause.code === "precondition_failed") {
-    const { cid, size } = cause.data;
-    return await ifPrefix(sending, {
-      number: sending.number,
-      cid: String(cid),
-      size: Number(size),
-    });
-  }
-  const isUnknownRoute = hasCode(cause, "not_found", "method_not_allowed") &&
-    !("upload" in cause.data);
-  if (!isUnknownRoute) throw error;
-  sending.begun.canAppend = false;
-  return undefined;
+  const { cid, size } = cause.data;
+  return await ifPrefix(sending, { number: sending.number, cid: String(cid), size: Number(size) });
 }
 
 /** What the pool has of a part, if the part begins with those bytes. */

@@ -12,6 +12,7 @@ import { SkyringError } from "../../shared/base/errors.ts";
 import { readShape } from "./answer_shape.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import { pollJob } from "./operations.ts";
+import { nodeTooOld } from "./old_node.ts";
 
 const holdsShape = v.object({ items: v.array(allFieldsOf(holdListAnswer.entries.items.item)) });
 const planShape = allFieldsOf(undoPlanAnswer);
@@ -20,7 +21,7 @@ const jobShape = fieldsOf(jobAnswer, ["id", "state", "note", "blocks", "error", 
 /** A top folder whose earlier versions are held. It has the fields of its most urgent change. */
 export interface Hold extends HeldChange {
   readonly folder: string;
-  /** All changes, the most urgent first. Nodes of 0.5.0 do not send them. */
+  /** All changes, the most urgent first. */
   readonly changes?: readonly HeldChange[] | undefined;
 }
 
@@ -189,10 +190,7 @@ export class Undo {
     if (change !== undefined) {
       // A node of 0.5.0 would ignore the id, and accept every change.
       if ((await this.holds(call)).some(({ changes }) => changes === undefined)) {
-        throw new SkyringError(
-          "conflict",
-          "Cannot accept a single change: upgrade this node first",
-        );
+        throw nodeTooOld("accept a single change");
       }
       query.set("change", change);
     }
@@ -210,10 +208,7 @@ export class Undo {
     if (trashNewer) query.set("trash-newer", "1");
     const { value } = await this.#connection.askJson("GET", `/api/undo?${query}`, call);
     const plan = { ...readShape(planShape, value) };
-    if (plan.by !== by) {
-      const text = `Cannot undo only the changes made by ${by}: the node runs an older release`;
-      throw new SkyringError("conflict", text);
-    }
+    if (plan.by !== by) throw nodeTooOld(`undo only the changes made by ${by}`);
     const { replaced, deleted, renamed, newer, unknown, authors = [] } = plan;
     const ofOthers = [plan.changedLater, plan.changedEarlier];
     const ofAuthors = authors.flatMap(({ undone, kept }) => [undone, kept]);

@@ -37,11 +37,6 @@ export class LinkApi {
   /** The file's leaves. @throws {Refusal} and errors of the network */
   async leaves(signal: AbortSignal): Promise<LeafList> {
     const response = await this.#ask("view=leaves", { signal });
-    // An older node ignores the query and sends the file, which may itself be JSON.
-    if (response.headers.has("etag") || !response.headers.get("content-type")?.includes("json")) {
-      await response.body?.cancel();
-      throw new Refusal(501);
-    }
     const list: LeafList = await response.json();
     if (list.cid !== this.#cid) throw new Refusal(412);
     return list;

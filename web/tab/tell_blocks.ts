@@ -17,7 +17,7 @@ export async function tellBlocks(
     const now = { blocks: blocks(), at: performance.now() };
     if (now.blocks !== told.blocks || now.at - told.at >= repeatMs) {
       told = now;
-      // Only a label depends on it, and an older node does not take it.
+      // Only a label depends on it.
       await api.tell({ peer, blocks: now.blocks }, signal).catch(() => undefined);
     }
     await waitFor(lookMs, signal);

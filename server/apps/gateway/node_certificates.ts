@@ -29,7 +29,7 @@ export async function requestCertificate(
       });
       const body = await response.json();
       if (response.ok) return v.parse(certificateAnswer, body);
-      reason = response.status === 404 ? `${node.base} needs an upgrade` : String(body.detail);
+      reason = String(body.detail);
     } catch (error) {
       reason = messageOf(error);
     }

@@ -118,8 +118,6 @@ async function askOne(
     signal: AbortSignal.timeout(lanMs + deadline.allowanceMs),
   });
   const body: unknown = await response.json();
-  // A node that does not know accounts is in a pool that has none.
-  if (response.status === 404) return { hasUsers: false };
   if (question.login === undefined || response.ok) return v.parse(visitorAnswer, body);
   const { code, detail, ...data } = v.parse(refusalShape, body);
   throw new SkyringError(code, detail, { data });

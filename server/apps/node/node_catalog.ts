@@ -70,11 +70,8 @@ export async function makeCatalog(options: EngineParts): Promise<NodeCatalog> {
   };
   // The brake must count before it takes the lower number of names for the usual one.
   const saved = { summaryFile, indexFile, onRowsDiffer: options.disk.brake.countNames };
-  // Expire tombstones once a day, on all nodes at once, so that idle disks can sleep. While a node
-  // older than 0.7 is online, expire them continuously as it does, so that all catalogs match.
-  const isOld = (id: NodeId) => /^0\.[0-6]\./.test(netmap.profileOf(id)?.version ?? "");
-  const now = () =>
-    netmap.aliveOthers().some(isOld) ? Date.now() : dailyMaintenanceBefore(Date.now());
+  // Expire tombstones once a day, on all nodes at once, so that idle disks can sleep.
+  const now = () => dailyMaintenanceBefore(Date.now());
   const catalog = await Catalog.open({ database, tombstoneAgeMs, now, ...saved });
   const channel = host.channel("catalog", catalogChannel);
   const read = async (key: RecordKey) => {

@@ -235,8 +235,6 @@ export class BlockDriver implements BlockExchange, TabExchange {
     const { timing } = this.#options.streams;
     const link = this.#links.peek(peer);
     if (link === undefined) return undefined;
-    const mayBeReceiving = !link.reportsProgress && timing.distanceMs(peer) > 0;
-    if (mayBeReceiving && !timing.isStalled(peer, 0)) return 0;
     return Math.max(0, link.stalledMs - timing.allowanceMs(peer));
   }
 

@@ -15,7 +15,6 @@ import type { Catalog } from "./catalog.ts";
 import { createFreshness, type QueryResult } from "./catalog_freshness.ts";
 import type { CatalogSync, CatalogSyncOptions } from "./catalog_sync.ts";
 import type { FreshCatalog } from "./fresh_page.ts";
-import { version } from "../../../shared/base/version.ts";
 
 interface FreshCatalogPorts extends Pick<CatalogSyncOptions, "settle"> {
   readonly netmap: Netmap;
@@ -44,14 +43,12 @@ export function createFreshCatalog(ports: FreshCatalogPorts): FreshCatalog {
     const { self } = netmap;
     const roster = netmap.roster() ?? { members: [], council: [] };
     // A listing need not query a distant peer, because the nodes that voted on that peer's changes
-    // remember them. Older releases can silently forget such votes, so this shortcut requires all
-    // live nodes to run this release.
-    const isUniform = netmap.aliveOthers().every((id) => netmap.profileOf(id)?.version === version);
+    // remember them.
     const others = roster.members.filter(({ id }) => id !== self).map(({ id }) => ({
       id,
       state: netmap.stateOf(id),
       isSilent: reach.isSilent(id),
-      isSkippable: isUniform && timing.distanceMs(id) > 0 && coverage.has(id),
+      isSkippable: timing.distanceMs(id) > 0 && coverage.has(id),
     }));
     return planListing(others, { council: roster.council, voters: voterCount(roster), excluded });
   }

@@ -96,13 +96,13 @@ const request = v.variant("kind", [
   v.strictObject({ kind: v.literal("time") }),
   /** What the asked node does now. */
   v.strictObject({ kind: v.literal("look") }),
-  /** How the asked node was started. Earlier releases refuse it. */
+  /** How the asked node was started. */
   v.strictObject({ kind: v.literal("settings") }),
-  /** Delete unreferenced blocks now. Nodes of 0.5.0 report `keptBytes` only with `tellsKept`. */
+  /** Delete unreferenced blocks now. Nodes of 0.7.0 send `tellsKept`, which has no effect. */
   v.strictObject({ kind: v.literal("collect"), tellsKept: v.exactOptional(v.literal(true)) }),
   /** Give up blocks that have lost their names. */
   v.strictObject({ kind: v.literal("release") }),
-  /** A remote procedure call, as defined in node_calls.ts. Nodes running 0.6.0 reject it. */
+  /** A remote procedure call, as defined in node_calls.ts. */
   v.strictObject({
     kind: v.literal("call"),
     name: v.picklist(Object.keys(nodeCalls) as CallName[]),

@@ -90,8 +90,7 @@ export function ComputerStatus({ computer, now }: StatusView) {
       {details === undefined && (
         <Notice sign="looking">
           <p>
-            This computer or its node runs an older release. To see errors and answer questions, run
-            {" "}
+            This computer runs an older release. To see errors and answer questions, run{" "}
             <code>skyring sync --once</code> on it, with the same folders.
           </p>
         </Notice>

@@ -37,7 +37,7 @@ interface NodeView {
 
 /** What the node itself has told. */
 interface LookedAt extends NodeView {
-  /** Null when it does not answer, or runs a version that does not tell. */
+  /** Null when it does not answer. */
   readonly look: NodeLook | null;
 }
 

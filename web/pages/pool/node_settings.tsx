@@ -24,7 +24,7 @@ export function NodeSettings(
       )}
       {settings === null && (
         <p class="soft">
-          This node's settings are unavailable: it is offline or runs an earlier release.
+          This node's settings are unavailable: it is not responding.
         </p>
       )}
       {given.length > 0 && (

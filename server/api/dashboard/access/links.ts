@@ -1,7 +1,6 @@
 // The page of links, and what all forms share that create one.
 
 import { linkKinds } from "../../../../shared/api/link_answers.ts";
-import { undefinedIf } from "../../../../shared/base/errors.ts";
 import type { ShareLink } from "../../../../web/pages/base/file_view.ts";
 import type { CrowdCounts } from "../../../../shared/cluster/membership/node_report.ts";
 import { CrowdCountsPart } from "../../../../web/pages/access/crowd_counts.tsx";
@@ -89,13 +88,10 @@ export async function linkByForm(
   const password = fields.get("password") || undefined;
   // The form hides the checkbox for an upload link, but still sends it.
   const crowd = fields.has("crowd") && what.kind !== "upload";
-  const create = (follow: boolean) =>
-    createLink(linkPortsOf(services), {
-      wish: { ...what, follow, password, crowd, expiresAt: expiryIn(fields, services.now()) },
-      maker: linkMakerOf(services, request.signal),
-    });
-  // Older nodes cannot link to a file's latest version, so fall back to a fixed-version link.
-  const link = what.follow && await undefinedIf("conflict", create(true)) || await create(false);
+  const link = await createLink(linkPortsOf(services), {
+    wish: { ...what, password, crowd, expiresAt: expiryIn(fields, services.now()) },
+    maker: linkMakerOf(services, request.signal),
+  });
   return withAddress(link, { ui, request });
 }
 

@@ -79,8 +79,7 @@ export function routePicked(app: App, ui: Ui): void {
         return await share(ui, order);
       case "delete":
         return await remove(ui, order);
-      // Pages of 0.6.0 post to "revert". Newer pages post to "undo", which 0.6.0 rejects, because
-      // it would ignore the form's operation ID and also restore or move unrelated files.
+      // "revert" is the route's name up to 0.6.0.
       case "revert":
       case "undo":
         return await revert(ui, order);

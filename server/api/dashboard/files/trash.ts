@@ -71,7 +71,6 @@ export function routeTrashPages(app: App, ui: Ui): void {
   openTo(app, "member").post("/ui/trash/:verb{restore|empty}", ({ req }) => {
     return change(req.raw, { isRestore: req.param("verb") === "restore", isSelection: false });
   });
-  // A node of 0.5.0 must not know this path: it would ignore the selection and change everything.
   openTo(app, "member").post("/ui/trash-selection/:verb{restore|delete}", ({ req }) => {
     return change(req.raw, { isRestore: req.param("verb") === "restore", isSelection: true });
   });

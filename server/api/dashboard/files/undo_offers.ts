@@ -43,8 +43,7 @@ export function revertingOperation(fields: URLSearchParams, caller: Caller): Ope
     const [folder, [first = ""]] = [fields.get("folder") ?? "", picks];
     const common = picks.every((pick) => pick.startsWith(folder)) ? folder : "";
     const prefix = picks.length === 1 ? first : common;
-    // A 0.6.0 node that takes over this job ignores the operation ID. Also pass the deletion's time
-    // and author, so that such a node does not restore unrelated files from the trash.
+    // Without an operation ID, the deletion's time and author select the files.
     const by = authorOf(caller) ?? "";
     return { kind: "restore", prefix, picks, operation, since, by, isConfirmed };
   }

@@ -2,11 +2,11 @@
 
 import { allFieldsOf } from "../../../../shared/api/fields.ts";
 import { fileIndexAnswer } from "../../../../shared/api/node_answers.ts";
-import { undefinedIf } from "../../../../shared/base/errors.ts";
 import type { Finding } from "../../../../shared/upkeep/health/finding.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import type { Command } from "../../../command/command.ts";
+import { requireRoute } from "../../../../web/client/old_node.ts";
 
 const what = "file index";
 const pollMs = 250;
@@ -20,11 +20,8 @@ export async function aboutIndex({ client, args: { flags } }: Command): Promise<
   const ask = async (method: string, path = "") =>
     readShape(allFieldsOf(fileIndexAnswer), await client.json(method, `/api/index${path}`));
   const action = ["rebuild", "check"].find((name) => flags.has(`${name}-index`));
-  let status = await undefinedIf("not_found", action ? ask("POST", `/${action}`) : ask("GET"));
-  if (status === undefined) {
-    const found = "this node's release has no file index";
-    return action ? [{ what, state: "bad", found, todo: "upgrade the node" }] : [];
-  }
+  const first = action ? ask("POST", `/${action}`) : ask("GET");
+  let status = await requireRoute("check the file index", first);
   while (action && (status.state === "building" || status.state === "checking")) {
     await waitFor(pollMs);
     status = await ask("GET");

@@ -174,7 +174,7 @@ async function printUndo(
   const [at, by] = [startedAt - 1, operationAuthor(id)];
   const place = `${folder}@${localIsoTime(at)}`;
   // Suggest an undo command only if the pool has changes tagged with this job's ID, since the
-  // command selects changes by that ID. Nodes running 0.6.0 do not tag changes.
+  // command selects changes by that ID.
   const { isAuthorFound } = await client.files.undo.plan(folder, at, { by });
   terminal.remark(
     isAuthorFound

@@ -50,7 +50,7 @@ export function createVoters(ports: VoterPorts): Voters & { follow(): void } {
   const { consensus, features, netmap, clock } = ports;
   const present = (): Roster => consensus.roster() ?? notJoined();
   const isOffline = (id: NodeId) => isGone(netmap.stateOf(id));
-  let earlierMembers = new Set(consensus.history().flatMap(idsOf));
+  const earlierMembers = new Set(consensus.history().flatMap(idsOf));
   return {
     state: () => stateOf(present(), netmap),
 
@@ -82,15 +82,11 @@ export function createVoters(ports: VoterPorts): Voters & { follow(): void } {
     },
 
     // A pool that grows onto three machines should bear the loss of each without an order. An
-    // upgrade changes nothing, even if a node joins during it: the feature closes the way back.
+    // upgrade or a restart changes nothing.
     follow() {
       const roster = consensus.roster();
       if (roster === undefined || roster.voters !== undefined) return;
       const ids = idsOf(roster);
-      const profiles = ids.flatMap((id) => netmap.profileOf(id) ?? []);
-      if (profiles.some(({ features }) => !features?.includes(votersFeature))) {
-        earlierMembers = new Set([...earlierMembers, ...ids]);
-      }
       if (ids.every((id) => earlierMembers.has(id)) || ids.some(isOffline)) return;
       if (zonesFreedByVoters(roster).length === 0 || !features.ask(votersFeature)) return;
       consensus.propose({ kind: "voters", count: 3, at: roster.epoch });

@@ -199,7 +199,7 @@ export class BulkJobs {
       } else if (this.#isOrphan(id, record)) {
         const since = known.get(id) ?? now();
         orphans.set(id, since);
-        // The others wait longer, and act only if the member on duty is of an earlier release.
+        // The others wait longer, and act only if the member on duty does not.
         const waitMs = record.node === node ? 0 : takeOverAfterMs * (isOnDuty ? 1 : 2);
         if (now() - since >= waitMs && await this.#takeOver(id, record)) taken++;
       }

@@ -185,8 +185,8 @@ export class ChangeFeed {
       } catch (error) {
         if (!hasCode(error, "unreachable", "timeout")) throw error;
       }
-      // Treat the peer as offline since its first consecutive failure. A peer that was downgraded
-      // to a release without the change feed stays online, but fails every request.
+      // Treat the peer as offline since its first consecutive failure: it counts as online for as
+      // long as other members reach it.
       const earlier = this.#failures.get(node);
       since = earlier && now() - earlier.lastAt < outageMsMax ? earlier.firstAt : now();
       this.#failures.set(node, { firstAt: since, lastAt: now() });

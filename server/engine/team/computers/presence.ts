@@ -84,7 +84,7 @@ export class Presence {
       const bytes = await channel?.request(peer, utf8Of(prefix), { timeoutMs: peerMsMax });
       return v.parse(replyShape, new TextDecoder().decode(bytes));
     };
-    // Treat a failed request as an empty reply, since 0.6.0 nodes do not support it.
+    // A node that does not respond only makes some heartbeats look older.
     const replies = await Promise.all(
       peers().map(async (peer) => await within(ask(peer).catch(() => []), peerMsMax) ?? []),
     );

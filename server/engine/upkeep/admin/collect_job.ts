@@ -119,7 +119,7 @@ async function collectOn(
   }
   const options = { timeoutMs: collectMsMax, signal };
   if (isForced) await ports.control.ask(node, { kind: "release" }, options);
-  const reply = await ports.control.ask(node, { kind: "collect", tellsKept: true }, options);
+  const reply = await ports.control.ask(node, { kind: "collect" }, options);
   if (reply.kind === "collected") return reply;
   throw new SkyringError("bad_message", `Cannot read the response: unexpected ${reply.kind}`);
 }

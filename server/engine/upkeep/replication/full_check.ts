@@ -64,7 +64,7 @@ const notBegun: Reading = { after: null, isDone: false, read: nothing, held: not
 const askAgainMs = 1_000;
 /** A member that has answered before gets this long for a restart. */
 const restartMsMax = 120_000;
-/** Otherwise it is dead, or its release cannot do this. */
+/** Otherwise it is dead. */
 const firstTriesMax = 2;
 const markEveryMs = 10_000;
 const filesNamed = 3;
