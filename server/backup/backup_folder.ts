@@ -16,7 +16,6 @@ import { join } from "node:path";
 import { setImmediate as turn } from "node:timers/promises";
 import * as v from "valibot";
 import { poolKeysShape } from "../../shared/api/backup_answers.ts";
-import { runsByTime } from "../../shared/backup/run_times.ts";
 import { segmentBytesMax } from "../../shared/base/disk_limits.ts";
 import type { Cid } from "../../shared/base/ids.ts";
 import { decodeCurrent } from "../../shared/files/file_entry.ts";
@@ -45,6 +44,7 @@ import { Semaphore } from "../platform/work/semaphore.ts";
 import { misuse } from "../command/cli_failure.ts";
 import type { Pace } from "./packs/object_store.ts";
 import { flushFiles, flushNames } from "../platform/disk/flush.ts";
+import { runsByTime } from "../../shared/formats/v0_5/backup_runs.ts";
 
 const markFile = "skyring-backup";
 const markText = "A backup of a Skyring pool, format 1.\n" +

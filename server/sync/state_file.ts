@@ -9,12 +9,13 @@ import { readStart } from "../platform/disk/text_file.ts";
 import { homeFolder } from "../platform/program/program.ts";
 import { infoAt, reasonOf } from "../transfer/local/local_entry.ts";
 import { replaceText } from "../transfer/local/local_files.ts";
-import { importLegacyState } from "./legacy_state.ts";
+import { parseJsonSyncState } from "../../shared/formats/v0_6/sync_state.ts";
 import { StateDatabase, StateFailure } from "./state_database.ts";
 import {
   commitState,
   identityOf,
   loadState,
+  settingsKey,
   settingsShape,
   stateName,
   type SyncedAccount,
@@ -264,4 +265,12 @@ function readOuter(root: string): v.InferOutput<typeof outerShape> | undefined {
   } catch {
     return undefined; // the folder could always be written
   }
+}
+
+function importLegacyState(database: StateDatabase, text: string): void {
+  const { files, folders, settings } = parseJsonSyncState(text);
+  const json = JSON.stringify(v.parse(settingsShape, settings));
+  for (const [name, file] of files) database.synced.set(name, file);
+  for (const [name, inode, born] of folders) database.folders.set(name, { inode, born });
+  database.settings.set(settingsKey, { json });
 }

@@ -13,7 +13,10 @@ export const livePeerTimeouts = 3;
 const untrustedTimeoutsMax = 6;
 
 /** Calls `expire` when a request has failed. @returns a function that cancels the deadline */
-export type BlockDeadline = (request: Required<ReplyDeadline>, expire: () => void) => () => void;
+export type BlockDeadline = (
+  request: Required<Omit<ReplyDeadline, "sentBytes">>,
+  expire: () => void,
+) => () => void;
 
 /** The deadline of requests to another node, extended by the measured round trip. */
 export function memberDeadline(timing: PeerTiming, peer: NodeId): BlockDeadline {

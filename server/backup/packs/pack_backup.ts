@@ -10,7 +10,6 @@ import { Buffer } from "node:buffer";
 import { gunzipSync } from "node:zlib";
 import * as v from "valibot";
 import { poolKeysShape } from "../../../shared/api/backup_answers.ts";
-import { runsByTime } from "../../../shared/backup/run_times.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { asCid, type Cid } from "../../../shared/base/ids.ts";
 import { recordJsonSchema } from "../../../shared/names/record_json.ts";
@@ -33,6 +32,7 @@ import type { BackupKey } from "./backup_key.ts";
 import type { ObjectStore, StoredObject } from "./object_store.ts";
 import { PackIndex } from "./pack_index.ts";
 import { type PackPorts, PackReader } from "./pack_reader.ts";
+import { runsByTime } from "../../../shared/formats/v0_5/backup_runs.ts";
 
 /** Not the name that format 1 has: earlier releases would add blocks in the clear beside it. */
 export const markName = "skyring-encrypted-backup";

@@ -22,7 +22,7 @@ import {
   mergeVersions,
 } from "../../../shared/files/file_versions.ts";
 import { isPurgeableByUndo } from "../../../shared/files/move_leftovers.ts";
-import { visibleVersions } from "../../../shared/files/moved_trash.ts";
+import { visibleVersions } from "../../../shared/files/past/moved_trash.ts";
 import {
   hasFileOf,
   headersOfRenamed,

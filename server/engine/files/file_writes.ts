@@ -27,7 +27,7 @@ import {
   fileKey,
   type FileRecord,
 } from "../../../shared/files/file_record.ts";
-import { moveAfter } from "../../../shared/files/moved_trash.ts";
+import { moveAfter } from "../../../shared/files/past/moved_trash.ts";
 import { lastStateTime } from "../../../shared/files/timeline_changes.ts";
 import { arrivingVersions } from "../../../shared/files/version_fates.ts";
 import { parentOf } from "../../../shared/jobs/folders/attachment.ts";

@@ -37,10 +37,10 @@ import {
   type VersionPage,
 } from "../../../shared/files/kept_list.ts";
 import { assertHistory } from "../../../shared/files/history_invariants.ts";
-import { withLegacyFates } from "../../../shared/files/legacy_fates.ts";
+import { withLegacyFates } from "../../../shared/formats/v0_6/version_fates.ts";
 import type { Lineage } from "../../../shared/files/lineage.ts";
 import { type LinkedUntil, withLinkedVersions } from "../../../shared/files/linked_versions.ts";
-import { visibleVersions } from "../../../shared/files/moved_trash.ts";
+import { visibleVersions } from "../../../shared/files/past/moved_trash.ts";
 import type { LockRights } from "../../../shared/files/object_lock.ts";
 import { keepHeld } from "../../../shared/files/held_versions.ts";
 import type { Cause } from "../../../shared/files/timeline.ts";

@@ -11,7 +11,7 @@ import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts
 import type { ExpiringVersion } from "../../../shared/files/file_record.ts";
 import type { FolderMove, Lineage, MayRead } from "../../../shared/files/lineage.ts";
 import { labelsOfContent } from "../../../shared/files/file_labels.ts";
-import { visibleVersions } from "../../../shared/files/moved_trash.ts";
+import { visibleVersions } from "../../../shared/files/past/moved_trash.ts";
 import { hiddenFrom } from "../../../shared/names/own_names.ts";
 import type { Catalog } from "../names/catalog.ts";
 import type { FreshCatalog } from "../names/fresh_page.ts";

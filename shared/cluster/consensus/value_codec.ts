@@ -13,7 +13,7 @@ import {
   requestMarksMax,
   valueBytesMax,
 } from "../../base/limits.ts";
-import { registerValue } from "./register_value.ts";
+import { registerValue } from "../../formats/v0_0/register_value.ts";
 import { strictCbor } from "./roster_codec.ts";
 import type { Ballot, Value } from "./value.ts";
 

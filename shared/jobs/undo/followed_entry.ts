@@ -5,7 +5,7 @@
 import { type FileEntry, noEntry } from "../../files/file_entry.ts";
 import { clockSkewMsMax } from "../../files/history_time.ts";
 import type { FolderMove, Lineage, MayRead } from "../../files/lineage.ts";
-import { visibleVersions } from "../../files/moved_trash.ts";
+import { visibleVersions } from "../../files/past/moved_trash.ts";
 import { shortCid } from "../../files/renames.ts";
 import { hasFile, type NameState, noFile, placeAt } from "../../files/timeline.ts";
 import { timelineOf } from "../../files/timeline_changes.ts";

@@ -1,7 +1,7 @@
 // Counts what somebody would see of a folder's past if it were shared with them.
 
 import { decodeEntry } from "../../../../shared/files/file_entry.ts";
-import { seesAllVersions, visibleVersions } from "../../../../shared/files/moved_trash.ts";
+import { seesAllVersions, visibleVersions } from "../../../../shared/files/past/moved_trash.ts";
 import { scanCatalog } from "../../names/catalog_scan.ts";
 import type { PastPorts } from "./past_folder.ts";
 import { cutoffsOf } from "../../files/past_files.ts";

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { lastFault, withNews } from "../../../../shared/backup/backup_report.ts";
-import { runsByTime, timeOfNewRun } from "../../../../shared/backup/run_times.ts";
+import { timeOfNewRun } from "../../../../shared/backup/run_times.ts";
+import { runsByTime } from "../../../../shared/formats/v0_5/backup_runs.ts";
 
 const dayMs = 86_400_000;
 const [now, future] = [100 * dayMs, 500 * dayMs];

@@ -2,14 +2,14 @@
 // overwritten, deleted or moved (its "fate"). Fates are inferred by the rules of 0.6.0, so an
 // upgrade changes nobody's access. The next write of the record stores the result.
 
-import type { FileEntry } from "./file_entry.ts";
-import { arrivalHeader, endHeader } from "./file_labels.ts";
-import type { ExpiringVersion } from "./file_record.ts";
-import type { Lineage } from "./lineage.ts";
-import { shortCid } from "./renames.ts";
-import { hasFile, isDeletion, type NameState, noFile } from "./timeline.ts";
-import { timelineOf } from "./timeline_changes.ts";
-import { type FileEnd, withEnd } from "./version_fates.ts";
+import type { FileEntry } from "../../files/file_entry.ts";
+import { arrivalHeader, endHeader } from "../../files/file_labels.ts";
+import type { ExpiringVersion } from "../../files/file_record.ts";
+import type { Lineage } from "../../files/lineage.ts";
+import { shortCid } from "../../files/renames.ts";
+import { hasFile, isDeletion, type NameState, noFile } from "../../files/timeline.ts";
+import { timelineOf } from "../../files/timeline_changes.ts";
+import { type FileEnd, withEnd } from "../../files/version_fates.ts";
 
 /** A file's path, together with the pool's history of folder renames. */
 export interface Place {
