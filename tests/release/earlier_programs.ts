@@ -68,7 +68,6 @@ export async function useCommandLine(cli: Cli, folder: string): Promise<void> {
       ["collect"],
       ["workers", /scrub/],
       ["dashboard", /\?token=/],
-      ["invite", /sky1/],
     ]),
   ]);
   // Last, since all nodes then compute a ring. On a busy machine, lists are stale for that second.

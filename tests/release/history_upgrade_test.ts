@@ -8,7 +8,7 @@ import { needing } from "../gate/needs.ts";
 import { moment, move, put } from "../http/past_steps.ts";
 import { type Ask, asking } from "../http/team.ts";
 import { testToken } from "../http/token_fetch.ts";
-import { lastRelease, presentProgram, programOf } from "./releases.ts";
+import { fourthRelease, lastRelease, presentProgram, programOf } from "./releases.ts";
 
 type People = Record<"admin" | "anna" | "bob" | "carl", Ask>;
 
@@ -16,11 +16,13 @@ const folders = ["team/", "team/draft/", "team/final/", "bob/private/", "held/ol
 const fileNames = ["edited", "deleted", "moved", "renamed"];
 
 Deno.test({
-  ...needing(["git"], "the last release and this one show the same past to the same people"),
+  ...needing(["git"], "0.6.0, the last release and this one show the same past to the same people"),
   async fn() {
     const earlier = await programOf(lastRelease);
+    // 0.6.0 stores no file IDs or fates, so later releases must infer them.
+    const first = await programOf(fourthRelease);
     const flags = ["--capacity=100MiB"];
-    await NodePool.with({ nodes: 1, program: earlier, flags }, async (pool) => {
+    await NodePool.with({ nodes: 1, program: first, flags }, async (pool) => {
       const node = pool.node(0);
       const people = await addPeople(node.url);
       const times = [await renameDuringHold(people)];
@@ -37,9 +39,9 @@ Deno.test({
       }
       const idOf = async (name: string) =>
         (await people.bob(`GET /api/files/${name}?view=info`)).json.id;
-      const derived = await idOf("team/draft/edited");
+      const derived = await idOf("held/new/edited");
       assert.match(derived, /^[0-9a-f]{24}$/);
-      await move(people.bob, "team/draft/edited", "bob/mine");
+      await move(people.bob, "held/new/edited", "bob/mine");
       await put(people.bob, { "bob/mine": "changed" });
       assert.equal(await idOf("bob/mine"), derived);
     });

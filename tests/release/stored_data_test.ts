@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { NodePool } from "../e2e/node_pool.ts";
 import { until } from "../e2e/until.ts";
 import { needing } from "../gate/needs.ts";
-import { moveAtEarlierNode, useClientLibrary, useCommandLine } from "./earlier_programs.ts";
+import { useClientLibrary, useCommandLine } from "./earlier_programs.ts";
 import {
   cliOf,
   firstFormat,
@@ -22,6 +22,7 @@ import {
 import * as features from "./stored_features.ts";
 import { restrictedKey } from "./stored_later_features.ts";
 import { s3Things } from "./stored_s3_things.ts";
+import * as since070 from "./stored_since_070.ts";
 import * as things from "./stored_things.ts";
 
 const { sameNodes, filesOfAllSizes, deletedFile, shareLink } = things;
@@ -50,7 +51,7 @@ const formats = [
   [secondRelease, sinceThird],
   [thirdRelease, { ...sinceThird, restrictedKey }],
   [fourthRelease, { ...sinceThird, restrictedKey }],
-  [lastRelease, { ...sinceThird, restrictedKey }],
+  [lastRelease, { ...sinceThird, restrictedKey, ...since070 }],
 ] as const;
 
 for (const [release, stored] of formats) {
@@ -75,14 +76,9 @@ async function storeAndOpen(
     for (const [name, store] of Object.entries(stored)) checks.set(name, await store(then));
     checks.set("noHarm", things.noHarm);
 
-    if (release === secondRelease) {
-      // Its nodes have no route that renames a folder, so the command line moves each file.
-      await test.step(
-        "the current command line moves a folder",
-        () => moveAtEarlierNode(cliOf(presentProgram, user), user.folder),
-      );
-    }
-    if ([firstRelease, secondRelease, thirdRelease].includes(release)) {
+    if (release !== firstFormat && release !== lastRelease) {
+      const current = { ...then, cli: cliOf(presentProgram, user) };
+      await test.step("the current command line", () => refuseOldNodes(current, release));
       await test.step("one new node alone", () => meetOldNodes(pool, release));
     }
 
@@ -95,11 +91,31 @@ async function storeAndOpen(
     await pool.formed();
     const now = { ...user, pool, cli: cliOf(presentProgram, user) };
     for (const [name, check] of checks) await test.step(name, () => check(now));
-    // upgrade_test.ts and earlier_clients_test.ts run the clients of later releases.
-    if (release !== firstRelease) return;
+    // upgrade_test.ts runs the clients of the last release.
+    if (release === firstFormat || release === lastRelease) return;
     await test.step("its command line", () => useCommandLine(then.cli, user.folder));
     await test.step("its client library", () => useClientLibrary(program, user.url));
   });
+}
+
+/** Checks that commands name the version that they need, and change nothing. */
+async function refuseOldNodes(
+  { pool, cli, folder }: things.Place,
+  release: Release,
+): Promise<void> {
+  const advice = /upgrade all nodes to \d+\.\d+\.\d+ or later/;
+  const read = async () => [
+    await Deno.readFile(join(folder, "synced/.skyring-sync")),
+    (await pool.node(0).json("/api/files?prefix=synced/")).items.map(({ cid }: { cid: string }) =>
+      cid
+    ),
+  ];
+  const before = await read();
+  await assert.rejects(cli("sync", "--once", "synced"), advice);
+  // Later releases have the routes for these commands.
+  if (release === firstRelease) await assert.rejects(cli("mv", "synced", "moved"), advice);
+  if (release === thirdRelease) await assert.rejects(cli("rm", "-r", "synced"), advice);
+  assert.deepEqual(await read(), before);
 }
 
 /** Upgrades one node, and checks that it refuses its outdated peers and reports the reason. */

@@ -9,7 +9,7 @@ import { sdkClient } from "../e2e/s3_sdk.ts";
 import { until } from "../e2e/until.ts";
 import { asking } from "../http/team.ts";
 import { testToken } from "../http/token_fetch.ts";
-import { ask, post, put, type Thing, tomorrow } from "./stored_things.ts";
+import { ask, logIn, post, put, type Thing, tomorrow } from "./stored_things.ts";
 
 /** The status of a request without the admin token, or for a success its text. */
 async function outcomeOf(url: string, init?: RequestInit): Promise<string | number> {
@@ -37,14 +37,6 @@ export const people: Thing = async ({ pool, cli }) => {
     assert.equal(await asAnna("closed/a"), 403);
   };
 };
-
-/** Logs in by the dashboard's form. @returns the headers of that browser's later requests */
-async function logIn(url: string, body: object): Promise<Record<string, string>> {
-  const { status, text, headers } = await asking(url)("POST /login", { body });
-  assert.equal(status, 303, text);
-  const cookie = headers.getSetCookie().map((one) => one.split(";")[0]).join("; ");
-  return { cookie, "sec-fetch-site": "same-origin" };
-}
 
 /** What people hold outside the pool. Each opens as much as before the upgrade, and no more. */
 export const credentials: Thing = async ({ pool }) => {

@@ -7,6 +7,7 @@ import { waitFor } from "../../shared/peer/wait.ts";
 import { assertSameBytes, bytesOf } from "../e2e/content.ts";
 import { checkout, type NodeChild } from "../e2e/node_child.ts";
 import type { NodePool } from "../e2e/node_pool.ts";
+import { asking } from "../http/team.ts";
 import type { Cli } from "./releases.ts";
 
 /** A pool, and the command line of its program. */
@@ -274,3 +275,11 @@ export const noHarm: Check = async ({ pool, cli }) => {
     assert.doesNotMatch(node.output(), /^\S+ error |identity_renewed|node_renewed/m);
   }
 };
+
+/** Logs in by the dashboard's form. @returns the headers of that browser's later requests */
+export async function logIn(url: string, body: object): Promise<Record<string, string>> {
+  const { status, text, headers } = await asking(url)("POST /login", { body });
+  assert.equal(status, 303, text);
+  const cookie = headers.getSetCookie().map((one) => one.split(";")[0]).join("; ");
+  return { cookie, "sec-fetch-site": "same-origin" };
+}

@@ -1,5 +1,5 @@
-// The life of one pool from the last release on: an upgrade under load, programs of that release
-// against the new nodes, the way back, and the first use of a feature, which closes that way.
+// The life of one pool from the last release on: an upgrade under load, a downgrade before its end,
+// programs of that release against the new nodes, and the first use of a feature.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -17,7 +17,8 @@ import {
   useClientLibrary,
   useCommandLine,
 } from "./earlier_programs.ts";
-import { cliOf, lastRelease, presentProgram, programOf } from "./releases.ts";
+import { backUpAndRestore, syncTwoFolders } from "./earlier_transfers.ts";
+import { cliOf, lastRelease, presentProgram, programOf, releases } from "./releases.ts";
 import { ask, noHarm } from "./stored_things.ts";
 
 const withFeature: Program = { checkout, entry: "tests/release/feature_node.ts" };
@@ -55,11 +56,13 @@ Deno.test({
         const metrics = await (await ask(pool.node(0), "/metrics")).text();
         const info = `^skyring_node_info{.*node="n1".*version="${lastRelease.version}".*} 1$`;
         assert.match(metrics, new RegExp(info, "m"));
-        for (const node of pool.nodes.slice(1)) await restart(node, withFeature);
       });
-      await step("one node goes back one release", () => restart(pool.node(2), old));
+      await step("a node goes back before the last one is upgraded", async () => {
+        await restart(pool.node(0), old);
+        for (const node of pool.nodes.slice(0, 2)) await restart(node, withFeature);
+      });
       await step(
-        "the present command line moves a folder through that node",
+        "the present command line moves a folder through the old node",
         () =>
           moveAtEarlierNode(cliOf(presentProgram, { ...user, url: pool.node(2).url }), user.folder),
       );
@@ -78,7 +81,11 @@ Deno.test({
         await noHarm({ ...user, pool, cli });
       });
 
-      await step("the earlier command line", () => useCommandLine(cliOf(old, user), user.folder));
+      const earlier = { ...user, pool, cli: cliOf(old, user) };
+      await step("the earlier backup, prune and restore", () => backUpAndRestore(earlier));
+      await step("the earlier sync", () => syncTwoFolders(earlier));
+      await step("the earlier command line", () => useCommandLine(earlier.cli, user.folder));
+      await step("`invite` of every release", () => inviteWithEach(user));
       await step("the earlier client library", () => useClientLibrary(old, user.url));
       await step("every route, field and flag is still there", async () => {
         assert.deepEqual(missingIn(await pool.node(0).json("/api/openapi.json"), document), []);
@@ -93,6 +100,13 @@ Deno.test({
     });
   },
 });
+
+/** The pools of stored_data_test.ts use object lock, which makes this command fail. */
+async function inviteWithEach(user: { url: string; folder: string }): Promise<void> {
+  for (const release of releases) {
+    assert.match(await cliOf(await programOf(release), user)("invite"), /sky1/);
+  }
+}
 
 async function restartAs(node: NodeChild, program: Program): Promise<void> {
   if (node.running) await node.stop();

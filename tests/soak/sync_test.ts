@@ -11,7 +11,13 @@ import { startRival } from "../bench/rival_process.ts";
 import { openLine } from "../e2e/cut_line.ts";
 import { until } from "../e2e/until.ts";
 import { testToken } from "../http/token_fetch.ts";
-import { cliOf, lastRelease, presentProgram, programOf } from "../release/releases.ts";
+import {
+  cliOf,
+  fourthRelease,
+  lastRelease,
+  presentProgram,
+  programOf,
+} from "../release/releases.ts";
 import { simulateSync } from "../sim/sync/run.ts";
 import { change, contentsOf } from "../unit/server/sync/synced_folders.ts";
 
@@ -78,7 +84,7 @@ for (const node of ["this release", "the last release"]) {
   });
 }
 
-Deno.test("sync continues from the last release's state, and survives a downgrade", async () => {
+Deno.test("sync continues from the JSON state of 0.6.0, and survives a downgrade", async () => {
   await using cleanup = new AsyncDisposableStack();
   const folder = await Deno.makeTempDir({ prefix: "skyring-sync-" });
   cleanup.defer(() => Deno.remove(folder, { recursive: true }));
@@ -86,7 +92,7 @@ Deno.test("sync continues from the last release's state, and survives a downgrad
   cleanup.defer(fleet.stop);
   const { url } = await fleet.add();
   await fleet.untilReady(1);
-  const old = cliOf(await programOf(lastRelease), { url, folder });
+  const old = cliOf(await programOf(fourthRelease), { url, folder });
   const current = cliOf(presentProgram, { url, folder });
   for (const [name, ...flags] of [["plain"], ["hidden", "--hide-names"]] as const) {
     const [root, sync] = [join(folder, name), ["sync", "--once", ...flags, name]];

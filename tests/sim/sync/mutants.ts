@@ -19,7 +19,7 @@ export const syncMutants: Readonly<Record<string, Patch & { invariant: string; s
     from: "encrypt: undefined, onlyIf,",
     to: "encrypt: undefined,",
     invariant: "loss",
-    seed: 70,
+    seed: 125,
   },
   "skip-flush": {
     file: "sync_durability.ts",
