@@ -1,7 +1,8 @@
 // Loads a copy of the sources with a rule broken on purpose: some texts are replaced. The copy is
-// loaded beside the real files, so the product does not know of it.
+// loaded beside the real files, so the product does not know of it. Only the patched files and their
+// importers are copied: the other modules are already compiled and optimized.
 
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 
 /** Replaces a text that must occur exactly once. */
@@ -13,6 +14,7 @@ export interface Patch {
 }
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
+const relativeImport = /(?<= from ")\.[^"]+/g;
 
 /** Loads `files` from a changed copy of `folders`. @throws {Error} when a patch does not fit */
 export async function loadBroken(options: {
@@ -24,8 +26,19 @@ export async function loadBroken(options: {
 }): Promise<readonly object[]> {
   const copy = await Deno.makeTempDir({ prefix: `skyring-${options.name}-` });
   try {
-    for (const folder of options.folders) {
-      await copyFolder(folder, { copy, folders: options.folders });
+    const sources = readSources(options.files, options.folders);
+    const patched = options.patches.map(({ file }) => join(options.patched, file));
+    const copied = new Set([...options.files, ...patched]);
+    for (const path of copied) {
+      for (const [importer, imports] of sources) if (imports.includes(path)) copied.add(importer);
+    }
+    for (const path of copied) {
+      const text = readSource(path).replace(relativeImport, (specifier) => {
+        const target = join(dirname(path), specifier);
+        return copied.has(target) ? specifier : pathToFileURL(join(root, target)).href;
+      });
+      Deno.mkdirSync(dirname(join(copy, path)), { recursive: true });
+      Deno.writeTextFileSync(join(copy, path), text);
     }
     for (const patch of options.patches) await apply(patch, join(copy, options.patched));
     const load = (file: string): Promise<object> => import(pathToFileURL(join(copy, file)).href);
@@ -35,27 +48,23 @@ export async function loadBroken(options: {
   }
 }
 
-/** Copies a source folder. Imports of files that are not copied are redirected to the originals. */
-async function copyFolder(
-  folder: string,
-  { copy, folders }: { readonly copy: string; readonly folders: readonly string[] },
-): Promise<void> {
-  await Deno.mkdir(join(copy, folder), { recursive: true });
-  for await (const { name, isDirectory } of Deno.readDir(join(root, folder))) {
-    const path = join(folder, name);
-    if (isDirectory) await copyFolder(path, { copy, folders });
-    else if (name.endsWith(".ts")) {
-      const text = (await Deno.readTextFile(join(root, path))).replace(
-        /(?<= from ")\.[^"]+/g,
-        (specifier) => {
-          const target = join(folder, specifier);
-          const isCopied = folders.some((copied) => target.startsWith(`${copied}/`));
-          return isCopied ? specifier : pathToFileURL(join(root, target)).href;
-        },
-      );
-      await Deno.writeTextFile(join(copy, path), text);
+function readSource(path: string): string {
+  return Deno.readTextFileSync(join(root, path));
+}
+
+/** The modules in `folders` that `files` load at run time, each with those that it imports. */
+function readSources(files: readonly string[], folders: readonly string[]): Map<string, string[]> {
+  const sources = new Map(files.map((file) => [file, [] as string[]]));
+  for (const [path, imports] of sources) {
+    const text = readSource(path).replace(/^import type [^;]+;/gm, "");
+    for (const [specifier] of text.matchAll(relativeImport)) {
+      const target = join(dirname(path), specifier);
+      if (!folders.some((folder) => target.startsWith(`${folder}/`))) continue;
+      imports.push(target);
+      if (!sources.has(target)) sources.set(target, []);
     }
   }
+  return sources;
 }
 
 async function apply({ file, from, to }: Patch, folder: string): Promise<void> {

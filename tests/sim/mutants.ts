@@ -181,7 +181,7 @@ const patches = {
   }],
   // Outputs do not wait for the disk.
   "reply-before-disk": [{
-    file: "../../tests/sim/sim_node.ts",
+    file: "../../../tests/sim/sim_node.ts",
     from: "  node.outbox?.put(outputs);",
     to: `  for (const output of outputs) {
     if (output.kind !== "persist") leave(world, node, output);
@@ -313,7 +313,7 @@ const patches = {
   "edit-not-replayed": [{ file: proposer, from: "replayWinningEdit(operation);", to: "" }],
   // A node with a new disk keeps its old identity.
   "wiped-keeps-identity": [{
-    file: "../../tests/sim/nemesis.ts",
+    file: "../../../tests/sim/nemesis.ts",
     from: '  node.state = "gone";\n  world.wiped.add(node.id);\n  launch(world, addNode(world));',
     to: `  const { boot } = node.disk;
   const fresh = addNode(world);
