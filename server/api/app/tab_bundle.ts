@@ -2,11 +2,11 @@
 // may start no program, so the task that starts the node makes the file when a source has changed.
 // All scripts are in one file, so page, worker and cipher always come from one build.
 
+import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { brotliDecompressSync } from "node:zlib";
-import { fromString } from "uint8arrays/from-string";
 import * as v from "valibot";
 
 /** The file with the scripts; git ignores its folder. */
@@ -78,7 +78,7 @@ export function readTabBundle(): TabBundle | undefined {
 }
 
 function scriptOf(packed: string): TabScript {
-  const brotli = fromString(packed, "base64");
+  const brotli = Buffer.from(packed, "base64");
   const plain = brotliDecompressSync(brotli);
   const hash = createHash("sha256").update(plain).digest("hex").slice(0, 16);
   return { plain, brotli, hash };

@@ -81,7 +81,7 @@ export function adopt(core: Core, roster: Roster): void {
 /** F1: founds a chain. This node answers for every slot at once. */
 export function found(core: Core, roster: Roster): void {
   core.history.push(roster);
-  const slots = [...everySlot(core.placement)];
+  const slots = everySlot(core.placement);
   core.slots.config.fill(roster.epoch);
   core.write({ kind: "node", leaving: false });
   core.write({ kind: "roster", roster });
@@ -112,7 +112,7 @@ export function end(
 export function arrivingSlots(core: Core): Slot[] {
   const roster = rosterOf(core);
   if (roster === undefined) return [];
-  return [...everySlot(core.placement)].filter((slot) =>
+  return everySlot(core.placement).filter((slot) =>
     stateOf(core.slots, slot).kind !== "answering" &&
     core.placement.decidersOf(roster, slot).includes(core.self)
   );

@@ -53,7 +53,7 @@ export function createSettling(core: Core): Settling {
 
   function former(): Set<Slot> {
     open ??= new Set(
-      [...everySlot(core.placement)].filter((slot) =>
+      everySlot(core.placement).filter((slot) =>
         stateOf(core.slots, slot).kind !== "none" && !decidersOf(slot).includes(core.self)
       ),
     );

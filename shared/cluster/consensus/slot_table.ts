@@ -2,7 +2,8 @@
 // the present one and is not stored. So a new roster writes only the slots that change. Slots share
 // state objects: compare their kind.
 
-import { asSlot, type NodeId, type Slot } from "../../base/ids.ts";
+import type { NodeId, Slot } from "../../base/ids.ts";
+import { allSlots } from "../ring/placement.ts";
 import type { Roster } from "../ring/roster.ts";
 import type { SavedSlot, SlotPlacement, SlotState } from "./consensus_port.ts";
 
@@ -56,8 +57,8 @@ export function sameDeciders(left: readonly NodeId[], right: readonly NodeId[]):
 }
 
 /** All slots, in order. */
-export function* everySlot(placement: SlotPlacement): Generator<Slot> {
-  for (let index = 0; index < placement.slotCount; index++) yield asSlot(index);
+export function everySlot({ slotCount }: SlotPlacement): readonly Slot[] {
+  return allSlots().slice(0, slotCount);
 }
 
 function fillConfigurations(
@@ -67,7 +68,7 @@ function fillConfigurations(
     readonly placement: SlotPlacement;
   },
 ): void {
-  let open = [...everySlot(placement)];
+  let open = everySlot(placement);
   for (let at = rosters.length - 1; at >= 0; at--) {
     const roster = rosters[at];
     const older = rosters[at - 1];

@@ -8,6 +8,7 @@
 import { assert } from "../../base/assert.ts";
 import { asSlot, type NodeId, type Slot } from "../../base/ids.ts";
 import { decidersUsual, ownersMax, replicasMax, slotCount } from "../../base/limits.ts";
+import { RecentMap } from "../../base/recent_map.ts";
 import type { Member, Roster, VoterCount } from "./roster.ts";
 import type { Spread } from "./dealing.ts";
 import { createSpread, deepen } from "./spread.ts";
@@ -47,6 +48,10 @@ export const placementVersion = 1;
 type Placed = Pick<Roster, "members" | "voters"> & Partial<Pick<Roster, "placement">>;
 
 const placements = new WeakMap<readonly Member[], Placement>();
+const soleDeciders = new WeakMap<readonly Member[], readonly NodeId[]>();
+/** A roster that changes only its council, features or points has the owners of the one before. */
+const recentSpreads = new RecentMap<string, Spread>(4);
+let slots: readonly Slot[] | undefined;
 
 /** Placement under a roster, made once for each members list. @throws {AssertionError} on none */
 export function placement({ members, placement: rule = placementVersion }: Placed): Placement {
@@ -70,9 +75,13 @@ export function decidersOf(roster: Placed, slot: Slot): readonly NodeId[] {
       ? placed.ownersOf(slot, decidersUsual)
       : placed.votersOf(slot, voters.count);
   }
-  const [eldest] = roster.members.slice().sort(byStanding);
-  assert(eldest !== undefined, "a roster has at least one member");
-  return [eldest.id];
+  assert(roster.members.length > 0, "a roster has at least one member");
+  let eldest = soleDeciders.get(roster.members);
+  if (eldest === undefined) {
+    eldest = roster.members.toSorted(byStanding).slice(0, 1).map(({ id }) => id);
+    soleDeciders.set(roster.members, eldest);
+  }
+  return eldest;
 }
 
 function byStanding(one: Member, other: Member): number {
@@ -81,11 +90,11 @@ function byStanding(one: Member, other: Member): number {
 }
 
 function createPlacement(members: readonly Member[]): Placement {
-  const table = createTokenTable(members);
-  const spread = createSpread(table);
+  const key = JSON.stringify(members.map(({ id, zone, capacity }) => [id, zone, capacity]));
+  const spread = recentSpreads.get(key) ?? createSpread(createTokenTable(members));
+  recentSpreads.set(key, spread);
+  const { table } = spread;
   const indexOf = new Map(table.members.map((member, index) => [member.id, index]));
-  const idAt = (index: number) => (table.members[index] as Member).id;
-  const owners: (readonly NodeId[] | undefined)[][] = [];
   const shares = new Map<number, ReadonlyMap<NodeId, number>>();
   // A pool without points may have nodes that know nine owners. All must walk in the same order.
   const walkOwners = members.some(({ point }) => point !== undefined) ? ownersMax : replicasMax;
@@ -94,26 +103,31 @@ function createPlacement(members: readonly Member[]): Placement {
     deepen(spread, replicas);
     return Math.min(replicas, table.members.length);
   };
-  const owns = (index: number, place: { readonly slot: Slot; readonly copies: number }) => {
-    const first = place.slot * ownersMax;
-    return spread.chosen.subarray(first, first + place.copies).includes(index);
+  const ownersOf: Placement["ownersOf"] = (slot, replicas) => {
+    const copies = copiesOf(replicas);
+    return (spread.owners[copies] ??= listOwners(spread, copies))[slot] as readonly NodeId[];
   };
   const walk = (slot: Slot) =>
     walkIds(spread, { slot, owners: Math.min(walkOwners, table.members.length) });
   const voters: Partial<Record<VoterCount, (slot: Slot) => readonly NodeId[]>> = {};
   return {
-    members: table.members,
-    ownersOf: (slot, replicas) => {
-      const copies = copiesOf(replicas);
-      const kept = owners[copies] ??= new Array(slotCount);
-      return kept[slot] ??= ownerIndexes(spread, { slot, copies }).map(idAt);
-    },
+    members: members.toSorted((one, other) => one.id < other.id ? -1 : 1),
+    ownersOf,
     isOwner: (id, { slot, replicas }) => {
       const index = indexOf.get(id);
-      return index !== undefined && owns(index, { slot, copies: copiesOf(replicas) });
+      if (index === undefined) return false;
+      for (let copy = copiesOf(replicas) - 1; copy >= 0; copy--) {
+        if (spread.chosen[slot * ownersMax + copy] === index) return true;
+      }
+      return false;
     },
     walk,
-    votersOf: (slot, count) => (voters[count] ??= keptVoters(members, { count, walk }))(slot),
+    votersOf: (slot, count) => {
+      // Zones have no say if there is only one, or if every member votes.
+      const isPlain = count === 3 && (table.zones.length === 1 || members.length === 3);
+      if (isPlain && members.length >= 3) return ownersOf(slot, 3);
+      return (voters[count] ??= keptVoters(members, { count, walk }))(slot);
+    },
     shares: (replicas) => {
       const copies = copiesOf(replicas);
       const made = shares.get(copies) ?? sharesOf(spread, copies);
@@ -138,20 +152,23 @@ function keptVoters(
 }
 
 /** Every slot, ascending. @throws never */
-export function allSlots(): Slot[] {
-  return Array.from({ length: slotCount }, (_, index) => asSlot(index));
+export function allSlots(): readonly Slot[] {
+  return slots ??= Array.from({ length: slotCount }, (_, index) => asSlot(index));
 }
 
-function ownerIndexes(
-  spread: Spread,
-  place: { readonly slot: Slot; readonly copies: number },
-): number[] {
-  const first = place.slot * ownersMax;
-  const indexes: number[] = []; // Array.from() takes ten times as long for so few
-  for (let copy = 0; copy < place.copies; copy++) {
-    indexes.push(spread.chosen[first + copy] as number);
-  }
-  return indexes;
+/** The owners of every slot. Equal lists are one array: three members have six, not thousands. */
+function listOwners({ chosen, table }: Spread, copies: number): (readonly NodeId[])[] {
+  const lists = new Map<string, readonly NodeId[]>();
+  const idOf = (letter: string) => (table.members[letter.charCodeAt(0)] as Member).id;
+  return allSlots().map((slot) => {
+    let key = "";
+    for (let copy = 0; copy < copies; copy++) {
+      key += String.fromCharCode(chosen[slot * ownersMax + copy] as number);
+    }
+    let list = lists.get(key);
+    if (list === undefined) lists.set(key, list = key.split("").map(idOf));
+    return list;
+  });
 }
 
 function sharesOf(spread: Spread, copies: number): ReadonlyMap<NodeId, number> {

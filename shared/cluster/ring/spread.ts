@@ -22,6 +22,7 @@ export function createSpread(table: TokenTable): Spread {
   return {
     table,
     chosen: new Uint8Array(slotCount * ownersMax),
+    owners: [],
     loads: new Uint32Array(table.members.length),
     depth: 0,
   };
@@ -30,7 +31,10 @@ export function createSpread(table: TokenTable): Spread {
 /** Deals copies until each slot has `depth` of them, or one on every member. @throws never */
 export function deepen(spread: Spread, depth: number): void {
   const target = Math.min(depth, ownersMax, spread.table.members.length);
-  while (spread.depth < target) dealRound(spread);
+  while (spread.depth < target) {
+    if (spread.depth === spread.table.members.length - 1) dealLastRound(spread);
+    else dealRound(spread);
+  }
 }
 
 /**
@@ -72,6 +76,18 @@ function dealRound(spread: Spread): void {
   spread.depth = depth + 1;
 }
 
+/** Each slot lacks exactly one member, whose index is what the others leave of the sum of all. */
+function dealLastRound(spread: Spread): void {
+  const { chosen, depth } = spread;
+  for (let first = 0; first < chosen.length; first += ownersMax) {
+    let member = depth * (depth + 1) / 2;
+    for (let copy = 0; copy < depth; copy++) member -= chosen[first + copy] as number;
+    chosen[first + depth] = member;
+  }
+  spread.loads.fill(slotCount);
+  spread.depth = depth + 1;
+}
+
 function createRound(spread: Spread): Round {
   const { table, loads, depth } = spread;
   const fair = fairCopies(table.members.map((member) => member.capacity), depth + 1);
@@ -95,7 +111,7 @@ function dealingOrder(spread: Spread): Slot[] {
     groups[zonesSpanned(spread, asSlot(slot))]?.push(asSlot(slot));
     slot = nextReversed(slot);
   }
-  return groups.flat();
+  return ([] as Slot[]).concat(...groups); // much faster than flat()
 }
 
 /** Adds one to a slot number whose highest bit counts as the lowest. */

@@ -47,11 +47,11 @@ function groupsOf(
   nodesOf: (slot: Slot) => readonly string[],
 ): Group[] {
   const groups = new Map<string, { nodes: readonly string[]; share: number }>();
-  for (const slot of slots) {
-    const nodes = nodesOf(slot).toSorted();
+  for (const [list, { length }] of Map.groupBy(slots, nodesOf)) {
+    const nodes = list.toSorted();
     const key = nodes.join();
     const group = groups.get(key) ?? { nodes, share: 0 };
-    group.share += 1 / slots.length;
+    group.share += length / slots.length;
     groups.set(key, group);
   }
   return [...groups.values()];

@@ -86,8 +86,8 @@ function mostVotes(roster: Voting): ReadonlyMap<string, number> {
   if (counted !== undefined) return counted;
   const zoneOf = new Map(roster.members.map(({ id, zone }) => [id, zone]));
   const most = new Map<string, number>();
-  for (const slot of allSlots()) {
-    const zones = decidersOf(roster, slot).map((id) => zoneOf.get(id) ?? "");
+  for (const deciders of new Set(allSlots().map((slot) => decidersOf(roster, slot)))) {
+    const zones = deciders.map((id) => zoneOf.get(id) ?? "");
     for (const zone of zones) {
       most.set(zone, Math.max(most.get(zone) ?? 0, zones.filter((one) => one === zone).length));
     }

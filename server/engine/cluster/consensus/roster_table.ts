@@ -29,19 +29,24 @@ export type RosterWrite = Extract<
 
 /** The saved state without the registers. @throws {SkyringError} corrupt */
 export function loadConsensus(database: Database): SavedConsensus {
+  const chain = loadChain(database);
+  const slots = database.read<SlotRow>("SELECT slot, through, sole FROM slot_state");
+  return { ...chain, slots: slots.map(slotOfRow) };
+}
+
+/** The saved state without its thousands of slot rows. @throws {SkyringError} corrupt */
+export function loadChain(database: Database): Omit<SavedConsensus, "slots"> {
   const node = database.readOne<{ leaving: number; council: Uint8Array | null }>(
     "SELECT leaving, council FROM agreement_node",
   );
   if (node === undefined) throw corrupt("this node's entry is missing from the database");
   const rosters = database.read<{ body: Uint8Array }>("SELECT body FROM roster ORDER BY epoch");
   const ended = database.read<{ last: Uint8Array }>("SELECT last FROM ended_chain ORDER BY id");
-  const slots = database.read<SlotRow>("SELECT slot, through, sole FROM slot_state");
   try {
     return {
       leaving: node.leaving === 1,
       council: node.council === null ? null : decodeCouncilState(node.council),
       rosters: rosters.map(({ body }) => decodeRoster(body)),
-      slots: slots.map(slotOfRow),
       ended: ended.map(({ last }) => decodeRoster(last)),
     };
   } catch (cause) {

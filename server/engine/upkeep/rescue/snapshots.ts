@@ -21,7 +21,7 @@ import { endRenewal } from "../../../platform/disk/renewal.ts";
 import type { Log } from "../../../platform/work/log.ts";
 import type { StepReport, Workers } from "../../../platform/work/workers.ts";
 import { readLastRegisterNumber } from "../../cluster/consensus/committed_rows.ts";
-import { loadConsensus } from "../../cluster/consensus/roster_table.ts";
+import { loadChain } from "../../cluster/consensus/roster_table.ts";
 import { readAddresses } from "../../cluster/membership/mesh.ts";
 import type { Catalog } from "../../names/catalog.ts";
 import { readAfter, readEntry } from "../../names/catalog_table.ts";
@@ -184,7 +184,7 @@ export async function takeSnapshot(
 export function poolIn(database: Database, self?: NodeId): KnownPool {
   const addresses = readAddresses(database);
   const isOther = (id: NodeId) => self === undefined ? addresses.has(id) : id !== self;
-  const members = sizeOfPool(loadConsensus(database).rosters.at(-1), isOther);
+  const members = sizeOfPool(loadChain(database).rosters.at(-1), isOther);
   const known = members === 1 ? [] : [...addresses];
   return { members, addresses: Object.fromEntries(known.map(([id, all]) => [id, [...all]])) };
 }

@@ -9,6 +9,7 @@ import { assert } from "../../../../../shared/base/assert.ts";
 import type { Slot } from "../../../../../shared/base/ids.ts";
 import { ownersMax, slotCount } from "../../../../../shared/base/limits.ts";
 import { needMax } from "../../../../../shared/base/code_limits.ts";
+import { allSlots } from "../../../../../shared/cluster/ring/placement.ts";
 import { type Form, widthOf } from "../../../../../shared/upkeep/replication/shard_rule.ts";
 import { type RingView, standsInSlot } from "../../../blocks/place.ts";
 
@@ -112,8 +113,4 @@ export class SlotDuties {
 
 function bitsOf(form: Form): number {
   return (1 | 1 << ownersMax) << widthOf(form) - 1;
-}
-
-function* allSlots(): Generator<Slot> {
-  for (let slot = 0; slot < slotCount; slot++) yield slot as Slot;
 }

@@ -239,3 +239,13 @@ const golden = {
   some: ["045", "546", "345", "654", "516", "126"],
   digest: "f09c2298f6ccf439954891f2fcb883c5f4dfd31f62e0db7a3178cf8533f35adf",
 };
+
+Deno.test("placement() shares owners between equal rosters, but not their members", () => {
+  const members = [..."abc"].map((id) => ({ id: asNodeId(id), zone: id, capacity: 1, since: 1 }));
+  const later = members.map((member) => ({ ...member, since: 2 }));
+  const lists = [members, later].flatMap((members) =>
+    allSlots().map((slot) => placement({ members }).ownersOf(slot, 3))
+  );
+  strictEqual(new Set(lists).size, 6);
+  deepStrictEqual(placement({ members: later }).members, later);
+});
