@@ -23,24 +23,35 @@ import { builtNodeOf, stampOf } from "../../platform/program/built_node.ts";
 const root = fileURLToPath(new URL("../../..", import.meta.url));
 /** The other scripts share one document, so each gets a scope of its own. */
 const modules: readonly string[] = ["worker.js", "cipher.js"];
+const stamp: string = stampOf(root, ["shared", "web"]);
+const nodePath: string = builtNodeOf(root);
 
-await Promise.all([
-  makeTabScripts().catch((error) => {
-    console.error(`Cannot build the browser scripts: ${messageOf(error)}`);
-    console.error("The node will run, but browser tabs cannot seed.");
-  }),
-  // Without it a node only starts more slowly, so logs are spared the message.
-  makeNodeScript().catch((error) => {
-    if (!Deno.stderr.isTerminal()) return;
-    console.error(
-      `Cannot build the node's script, so the node will start more slowly: ${messageOf(error)}`,
-    );
-  }),
-]);
+await buildOnce(() => stamp === readBundleFile()?.stamp, makeTabScripts).catch((error) => {
+  console.error(`Cannot build the browser scripts: ${messageOf(error)}`);
+  console.error("The node will run, but browser tabs cannot seed.");
+});
+// Without it a node only starts more slowly, so logs are spared the message.
+await buildOnce(() => existsSync(nodePath), () => makeNodeScript(nodePath)).catch((error) => {
+  if (!Deno.stderr.isTerminal()) return;
+  console.error(
+    `Cannot build the node's script, so the node will start more slowly: ${messageOf(error)}`,
+  );
+});
+
+/**
+ * Runs one build at a time in this checkout. The first `deno bundle` on a machine installs esbuild
+ * without a lock, so a concurrent one can find it half written.
+ */
+async function buildOnce(isBuilt: () => boolean, build: () => Promise<void>): Promise<void> {
+  // A checkout that is already built may be read-only.
+  if (isBuilt()) return;
+  await Deno.mkdir(join(root, "built"), { recursive: true });
+  using lock = await Deno.open(join(root, "built", "lock"), { create: true, write: true });
+  await lock.lock(true).catch(() => undefined); // Some network file systems have no locks.
+  if (!isBuilt()) await build();
+}
 
 async function makeTabScripts(): Promise<void> {
-  const stamp = stampOf(root, ["shared", "web"]);
-  if (stamp === readBundleFile()?.stamp) return;
   const entries = bundleNames.map(bundleEntryOf);
   await make(bundlePath, ["--platform", "browser", "--minify", ...entries], (folder) => {
     const scripts = bundleNames.map((name) => {
@@ -54,9 +65,7 @@ async function makeTabScripts(): Promise<void> {
   });
 }
 
-async function makeNodeScript(): Promise<void> {
-  const path = builtNodeOf(root);
-  if (existsSync(path)) return;
+async function makeNodeScript(path: string): Promise<void> {
   if (Deno.stderr.isTerminal()) console.error("Building Skyring from this checkout ...");
   await make(path, ["--platform", "deno", "server/main.ts"], (folder) => {
     return inAscii(withOwnPlaces(Deno.readTextFileSync(join(folder, "main.js"))));
@@ -90,7 +99,6 @@ async function make(
   args: readonly string[],
   textOf: (folder: string) => string,
 ): Promise<void> {
-  await Deno.mkdir(dirname(path), { recursive: true });
   const fresh = await Deno.makeTempDir({ dir: dirname(path), prefix: "new-" });
   try {
     await runDeno(["bundle", "--quiet", "--outdir", fresh, ...args]);
