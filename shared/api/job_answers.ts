@@ -79,6 +79,7 @@ export const forgottenAnswer = answer(
       filesLost: count,
       filesUnknown: v.optional(count),
       silent: v.optional(texts),
+      historiesLost: v.optional(count),
       slotsUndecided: count,
       slots: count,
       waitsFor: texts,

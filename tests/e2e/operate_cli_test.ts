@@ -125,6 +125,26 @@ Deno.test("cli stop, forget, jobs, lookup and collect say what was done", () =>
     assert.match((await cli("lookup", "some/name")).out, /slot +7\nowners +node-1/);
   }));
 
+Deno.test("cli forget shows its job's progress, and fails after an incomplete check", async () => {
+  const polled = Promise.withResolvers<void>();
+  let polls = 0;
+  const jobs: NodeActions["jobs"] = () => {
+    // Without a terminal, the first progress line appears after 17 polls at most.
+    if (++polls === 18) polled.resolve();
+    return [{ ...job, kind: "forget", state: "running", note: "checked 5 of 9 names" }];
+  };
+  const forget: NodeActions["forget"] = async (...request) => {
+    await polled.promise;
+    const result = await createFakeActions().forget(...request);
+    return { ...result, mayBeLost: { ...result.mayBeLost, complete: false } };
+  };
+  await withServer(async (cli) => {
+    const { code, err } = await cli("forget", "--dry-run", "node-1");
+    assert.match(err, /checked 5 of 9 names.*did not check all files/s);
+    assert.equal(code, 4);
+  }, { actions: { jobs, forget } });
+});
+
 Deno.test("cli heal shows the report, and exits with 1 when a block is lost", async () => {
   await withServer(async (cli) => {
     const healed = await cli("heal");

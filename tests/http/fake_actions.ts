@@ -99,6 +99,7 @@ export function createFakeActions(): FakeActions {
         files: ["a"],
         filesLost: 1,
         filesUnknown: 0,
+        historiesLost: 0,
         silent: [],
       };
       const rest = { slotsUndecided: 0, slots: 16_384, waitsFor: [], complete: true };

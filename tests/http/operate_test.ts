@@ -1,7 +1,7 @@
 // Routes of orders to nodes (leave, stop, forget, resize), jobs and heal.
 
 import assert from "node:assert/strict";
-import { createFixture } from "./app_fixture.ts";
+import { createFixture, node } from "./app_fixture.ts";
 import { createFakeActions, job, plan } from "./fake_actions.ts";
 
 const origin = { origin: "http://127.0.0.1:7000" };
@@ -114,4 +114,20 @@ Deno.test("GET /api/ring/lookup tells a CID from a name, and refuses what is nei
   assert.equal((await (await ask(`/api/ring/lookup?key=${cid}`)).json()).kind, "block");
   assert.equal((await ask("/api/ring/lookup?key=a/../b")).status, 422);
   assert.equal((await ask("/api/ring/lookup")).status, 422);
+});
+
+Deno.test("the page of forget polls a long check, and never calls an incomplete one safe", async () => {
+  const fake = createFakeActions();
+  const forget: typeof fake.forget = async (_node, options) => {
+    if (!options.isPoll) await new Promise(() => undefined);
+    const result = await fake.forget("node-1", options);
+    return { ...result, mayBeLost: { ...result.mayBeLost, blocksLost: 0, complete: false } };
+  };
+  const jobs = () => [{ ...job, kind: "forget", note: "checked 5 of 9 names" }];
+  const { ask } = createFixture({}, { nodeActions: { ...fake, forget, jobs } });
+  const path = `/ui/node?node=${node.id}&order=forget`;
+  assert.match(await (await ask(path)).text(), /hx-target="#plan"[^<]*checked 5 of 9 names/);
+  const result = await (await ask(path, { headers: { "hx-target": "div#plan" } })).text();
+  assert.match(result, /could not be checked.*name="force"/s);
+  assert.doesNotMatch(result, /No block is lost/);
 });

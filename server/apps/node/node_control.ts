@@ -7,7 +7,6 @@ import type { NodeHealth } from "./node_health.ts";
 import { isBarred } from "../../engine/access/people/seeders.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { asNodeId, type Cid, type NodeId, type Slot } from "../../../shared/base/ids.ts";
-import { httpIdleTimeoutMs } from "../../../shared/base/limits.ts";
 import { lookRowsMax, type NodeLook } from "../../../shared/upkeep/admin/control_message.ts";
 import type { JobSnapshot } from "../../../shared/upkeep/admin/job.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
@@ -22,7 +21,7 @@ import type { LeavePorts } from "../../engine/upkeep/admin/leave.ts";
 import { startGrowth } from "../../engine/upkeep/admin/resize.ts";
 import { createLocalActions, type LocalActions } from "../../engine/upkeep/admin/local_actions.ts";
 import { type Lookup, lookup } from "../../engine/files/lookup.ts";
-import { lossesOf } from "../../engine/upkeep/replication/losses.ts";
+import { lossesOf, type LossesPorts } from "../../engine/upkeep/replication/losses.ts";
 import { createNodeActions, type NodeActions } from "../../engine/upkeep/admin/node_actions.ts";
 import { fetchBlock } from "../../engine/blocks/pull.ts";
 import { poolSpaceOf } from "../../../shared/files/version_ages.ts";
@@ -132,7 +131,7 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     clock: systemClock,
     obey: (order) => local.obey(order),
     peers: () => reachable(options),
-    losses: (rosters, gone) => lossesOf(lossPorts(options), { rosters, gone, signal: soon() }),
+    losses: (query) => lossesOf(lossPorts(options, query.signal), query),
     nameOf: (id) => options.network.netmap.nameOf(id),
     roomChange: options.health.roomChange,
     isOnlyRelay: (id) => isOnlyRelay(options.health.report(), id),
@@ -304,11 +303,6 @@ function limitVersions(
   });
 }
 
-/** Half of the time that an HTTP request may stay silent; the council needs the rest. */
-function soon(): AbortSignal {
-  return AbortSignal.timeout(httpIdleTimeoutMs / 2);
-}
-
 /** The node tells all others that its leave has ended, then it stops. */
 async function farewell(
   options: NodeControlOptions,
@@ -388,11 +382,22 @@ function reachable(options: NodeControlOptions): NodeId[] {
   return [...ids];
 }
 
-function lossPorts({ engines, network: { netmap } }: NodeControlOptions) {
-  const { store, exchange, catalog } = engines;
+function lossPorts(options: NodeControlOptions, signal: AbortSignal): LossesPorts {
+  const { engines: { store, exchange, catalog, sync, freshCatalog }, network: { netmap } } =
+    options;
   const ports = { store, exchange, ring: netmap, clock: systemClock };
-  const members = { alive: netmap.alive, nameOf: netmap.nameOf };
-  return { ...ports, ...members, catalog, loadInner: (cid: Cid) => fetchBlock(ports, cid) };
+  const compareWithAll = (): Promise<unknown> =>
+    Promise.all(netmap.aliveOthers().map((peer) => sync.compareWith(peer, signal)));
+  return {
+    ...ports,
+    catalog,
+    alive: netmap.alive,
+    nameOf: netmap.nameOf,
+    keepVersionsMs: options.config.keepVersionsMs,
+    loadInner: (cid) => fetchBlock(ports, cid, { signal }),
+    // A refresh can need voters that are dead. Then the online nodes know all names that remain.
+    syncCatalog: async () => await freshCatalog() || compareWithAll().then(() => true, () => false),
+  };
 }
 
 function lookupPorts(options: NodeControlOptions) {

@@ -47,8 +47,8 @@ export function blocksOf(file: DagPart, loadInner: LoadInner): AsyncGenerator<Da
 }
 
 /** The same blocks in lists that fit one question to their holders. */
-export async function* batchesOf(blocks: AsyncIterable<DagBlock>): AsyncGenerator<DagBlock[]> {
-  let batch: DagBlock[] = [];
+export async function* batchesOf<Block>(blocks: AsyncIterable<Block>): AsyncGenerator<Block[]> {
+  let batch: Block[] = [];
   for await (const block of blocks) {
     batch.push(block);
     if (batch.length < haveCidsMax) continue;

@@ -122,7 +122,7 @@ export class Catalog implements CatalogView {
    * settings, and a large catalog's Bloom filter is incomplete for a long time after startup.
    */
   readonly #absent = new RecentMap<string, true>(absentKeysMax);
-  readonly #listeners: ((changes: readonly CatalogChange[]) => void)[] = [];
+  readonly #listeners = new Set<(changes: readonly CatalogChange[]) => void>();
 
   /** Only for a database without entries. Any other needs open(). */
   constructor(options: CatalogOptions) {
@@ -349,8 +349,9 @@ export class Catalog implements CatalogView {
   }
 
   /** Calls `listener` with each batch of changes on disk, in order. It must not throw. */
-  onChange(listener: (changes: readonly CatalogChange[]) => void): void {
-    this.#listeners.push(listener);
+  onChange(listener: (changes: readonly CatalogChange[]) => void): Disposable {
+    this.#listeners.add(listener);
+    return { [Symbol.dispose]: () => this.#listeners.delete(listener) };
   }
 
   /** Whether it was emptied and may still lack files. Then no block may count as unreferenced. */

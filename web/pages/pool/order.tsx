@@ -36,7 +36,11 @@ export interface OrderView {
     readonly slotsUndecided: number;
     /** Other dead nodes that some names still need. */
     readonly waitsFor: readonly string[];
+    readonly historiesLost: number;
+    readonly complete: boolean;
   } | null;
+  /** The progress of the check for losses, while it runs. */
+  readonly checking?: string;
   /** Whether other nodes would lose each other by this order. */
   readonly cutsOthers?: boolean;
   /** The page that stops the node for now: a cluster has its own. */
@@ -157,6 +161,17 @@ export function OrderPage({ view, frame }: PageProps<OrderView>) {
         </Notice>
       )}
       {view.plan !== null && <Plan view={view} plan={view.plan} />}
+      {view.checking !== undefined && (
+        <p
+          hx-get={orderHref(node.id, kind)}
+          hx-trigger="every 3s"
+          hx-target="#plan"
+          hx-select="#plan"
+          hx-swap="outerHTML"
+        >
+          Looking for files that need {node.name}: {view.checking}…
+        </p>
+      )}
       {view.mayBeLost !== null && <Losses lost={view.mayBeLost} />}
       {kind === "resize" && view.plan === null && refusal === null && (
         <p class="soft block-end">Choose another size to see what would move.</p>
@@ -350,7 +365,15 @@ export function NowAndThen({ now, after }: { readonly now: Side; readonly after:
 function Losses({ lost }: { readonly lost: NonNullable<OrderView["mayBeLost"]> }) {
   return (
     <>
-      {(lost.blocksLost > 0 || lost.filesUnknown === 0) && <LostBlocks lost={lost} />}
+      {(lost.blocksLost > 0 || lost.complete && lost.filesUnknown === 0) && (
+        <LostBlocks lost={lost} />
+      )}
+      {!lost.complete && <Refusal text="Some files could not be checked. Try again later." />}
+      {lost.historiesLost > 0 && (
+        <p>
+          {counted(lost.historiesLost, "file")} may lose earlier versions or a copy in the trash.
+        </p>
+      )}
       {lost.filesUnknown > 0 && (
         <Notice sign="dead" tone="risk">
           <p>
@@ -380,7 +403,7 @@ function LostBlocks({ lost }: { readonly lost: NonNullable<OrderView["mayBeLost"
     return (
       <Notice sign="seeding" tone="held">
         <p>
-          <b>No block is lost:</b> each has a copy on an online node.
+          <b>No block is lost:</b> every current file is complete on the online nodes.
         </p>
       </Notice>
     );
@@ -402,7 +425,8 @@ function LostBlocks({ lost }: { readonly lost: NonNullable<OrderView["mayBeLost"
 function Deed({ view, words }: { readonly view: OrderView; readonly words: OrderWords }) {
   const { kind, node, plan, size } = view;
   const risky = (plan !== null && (plan.below > 0 || plan.neededBytes > plan.freeBytes)) ||
-    (view.mayBeLost?.blocksLost ?? 0) + (view.mayBeLost?.filesUnknown ?? 0) > 0;
+    (view.mayBeLost?.blocksLost ?? 0) + (view.mayBeLost?.filesUnknown ?? 0) > 0 ||
+    view.mayBeLost?.complete === false;
   const isPossible = view.canForce && (kind !== "resize" || plan !== null);
   return (
     <form method="post" action={`/ui/node/${kind}`} class="deed">

@@ -21,6 +21,7 @@ import {
 import type { NodeActions } from "../../../engine/upkeep/admin/node_actions.ts";
 import { assertPlan } from "../../../engine/upkeep/admin/move_plan.ts";
 import { assertFits } from "../../../engine/upkeep/admin/resize.ts";
+import { within } from "../../../platform/work/until_aborted.ts";
 import type { App } from "../../app/routes.ts";
 import { seeOther, uiResponse } from "../../app/page_answer.ts";
 import { readForm } from "../../app/form_fields.ts";
@@ -29,6 +30,8 @@ import { bytesOf, placementOf, possibleSizes } from "./sizes.ts";
 import { netmapRow } from "../../../../shared/cluster/membership/netmap.ts";
 
 const kinds = ["leave", "stop", "resize", "forget"] as const;
+/** How long a page waits for the job of `forget` before it shows the job's progress instead. */
+const forgetWaitMs = { preview: 2_000, order: 10_000 } as const;
 
 /** Adds the routes. @throws never */
 export function routeOrders(app: App, ui: Ui): void {
@@ -41,9 +44,9 @@ export function routeOrders(app: App, ui: Ui): void {
       const size = query.get("size") ?? "";
       const node = nodeOf(ui, query.get("node") ?? "");
       const process = processOf(node, ui.views.pool(req.raw));
-      // A request for the plan alone leaves the slider as it is.
-      const hasSlider = req.header("hx-target")?.endsWith("plan") !== true;
-      const asked = { actions, kind, node, size, process, hasSlider };
+      // A request for the plan alone keeps the slider, or the running check.
+      const isPlanOnly = req.header("hx-target")?.endsWith("plan") === true;
+      const asked = { actions, kind, node, size, process, isPlanOnly };
       return OrderPage({ view: await preview(ui, asked), frame });
     }));
   for (const kind of kinds) {
@@ -98,12 +101,12 @@ interface Asked {
   readonly size: string;
   /** Its process, when the page came through a cluster's gateway. */
   readonly process?: ClusterProcess | undefined;
-  readonly hasSlider?: boolean;
+  readonly isPlanOnly?: boolean;
 }
 
 /** The plan of an order, or the reason why it cannot be planned. */
 async function preview(ui: Ui, asked: Asked): Promise<OrderView> {
-  const { actions, kind, node, size, process, hasSlider = true } = asked;
+  const { actions, kind, node, size, process, isPlanOnly = false } = asked;
   const base: OrderView = {
     kind,
     node,
@@ -128,9 +131,13 @@ async function preview(ui: Ui, asked: Asked): Promise<OrderView> {
   let view = base;
   try {
     if (kind === "forget") {
-      return { ...base, mayBeLost: (await actions.forget(node.id, dry)).mayBeLost };
+      const check = actions.forget(node.id, { ...dry, isPoll: isPlanOnly });
+      const result = await within(check, forgetWaitMs.preview);
+      if (result !== undefined) return { ...base, mayBeLost: result.mayBeLost };
+      const job = actions.jobs().findLast((job) => job.kind === kind && job.state === "running");
+      return { ...base, checking: job?.note ?? "starting" };
     }
-    if (kind === "resize" && hasSlider) {
+    if (kind === "resize" && !isPlanOnly) {
       view = { ...base, steps: await possibleSizes(node, { nodes, actions }) };
     }
     const bytes = kind === "resize" && size !== "" ? bytesOf(size, node) : node.capacity;
@@ -188,8 +195,7 @@ async function carryOut(
   const { kind, id, size, given } = order;
   const { nodeActions: actions } = ui.services;
   if (kind === "forget") {
-    await actions.forget(id, given);
-    return "/ui/nodes";
+    return await within(actions.forget(id, given), forgetWaitMs.order) ? "/ui/nodes" : "/ui/jobs";
   }
   const ordered = kind === "resize"
     ? await actions.resize(id, bytesOf(size, nodeOf(ui, id)), given)

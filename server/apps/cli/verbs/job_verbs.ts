@@ -2,6 +2,7 @@
 
 import * as v from "valibot";
 import { isFileJob } from "../../../../shared/upkeep/admin/pool_job.ts";
+import { hasCode } from "../../../../shared/base/errors.ts";
 import { formatDuration, formatSize } from "../../../../shared/base/units.ts";
 import { printable } from "../../../../shared/base/visible.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
@@ -12,6 +13,7 @@ import { jobAnswer, startedJobAnswer } from "../../../../shared/api/job_answers.
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import { type Command, type Verb } from "../../../command/command.ts";
 import { startProgress } from "../../../command/progress.ts";
+import { within } from "../../../platform/work/until_aborted.ts";
 
 const jobSchema = fieldsOf(jobAnswer, [
   "id",
@@ -123,6 +125,32 @@ export async function awaitJob(
     }
   } finally {
     (bar ?? progress).end();
+  }
+}
+
+/** Awaits a request that the node runs as a job of this kind, and shows that job's progress. */
+export async function showJobDuring<Result>(
+  { client, terminal, now }: Command,
+  { kind, request }: { readonly kind: string; readonly request: Promise<Result> },
+): Promise<Result> {
+  const progress = startProgress({ label: kind, total: undefined, terminal, now });
+  let job: Job | undefined;
+  try {
+    while (await within(request, pollMs) === undefined) {
+      const items = await client.items("/api/jobs").catch(() => []);
+      job = readShape(v.array(jobSchema), items)
+        .findLast((one) => one.kind === kind && one.state === "running") ?? job;
+      if (job !== undefined) progress.label(printable(`${job.what}: ${job.note}`));
+    }
+    return await request;
+  } catch (error) {
+    progress.end();
+    if (job !== undefined && !hasCode(error, "conflict")) {
+      terminal.warn(`job ${job.id} may still be running; check with skyring jobs`);
+    }
+    throw error;
+  } finally {
+    progress.end();
   }
 }
 

@@ -11,7 +11,7 @@ import { agreeing } from "../../../../shared/base/plurals.ts";
 import { listed } from "../../../../shared/base/words.ts";
 import { CliFailure, exitCodes, failureOf, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
-import { followJob } from "./job_verbs.ts";
+import { followJob, showJobDuring } from "./job_verbs.ts";
 
 const planSchema = fieldsOf(planShape, [
   "action",
@@ -101,8 +101,8 @@ export const forgetVerb: Verb = {
 
 async function forget(command: Command): Promise<void> {
   const { client, terminal } = command;
-  const path = actionPath(command, "forget");
-  const answer = await client.json("POST", path).catch((error) => {
+  const request = client.json("POST", actionPath(command, "forget"));
+  const answer = await showJobDuring(command, { kind: "forget", request }).catch((error) => {
     const { message, problem } = failureOf(error);
     const isLost = typeof problem?.["blocksLost"] === "number";
     if (!isLost && typeof problem?.["filesUnknown"] !== "number") throw error;
@@ -125,6 +125,9 @@ async function forget(command: Command): Promise<void> {
         String(lost.filesUnknown),
       ]]
       : [],
+    ...lost.historiesLost
+      ? [["files that may lose earlier versions or trash", String(lost.historiesLost)]]
+      : [],
     ["ring slots that may lose recent metadata changes", `${lost.slotsUndecided} of ${lost.slots}`],
     ...lost.files.map((name) => ["", name]),
   ], answer);
@@ -136,6 +139,11 @@ async function forget(command: Command): Promise<void> {
         `offline: start ${them}, or forget ${them} too`,
     );
   }
+  if (lost.complete) return;
+  // A node of 0.7.0 stops its check after 30 seconds, and forgets the node regardless.
+  const text = "The node did not check all files, so more may be affected";
+  if (!command.args.flags.has("force")) throw new CliFailure(exitCodes.notEnough, text);
+  terminal.warn(text);
 }
 
 async function order(

@@ -1,20 +1,13 @@
 // Carries out an operator's orders about any node of the group. It finds the node, and runs the
 // order here or over the control channel.
-//
-// This node itself forgets a dead node. The answer lists files that may be lost, because no live
-// member has some of their blocks. A dry run gives the same list. The order counts again after the
-// decision, since other operators may have given up more nodes meanwhile.
 
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { asNodeId, endsAs, idEnding, type NodeId } from "../../../../shared/base/ids.ts";
-import { formatCount } from "../../../../shared/base/units.ts";
-import { listed } from "../../../../shared/base/words.ts";
 import {
   type JobSnapshot,
   type MovePlan,
   type RoomChange,
 } from "../../../../shared/upkeep/admin/job.ts";
-import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
 import { isNamed } from "../../../../shared/cluster/membership/netmap.ts";
 import { stateWord } from "../../../../shared/cluster/membership/state_word.ts";
 import { isGone } from "../../../../shared/cluster/membership/status.ts";
@@ -23,30 +16,16 @@ import type {
   NodeLook,
   NodeSetting,
 } from "../../../../shared/upkeep/admin/control_message.ts";
-import { toHex } from "../../../../shared/base/hash.ts";
-import type { ConsensusDriver } from "../../cluster/consensus/consensus_driver.ts";
-import type { Clock } from "../../../platform/work/clock.ts";
 import type { Order } from "./control.ts";
-import { assertDecidable } from "./hand_off.ts";
+import { type ForgetPorts, type ForgetRequest, type Forgotten, registerForget } from "./forget.ts";
 import type { Jobs } from "./jobs.ts";
 import { type KnownJobPorts, type KnownJobs, knownJobs } from "./known_jobs.ts";
 import { assertOrder } from "./local_actions.ts";
-import type { Losses } from "../replication/losses.ts";
 
 /** The result of an order: a plan, a started job, or done. */
 export type Ordered =
   | Extract<ControlReply, { kind: "job" | "done" }>
   | { readonly kind: "plan"; readonly plan: MovePlan };
-
-/** The result of forgetting a node. */
-export interface Forgotten {
-  readonly id: string;
-  readonly done: boolean;
-  readonly epoch: number;
-  readonly lineage: string;
-  readonly forced: boolean;
-  readonly mayBeLost: Losses;
-}
 
 export interface OrderOptions {
   readonly dryRun: boolean;
@@ -61,7 +40,7 @@ export interface NodeActions extends KnownJobs {
   leave(node: string, options: OrderOptions): Promise<Ordered>;
   stop(node: string, options: OrderOptions): Promise<Ordered>;
   resize(node: string, bytes: number, options: OrderOptions): Promise<Ordered>;
-  forget(node: string, options: OrderOptions): Promise<Forgotten>;
+  forget(node: string, options: Omit<ForgetRequest, "id">): Promise<Forgotten>;
   cancel(id: string): Promise<JobSnapshot>;
   /** Starts to remove unreferenced blocks on all nodes. `force` releases their brakes. */
   collect(options?: { readonly force?: boolean }): Promise<JobSnapshot>;
@@ -73,10 +52,9 @@ export interface NodeActions extends KnownJobs {
   settings(node: NodeId): Promise<readonly NodeSetting[]>;
 }
 
-export interface NodeActionsOptions extends KnownJobPorts {
+export interface NodeActionsOptions extends KnownJobPorts, ForgetPorts {
   /** This node's own name, known even before the list of nodes has it. */
   readonly name: string;
-  readonly consensus: Pick<ConsensusDriver, "status" | "propose" | "roster" | "history">;
   /** Cancels a job if it is recorded in the pool, as BulkJobs.cancel() does. */
   readonly cancelPoolJob?: (
     id: string,
@@ -85,23 +63,15 @@ export interface NodeActionsOptions extends KnownJobPorts {
   readonly look: () => NodeLook;
   readonly settings: readonly NodeSetting[];
   readonly obey: (order: Order) => Promise<ControlReply>;
-  readonly losses: (rosters: readonly Roster[], gone: ReadonlySet<NodeId>) => Promise<Losses>;
   /** Whether some members reach each other only through this one. */
   readonly isOnlyRelay: (id: NodeId) => boolean;
   /** What it does to the pool's room if a member offers so much; 0 if it leaves. */
   readonly roomChange: (id: NodeId, capacity: number) => RoomChange;
-  readonly clock: Clock;
 }
 
 /** A plan for many blocks takes a while, but a silent HTTP request ends after 60 s. */
 const orderMsMax = 50_000;
 const askMsMax = 2_000;
-const forgetMsMax = 20_000;
-const pollMs = 100;
-/** The limit of rosters to check: each needs a placement of all slots. */
-const rostersJudged = 8;
-/** Files that a refusal names. */
-const filesNamed = 3;
 /** Further requests get the newest of these jobs. */
 const collectsWaitingMax = 4;
 
@@ -117,6 +87,7 @@ export function createNodeActions(options: NodeActionsOptions): NodeActions {
   };
 
   const known = knownJobs(options);
+  const forget = registerForget(options);
 
   return {
     leave: (node, { dryRun, force }) =>
@@ -125,7 +96,7 @@ export function createNodeActions(options: NodeActionsOptions): NodeActions {
       order(resolveToEnd(options, node, given), { kind: "stop", dryRun: given.dryRun }),
     resize: (node, bytes, { dryRun, force }) =>
       order(resolve(options, node), { kind: "resize", bytes, dryRun, force }),
-    forget: (node, given) => forget(options, node, given),
+    forget: async (node, given) => await forget({ ...given, id: resolvePast(options, node) }),
     ...known,
     look: async (node) => {
       if (node === self) return options.look();
@@ -244,92 +215,4 @@ function resolvePast(options: NodeActionsOptions, node: string): NodeId {
   const others = [...new Set(past)].filter((id) => present.every((row) => row.id !== id));
   const rows = others.map((id) => ({ id, name: options.nameOf(id) }));
   return resolve({ ...options, nodes: () => [...present, ...rows] }, node);
-}
-
-async function forget(
-  options: NodeActionsOptions,
-  node: string,
-  { dryRun, force }: OrderOptions,
-): Promise<Forgotten> {
-  const { self, consensus, clock } = options;
-  const id = resolvePast(options, node);
-  const row = options.nodes().find((one) => one.id === id);
-  const name = row?.name ?? options.nameOf(id);
-  if (id === self) {
-    throw new SkyringError("conflict", `Cannot forget ${name}: a node cannot forget itself`);
-  }
-  if (row !== undefined && !isGone(row.state)) {
-    const advice = row.state === "alive" ? "let it leave" : "wait until it is shown as offline";
-    throw new SkyringError(
-      "conflict",
-      `Cannot forget ${name}: it is ${stateWord(row.state)}; ${advice}`,
-    );
-  }
-  const { roster, readOnly, member, settledEpoch } = consensus.status();
-  if (roster === undefined || !member) {
-    throw new SkyringError(
-      "not_ready",
-      `Cannot forget ${name}: this node is not a member of a pool`,
-    );
-  }
-  // Earlier rosters decide what is lost: the next one no longer has the node.
-  const rosters = consensus.history().filter(({ epoch }) => epoch >= settledEpoch)
-    .slice(-rostersJudged);
-  const said = async (done: boolean, forced: boolean): Promise<Forgotten> => {
-    const { epoch, lineage, lost } = consensus.roster() ?? roster;
-    const mayBeLost = await options.losses(rosters, new Set([...lost, id]));
-    return { id, done, epoch, lineage, forced, mayBeLost };
-  };
-  const forced = readOnly && force;
-  if (dryRun) return said(false, readOnly);
-  if (!forced) assertDecidable({ readOnly }, `forget ${name}`);
-  if (!force) assertNothingLost(name, (await said(false, false)).mayBeLost);
-  if (forced) {
-    const salt = toHex(crypto.getRandomValues(new Uint8Array(16)));
-    consensus.propose({ kind: "force", lost: [id], foundedAt: Math.floor(clock.now()), salt });
-  } else {
-    consensus.propose({ kind: "forget", id });
-  }
-  const deadline = clock.now() + forgetMsMax;
-  while (!isForgotten(consensus.roster(), id)) {
-    if (clock.now() > deadline) {
-      throw new SkyringError(
-        "no_quorum",
-        `Cannot forget ${name}: too few nodes confirmed the change in time`,
-        {
-          data: { withinMs: forgetMsMax },
-          retriable: true,
-        },
-      );
-    }
-    await clock.sleep(pollMs);
-  }
-  // Counted after the decision, to include nodes that other operators gave up meanwhile.
-  return said(true, forced);
-}
-
-/** A node may hold the only copy of something. @throws {SkyringError} conflict */
-function assertNothingLost(name: string, losses: Losses): void {
-  const { files, filesLost, blocksLost, filesUnknown, silent, complete } = losses;
-  if (blocksLost === 0 && silent.length > 0) {
-    // A silent member may have used up the time of the search.
-    const which = complete ? formatCount(filesUnknown, "file") : "all files";
-    const text =
-      `Cannot forget ${name}: ${listed(silent)} ${silent.length === 1 ? "does" : "do"} not ` +
-      `respond, so it is unknown whether ${which} would stay complete`;
-    throw new SkyringError("conflict", text, { data: { filesUnknown, silent } });
-  }
-  if (blocksLost === 0) return;
-  const some = files.slice(0, filesNamed).join(", ");
-  const count = formatCount(filesLost, "file");
-  throw new SkyringError(
-    "conflict",
-    `Cannot forget ${name}: ${count} (${some}) would be incomplete without it; start it again`,
-    { data: { files: files.slice(0, filesNamed), filesLost, blocksLost } },
-  );
-}
-
-function isForgotten(roster: Roster | undefined, id: NodeId): boolean {
-  return roster !== undefined && roster.lost.includes(id) &&
-    !roster.members.some((member) => member.id === id);
 }

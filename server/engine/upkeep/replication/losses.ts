@@ -4,18 +4,24 @@
 
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import type { Cid, NodeId } from "../../../../shared/base/ids.ts";
-import { haveCidsMax, silenceMsMax, slotCount } from "../../../../shared/base/limits.ts";
+import { silenceMsMax, slotCount } from "../../../../shared/base/limits.ts";
 import { copiesWorth, storedIdOf } from "../../../../shared/blocks/shard_id.ts";
 import type { CatalogEntry } from "../../../../shared/names/catalog_entry.ts";
-import { expires } from "../../../../shared/cluster/consensus/value.ts";
+import { registerKey } from "../../../../shared/cluster/consensus/register_key.ts";
+import type { RecordKey } from "../../../../shared/cluster/consensus/value.ts";
 import { isSecretName } from "../../../../shared/names/own_names.ts";
-import { type Content, contentsOf } from "../../../../shared/upkeep/replication/contents.ts";
+import {
+  type Content,
+  contentKinds,
+  contentsOf,
+  pastContentsOf,
+} from "../../../../shared/upkeep/replication/contents.ts";
 import { allSlots, decidersOf } from "../../../../shared/cluster/ring/placement.ts";
 import { majority } from "../../../../shared/cluster/consensus/roster_change.ts";
 import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
 import type { Catalog } from "../../names/catalog.ts";
 import { type FoundHolders, type HoldersPorts, searchHolders } from "../../blocks/holders.ts";
-import { blocksOf } from "../../blocks/dag_blocks.ts";
+import { batchesOf, blocksOf } from "../../blocks/dag_blocks.ts";
 import { scanCatalog, type ScanPorts } from "../../names/catalog_scan.ts";
 
 /** What may be lost. The counts of blocks are exact when `complete` is true. */
@@ -27,8 +33,10 @@ export interface Losses {
   readonly filesLost: number;
   /** Further files that are whole only if the `silent` members have their blocks. */
   readonly filesUnknown: number;
-  /** The names of those members. If the search ended early, also of all that held it up. */
+  /** The names of those members. */
   readonly silent: readonly string[];
+  /** Names that may lose an earlier version or their copy in the trash, which expire anyway. */
+  readonly historiesLost: number;
   /**
    * How many slots lose the majority of their registers. Names there are then read from catalogs.
    * Changes that only the dead nodes knew are lost (CONSENSUS.md H5).
@@ -37,7 +45,7 @@ export interface Losses {
   readonly slots: number;
   /** Names of other dead nodes that the registers still need. Start them, or forget them too. */
   readonly waitsFor: readonly string[];
-  /** False when the search stopped early, because of too many blocks or too little time. */
+  /** False if other nodes may know files that this node could not check. */
   readonly complete: boolean;
 }
 
@@ -45,57 +53,89 @@ export interface LossesPorts extends HoldersPorts {
   readonly alive: () => readonly NodeId[];
   readonly nameOf: (id: NodeId) => string;
   readonly catalog: Catalog;
+  /** Fetches the records that this node lacks. Returns false if some may still be missing. */
+  readonly syncCatalog: () => Promise<boolean>;
   readonly loadInner: (cid: Cid) => Promise<Uint8Array>;
+  readonly keepVersionsMs: number;
+}
+
+/** The nodes whose loss is checked, and how the check is controlled. */
+export interface LossQuery {
+  /** The rosters whose registers may still be read. */
+  readonly rosters: readonly Roster[];
+  readonly gone: ReadonlySet<NodeId>;
+  readonly signal: AbortSignal;
+  /** Receives the number of records that were checked. */
+  readonly onProgress?: (records: { readonly done: number; readonly total: number }) => void;
 }
 
 /** One search over all records. */
-interface Search {
-  readonly gone: ReadonlySet<NodeId>;
-  readonly signal: AbortSignal;
-  /** Until this time it waits for silent members. */
-  readonly waitsUntil: number;
+interface Search extends LossQuery {
+  /** False once a silent member has used up its waiting time, so that it delays only one batch. */
+  isPatient: boolean;
   /** The members on whose blocks some file depends. */
   readonly awaited: Set<NodeId>;
-  /** The members that run, and did not answer a question in time. */
-  readonly late: Set<NodeId>;
 }
 
-const blocksCheckedMax = 200_000;
+/** A block that a record needs. `id` is undefined for an unreadable inner block and its subtree. */
+interface NeededBlock {
+  readonly key: RecordKey;
+  readonly id: Cid | undefined;
+  readonly isExpiring: boolean;
+}
+
+/** An `unknown` block is readable only if a silent member has it. */
+type Verdict = "safe" | "unknown" | "lost";
+
 const namesMax = 100;
 
 /**
- * Searches until the signal ends it. `rosters` are earlier ones whose registers may still be read;
- * `gone` are the nodes to give up. @throws as the catalog
+ * Checks every block of every record, however long that takes.
+ * @throws as the catalog; the signal's reason
  */
-export async function lossesOf(
-  ports: LossesPorts,
-  { rosters, gone, signal }: {
-    readonly rosters: readonly Roster[];
-    readonly gone: ReadonlySet<NodeId>;
-    readonly signal: AbortSignal;
-  },
-): Promise<Losses> {
-  const found = { blocksChecked: 0, blocksLost: 0, filesLost: 0, filesUnknown: 0, complete: true };
-  const files: string[] = [];
-  const [awaited, late] = [new Set<NodeId>(), new Set<NodeId>()];
-  const search = { gone, signal, awaited, late, waitsUntil: ports.clock.now() + silenceMsMax };
-  for await (const entry of entriesOf(ports)) {
-    const { checked, lost, unknown } = await judgeBlocks(ports, contentsOf(entry), search);
-    // If we did not wait for a node's answer, we cannot assume that it holds nothing.
-    found.complete = !signal.aborted;
-    if (!found.complete) break;
-    found.blocksChecked += checked;
-    found.blocksLost += lost;
-    if (lost > 0) {
-      found.filesLost += 1;
-      if (files.length < namesMax) files.push(entry.key.name);
-    } else if (unknown > 0) found.filesUnknown += 1;
-    found.complete = found.blocksChecked <= blocksCheckedMax;
-    if (!found.complete) break;
-  }
-  const unheardOf = [...found.filesUnknown === 0 ? [] : awaited, ...found.complete ? [] : late];
-  const silent = [...new Set(unheardOf)].map(ports.nameOf).sort();
-  return { ...found, files, silent, ...lostRegisters(ports, { rosters, gone }), slots: slotCount };
+export async function lossesOf(ports: LossesPorts, query: LossQuery): Promise<Losses> {
+  const search: Search = { ...query, isPatient: true, awaited: new Set() };
+  const found = { blocksChecked: 0, blocksLost: 0, complete: await ports.syncCatalog() };
+  const lost = new Map<string, string>();
+  const [unknown, histories] = [new Set<string>(), new Set<string>()];
+  const check = async (entries: Parameters<typeof neededBlocks>[1]): Promise<void> => {
+    for await (const batch of batchesOf(neededBlocks(ports, entries))) {
+      const verdicts = await judgeBatch(ports, batch.map(({ id }) => id), search);
+      for (const [index, { key, isExpiring }] of batch.entries()) {
+        if (!isExpiring) found.blocksChecked++;
+        if (verdicts[index] === "safe") continue;
+        if (isExpiring) histories.add(key.name);
+        else if (verdicts[index] === "unknown") unknown.add(registerKey(key));
+        else {
+          found.blocksLost++;
+          lost.set(registerKey(key), key.name);
+        }
+      }
+    }
+  };
+  // A file can be renamed to a name that the scan has already passed.
+  const changed = new Map<string, CatalogEntry>();
+  using _listener = ports.catalog.onChange((changes) => {
+    for (const { entry } of changes) changed.set(registerKey(entry.key), entry);
+  });
+  const total = contentKinds.reduce((sum, kind) => sum + ports.catalog.count(kind), 0);
+  const onRead = (done: number) => query.onProgress?.({ done: Math.min(done, total), total });
+  await check(entriesOf(ports, { signal: query.signal, onRead }));
+  found.complete &&= await ports.syncCatalog();
+  await check(
+    [...changed.values()].filter(({ key }) => isReportable(key) && !lost.has(registerKey(key))),
+  );
+  const filesUnknown = unknown.difference(lost).size;
+  return {
+    ...found,
+    ...lostRegisters(ports, query),
+    files: lost.values().take(namesMax).toArray(),
+    filesLost: lost.size,
+    filesUnknown,
+    historiesLost: histories.size,
+    silent: filesUnknown === 0 ? [] : [...search.awaited].map(ports.nameOf).sort(),
+    slots: slotCount,
+  };
 }
 
 /** Files with lost blocks. */
@@ -141,14 +181,23 @@ async function hasAny(
   }
 }
 
-/** All records with content that stays. */
-async function* entriesOf(ports: ScanPorts): AsyncGenerator<CatalogEntry> {
-  for await (const page of scanCatalog(ports, {})) {
-    // Records with secrets have no content to lose, and no report may name them.
-    yield* page.filter(({ key, value }) =>
-      !expires(value) && !(key.kind === "file" && isSecretName(key.name))
-    );
+/** All records that a report may name. `onRead` receives the number of live ones read so far. */
+async function* entriesOf(
+  ports: ScanPorts,
+  { signal, onRead }: { signal?: AbortSignal; onRead?: (count: number) => void } = {},
+): AsyncGenerator<CatalogEntry> {
+  let count = 0;
+  for await (const page of scanCatalog(ports, { signal })) {
+    for (const entry of page) {
+      if (isReportable(entry.key)) yield entry;
+      if (!entry.value.deleted) onRead?.(++count);
+    }
   }
+}
+
+/** Records with secrets have no content to lose, and no report may name them. */
+function isReportable({ kind, name }: RecordKey): boolean {
+  return kind !== "file" || !isSecretName(name);
 }
 
 function lostRegisters(
@@ -173,68 +222,57 @@ function lostRegisters(
   return { slotsUndecided: undecided.length, waitsFor: [...awaited].map(nameOf).sort() };
 }
 
-/** The blocks of one record. `unknown` ones are whole only if a silent member has them. */
-interface Judged {
-  checked: number;
-  lost: number;
-  unknown: number;
-}
-
-async function judgeBlocks(
-  ports: LossesPorts,
-  contents: readonly Content[],
-  search: Search,
-): Promise<Judged> {
-  const judged = { checked: 0, lost: 0, unknown: 0 };
-  let batch: Cid[] = [];
-  const flush = async () => {
-    const { lost, unknown } = await judgeBatch(ports, batch, search);
-    judged.checked += batch.length;
-    judged.lost += lost;
-    judged.unknown += unknown;
-    batch = [];
-  };
-  for (const { cid: root, size, need = 1 } of contents) {
-    try {
-      for await (const { cid } of blocksOf({ root, size }, ports.loadInner)) {
-        batch.push(storedIdOf(cid, need));
-        if (batch.length === haveCidsMax) await flush();
+async function* neededBlocks(
+  { loadInner, clock, keepVersionsMs }: LossesPorts,
+  entries: AsyncIterable<CatalogEntry> | Iterable<CatalogEntry>,
+): AsyncGenerator<NeededBlock> {
+  for await (const entry of entries) {
+    const expiring = pastContentsOf(entry, clock.now() - keepVersionsMs);
+    for (const content of [...contentsOf(entry), ...expiring]) {
+      const { cid: root, size, need = 1 } = content;
+      const owner = { key: entry.key, isExpiring: expiring.includes(content) };
+      try {
+        for await (const { cid } of blocksOf({ root, size }, loadInner)) {
+          yield { ...owner, id: storedIdOf(cid, need) };
+        }
+      } catch (error) {
+        if (!(error instanceof SkyringError)) throw error;
+        yield { ...owner, id: undefined };
       }
-    } catch (error) {
-      // If nobody has an inner block, everything below it is lost too. It counts as one block.
-      if (!(error instanceof SkyringError)) throw error;
-      const silent = unheard(ports, { gone: search.gone, silent: [] });
-      for (const id of silent) search.awaited.add(id);
-      judged[silent.length > 0 ? "unknown" : "lost"] += 1;
     }
   }
-  await flush();
-  return judged;
 }
 
 async function judgeBatch(
   ports: LossesPorts,
-  ids: readonly Cid[],
-  { gone, signal, waitsUntil, awaited, late }: Search,
-): Promise<Pick<Judged, "lost" | "unknown">> {
+  ids: readonly (Cid | undefined)[],
+  search: Search,
+): Promise<Verdict[]> {
+  const { gone, signal } = search;
+  const asked = ids.filter((id) => id !== undefined);
   // A shard at a foreign point gives the leaf as well as any other.
   const query = { lease: false, anyPoint: true, signal };
-  const shortOf = ({ holders }: FoundHolders, more: number) =>
-    ids.filter((id, index) => {
+  const unreadable = ({ holders }: FoundHolders, more: number): Set<Cid> =>
+    new Set(asked.filter((id, index) => {
       const left = holders[index]?.filter((holder) => !gone.has(holder)).length ?? 0;
       return copiesWorth(id, left + more) === 0;
-    }).length;
-  let found = await searchHolders(ports, ids, query);
-  for (const id of signal.aborted ? [] : found.silent) if (!gone.has(id)) late.add(id);
-  if (found.silent.length > 0 && shortOf(found, 0) > 0) {
-    found = await searchHolders(ports, ids, { ...query, waitsUntil });
+    }));
+  const waitsUntil = ports.clock.now() + silenceMsMax;
+  let found = await searchHolders(ports, asked, query);
+  if (search.isPatient && found.silent.length > 0 && unreadable(found, 0).size > 0) {
+    found = await searchHolders(ports, asked, { ...query, waitsUntil });
+    search.isPatient = found.silent.length === 0;
   }
+  signal.throwIfAborted();
   const silent = unheard(ports, { gone, silent: found.silent })
     .filter((id) => !found.holders.some((holders) => holders.includes(id)));
-  const lost = shortOf(found, silent.length);
-  const unknown = shortOf(found, 0) - lost;
-  if (unknown > 0) { for (const id of silent) awaited.add(id); }
-  return { lost, unknown };
+  const [unconfirmed, lost] = [unreadable(found, 0), unreadable(found, silent.length)];
+  const verdicts = ids.map((id): Verdict => {
+    if (id === undefined) return silent.length > 0 ? "unknown" : "lost";
+    return lost.has(id) ? "lost" : unconfirmed.has(id) ? "unknown" : "safe";
+  });
+  if (verdicts.includes("unknown")) silent.forEach((id) => search.awaited.add(id));
+  return verdicts;
 }
 
 /** The members that stay, and whose blocks nobody knows: they are silent, stopped or dead. */

@@ -1,5 +1,4 @@
-// Which node an order is about: an id, its end, or a name that one member alone has. And what the
-// answer says once a node is forgotten.
+// Which node an order is about: an id, its end, or a name that one member alone has.
 
 import { deepStrictEqual, ok, rejects, strictEqual } from "node:assert/strict";
 import type { Order } from "../../../../../../server/engine/upkeep/admin/control.ts";
@@ -20,6 +19,7 @@ function actionsOf(asked: string[], onlyRelay?: string) {
     nodes: () => ids.map((id, index) => ({ id, name: names[index], state: "alive" })),
     nameOf: (id: string) => names[ids.indexOf(id)],
     isOnlyRelay: (id: string) => id === onlyRelay,
+    jobs: { register: () => undefined },
     control: {
       ask: (to: string, _order: Order) => {
         asked.push(to);
@@ -71,55 +71,11 @@ Deno.test("stop() refuses a name of two nodes, and says the ends of their ids", 
   }
 });
 
-Deno.test("forget() counts losses with the nodes that other operators forgot meanwhile", async () => {
-  const [own, other] = ids.map(asNodeId);
-  const before = { lineage: "aa", epoch: 5, lost: [], members: ids.map((id) => ({ id })) };
-  const after = { ...before, epoch: 7, lost: [other, own], members: [{ id: ids[2] }] };
-  let roster: typeof before | typeof after = before;
-  let isOnlyCopy = false;
-  let silent: string[] = [];
-  const counted: (readonly string[])[] = [];
-  const options = {
-    self: asNodeId("12D3KooWaaaaaaaaMyself"),
-    name: "own",
-    nodes: () => [{ id: own, name: "node-1", state: "dead" }],
-    nameOf: (id: string) => id,
-    consensus: {
-      status: () => ({ roster, member: true, readOnly: false, settledEpoch: 0 }),
-      roster: () => roster,
-      history: () => [roster],
-      propose: () => void (roster = after),
-    },
-    losses: (rosters: readonly { epoch: number }[], gone: ReadonlySet<string>) => {
-      deepStrictEqual(rosters.map(({ epoch }) => epoch), [5], "judged by the roster from before");
-      counted.push([...gone]);
-      const found = { files: ["a"], filesLost: 1, blocksLost: Number(isOnlyCopy) };
-      return Promise.resolve({ ...found, silent, complete: false });
-    },
-    clock: { now: () => 0, sleep: () => Promise.resolve() },
-  };
-  const { forget } = createNodeActions(options as unknown as NodeActionsOptions);
-  const { done, epoch } = await forget("node-1", { dryRun: false, force: false });
-  deepStrictEqual([done, epoch], [true, 7]);
-  deepStrictEqual(counted, [[own], [other, own]]);
-  [roster, silent] = [before, ["desk"]];
-  await rejects(
-    async () => await forget("node-1", { dryRun: false, force: false }),
-    /desk does not respond, so it is unknown whether all files would stay complete/,
-  );
-  isOnlyCopy = true;
-  await rejects(
-    async () => await forget("node-1", { dryRun: false, force: false }),
-    /1 file \(a\) would be incomplete without it; start it again/,
-  );
-  strictEqual(roster, before);
-  strictEqual((await forget("node-1", { dryRun: false, force: true })).done, true);
-});
-
 Deno.test("collect() joins a waiting job before such jobs fill all places", async () => {
   const all: { snapshot: { id: string; state: string } }[] = [];
   let state = "waiting";
   const jobs = {
+    register: () => undefined,
     unfinished: () => all,
     start: () => {
       const snapshot = { id: String(all.length), state };

@@ -3,21 +3,19 @@
 
 import assert from "node:assert/strict";
 import { encodeShard } from "../../../../../../server/engine/blocks/shards/coder.ts";
-import {
-  lossesOf,
-  type LossesPorts,
-} from "../../../../../../server/engine/upkeep/replication/losses.ts";
-import { SkyringError } from "../../../../../../shared/base/errors.ts";
+import { lossesOf } from "../../../../../../server/engine/upkeep/replication/losses.ts";
 import { sha256 } from "../../../../../../shared/base/hash.ts";
 import { asLineage, type NodeId } from "../../../../../../shared/base/ids.ts";
-import { slotCount } from "../../../../../../shared/base/limits.ts";
+import { haveCidsMax, slotCount } from "../../../../../../shared/base/limits.ts";
 import { cidOfDigest } from "../../../../../../shared/blocks/cid.ts";
 import { storedIdOf } from "../../../../../../shared/blocks/shard_id.ts";
 import type { CatalogEntry } from "../../../../../../shared/names/catalog_entry.ts";
+import { decodeEntry, encodeEntry } from "../../../../../../shared/files/file_entry.ts";
 import { fileKey } from "../../../../../../shared/files/file_record.ts";
 import type { Roster } from "../../../../../../shared/cluster/ring/roster.ts";
 import { createTestPool, inVirtualTime, testBytes } from "../../blocks/test_pool.ts";
 import { recordBody } from "../../../../../record_bytes.ts";
+import { lossPorts } from "./loss_ports.ts";
 
 const bytesOf = (seed: number) => testBytes(1_000, seed);
 const cidOf = (seed: number) => cidOfDigest(sha256(bytesOf(seed)), "raw");
@@ -47,17 +45,7 @@ Deno.test("lossesOf() names files that nobody else holds, and slots without a ma
       await pool.node(at).store.put(cidOf(seed), bytesOf(seed), "leaf");
     }
     for (const at of [2, 3]) pool.node(at).manner = "dead";
-    const entries = [entryOf(1), entryOf(2)];
-    const ports: LossesPorts = {
-      ...pool.ports(0),
-      catalog: {
-        whenCached: <Result>(reads: () => Result) => reads(),
-        page: () => entries,
-      } as unknown as LossesPorts["catalog"],
-      alive: () => [0, 1].map((at) => pool.node(at).id),
-      nameOf: (id) => id,
-      loadInner: () => Promise.reject(new SkyringError("unavailable", "Cannot fetch block")),
-    };
+    const ports = lossPorts(pool, [entryOf(1), entryOf(2)]);
     const members = pool.ports(0).ring.placement().members;
     const [first] = members;
     assert.ok(first !== undefined);
@@ -95,8 +83,7 @@ Deno.test("lossesOf() names files that nobody else holds, and slots without a ma
     const { signal } = new AbortController();
     const after = await lossesOf(ports, { rosters: [roster, next], gone, signal });
     assert.equal(after.slotsUndecided, two.slotsUndecided, "the next roster hides nothing");
-    const broken = await look([2, 3], AbortSignal.abort());
-    assert.deepEqual([broken.complete, broken.blocksLost], [false, 0], "in doubt nothing is lost");
+    await assert.rejects(look([2, 3], AbortSignal.abort()), { name: "AbortError" });
   }));
 
 Deno.test("lossesOf() names a coded file once fewer than k shards are left, at any points", () =>
@@ -107,20 +94,65 @@ Deno.test("lossesOf() names a coded file once fewer than k shards are left, at a
       await store.put(id, encodeShard({ id, leaf }, point), "leaf");
     }
     pool.node(0).point = undefined;
-    const ports: LossesPorts = {
-      ...pool.ports(0),
-      catalog: {
-        whenCached: (reads: () => unknown) => reads(),
-        page: () => [entryOf(1, 3)],
-      } as unknown as LossesPorts["catalog"],
-      alive: () => [],
-      nameOf: (id) => id,
-      loadInner: () => assert.fail("it has no inner block"),
-    };
+    const ports = lossPorts(pool, [entryOf(1, 3)]);
     const lostWithout = async (...indexes: readonly number[]) => {
       const gone = new Set(indexes.map((at) => pool.node(at).id));
       return (await lossesOf(ports, { rosters: [], gone, signal: new AbortController().signal }))
         .files;
     };
     assert.deepEqual([await lostWithout(3), await lostWithout(2, 3)], [[], ["file-1"]]);
+  }));
+
+Deno.test("lossesOf() reaches the last file, and asks about many files at once", () =>
+  inVirtualTime(async (clock) => {
+    const pool = createTestPool({ nodes: 3, clock });
+    await pool.node(1).store.put(cidOf(1), bytesOf(1), "leaf");
+    pool.node(2).manner = "dead";
+    const { value } = entryOf(1);
+    const safe = Array.from(
+      { length: 2 * haveCidsMax },
+      (_, at) => ({ key: fileKey(`${at}`), value }),
+    );
+    const ports = lossPorts(pool, [...safe, entryOf(2)]);
+    let [queries, progress] = [0, {}];
+    const have: typeof ports.exchange.have = (...query) => {
+      queries++;
+      return ports.exchange.have(...query);
+    };
+    const { files, complete } = await lossesOf(
+      { ...ports, exchange: { ...ports.exchange, have } },
+      {
+        rosters: [],
+        gone: new Set([pool.node(2).id]),
+        signal: new AbortController().signal,
+        onProgress: (records) => progress = records,
+      },
+    );
+    assert.deepEqual([files, complete, queries], [["file-2"], true, 3]);
+    assert.deepEqual(progress, { done: safe.length + 1, total: safe.length + 1 });
+  }));
+
+Deno.test("lossesOf() reports renamed files, earlier versions and an outdated catalog", () =>
+  inVirtualTime(async (clock) => {
+    const pool = createTestPool({ nodes: 2, clock });
+    const query = {
+      rosters: [],
+      gone: new Set([pool.node(1).id]),
+      signal: new AbortController().signal,
+    };
+    const renamed = await lossesOf(lossPorts(pool, [entryOf(2)], [entryOf(1), entryOf(2)]), query);
+    assert.deepEqual([renamed.files, renamed.blocksLost], [["file-2", "file-1"], 2]);
+
+    await pool.node(0).store.put(cidOf(1), bytesOf(1), "leaf");
+    const { key, value } = entryOf(1);
+    const { current } = decodeEntry(entryOf(2).value);
+    assert.ok(current);
+    const expiring = [{ ...current, writtenAt: 1, replacedAt: 2, fate: "replaced" as const }];
+    const entry = { key, value: { ...value, ...encodeEntry({ ...decodeEntry(value), expiring }) } };
+    const ports = lossPorts(pool, [entry]);
+    const { filesLost, historiesLost } = await lossesOf(ports, query);
+    assert.deepEqual([filesLost, historiesLost], [0, 1]);
+
+    const syncCatalog = () => Promise.resolve(false);
+    assert.equal((await lossesOf({ ...ports, syncCatalog }, query)).complete, false);
   }));

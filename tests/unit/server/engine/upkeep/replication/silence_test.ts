@@ -3,10 +3,7 @@
 import assert from "node:assert/strict";
 import { planMoves } from "../../../../../../server/engine/upkeep/admin/move_plan.ts";
 import { fetchBlock } from "../../../../../../server/engine/blocks/pull.ts";
-import {
-  lossesOf,
-  type LossesPorts,
-} from "../../../../../../server/engine/upkeep/replication/losses.ts";
+import { lossesOf } from "../../../../../../server/engine/upkeep/replication/losses.ts";
 import { hasCode } from "../../../../../../shared/base/errors.ts";
 import { sha256 } from "../../../../../../shared/base/hash.ts";
 import { silenceMsMax } from "../../../../../../shared/base/limits.ts";
@@ -23,6 +20,7 @@ import {
   type TestNode,
   type TestPool,
 } from "../../blocks/test_pool.ts";
+import { lossPorts } from "./loss_ports.ts";
 import { createUpkeepPool } from "./upkeep_pool.ts";
 
 const bytes = testBytes(1_000);
@@ -69,16 +67,7 @@ Deno.test("lossesOf() calls no file lost that a member without an answer may hav
     forgotten.manner = "dead";
     const file = { cid, size: 1_000, blocks: 1, chunkBytes: 262_144, replicas: 2, writer: "a" };
     const entry = { key: fileKey("a"), value: { deleted: false, body: recordBody(file) } };
-    const ports: LossesPorts = {
-      ...pool.ports(0),
-      catalog: {
-        whenCached: (reads: () => unknown) => reads(),
-        page: () => [entry],
-      } as unknown as LossesPorts["catalog"],
-      alive: () => [],
-      nameOf: (id) => id,
-      loadInner: () => assert.fail("it has no inner block"),
-    };
+    const ports = lossPorts(pool, [entry]);
     const look = async () => {
       const gone = new Set([forgotten.id]);
       const { filesLost, filesUnknown, silent } = await lossesOf(ports, {
@@ -98,18 +87,10 @@ Deno.test("lossesOf() calls no file lost that a member without an answer may hav
     await other.store.remove(cid);
     assert.deepEqual(await look(), [1, 0, []]);
 
-    // This node has every file that the search reaches, but a stalled member uses up its time.
+    // A stalled member does not matter if this node has every file.
     await pool.node(0).store.put(cid, bytes, "leaf");
     other.manner = "stalled";
-    const catalog = {
-      whenCached: (reads: () => unknown) => reads(),
-      page: () => Array(9).fill(entry),
-    } as unknown as LossesPorts["catalog"];
-    const late = new AbortController();
-    void clock.sleep(12_000).then(() => late.abort());
-    const search = { rosters: [], gone: new Set([forgotten.id]), signal: late.signal };
-    const { complete, silent } = await lossesOf({ ...ports, catalog }, search);
-    assert.deepEqual([complete, silent], [false, [other.id]]);
+    assert.deepEqual(await look(), [0, 0, []]);
   }));
 
 Deno.test("planMoves() waits for a suspect before it calls a leave unsafe", () =>
