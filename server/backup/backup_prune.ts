@@ -48,6 +48,9 @@ export async function pruneBackup(
         "holds",
     );
   }
+  if (!isForced && problems.some(({ code }) => code === "no_quorum")) {
+    throw refusal("too few nodes are online to tell whether a folder is on hold");
+  }
   const all = await runsOf(backup);
   if (all.length === 0) throw refusal("it has no finished run");
   const dated = runsUpTo(backup.runs, now);

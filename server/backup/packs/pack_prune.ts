@@ -38,17 +38,20 @@ export async function prunePacks(backup: PackBackup, order: PruneOrder): Promise
   const prune = { ...order, backup, done };
   const staying = backup.runs.filter((at) => !order.dropped.includes(at));
   // What a damaged run needs is not known, and a run that is to go may have what it lacks.
-  if ((await backup.markNeeded(staying)).length > 0 && !order.isForced) {
+  const markNeeded = async (runs: readonly number[]): Promise<void> => {
+    const damaged = await backup.markNeeded(runs);
+    if (order.isForced || !damaged.some((at) => staying.includes(at))) return;
     const text =
       "a run that would be kept is damaged. Use --check to identify it, or --prune --force to " +
       "prune anyway";
     throw new SkyringError("corrupt", text);
-  }
+  };
+  await markNeeded(staying);
   for (const at of order.dropped) {
     await order.lock.confirm();
     done[await backup.removeRun(at) ? "runs" : "lockedRuns"]++;
   }
-  if (done.lockedRuns > 0) await backup.markNeeded(backup.runs);
+  if (done.lockedRuns > 0) await markNeeded(backup.runs);
   await chooseCopies(backup);
   const { index } = backup;
   const sparse: Pack[] = [];
