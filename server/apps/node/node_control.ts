@@ -293,7 +293,8 @@ function limitVersions(
       actions.jobs().some((job) =>
         takesRoom(job, Date.now()) && options.network.netmap.isUsable(asNodeId(job.node))
       ),
-    isOnDuty: () => isOnDuty(options),
+    // Until its catalog has synced, a restarted node may not know of a hold.
+    isOnDuty: () => isOnDuty(options) && engines.sync.synced,
     space: () => {
       const holders = nodesOfForm(engines.policies.policyFor("") ?? config);
       // An offline member counts with its last figures: versions that are given up never return.
