@@ -31,6 +31,8 @@ export interface RecoveryPlan {
   readonly damaged: readonly { readonly name: string; readonly at: number }[];
   /** The number of changes that would not be undone and were not checked for encryption. */
   readonly unchecked: number;
+  /** Whether too few nodes responded, so that the plan may lack changes and whole folders. */
+  readonly isStale: boolean;
 }
 
 /** How many files a plan restores. */

@@ -16,7 +16,7 @@ import {
 import { submit } from "./html_forms.ts";
 import { type Office, withCommandLine, withOffice } from "./office.ts";
 import { moment, put, share, textOf } from "./past_steps.ts";
-import { type Ask, asking } from "./team.ts";
+import { type Ask, asking, withTeam } from "./team.ts";
 
 const folders = ["anna", "team/offers", "carl/project"];
 /** The file count of each test folder. No folder alone reaches the mass change threshold of 100. */
@@ -214,3 +214,24 @@ Deno.test("`holds --accept` names the folders that are still held", () =>
       assert.equal((await run("holds", "--accept", "team")).complaints, "");
     })
   ));
+
+Deno.test("a recovery says when it could not list all files, and then leaves the alarm open", () => {
+  let isFresh = () => Promise.resolve(true);
+  return withTeam(async ({ add, admin, services }) => {
+    const anna = await add("anna");
+    await put(anna, { "anna/docs/HOW_TO_DECRYPT.txt": "a note" });
+    const undo = services.undoFor((await anna("GET /api/me")).json);
+    await undo.reportWithheld({ id: "a", folder: "anna/docs", files: 120 });
+    const page = await follow(admin, (await admin("GET /ui/files")).text, "Recover…");
+    assert.doesNotMatch(page, /Too few nodes responded/);
+    // The other nodes fall silent as soon as the restore has changed the file.
+    isFresh = async () => await services.pool.peek("anna/docs/HOW_TO_DECRYPT.txt") !== undefined;
+    // After the restore of a subfolder, only the final check can resolve the alarm.
+    const subfolder = page.replace('name="in" value="anna/', "$&docs/");
+    assert.match(
+      await press(admin, subfolder, "/ui/undo"),
+      /data-state="done".*Too few nodes responded/s,
+    );
+    assert.deepEqual(undo.holds().map(({ undoneAt }) => undoneAt), [null]);
+  }, { freshCatalog: () => isFresh() });
+});

@@ -242,7 +242,7 @@ function Result({ view, view: { job, plan } }: StepProps) {
     one,
   ) => [one.replaced, one.deleted, one.renamed, one.newer, one.unknown]);
   const later = plan.folders.flatMap(({ changedLater }) => changedLater ?? []);
-  const isClean = [...groups, ...later].every(({ files }) => files === 0) &&
+  const isClean = !plan.isStale && [...groups, ...later].every(({ files }) => files === 0) &&
     plan.damaged.length + plan.unreachable.length === 0 &&
     plan.folders.every(({ newNames, mayLackNames }) => newNames === 0 && !mayLackNames);
   const note = job?.state === "cancelled" ? `The restore was cancelled: ${job.note}` : job?.note;
@@ -281,6 +281,7 @@ function Remains({ view: { plan, seesAll } }: Pick<StepProps, "view">) {
         noun="item"
         says="changed where you cannot restore a folder; use the file's page, or ask an admin"
       />
+      {plan.isStale && <p>Too few nodes responded, so changes may be missing. Reload this page.</p>}
       {unchecked > 0 && (
         <p class="caption">
           Changes that are kept were only sampled: {counted(unchecked, "change", "was")}{" "}

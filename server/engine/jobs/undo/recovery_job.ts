@@ -75,7 +75,7 @@ async function resolveHolds(
       trashesNewer: false,
       signal,
     });
-    if (restoredFiles(plan) + plan.unknown.files === 0) {
+    if (restoredFiles(plan) + plan.unknown.files === 0 && !plan.mayLackNames) {
       await ports.holds.update(hold, () => ({ undoneAt: begunAt }));
     }
   }

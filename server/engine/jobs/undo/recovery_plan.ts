@@ -68,7 +68,7 @@ export async function planRecovery(
 ): Promise<RecoveryPlan> {
   const [{ author, holds, signal }, { caller }] = [query, records];
   await ports.assertReadable();
-  await ports.freshCatalog();
+  const isStale = !await ports.freshCatalog();
   const sources = holds.some(({ isRelated }) => !isRelated)
     ? holds.filter(({ isRelated }) => !isRelated)
     : holds;
@@ -115,7 +115,7 @@ export async function planRecovery(
   })).filter(({ name }) => may(caller, "list", name));
   const unchecked = activity.dropped + staying.flat().length -
     findings.filter(({ evidence }) => evidence !== "unread").length;
-  return { author, by, at, periods, folders, unreachable, damaged, unchecked };
+  return { author, by, at, periods, folders, unreachable, damaged, unchecked, isStale };
 }
 
 async function readActivity(
