@@ -1,6 +1,7 @@
 // Runs planned sync steps, such as uploads, downloads and deletions, in a safe order and several at
 // a time. It records the steps that fail.
 
+import { backoffMs } from "../../shared/base/backoff.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { formatCount } from "../../shared/base/units.ts";
 import { chainedRenames } from "../../shared/sync/moves.ts";
@@ -148,7 +149,7 @@ function recordFailure(round: Round, { step, cause }: { step: Step; cause: unkno
   const isOwn = cause instanceof CliFailure || cause instanceof SkyringError;
   const error = isOwn ? cause : new Error(reasonOf(cause), { cause });
   const count = isFailureOfPool(error) ? 0 : (round.failures.get(step.name)?.count ?? 0) + 1;
-  const waitMs = count === 0 ? 0 : Math.min(retryMsMax, retryMsMin * 2 ** (count - 1));
+  const waitMs = count === 0 ? 0 : backoffMs(count - 1, { firstMs: retryMsMin, maxMs: retryMsMax });
   const retryAt = round.command.now() + waitMs;
   round.failures.set(step.name, { error, facts: factsOf(step, round.survey), retryAt, count });
   return error;

@@ -2,6 +2,8 @@
 // millisecond after the run before it if the clock was put back. A run that is dated in the future
 // is set aside: it is never the latest one, never dates another one, and is never pruned.
 
+import { backoffMs } from "../base/backoff.ts";
+
 /** Clocks differ, and so does a clock that was set to the wrong side of summer time. */
 export const clockToleranceMs = 2 * 3_600_000;
 
@@ -23,5 +25,5 @@ export function timeOfNewRun(
 
 /** The retry delay after consecutive failed backup runs. It doubles from a minute up to an hour. */
 export function retryDelayMs(failures: number): number {
-  return Math.min(60, 2 ** (failures - 1)) * 60_000;
+  return backoffMs(failures - 1, { firstMs: 60_000, maxMs: 3_600_000 });
 }

@@ -15,6 +15,7 @@
 // Source of the second request: Dean and Barroso, The Tail at Scale, CACM 2013.
 
 import { assert } from "../base/assert.ts";
+import { backoffMs } from "../base/backoff.ts";
 import type { NodeId } from "../base/ids.ts";
 import {
   createPeer,
@@ -116,8 +117,7 @@ interface Task {
   pauseUntil: number;
 }
 
-const pauseFirstMs = 100;
-const pauseMaxMs = 1_000;
+const backoff = { firstMs: 100, maxMs: 1_000 };
 const unreachableRestMs = 5_000;
 const busyRestMs = 100;
 /** Maximum number of requests for one block beyond those that it needs. */
@@ -261,7 +261,7 @@ export class FetchPlan {
       at.outputs.push({ kind: "fail", index: task.index, faults: task.faults });
       return;
     }
-    task.pauseUntil = at.now + Math.min(pauseMaxMs, pauseFirstMs * 2 ** task.round);
+    task.pauseUntil = at.now + backoffMs(task.round, backoff);
     task.round++;
     for (const [peer, fault] of soft) {
       if (fault === "busy" || task.round <= this.#limits.roundsMax) task.tried.delete(peer);

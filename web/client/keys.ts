@@ -1,6 +1,7 @@
 // Keys with small values. Reads see every change that was answered before, and conditional writes
 // are exact, so several programs can share counters, settings and locks.
 
+import { backoffMs } from "../../shared/base/backoff.ts";
 import { hasCode, SkyringError } from "../../shared/base/errors.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { keyAnswer } from "../../shared/api/key_answers.ts";
@@ -116,7 +117,7 @@ export class Keys {
       } catch (error) {
         if (!hasCode(error, "precondition_failed", "exists")) throw error;
         // Without pauses of random length, a program far from the key's owners would never win.
-        const longest = Math.min(pauseMsMax, pauseMsFirst * 2 ** tries);
+        const longest = backoffMs(tries, { firstMs: pauseMsFirst, maxMs: pauseMsMax });
         await waitFor(Math.random() * longest, call.signal);
         call.signal?.throwIfAborted();
       }

@@ -15,6 +15,7 @@ import {
   partsMax,
   partUploadAnswer,
 } from "../../shared/api/part_answers.ts";
+import { backoffMs } from "../../shared/base/backoff.ts";
 import { hasCode, SkyringError } from "../../shared/base/errors.ts";
 import { toHex } from "../../shared/base/hash.ts";
 import { KiB, MiB } from "../../shared/base/limits.ts";
@@ -50,7 +51,7 @@ import { requireRoute } from "./old_node.ts";
 const partsAtOnce = 3;
 /** A router or a node that restarts is back within this time. */
 const patienceMsDefault = 60_000;
-const pauseMs = { first: 250, most: 5_000 } as const;
+const backoff = { firstMs: 250, maxMs: 5_000 } as const;
 /** To complete an upload, the node asks for the holders of each block. */
 const completeQuietMs = { least: 120_000, perPart: 100 } as const;
 /** How often a part starts again because its stored bytes have changed. */
@@ -381,16 +382,16 @@ export class PartUploads {
   async #insist<Answer>(call: CallOptions, ask: (ask: Ask) => Promise<Answer>): Promise<Answer> {
     const patienceMs = call.patienceMs ?? this.#connection.patienceMs ?? patienceMsDefault;
     const signal = this.#signalOf(call);
-    for (let waitMs: number = pauseMs.first, giveUpAt: number | undefined;;) {
+    for (let retries = 0, giveUpAt: number | undefined;; retries++) {
       try {
         return await ask({ signal, patienceMs: 0 });
       } catch (error) {
         giveUpAt ??= performance.now() + patienceMs;
+        const waitMs = backoffMs(retries, backoff);
         if (!mayPass(error) || performance.now() + waitMs > giveUpAt) throw error;
         call.onWait?.(error as SkyringError);
         await waitFor(waitMs, signal);
         signal?.throwIfAborted();
-        waitMs = Math.min(pauseMs.most, 2 * waitMs);
       }
     }
   }

@@ -5,6 +5,7 @@
 // from the node, until a connection to a parent is open.
 
 import type { CrowdOrders, CrowdReport } from "../../shared/api/crowd_answers.ts";
+import { backoffMs } from "../../shared/base/backoff.ts";
 import { toHex } from "../../shared/base/hash.ts";
 import { blockBytesMax } from "../../shared/base/limits.ts";
 import { failedParentsMax, servedMax } from "../../shared/base/crowd_limits.ts";
@@ -15,7 +16,7 @@ import { ChildConnection, ParentConnection } from "./neighbours.ts";
 
 /** Long enough for a class to connect, so that they do not all fill the slow connection at once. */
 const patienceMs = 8_000;
-const retryPauseMs = { min: 500, max: 8_000 } as const;
+const backoff = { firstMs: 500, maxMs: 8_000 } as const;
 /** Chromium releases closed connections late, and allows 500 in a page. */
 const connectionsMax = 300;
 const probeWindowMsMin = 3_000;
@@ -105,7 +106,7 @@ export class CrowdDownload {
 
   async #followRoom(): Promise<void> {
     const { signal } = this.#leaving;
-    let pauseMs: number = retryPauseMs.min;
+    let retries = 0;
     while (!signal.aborted) {
       this.#changed = Promise.withResolvers();
       // A newer report replaces one that is waiting: the node then answers both.
@@ -115,14 +116,13 @@ export class CrowdDownload {
       ]);
       if (signal.aborted || orders === undefined) continue;
       if (!(orders instanceof Error)) {
-        pauseMs = retryPauseMs.min;
+        retries = 0;
         await this.#obey(orders);
       } else if (orders.cause instanceof Refusal) {
         // The room is full, or the link has ended. In that case the node refuses new reads too.
         return this.#continueAlone();
       } else {
-        await waitFor(pauseMs * (1 + Math.random()), signal);
-        pauseMs = Math.min(2 * pauseMs, retryPauseMs.max);
+        await waitFor(backoffMs(retries++, backoff) * (1 + Math.random()), signal);
       }
     }
   }

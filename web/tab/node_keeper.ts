@@ -5,6 +5,7 @@
 // The worker's policy lists the nodes that were alive when it was loaded. Only a new worker can
 // dial later ones, so the keeper reports them.
 
+import { backoffMs } from "../../shared/base/backoff.ts";
 import { messageOf, SkyringError } from "../../shared/base/errors.ts";
 import { socketUrl } from "../../shared/peer/socket_address.ts";
 import type { NodeApi, Permit } from "./node_api.ts";
@@ -13,8 +14,7 @@ import { waitFor } from "../../shared/peer/wait.ts";
 
 /** Besides the origin. Any one of them may end, and a phone can still handle them. */
 const othersMax = 4;
-const backOffMinMs = 500;
-const backOffMaxMs = 20_000;
+const backoff = { firstMs: 500, maxMs: 20_000 };
 const dialMs = 10_000;
 /** If there is no other node to dial, a place tries again after this time. */
 const idleMs = 5_000;
@@ -193,7 +193,7 @@ export class NodeKeeper {
   }
 
   #backOff(failures: number): Promise<void> {
-    const longest = Math.min(backOffMaxMs, backOffMinMs * 2 ** failures);
+    const longest = backoffMs(failures, backoff);
     return this.#pause(longest * (0.5 + Math.random() / 2));
   }
 

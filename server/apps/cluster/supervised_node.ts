@@ -2,12 +2,12 @@
 // again after a growing delay; after exit code 0 (leave or stop) it does not. This process holds a
 // pipe to the node's standard input, so the node ends when this process ends, for any reason.
 
+import { backoffMs } from "../../../shared/base/backoff.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { createLineStream } from "./line_stream.ts";
 import { askToStop } from "../../platform/work/system.ts";
 
-const firstDelayMs = 1_000;
-const delayMsMax = 30_000;
+const backoff = { firstMs: 1_000, maxMs: 30_000 };
 /** After this time, a run counts as good, and the next delay is short again. */
 const wellAfterMs = 60_000;
 const stopMsMax = 12_000;
@@ -66,7 +66,7 @@ export function superviseNode(command: NodeCommand): SupervisedNode {
   let over = false;
   let starts = 0;
   const run = async (): Promise<number> => {
-    for (let delayMs = firstDelayMs;;) {
+    for (let retries = 0;; retries++) {
       const startedAt = performance.now();
       child = spawn(command);
       input = child.stdin.getWriter();
@@ -78,12 +78,12 @@ export function superviseNode(command: NodeCommand): SupervisedNode {
       command.onProcess();
       if (code === 0 || code === refusedCode || stopping.signal.aborted) return code;
       const ranMs = performance.now() - startedAt;
-      if (ranMs > wellAfterMs) delayMs = firstDelayMs;
+      if (ranMs > wellAfterMs) retries = 0;
+      const delayMs = backoffMs(retries, backoff);
       const how = signal === null ? `exited with ${code}` : `was terminated by ${signal}`;
       command.say(`${how}; restarting in ${delayMs / 1_000} s`);
       await waitFor(delayMs, stopping.signal);
       if (stopping.signal.aborted) return code;
-      delayMs = Math.min(delayMsMax, delayMs * 2);
     }
   };
   const ended = run().finally(() => {

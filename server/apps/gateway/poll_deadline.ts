@@ -5,6 +5,7 @@
 // measured round-trip time. As in TCP, the timeout also doubles whenever it expires, because
 // congestion can grow faster than the measurements show.
 
+import { backoffMs } from "../../../shared/base/backoff.ts";
 import { RoundTripEstimator } from "../../../shared/base/round_trip.ts";
 
 /** The round trips allowed per poll: TCP and TLS handshakes, the request, one retransmission. */
@@ -36,7 +37,8 @@ export class PollDeadline {
   get allowanceMs(): number {
     if (!this.isDistant) return 0;
     const usualMs = this.#lanMs + roundTripsPerPoll * (this.#roundTrip.current?.timeoutMs ?? 0);
-    return Math.min(deadlineMsMax, Math.ceil(usualMs) * 2 ** this.#timeouts) - this.#lanMs;
+    return backoffMs(this.#timeouts, { firstMs: Math.ceil(usualMs), maxMs: deadlineMsMax }) -
+      this.#lanMs;
   }
 
   noteResponse({ sentAt, now }: { readonly sentAt: number; readonly now: number }): void {

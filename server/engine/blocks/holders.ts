@@ -2,6 +2,7 @@
 // repairs, pushes and pulls use it. KnownHolders keeps the answers for a caller that searches block
 // by block.
 
+import { backoffMs } from "../../../shared/base/backoff.ts";
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { haveCidsMax } from "../../../shared/base/limits.ts";
 import type { BlockStore } from "../../../shared/blocks/block_store.ts";
@@ -63,8 +64,7 @@ export interface CopyCount {
 }
 
 const haveTimeoutMs = 5_000;
-const busyPauseMs = 100;
-const busyPauseMsMax = 1_000;
+const busyBackoff = { firstMs: 100, maxMs: 1_000 };
 /** Longer queries gain little from sharing a message. */
 const batchedCidsMax = 16;
 /** How often a question that takes long looks whether the peer can still be used. */
@@ -147,7 +147,7 @@ async function askPeer(
   if (peer === ring.self) return await heldIn(store, cids, { lease, anyPoint });
   const { timeoutMs = haveTimeoutMs } = query;
   let busyMs = 0;
-  for (let pause = busyPauseMs; ring.isUsable(peer); pause = Math.min(busyPauseMsMax, 2 * pause)) {
+  for (let retries = 0; ring.isUsable(peer); retries++) {
     const options = { timeoutMs, lease, anyPoint, signal };
     const asked = untilAborted(exchange.have(peer, cids, options), signal);
     const answer = await whileUsable(ring, peer, asked);
@@ -155,6 +155,7 @@ async function askPeer(
     // A query that renews leases (protection from garbage collection) has to wait for the peer's
     // disk. For such a query, keep retrying a "busy" reply for longer.
     const busyMsMax = lease ? livePeerTimeouts * timeoutMs : timeoutMs;
+    const pause = backoffMs(retries, busyBackoff);
     if (answer?.code !== "busy" || busyMs + pause >= busyMsMax) return undefined;
     busyMs += pause;
     await clock.sleep(pause, signal);

@@ -7,6 +7,7 @@
 // If the upload stops waiting for a copy that is already being sent, the transfer completes in the
 // background. A copy that is still queued is cancelled, so a slow node cannot fill our memory.
 
+import { backoffMs } from "../../../shared/base/backoff.ts";
 import { undefinedIf } from "../../../shared/base/errors.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
 import { pushStallMs } from "../../../shared/base/limits.ts";
@@ -18,10 +19,8 @@ import { untilAborted } from "../../platform/work/until_aborted.ts";
 import type { HoldersPorts } from "./holders.ts";
 import type { RoundRequest, Stragglers } from "./stragglers.ts";
 
-const busyPauseFirstMs = 25;
-const busyPauseMaxMs = 400;
-const restFirstMs = 8_000;
-const restMaxMs = 256_000;
+const busyBackoff = { firstMs: 25, maxMs: 400 };
+const exclusionBackoff = { firstMs: 8_000, maxMs: 256_000 };
 
 /** Why a node is currently excluded from this upload. */
 type OutReason = "full" | "refused" | "unreachable" | "timeout" | "busy" | "stalled";
@@ -39,7 +38,7 @@ interface Lane {
   out: OutReason | undefined;
   /** When the node was last excluded from the upload; undefined if never, or once readmitted. */
   outAt: number | undefined;
-  restMs: number;
+  retries: number;
 }
 
 /** Sends blocks to nodes for one upload. Call sweep() a few times a second. */
@@ -106,8 +105,10 @@ export class PushLanes {
   /** Readmits nodes whose backoff has passed. Call it before each new block. */
   retryRested(): void {
     for (const lane of this.#lanes.values()) {
-      if (lane.outAt === undefined || this.#ports.clock.now() - lane.outAt < lane.restMs) continue;
-      if (this.#reopen(lane)) lane.restMs = Math.min(restMaxMs, 2 * lane.restMs);
+      if (lane.outAt === undefined) continue;
+      const isDue =
+        this.#ports.clock.now() - lane.outAt >= backoffMs(lane.retries, exclusionBackoff);
+      if (isDue && this.#reopen(lane)) lane.retries++;
     }
   }
 
@@ -134,7 +135,7 @@ export class PushLanes {
     const { clock, ring } = this.#ports;
     const startedAt = clock.now();
     const isSample = copy.peer !== ring.self && copy.round.quorum === undefined;
-    for (let pause = busyPauseFirstMs; !signal.aborted; pause *= 2) {
+    for (let retries = 0; !signal.aborted; retries++) {
       const outcome = await this.#put(copy, signal);
       if (outcome.ok) {
         if (isSample) this.#stragglers.noteCopy(copy, startedAt);
@@ -144,7 +145,7 @@ export class PushLanes {
       if (outcome.code !== "busy") return outcome.code;
       copy.busySince ??= clock.now();
       if (clock.now() - copy.busySince >= livePeerTimeouts * pushStallMs) break;
-      await clock.sleep(Math.min(busyPauseMaxMs, pause), signal);
+      await clock.sleep(backoffMs(retries, busyBackoff), signal);
     }
     return "busy";
   }
@@ -166,7 +167,7 @@ export class PushLanes {
   #lane(peer: NodeId): Lane {
     let lane = this.#lanes.get(peer);
     if (lane === undefined) {
-      lane = { peer, sending: new Set(), out: undefined, outAt: undefined, restMs: restFirstMs };
+      lane = { peer, sending: new Set(), out: undefined, outAt: undefined, retries: 0 };
       this.#lanes.set(peer, lane);
     }
     return lane;

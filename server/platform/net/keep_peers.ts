@@ -3,13 +3,13 @@
 // the lower id dials at once and the other a little later. So most pairs end with one connection.
 // When both dial, both connections are good and streams use either.
 
+import { backoffMs } from "../../../shared/base/backoff.ts";
 import { hasCode } from "../../../shared/base/errors.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
 import type { Admission } from "./admission.ts";
 import type { PeerEvent } from "./network.ts";
 
-const backOffMinMs = 250;
-const backOffMaxMs = 15_000;
+const backoff = { firstMs: 250, maxMs: 15_000 };
 /** How long the higher id waits for the lower one's dial. */
 const courtesyMs = 1_000;
 /** After this many failed dials, other nodes are asked for the peer's address. */
@@ -57,7 +57,8 @@ export function createKeepPeers(options: {
   const running = new Set<Promise<void>>();
   let dialsNow = dialsMax;
 
-  const backOff = (failures: number) => backOffCeiling(failures) * (0.5 + Math.random() / 2);
+  const retryDelayMs = (failures: number) =>
+    backoffMs(failures, backoff) * (0.5 + Math.random() / 2);
 
   function schedule(id: NodeId, delayMs: number): void {
     const peer = kept.get(id);
@@ -73,7 +74,7 @@ export function createKeepPeers(options: {
     if (stopping.signal.aborted || peer.addresses.length === 0) return;
     if (options.isConnected(id, peer.addresses)) return;
     if (running.size >= dialsNow || isArriving(id, options.admission)) {
-      return schedule(id, backOff(0));
+      return schedule(id, retryDelayMs(0));
     }
     peer.dialling = true;
     // After any failure the next try comes later. Admission reports refusals itself.
@@ -86,7 +87,7 @@ export function createKeepPeers(options: {
     peer.dialling = false;
     const reached = options.isConnected(id, peer.addresses);
     peer.failures = reached ? 0 : peer.failures + 1;
-    if (!reached && kept.get(id) === peer) schedule(id, backOff(peer.failures));
+    if (!reached && kept.get(id) === peer) schedule(id, retryDelayMs(peer.failures));
   }
 
   /** The peer may have moved while it was not connected. */
@@ -99,7 +100,7 @@ export function createKeepPeers(options: {
 
   /** A new member may relay to those that have not been reached for long. */
   function hurry(): void {
-    for (const [id, { failures }] of kept) if (failures > findEvery) schedule(id, backOff(2));
+    for (const [id, { failures }] of kept) if (failures > findEvery) schedule(id, retryDelayMs(2));
   }
 
   return {
@@ -131,7 +132,7 @@ export function createKeepPeers(options: {
       const peer = kept.get(event.id);
       if (peer === undefined) return;
       peer.failures = 0;
-      schedule(event.id, backOff(options.self < event.id ? 0 : 2));
+      schedule(event.id, retryDelayMs(options.self < event.id ? 0 : 2));
     },
     async stop() {
       stopping.abort();
@@ -156,8 +157,4 @@ function isArriving(
 function isBusy(error: unknown): boolean {
   return hasCode(error, "not_admitted") &&
     error.data["reason"] === "timeout";
-}
-
-function backOffCeiling(failures: number): number {
-  return Math.min(backOffMaxMs, backOffMinMs * 2 ** failures);
 }

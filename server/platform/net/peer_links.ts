@@ -6,6 +6,7 @@
 // only when it is used often. Any other link begins without TLS if that takes long, as it does
 // behind a firewall, and moves when TLS is there.
 
+import { backoffMs } from "../../../shared/base/backoff.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
 import type { ByteStream } from "../../../shared/peer/link.ts";
@@ -18,8 +19,7 @@ import { unlessStalled } from "./timing_driver.ts";
 const openLimits = { stallMs: 10_000, msMax: 90_000 } as const;
 /** Behind a router TLS never comes, and a vote must not wait long for that. */
 const tlsWaitMsDefault = 50;
-const backOffMinMs = 50;
-const backOffMaxMs = 5_000;
+const backoff = { firstMs: 50, maxMs: 5_000 };
 /** A hasty link moves to the best route after so many uses, each soon after the one before. */
 const busyUses = 8;
 const busyGapMs = 1_000;
@@ -103,7 +103,7 @@ export function createPeerLinks<T extends Closable>(options: {
     } catch (error) {
       if (slot.link?.open) return slot.link;
       slot.failures += 1;
-      const wait = Math.min(backOffMaxMs, backOffMinMs * 2 ** slot.failures);
+      const wait = backoffMs(slot.failures, backoff);
       slot.notBefore = Date.now() + wait * (0.5 + Math.random() / 2);
       throw unreachable(peer, error);
     } finally {

@@ -16,6 +16,7 @@
 
 import type { Connection, Stream } from "@libp2p/interface";
 import { assert } from "../../../shared/base/assert.ts";
+import { backoffMs } from "../../../shared/base/backoff.ts";
 import { ByteReader } from "../../../shared/base/byte_reader.ts";
 import { ByteWriter } from "../../../shared/base/byte_writer.ts";
 import { messageOf } from "../../../shared/base/errors.ts";
@@ -31,8 +32,7 @@ const portMax = 65_535;
 const meetMs = 5_000;
 /** The kernel of a node answers at once, and a firewall never. */
 const connectMs = 1_000;
-const retryMs = 5_000;
-const retryMaxMs = 10 * 60_000;
+const backoff = { firstMs: 5_000, maxMs: 10 * 60_000 };
 /** Firewalls forget connections that are idle for some minutes. */
 const idleMs = 60_000;
 
@@ -41,7 +41,7 @@ interface Failure {
   /** What route() tells until `retryAt`, and from then on. */
   readonly routes: readonly [object, object];
   readonly retryAt: number;
-  waitMs: number;
+  retries: number;
 }
 
 /** Who makes a connection for a stream. */
@@ -104,13 +104,13 @@ export class TlsStreams {
       const offered = isOneWay ? oneWayProtocol(protocol) : protocol;
       const talk = await connection.newStream(offered, { signal });
       const stream = await this.meet(talk, connection, isOneWay ? "me" : "both");
-      if (failure !== undefined) failure.waitMs = retryMs / 2;
+      if (failure !== undefined) failure.retries = 0;
       return stream;
     } catch (error) {
       connection.log("no TLS stream: %s", messageOf(error));
-      const waitMs = failure === undefined ? retryMs : Math.min(retryMaxMs, 2 * failure.waitMs);
-      const retryAt = this.#now() + waitMs;
-      failures.set(protocol, { routes: [route, {}], retryAt, waitMs });
+      const retries = failure?.retries ?? 0;
+      const retryAt = this.#now() + backoffMs(retries, backoff);
+      failures.set(protocol, { routes: [route, {}], retryAt, retries: retries + 1 });
       return undefined;
     }
   }

@@ -4,6 +4,7 @@
 // again after a growing delay: no loop dies silently.
 // Idea: garage's worker table (src/util/background).
 
+import { backoffMs } from "../../../shared/base/backoff.ts";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { MaintenanceWindow } from "../../../shared/base/maintenance_window.ts";
 import type { WorkerSnapshot } from "../../../shared/cluster/membership/status.ts";
@@ -196,10 +197,8 @@ class Loop {
   /** Waits for the interval, longer after failures, or until wake(). */
   async #rest(): Promise<void> {
     if (this.#woken && this.#failures === 0 && !this.#paused) return;
-    const delay = Math.min(
-      errorDelayMsMax,
-      this.#restMs * 2 ** Math.min(this.#failures, 6),
-    );
+    const backoff = { firstMs: this.#restMs, maxMs: errorDelayMsMax };
+    const delay = backoffMs(Math.min(this.#failures, 6), backoff);
     const { promise: rung, resolve } = Promise.withResolvers<void>();
     const timer = setTimeout(resolve, toBeat(delay));
     this.#ring = resolve;

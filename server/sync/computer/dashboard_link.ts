@@ -1,6 +1,7 @@
 // Connects a running `sync` to the dashboard. It reports each synced folder's status, delivers the
 // user's answers to confirmation prompts, and triggers a sync pass when a folder has work to do.
 
+import { backoffMs } from "../../../shared/base/backoff.ts";
 import { waitFor, workIsOver } from "../../../shared/peer/wait.ts";
 import { failureOf } from "../../command/cli_failure.ts";
 import type { Command } from "../../command/command.ts";
@@ -204,7 +205,7 @@ export class DashboardLink implements AsyncDisposable {
         if (!signal.aborted && failures === 0 && flags.has("all")) {
           terminal.warn(`${failureOf(error).message}; trying again`);
         }
-        await waitFor(Math.min(retryMsMax, retryMsMin * 2 ** failures++), signal);
+        await waitFor(backoffMs(failures++, { firstMs: retryMsMin, maxMs: retryMsMax }), signal);
       }
     }
   }

@@ -9,8 +9,9 @@ import {
   request as plainRequest,
 } from "node:http";
 import { request as tlsRequest } from "node:https";
-import { setTimeout as sleep } from "node:timers/promises";
+import { backoffMs } from "../../../shared/base/backoff.ts";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
+import { waitFor } from "../../../shared/peer/wait.ts";
 import { type Element, parseXml, textOf } from "../../api/http/xml.ts";
 import { type S3Login, signedHeaders } from "./signed_headers.ts";
 import { refusalError } from "./store_errors.ts";
@@ -56,7 +57,7 @@ const pacedBytes = 32 * 1024;
 const pieceBytes = 2 ** 20;
 /** Each pause is about twice as long as the one before. Together they take half a minute. */
 const triesMax = 10;
-const firstPauseMs = 60;
+const backoff = { firstMs: 60, maxMs: Infinity };
 const redirectsMax = 3;
 /** The element of a page that continues a list, and the parameter that takes its value. */
 const markers = {
@@ -188,9 +189,9 @@ export class S3Store {
   async #pauseAfter(error: unknown, tries: number): Promise<void> {
     if (!(error instanceof SkyringError && error.retriable) || tries >= triesMax) throw error;
     if (!this.#hasAnswered && wrongAddress.test(messageOf(error.cause))) throw error;
-    const pauseMs = firstPauseMs * 2 ** (tries - 1) * (0.5 + Math.random());
-    await sleep(pauseMs, undefined, { signal: this.#signal })
-      .catch(() => this.#signal.throwIfAborted());
+    const pauseMs = backoffMs(tries - 1, backoff) * (0.5 + Math.random());
+    await waitFor(pauseMs, this.#signal);
+    this.#signal.throwIfAborted();
   }
 
   /** One try, in the region of the bucket. The caller reads or destroys the answer. */

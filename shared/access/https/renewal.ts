@@ -1,6 +1,8 @@
 // Decides when a certificate is renewed, and when a failed order is retried. All times are
 // milliseconds since the epoch.
 
+import { backoffMs } from "../../base/backoff.ts";
+
 /** The period in which a certificate is valid. */
 export interface Validity {
   readonly from: number;
@@ -56,6 +58,6 @@ export function nextOrderTime(
   return Math.ceil(Math.max(
     validity === undefined ? 0 : renewalTime(validity),
     after(claimedAt, claimMs),
-    after(finishedAt, Math.min(retryMsMax, firstMs * 2 ** doublings)),
+    after(finishedAt, backoffMs(doublings, { firstMs, maxMs: retryMsMax })),
   ));
 }

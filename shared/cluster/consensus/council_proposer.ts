@@ -3,6 +3,7 @@
 // so only if it is too slow. A whole pool joins another when the promises of a majority say so
 // (F2). There is one attempt at a time, and nothing here is on disk.
 
+import { backoffMs } from "../../base/backoff.ts";
 import type { Lineage, NodeId } from "../../base/ids.ts";
 import { rosterChangesMax } from "../../base/limits.ts";
 import type { Prng } from "../../base/prng.ts";
@@ -112,7 +113,7 @@ export function createCouncilProposer(host: CouncilHost): CouncilProposer {
   function backOff(now: number): void {
     attempt = undefined;
     const { least, first, most } = settings.rosterBackoffMs;
-    const bound = Math.min(most, first * 2 ** Math.min(failures, 10));
+    const bound = backoffMs(failures, { firstMs: first, maxMs: most });
     waitUntil = now + prng.between(Math.min(least, bound), Math.max(least, bound));
     failures += 1;
   }

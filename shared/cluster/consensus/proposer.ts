@@ -9,6 +9,7 @@
 //     \--else--> prepare               after some refusals there is no wait (P10)
 
 import { assert } from "../../base/assert.ts";
+import { backoffMs } from "../../base/backoff.ts";
 import { BusyMap } from "../../base/busy_map.ts";
 import type { NodeId } from "../../base/ids.ts";
 import { majority } from "./roster_change.ts";
@@ -218,7 +219,7 @@ export function createProposer(
 
   function backOff(operation: Operation, most = core.settings.backoffMs.most): void {
     const { first } = core.settings.backoffMs;
-    const bound = Math.min(most, first * 2 ** Math.min(operation.failures, 10));
+    const bound = backoffMs(operation.failures, { firstMs: first, maxMs: most });
     operation.failures += 1;
     enter(operation, "wait", core.prng.between(0, bound));
   }

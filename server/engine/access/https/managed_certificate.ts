@@ -5,6 +5,7 @@
 import { createPrivateKey, type X509Certificate } from "node:crypto";
 import * as v from "valibot";
 import { tlsPairShape } from "../../../../shared/api/certificate_answers.ts";
+import { backoffMs } from "../../../../shared/base/backoff.ts";
 import { utf8Of } from "../../../../shared/base/bytes.ts";
 import { messageOf } from "../../../../shared/base/errors.ts";
 import { nearExpiry, type Validity } from "../../../../shared/access/https/renewal.ts";
@@ -135,7 +136,7 @@ export class ManagedCertificate {
 
   #refresh(): Promise<void> {
     return this.#refreshing ??= this.#ask().catch((error) => {
-      this.#askAt = Date.now() + Math.min(retryMsMax, tickMs * 2 ** this.#errors++);
+      this.#askAt = Date.now() + backoffMs(this.#errors++, { firstMs: tickMs, maxMs: retryMsMax });
       if (this.#errors > silentErrors) this.#report(messageOf(error));
     }).finally(() => this.#refreshing = undefined);
   }

@@ -5,6 +5,7 @@
 // On a quiet ring there is one round a minute. News travel at once: a node whose list changed tells
 // its predecessor, which copies that list. A lost connection to the successor also starts a round.
 
+import { backoffMs } from "../../../../shared/base/backoff.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import { messageOf } from "../../../../shared/base/errors.ts";
 import type { NodeId } from "../../../../shared/base/ids.ts";
@@ -219,7 +220,7 @@ export class ChordNode {
   #stepSoon(): void {
     if (this.#stopped.signal.aborted) return;
     this.#cancel();
-    const ms = Math.min(chordBusyMs * 2 ** this.#vainRounds, chordVainMsMax);
+    const ms = backoffMs(this.#vainRounds, { firstMs: chordBusyMs, maxMs: chordVainMsMax });
     this.#cancel = (this.#options.after ?? later)(ms, () => this.#wake());
   }
 

@@ -3,6 +3,7 @@
 // connections.
 
 import * as v from "valibot";
+import { backoffMs } from "../../../../shared/base/backoff.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import {
   claimShape,
@@ -55,7 +56,7 @@ export class TokenTalk {
   readonly #ports: TokenTalkPorts;
   /** The last claim that each member has shown. */
   readonly #shown = new Map<NodeId, TokenClaim>();
-  readonly #rests = new Map<NodeId, { readonly ms: number; readonly until: number }>();
+  readonly #rests = new Map<NodeId, { readonly retries: number; readonly until: number }>();
   #worker: WorkerHandle | undefined;
   #lineage: string | undefined;
 
@@ -134,8 +135,9 @@ export class TokenTalk {
       },
     );
     if (reply !== undefined && await this.#hear(id, reply)) return void this.#rests.delete(id);
-    const ms = Math.min(restMsMax, 2 * (this.#rests.get(id)?.ms ?? everyMs / 4));
-    this.#rests.set(id, { ms, until: now() + ms });
+    const retries = this.#rests.get(id)?.retries ?? 0;
+    const ms = backoffMs(retries, { firstMs: everyMs / 2, maxMs: restMsMax });
+    this.#rests.set(id, { retries: retries + 1, until: now() + ms });
   }
 
   /** @returns whether it is the claim of a member of this node's pool */

@@ -1,6 +1,7 @@
 // The loop behind notifications. shared/upkeep/health/notices.ts decides what is due. A notice that
 // cannot be delivered stays due, and is tried again after a growing pause.
 
+import { backoffMs } from "../../../../shared/base/backoff.ts";
 import { sha256Text, toHex } from "../../../../shared/base/hash.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import { type Notice, Notices, type Poster } from "../../../../shared/upkeep/health/notices.ts";
@@ -72,7 +73,8 @@ export class Notifier {
         this.#failures = 0;
       } catch (error) {
         signal.throwIfAborted();
-        this.#postFrom = monotonic() + Math.min(pauseMsMax, pauseMsMin * 2 ** this.#failures++);
+        this.#postFrom = monotonic() +
+          backoffMs(this.#failures++, { firstMs: pauseMsMin, maxMs: pauseMsMax });
         onFailed(error);
       }
     } else if (notice === undefined && monotonic() >= this.#postFrom + pauseMsMax) {

@@ -4,6 +4,7 @@
 //
 // The policy's record says whose job counts. Two jobs at once do no harm but waste work.
 
+import { backoffMs } from "../../../../shared/base/backoff.ts";
 import { jobEnded, type JobSnapshot } from "../../../../shared/upkeep/admin/job.ts";
 import { isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
@@ -48,8 +49,7 @@ export const conversionKind = "convert";
 const workingMax = 16;
 /** One for each policy, and one more that has not yet noticed that the policy has changed. */
 const runningMax = 2 * policiesMax;
-const pauseMsMin = 1_000;
-const pauseMsMax = 10_000;
+const backoff = { firstMs: 1_000, maxMs: 10_000 };
 const restMsMax = 300_000;
 /** Passes without progress in a pool that is well, after which the job fails. */
 const stallsMax = 6;
@@ -95,12 +95,13 @@ class ConversionRun {
 
   async run(places: Semaphore): Promise<void> {
     const [{ signal }, { clock }] = [this.#run, this.#ports];
-    for (let pauseMs = pauseMsMin;; pauseMs = Math.min(pauseMsMax, pauseMs * 2)) {
+    for (let retries = 0;; retries++) {
       const release = await this.#placeIn(places);
       const [before, startedAt] = [this.#done[0], clock.now()];
       const why = await this.#turn().finally(release);
       if (why === undefined) return;
-      if (this.#done[0] > before) pauseMs = pauseMsMin;
+      if (this.#done[0] > before) retries = 0;
+      const pauseMs = backoffMs(retries, backoff);
       this.#run.report({ state: "waiting", note: `${this.#progress()}. ${why}` });
       // A pass over millions of names that converts nothing must not follow the last one at once.
       const wastedMs = this.#done[0] > before ? 0 : clock.now() - startedAt;

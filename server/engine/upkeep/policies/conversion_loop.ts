@@ -3,6 +3,7 @@
 // at the names that change. It walks all names only once, when it takes the work over, since it
 // cannot know what the member before it had left.
 
+import { backoffMs } from "../../../../shared/base/backoff.ts";
 import type { SkyringError } from "../../../../shared/base/errors.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import type { Value } from "../../../../shared/cluster/consensus/value.ts";
@@ -26,14 +27,13 @@ export interface ConversionLoopPorts extends WorkPorts {
 /** Names in memory. A walk finds those beyond. */
 const waitingMax = 50_000;
 const namesInStep = 64;
-const retryMsMin = 2_000;
-const retryMsMax = 600_000;
+const backoff = { firstMs: 2_000, maxMs: 600_000 };
 
 /** The loop of one node. */
 export class ConversionLoop {
   readonly #ports: ConversionLoopPorts;
-  /** Names to look at, and how long each has waited after its last failure. */
-  readonly #waiting = new Map<string, { readonly dueAt: number; readonly pauseMs: number }>();
+  /** Names to look at, and how often each has been retried. */
+  readonly #waiting = new Map<string, { readonly dueAt: number; readonly retries: number }>();
   #isOnDuty = false;
   #needsWalk = true;
   #walk: AsyncGenerator<readonly CatalogEntry[]> | undefined;
@@ -81,7 +81,7 @@ export class ConversionLoop {
       const known = new Set(decodeEntry(before).objectVersions.map(cidOfPage));
       if (pages.every(({ cid }) => known.has(cid))) return;
     }
-    if (this.#waiting.size < waitingMax) this.#waiting.set(name, { dueAt: 0, pauseMs: 0 });
+    if (this.#waiting.size < waitingMax) this.#waiting.set(name, { dueAt: 0, retries: 0 });
     else this.#needsWalk = true;
   }
 
@@ -112,7 +112,7 @@ export class ConversionLoop {
     const { usable } = this.#ports.members();
     // Most names wait for a node.
     if (usable > this.#usable) {
-      for (const name of this.#waiting.keys()) this.#waiting.set(name, { dueAt: 0, pauseMs: 0 });
+      for (const name of this.#waiting.keys()) this.#waiting.set(name, { dueAt: 0, retries: 0 });
     }
     this.#usable = usable;
     const now = this.#ports.clock.now();
@@ -129,8 +129,9 @@ export class ConversionLoop {
     this.#waiting.delete(name);
     if (refusal === undefined) return;
     this.#refusal = refusal;
-    const pauseMs = Math.min(retryMsMax, Math.max(retryMsMin, 2 * (waited?.pauseMs ?? 0)));
-    this.#waiting.set(name, { dueAt: this.#ports.clock.now() + pauseMs, pauseMs });
+    const retries = waited?.retries ?? 0;
+    const dueAt = this.#ports.clock.now() + backoffMs(retries, backoff);
+    this.#waiting.set(name, { dueAt, retries: retries + 1 });
   }
 }
 
