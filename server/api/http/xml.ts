@@ -15,13 +15,7 @@ export const unreadXmlReason = "it is malformed, has a DTD, or exceeds a limit "
 /** Answers repeat the namespace of each element. */
 const spaceCharactersMax = 256;
 const xmlSpace = "http://www.w3.org/XML/1998/namespace";
-const entities: Readonly<Record<string, string>> = {
-  amp: "&",
-  lt: "<",
-  gt: ">",
-  quot: '"',
-  apos: "'",
-};
+const entities = new Map(Object.entries({ amp: "&", lt: "<", gt: ">", quot: '"', apos: "'" }));
 
 /** An element with text; nothing when the value is undefined. @throws never */
 export function text(name: string, value: string | number | boolean | undefined): string {
@@ -94,6 +88,7 @@ const tokens = [
     .raw`<(\/?)(${tagName})((?:\s+${tagName}\s*=\s*(?:${quoted})){0,${xmlAttributesMax}})\s*(\/?)>`,
   "[^<]+",
 ].join("|");
+const characterReference = /^#(?:\d{1,7}|x[0-9a-f]{1,6})$/i;
 const attributeToken = new RegExp(String.raw`(${tagName})\s*=\s*(${quoted})`, "gu");
 
 /** Reads a document. @returns its root; undefined when it is malformed @throws never */
@@ -185,19 +180,28 @@ function resolved(name: string, spaces: Spaces): XmlName | undefined {
   return space === undefined ? undefined : { space, name: name.slice(colon + 1) };
 }
 
-/** Text with its entities replaced; undefined when one is unknown. */
+/**
+ * Decodes entities; undefined at the first invalid one. String.replace() cannot stop there, and
+ * collects all matches first, which takes 500 MiB for 4 MB of ampersands.
+ */
 function unescaped(value: string): string | undefined {
-  let isBad = false;
-  const plain = value.replace(
-    /&(?:#(\d{1,7})|#x([0-9a-f]{1,6})|(\w+));|&/gi,
-    (_, decimal, hex, name) => {
-      if (name !== undefined && Object.hasOwn(entities, name)) return entities[name] ?? "";
-      const code = decimal === undefined ? parseInt(hex ?? "", 16) : Number(decimal);
-      isBad ||= !(code <= 0x10ffff);
-      return isBad ? "" : String.fromCodePoint(code);
-    },
-  );
-  return isBad ? undefined : plain;
+  const pieces: string[] = [];
+  let read = 0;
+  for (let start = value.indexOf("&"); start >= 0; start = value.indexOf("&", read)) {
+    const end = value.indexOf(";", start);
+    const character = end < 0 ? undefined : decodeEntity(value.slice(start + 1, end));
+    if (character === undefined) return undefined;
+    pieces.push(value.slice(read, start) + character);
+    read = end + 1;
+  }
+  return pieces.join("") + value.slice(read);
+}
+
+function decodeEntity(name: string): string | undefined {
+  if (name[0] !== "#") return entities.get(name);
+  if (!characterReference.test(name)) return undefined;
+  const code = Number(`0${name.slice(1)}`);
+  return code <= 0x10ffff ? String.fromCodePoint(code) : undefined;
 }
 
 /** An element as text that is valid inside any document. @throws never */

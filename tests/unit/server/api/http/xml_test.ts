@@ -85,3 +85,21 @@ Deno.test("parseXml() does not copy the namespaces of a root into each element",
   assert.equal(root?.children.at(-1)?.space, "urn:7");
   assert.ok(grown < 200_000_000, `${grown} bytes`);
 });
+
+Deno.test("parseXml() decodes entities, including control characters in the keys of other stores", () => {
+  const root = parseXml('<a b="&quot;&apos;">x&amp;lt;&#065;&#x1F600;&#X41;&#1;&gt;y</a>');
+  assert.equal(root?.text, "x&lt;A\u{1f600}A\x01>y");
+  assert.equal(root?.attributes[0]?.value, `"'`);
+  for (const bad of ["&", "&;", "&lt", "&LT;", "&#;", "&#1e3;", "&#x110000;", "&constructor;"]) {
+    assert.equal(parseXml(`<a>${bad}</a>`), undefined, bad);
+  }
+});
+
+Deno.test("parseXml() refuses megabytes of entities in little memory", () => {
+  for (const unit of ["&", "&a;", "&lt;"]) {
+    const before = Deno.memoryUsage().heapUsed;
+    assert.equal(parseXml(`<a>${unit.repeat(4_000_000 / unit.length)}&</a>`), undefined);
+    const grown = Deno.memoryUsage().heapUsed - before;
+    assert.ok(grown < 100_000_000, `${unit}: ${grown} bytes`);
+  }
+});
