@@ -25,7 +25,6 @@ import {
   type TreeRange,
 } from "../../../shared/names/fingerprint_tree.ts";
 import { catalogPageEntriesMax } from "../../../shared/base/limits.ts";
-import { RecentMap } from "../../../shared/base/recent_map.ts";
 import { TableFilter } from "../../../shared/base/table_filter.ts";
 import { ByteCache } from "../../../shared/base/byte_cache.ts";
 import { ByteWriter } from "../../../shared/base/byte_writer.ts";
@@ -96,7 +95,6 @@ const auditDepth = 3;
 const tombstonesDroppedAtOnce = 500;
 /** Entries kept in memory, in bytes. One change of a key looks it up several times. */
 const cachedBytesMax = 16 * 2 ** 20;
-const absentKeysMax = 4_096;
 
 /** The catalog of this node. Methods throw as Database.read() and write() do. */
 export class Catalog implements CatalogView {
@@ -112,16 +110,15 @@ export class Catalog implements CatalogView {
   #cleared = 0;
   #era = 0;
   #journal = new CatalogJournal();
-  /** The last entries that were looked up or written, by register key. */
+  /**
+   * Recently used entries, by register key. An empty value marks an internal record that does not
+   * exist. Most requests look up some, such as unset folder settings, and a large catalog's Bloom
+   * filter is incomplete for a long time after startup.
+   */
   readonly #cache = new ByteCache(cachedBytesMax);
   readonly #out = new ByteWriter();
   /** Register keys of all entries. */
   readonly #known: TableFilter;
-  /**
-   * Keys of internal records that do not exist. Most requests look up some, such as unset folder
-   * settings, and a large catalog's Bloom filter is incomplete for a long time after startup.
-   */
-  readonly #absent = new RecentMap<string, true>(absentKeysMax);
   readonly #listeners = new Set<(changes: readonly CatalogChange[]) => void>();
 
   /** Only for a database without entries. Any other needs open(). */
@@ -247,11 +244,11 @@ export class Catalog implements CatalogView {
   getAny(key: RecordKey): CatalogEntry | undefined {
     const register = registerKey(key);
     const cached = this.#cache.get(register);
-    if (cached !== undefined) return { key, value: readValue(cached) };
-    if (!this.#known.mayHave(register) || this.#absent.get(register)) return undefined;
+    if (cached !== undefined) return cached.atEnd ? undefined : { key, value: readValue(cached) };
+    if (!this.#known.mayHave(register)) return undefined;
     const entry = this.#rows.entry(key);
     if (entry !== undefined) this.#keep(register, entry);
-    else if (isOwnName(key.name)) this.#absent.set(register, true);
+    else if (isOwnName(key.name)) this.#cache.set(register, new Uint8Array(0));
     return entry;
   }
 
@@ -262,15 +259,14 @@ export class Catalog implements CatalogView {
   versionOf(key: RecordKey): Ballot | undefined {
     const register = registerKey(key);
     const cached = this.#cache.get(register);
-    if (cached !== undefined) return readBallot(cached);
-    if (!this.#known.mayHave(register) || this.#absent.get(register)) return undefined;
+    if (cached !== undefined) return cached.atEnd ? undefined : readBallot(cached);
+    if (!this.#known.mayHave(register)) return undefined;
     return this.#rows.entry(key)?.value.version;
   }
 
   #keep(register: string, { value }: CatalogEntry): void {
     writeValue(this.#out.reset(), value);
     this.#cache.set(register, this.#out.done());
-    this.#absent.delete(register);
   }
 
   /** Live entries by name, in byte order. */

@@ -52,7 +52,6 @@ export class CommitQueue {
   #waitingStatements = 0;
   #waitingBytes = 0;
   #underWay: readonly Waiting[] | undefined;
-  #commits = 0;
   #flushPlanned = false;
   #sizes: DatabaseSizes;
   #failed: SkyringError | undefined;
@@ -88,14 +87,6 @@ export class CommitQueue {
       this.#waiting.push({ statements, bytes, synced, resolve, reject });
       this.#planFlush();
     });
-  }
-
-  get commits(): number {
-    return this.#commits;
-  }
-
-  get isSettled(): boolean {
-    return this.#underWay === undefined && this.#failed === undefined;
   }
 
   sizes(): DatabaseSizes {
@@ -195,7 +186,6 @@ export class CommitQueue {
     const group = this.#underWay ?? [];
     this.#underWay = undefined;
     this.#sizes = { database, wal };
-    this.#commits++;
     this.#flush();
     for (const [index, each] of group.entries()) {
       this.#release(each);

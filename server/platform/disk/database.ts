@@ -21,7 +21,6 @@ import type {
 } from "./database_messages.ts";
 import { DatabaseReader } from "./database_reader.ts";
 import { explainDiskError } from "./disk_failure.ts";
-import { MemoizedReads } from "./memoized_reads.ts";
 import { ReadAhead } from "./read_ahead.ts";
 import { damageAdvice } from "./renewal.ts";
 import { failureOf } from "./sqlite_failure.ts";
@@ -182,7 +181,6 @@ function assemble({ worker, memory, checking, readAhead, options, opened }: Part
   const reader = new DatabaseReader({
     path: options.path,
     isDerived: options.isDerived ?? false,
-    writes: queue,
     isStalled: syncs.isStalled,
     onMiss: (tookMs) => readAhead.recordMiss({ tookMs, fileBytes: queue.sizes().database }),
     errorOf(failure) {
@@ -191,13 +189,12 @@ function assemble({ worker, memory, checking, readAhead, options, opened }: Part
       return error;
     },
   });
-  const memoized = new MemoizedReads((sql) => reader.read(sql, []));
   let stopping: Promise<void> | undefined;
   const ended = Promise.withResolvers<"stopped">();
   return {
     write(statements, how) {
       const written = queue.write(statements, how);
-      memoized.track(statements, written);
+      reader.cache.trackWrite(statements, written);
       return written;
     },
     read: (sql, ...params) => reader.read(sql, params),
@@ -205,7 +202,7 @@ function assemble({ worker, memory, checking, readAhead, options, opened }: Part
     readAsync: (sql, ...params) => reader.readAsync(sql, params),
     whenCached: (reads) => reader.whenCached(reads),
     preload: (items, read) => reader.preload(items, read),
-    readMemoized: (sql) => memoized.rows(sql),
+    readMemoized: <Row>(sql: string) => reader.cache.poll(sql) as readonly Row[],
     together: (reads) => reader.together(reads),
     scan: (sql, scanOptions) => scan(reader, { sql, ...scanOptions }),
     sizeBytes: () => queue.sizes(),

@@ -12,7 +12,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { CacheStreak, streakLimits } from "./cache_streak.ts";
 import type { Failure, Statement } from "./database_messages.ts";
 import { ReaderThreads } from "./reader_threads.ts";
-import { type CommitState, queryKey, RecentQueries } from "./recent_queries.ts";
+import { QueryCache, queryKey } from "./query_cache.ts";
 import { failureOf } from "./sqlite_failure.ts";
 import { bindable, cacheStatements } from "./sqlite_statement.ts";
 import type { SqlValue } from "./thread_memory.ts";
@@ -29,7 +29,6 @@ export const readInterruption = new Error("The read will be repeated once its pa
 export interface ReaderOptions {
   readonly path: string;
   readonly isDerived: boolean;
-  readonly writes: CommitState;
   readonly isStalled: () => boolean;
   /** Called with the duration of each read that waited for the disk. */
   readonly onMiss: (tookMs: number) => void;
@@ -50,12 +49,12 @@ interface Preload extends Attempt {
 
 /** Implements the reads of `Database`, which documents them. */
 export class DatabaseReader {
+  readonly cache: QueryCache = new QueryCache((sql) => this.read(sql, []));
   readonly #options: ReaderOptions;
   readonly #connection: DatabaseSync;
   readonly #prepare: ReturnType<typeof cacheStatements>;
   readonly #threads: ReaderThreads;
   readonly #streak: CacheStreak;
-  readonly #recent: RecentQueries;
   readonly #lastRunAt = new Map<string, number>();
   #attempt: Attempt | undefined;
 
@@ -66,7 +65,6 @@ export class DatabaseReader {
     this.#connection.exec(`PRAGMA cache_size = ${options.isDerived ? -2_048 : -8_192}`);
     this.#prepare = cacheStatements(this.#connection);
     this.#threads = new ReaderThreads(options.path, options.isDerived ? 0 : 1);
-    this.#recent = new RecentQueries(options.writes);
     this.#streak = new CacheStreak({ isStalled: options.isStalled, holdOffFactor: 30 });
   }
 
@@ -80,7 +78,7 @@ export class DatabaseReader {
     const isFrequent = startedAt - (this.#lastRunAt.get(sql) ?? -Infinity) <= streakLimits.pauseMs;
     const key = isFrequent && this.#streak.isActive ? undefined : queryKey(sql, params, method);
     if (key !== undefined) {
-      const known = this.#recent.resultOf(key);
+      const known = this.cache.resultOf(key);
       if (known !== undefined) return known as Row[];
       if (this.#attempt) this.#requireCached(this.#attempt, key, { sql, params });
     }
@@ -88,7 +86,7 @@ export class DatabaseReader {
     try {
       const result = this.#prepare(sql)[method](...params.map(bindable));
       const rows = Array.isArray(result) ? result : [result];
-      if (key !== undefined) this.#recent.keep(key, rows);
+      if (key !== undefined) this.cache.keep(key, rows);
       this.#record(performance.now() - startedAt);
       return rows as Row[];
     } catch (thrown) {
@@ -196,8 +194,8 @@ export class DatabaseReader {
   #requireCached(attempt: Attempt, key: string, query: Statement): void {
     // The caller may catch `readInterruption` and query again, which must not block either.
     if (attempt.missing !== undefined) throw readInterruption;
-    if (attempt.loaded?.has(key)) return this.#recent.noteLoaded(key);
-    if (this.#recent.wasJustLoaded(key)) return;
+    if (attempt.loaded?.has(key)) return this.cache.noteLoaded(key);
+    if (this.cache.wasJustLoaded(key)) return;
     attempt.missing = query;
     (attempt.loaded ??= new Set()).add(key);
     throw readInterruption;
