@@ -3,6 +3,7 @@
 // buffers, which go to one thread and come back. A thread ends when it has been idle for a while.
 
 import { KiB, MiB } from "../../../shared/base/limits.ts";
+import { WorkerClient } from "../../platform/work/worker_client.ts";
 import { createSum, type SumName } from "./checksums.ts";
 import type { SumAnswer, SumOrder } from "./sum_worker.ts";
 
@@ -38,23 +39,22 @@ export function sumsHere(kinds: readonly SumName[]): BodySums {
 }
 
 interface Thread {
-  readonly worker: Worker;
-  readonly waiting: PromiseWithResolvers<SumAnswer>[];
+  readonly worker: WorkerClient<SumOrder, SumAnswer>;
   bodies: number;
-  failure?: Error;
   idle?: ReturnType<typeof setTimeout>;
 }
 
 /** The threads of one node. Sums fail only if their thread does. */
 export class SumThreads {
-  readonly #threads = new Set<Thread>();
+  #threads: Thread[] = [];
   readonly #threadsMax = Math.max(1, Math.min(threadsMax, navigator.hardwareConcurrency - 1));
   #lastBody = 0;
 
   /** Begins the sums of a body, whose length may be unknown. */
   begin(kinds: readonly SumName[], length: number | undefined): BodySums {
     if (length !== undefined && length < asideBytesMin) return sumsHere(kinds);
-    const threads = [...this.#threads].sort((one, other) => one.bodies - other.bodies);
+    this.#threads = this.#threads.filter(({ worker }) => !worker.isStopped);
+    const threads = this.#threads.toSorted((one, other) => one.bodies - other.bodies);
     if (threads.reduce((sum, { bodies }) => sum + bodies, 0) >= bodiesMax) return sumsHere(kinds);
     const [idlest] = threads;
     const isEnough = idlest?.bodies === 0 || threads.length >= this.#threadsMax;
@@ -63,7 +63,10 @@ export class SumThreads {
 
   /** Ends the threads. Bodies that are under way fail. */
   stop(): void {
-    for (const thread of this.#threads) this.#end(thread, "the node is stopping");
+    for (const { worker, idle } of this.#threads) {
+      clearTimeout(idle);
+      worker.stop("Cannot compute the checksum: the node is stopping");
+    }
   }
 
   #sumsAt(thread: Thread, kinds: readonly SumName[]): BodySums {
@@ -71,7 +74,9 @@ export class SumThreads {
     const sent: Promise<SumAnswer>[] = [];
     let [room, filled] = [new Uint8Array(bufferBytes), 0];
     const send = (isLast: boolean) =>
-      ask(thread, { body, kinds, bytes: room.subarray(0, filled), isLast });
+      thread.worker.request({ body, kinds, bytes: room.subarray(0, filled), isLast }, [
+        room.buffer,
+      ]);
     thread.bodies++;
     clearTimeout(thread.idle);
     return {
@@ -97,39 +102,14 @@ export class SumThreads {
   }
 
   #start(): Thread {
-    const worker = new Worker(new URL("./sum_worker.ts", import.meta.url), { type: "module" });
-    const thread: Thread = { worker, waiting: [], bodies: 0 };
-    worker.onmessage = ({ data }: MessageEvent<SumAnswer>) => thread.waiting.shift()?.resolve(data);
-    worker.onerror = (event) => {
-      event.preventDefault();
-      this.#end(thread, event.message);
-    };
-    this.#threads.add(thread);
+    const module = new URL("./sum_worker.ts", import.meta.url);
+    const thread: Thread = { worker: new WorkerClient(module), bodies: 0 };
+    this.#threads.push(thread);
     return thread;
   }
 
   #leave(thread: Thread): void {
-    if (--thread.bodies > 0 || thread.failure !== undefined) return;
-    thread.idle = setTimeout(() => this.#end(thread, "it was idle"), idleMs);
+    if (--thread.bodies > 0 || thread.worker.isStopped) return;
+    thread.idle = setTimeout(() => thread.worker.stop(), idleMs);
   }
-
-  #end(thread: Thread, why: string): void {
-    thread.failure = new Error(`Cannot compute the checksum: its thread has stopped (${why})`);
-    for (const waiting of thread.waiting.splice(0)) waiting.reject(thread.failure);
-    clearTimeout(thread.idle);
-    this.#threads.delete(thread);
-    thread.worker.terminate();
-  }
-}
-
-function ask(thread: Thread, order: SumOrder): Promise<SumAnswer> {
-  const answer = Promise.withResolvers<SumAnswer>();
-  // The caller awaits an answer only when it needs its buffer, and end() tells of the same failure.
-  answer.promise.catch(() => undefined);
-  if (thread.failure !== undefined) answer.reject(thread.failure);
-  else {
-    thread.waiting.push(answer);
-    thread.worker.postMessage(order, [order.bytes.buffer]);
-  }
-  return answer.promise;
 }

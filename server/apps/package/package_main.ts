@@ -3,23 +3,14 @@
 // A few places in the bundled scripts differ from the checkout: `changes` below names them.
 
 import { existsSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { basename, join, resolve } from "node:path";
 import { version } from "../../../shared/base/version.ts";
 import { denoVersion } from "../launch/deno_program.ts";
 import { bundleInto, checkout, emptyFolder } from "./bundled_folder.ts";
 import { bundleEntryOf, bundleNames, bundlePath } from "../../api/app/tab_bundle.ts";
 
 const folder = resolve(Deno.args[0] ?? join(checkout, "built/skyring"));
-const entries = [
-  "server/skyring_main.ts",
-  "server/main.ts",
-  "server/apps/cli/main.ts",
-  "server/apps/cluster/main.ts",
-  "server/apps/cluster/gateway_main.ts",
-  "server/apps/gateway/main.ts",
-  "server/apps/edge/main.ts",
-  "server/apps/service/main.ts",
-  "server/apps/example/main.ts",
+const workers = [
   "server/platform/disk/database_worker.ts",
   "server/platform/disk/check_worker.ts",
   "server/platform/disk/reader_worker.ts",
@@ -31,18 +22,24 @@ const entries = [
   "server/backup/scheduled/backup_worker.ts",
   "server/transfer/local/leaf_worker.ts",
 ];
+const entries = [
+  "server/skyring_main.ts",
+  "server/main.ts",
+  "server/apps/cli/main.ts",
+  "server/apps/cluster/main.ts",
+  "server/apps/cluster/gateway_main.ts",
+  "server/apps/gateway/main.ts",
+  "server/apps/edge/main.ts",
+  "server/apps/service/main.ts",
+  "server/apps/example/main.ts",
+  ...workers,
+];
 /** Files that the program opens, and the commands that it advises. */
 const changes = [
-  [/"\.\/database_worker\.ts"/g, '"./platform/disk/database_worker.js"'],
-  [/"\.\/check_worker\.ts"/g, '"./platform/disk/check_worker.js"'],
-  [/"\.\/reader_worker\.ts"/g, '"./platform/disk/reader_worker.js"'],
-  [/"\.\/direct_worker\.ts"/g, '"./platform/disk/direct_worker.js"'],
-  [/"\.\/thumbnail_worker\.ts"/g, '"./engine/files/thumbnails/thumbnail_worker.js"'],
-  [/"\.\/index_worker\.ts"/g, '"./engine/names/index/index_worker.js"'],
-  [/"\.\/issuer_worker\.ts"/g, '"./engine/access/https/issuer_worker.js"'],
-  [/"\.\/sum_worker\.ts"/g, '"./api/s3/sum_worker.js"'],
-  [/"\.\/backup_worker\.ts"/g, '"./backup/scheduled/backup_worker.js"'],
-  [/"\.\/leaf_worker\.ts"/g, '"./transfer/local/leaf_worker.js"'],
+  ...workers.map((path): [RegExp, string] => [
+    new RegExp(RegExp.escape(`"./${basename(path)}"`), "g"),
+    path.replace(/^server(.*)\.ts$/, '".$1.js"'),
+  ]),
   [/"\.\.\/\.\.\/\.\.\/built\/tab_bundle\.json"/g, '"./tab_bundle.json"'],
   [/deno task cli\b/g, "skyring"],
   [/deno task (node|cluster|gateway|edge)\b/g, "skyring $1"],

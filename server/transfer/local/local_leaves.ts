@@ -3,6 +3,7 @@
 
 import { setImmediate as turn } from "node:timers/promises";
 import { MiB } from "../../../shared/base/limits.ts";
+import { WorkerClient } from "../../platform/work/worker_client.ts";
 import { type HashedLeaf, hashLeaves, type LeafRange } from "./leaf_worker.ts";
 
 /** One thread hashes so much at a time, in about 10 ms. */
@@ -17,11 +18,13 @@ let workers = 0;
 export async function* leavesOf(path: string, chunkBytes: number): AsyncGenerator<HashedLeaf> {
   const isLarge = Deno.statSync(path).size >= threadedBytesMin;
   const helpers = Array.from({ length: isLarge ? workersMax - workers : 0 }, startHelper);
+  workers += helpers.length;
   const count = Math.ceil(partBytes / chunkBytes);
   try {
     for (let first = 0;; first += count * (helpers.length + 1)) {
       const part = (at: number) => ({ path, chunkBytes, first: first + at * count, count });
-      const others = helpers.map((helper, at) => helper.hash(part(at + 1)));
+      // The range of a failed thread is hashed here instead, which also gives the original error.
+      const others = helpers.map((helper, at) => helper.request(part(at + 1)).catch(() => null));
       const parts = [hashLeaves(part(0)), ...await Promise.all(others)];
       for (const [at, hashed] of parts.entries()) {
         const leaves = hashed ?? hashLeaves(part(at));
@@ -32,31 +35,10 @@ export async function* leavesOf(path: string, chunkBytes: number): AsyncGenerato
     }
   } finally {
     for (const helper of helpers) helper.stop();
+    workers -= helpers.length;
   }
 }
 
-/** A thread for one range at a time. From its first failure on, it answers undefined. */
-function startHelper() {
-  const worker = new Worker(new URL("./leaf_worker.ts", import.meta.url), { type: "module" });
-  workers++;
-  let answer: (leaves: HashedLeaf[] | undefined) => void = () => {};
-  let hasFailed = false;
-  worker.onmessage = (event: MessageEvent<HashedLeaf[]>) => answer(event.data);
-  worker.onerror = (event) => {
-    event.preventDefault();
-    hasFailed = true;
-    answer(undefined);
-  };
-  return {
-    hash: (range: LeafRange) =>
-      new Promise<HashedLeaf[] | undefined>((resolve) => {
-        answer = resolve;
-        if (hasFailed) resolve(undefined);
-        else worker.postMessage(range);
-      }),
-    stop() {
-      worker.terminate();
-      workers--;
-    },
-  };
+function startHelper(): WorkerClient<LeafRange, HashedLeaf[]> {
+  return new WorkerClient(new URL("./leaf_worker.ts", import.meta.url));
 }

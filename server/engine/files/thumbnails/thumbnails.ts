@@ -10,6 +10,7 @@ import {
 } from "../../../../shared/files/thumbnails/thumbnail_rules.ts";
 import { Semaphore } from "../../../platform/work/semaphore.ts";
 import { within } from "../../../platform/work/until_aborted.ts";
+import { WorkerClient } from "../../../platform/work/worker_client.ts";
 import type { OpenFile } from "../pool.ts";
 import { ThumbnailCache } from "./thumbnail_cache.ts";
 import type { ThumbnailOrder } from "./thumbnail_worker.ts";
@@ -34,8 +35,7 @@ export class Thumbnails {
   readonly #reads = new Semaphore(() => this.#budget.filesAtOnce);
   readonly #thread = new Semaphore(() => 1);
   readonly #making = new Map<Cid, Promise<Uint8Array>>();
-  #worker: Worker | undefined;
-  #answer: PromiseWithResolvers<Uint8Array> | undefined;
+  #worker: WorkerClient<ThumbnailOrder, Uint8Array> | undefined;
   #idle: ReturnType<typeof setTimeout> | undefined;
   #isStopped = false;
 
@@ -99,7 +99,7 @@ export class Thumbnails {
       if (this.#isStopped) {
         throw new SkyringError("stopped", "Cannot make a thumbnail: the node is stopping");
       }
-      const thumbnail = await within(this.#ask(bytes), decodeMsMax);
+      const thumbnail = await within(this.#ask(bytes), decodeMsMax).catch(() => undefined);
       if (thumbnail === undefined) this.#endThread();
       else if (thumbnail.length > 0) await this.#cache.set(cid, thumbnail);
       if (this.#worker !== undefined) this.#idle = setTimeout(() => this.#endThread(), idleMs);
@@ -111,24 +111,14 @@ export class Thumbnails {
 
   #ask(bytes: Uint8Array<ArrayBuffer>): Promise<Uint8Array> {
     clearTimeout(this.#idle);
-    const answer = this.#answer = Promise.withResolvers<Uint8Array>();
-    this.#worker ??= new Worker(new URL("./thumbnail_worker.ts", import.meta.url), {
-      type: "module",
-    });
-    this.#worker.onmessage = ({ data }: MessageEvent<Uint8Array>) => answer.resolve(data);
-    this.#worker.onerror = (event) => {
-      event.preventDefault();
-      this.#endThread();
-    };
+    this.#worker ??= new WorkerClient(new URL("./thumbnail_worker.ts", import.meta.url));
     const order: ThumbnailOrder = { file: bytes, decodedBytes: this.#budget.decodedBytes };
-    this.#worker.postMessage(order, [bytes.buffer]);
-    return answer.promise;
+    return this.#worker.request(order, [bytes.buffer]);
   }
 
   #endThread(): void {
     clearTimeout(this.#idle);
-    this.#worker?.terminate();
+    this.#worker?.stop();
     this.#worker = undefined;
-    this.#answer?.resolve(none);
   }
 }
