@@ -94,7 +94,7 @@ export async function writePlainBackup(
   }
   const lock = await lockFolder(folder);
   try {
-    if (isEmpty) await writeDurably(join(folder, markFile), Buffer.from(markText), { mode: 0o644 });
+    if (isEmpty) await writeDurably(join(folder, markFile), markText, { mode: 0o644 });
     // Flush the segment files that a killed backup left open. This backup reuses the blocks in
     // those files, which may so far be only in the page cache.
     const { segments } = createBlockPaths(blocksFolder(folder));
@@ -233,13 +233,11 @@ class FolderWriter implements BackupWriter {
   }
 
   async write({ at, pages, own, keys }: NewRun): Promise<void> {
-    const put = (path: string, text: string) =>
-      writeDurably(path, Buffer.from(text), { mode: 0o600 });
     // A run without its revocations would let revoked access keys work again.
     const beforeNaming = async (path: string) => {
       await this.#sync();
-      await put(beside(path, "own"), own.map((line) => `${line}\n`).join(""));
-      if (keys !== undefined) await put(beside(path, "keys"), JSON.stringify(keys));
+      await writeDurably(beside(path, "own"), own.map((line) => `${line}\n`).join(""));
+      if (keys !== undefined) await writeDurably(beside(path, "keys"), JSON.stringify(keys));
     };
     const { pool } = noFindings();
     const content = { now: at, isExact: true, pool, pages, beforeNaming };
@@ -263,7 +261,7 @@ class FolderWriter implements BackupWriter {
     await syncFolder(paths.root);
     await syncFolder(this.#folder);
     const path = paths.segment(++this.#segment);
-    await writeDurably(`${path}.open`, new Uint8Array(0), { mode: 0o600 });
+    await writeDurably(`${path}.open`, new Uint8Array(0));
     const file = await Deno.open(path, { write: true, createNew: true, mode: 0o600 });
     return { file, path, end: 0 };
   }

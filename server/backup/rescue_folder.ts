@@ -10,7 +10,7 @@ import { dirname, join } from "node:path";
 import { sha256Text, toHex } from "../../shared/base/hash.ts";
 import { kindOf } from "../../shared/files/file_attributes.ts";
 import { type RescuedItem, unnamedFolder } from "../engine/upkeep/rescue/rescued_items.ts";
-import { isDiskFull } from "../platform/disk/disk_errors.ts";
+import { ifExists, isDiskFull } from "../platform/disk/disk_errors.ts";
 import { removeIfThere } from "../platform/disk/durable_file.ts";
 import { appendSparse } from "../transfer/local/sparse_file.ts";
 
@@ -49,7 +49,7 @@ export async function writeItem(
   }
   const part = join(folder, partFileName);
   const put: Put = (path) => {
-    const present = infoAt(path);
+    const present = ifExists(() => Deno.lstatSync(path));
     const isReplaced = present && !mayBeEdited(present, item) && leftovers?.delete(path);
     if (present === undefined || isReplaced) Deno.renameSync(part, path);
     else if (!present.isDirectory || kind !== "folder") throw new Deno.errors.AlreadyExists(path);
@@ -141,7 +141,7 @@ function place(
     let parent = folder;
     for (const segment of segments.slice(0, -1)) {
       parent = join(parent, segment);
-      const info = infoAt(parent);
+      const info = ifExists(() => Deno.lstatSync(parent));
       if (info === undefined) Deno.mkdirSync(parent);
       else if (!info.isDirectory) return false;
     }
@@ -151,14 +151,5 @@ function place(
   } catch (error) {
     if (isDiskFull(error)) throw error;
     return false; // the name is taken or too long, or has a character that this file system refuses
-  }
-}
-
-function infoAt(path: string): Deno.FileInfo | undefined {
-  try {
-    return Deno.lstatSync(path);
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return undefined;
-    throw error;
   }
 }

@@ -4,6 +4,7 @@ import { dirname, join } from "node:path";
 import * as v from "valibot";
 import { removeIfThere, writeDurably } from "../platform/disk/durable_file.ts";
 import { readTextFile } from "../platform/disk/text_file.ts";
+import { parseJsonAs } from "../platform/work/json.ts";
 import { misuse } from "./cli_failure.ts";
 import { flushNames } from "../platform/disk/flush.ts";
 
@@ -25,8 +26,8 @@ export function readLogin(home: string): Login | undefined {
   const path = loginPath(home);
   const text = readTextFile(path);
   if (text === undefined) return undefined;
-  const read = v.safeParse(v.pipe(v.string(), v.parseJson(), loginShape), text);
-  if (read.success) return read.output;
+  const login = parseJsonAs(loginShape, text);
+  if (login) return login;
   throw misuse(`Cannot read ${path}: it is damaged; run skyring login URL or skyring logout`);
 }
 
@@ -34,8 +35,7 @@ export function readLogin(home: string): Login | undefined {
 export async function writeLogin(home: string, login: Login): Promise<void> {
   const path = loginPath(home);
   await Deno.mkdir(dirname(path), { recursive: true, mode: 0o700 });
-  const bytes = new TextEncoder().encode(`${JSON.stringify(login, undefined, 2)}\n`);
-  await writeDurably(path, bytes, { mode: 0o600 });
+  await writeDurably(path, `${JSON.stringify(login, undefined, 2)}\n`);
   await flushNames([path]);
 }
 

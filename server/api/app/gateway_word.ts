@@ -8,6 +8,7 @@ import * as v from "valibot";
 import { isInRanges } from "../../platform/net/address_ranges.ts";
 import { isLoopback, isProxied } from "../../platform/net/loopback.ts";
 import { isSame } from "../../engine/access/auth/signing.ts";
+import { parseJsonAs } from "../../platform/work/json.ts";
 import { sealOf } from "../http/token_seal.ts";
 import { adminTokens, type HttpConfig, originOf, placeOf } from "../http/auth.ts";
 import { urlOf } from "../http/plain_request.ts";
@@ -54,8 +55,7 @@ export function readWord(
   const [text = "", seal = ""] = (headers.get(gatewayHeader) ?? "").split(".");
   const isSealed = (token: string) => isSame(seal, sealOf(text, { purpose: "gateway", token }));
   if (text === "" || !adminTokens(config).some(isSealed)) return undefined;
-  const parsed = v.safeParse(word, jsonOf(Buffer.from(text, "base64url").toString()));
-  return parsed.success ? parsed.output : undefined;
+  return parseJsonAs(word, Buffer.from(text, "base64url"));
 }
 
 /** The origin at which the visitor reached the pool, here or at a gateway. */
@@ -117,12 +117,4 @@ export function visitorAddress(
     /^::ffff:(?=\d+\.)/i,
     "",
   );
-}
-
-function jsonOf(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined; // not made by a gateway
-  }
 }

@@ -2,6 +2,7 @@
 // process, without a socket. A gateway asks any node, so a push can reach another node and a
 // download survives the death of its node.
 
+import { parseJsonAs } from "../../platform/work/json.ts";
 import { streamOf } from "../http/responses.ts";
 import * as v from "valibot";
 import { type ErrorCode, SkyringError } from "../../../shared/base/errors.ts";
@@ -176,11 +177,7 @@ async function jsonOf(answer: Response): Promise<unknown> {
       throw new SkyringError("too_large", "Cannot read the response: it is too long");
     }
   }
-  try {
-    return JSON.parse(tail);
-  } catch {
-    return undefined; // a proxy or a starting node may answer in other words
-  }
+  return parseJsonAs(v.unknown(), tail);
 }
 
 /** The first block of a file's bytes, unless they lie in an inner block or nobody sends that. */

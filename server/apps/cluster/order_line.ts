@@ -10,6 +10,7 @@ import {
   messageOf,
   SkyringError,
 } from "../../../shared/base/errors.ts";
+import { parseJsonAs } from "../../platform/work/json.ts";
 import type { SeatedGateway } from "../gateway/gateway_process.ts";
 import type { ClusterNode, ClusterOrders } from "./cluster.ts";
 
@@ -44,11 +45,8 @@ export type FromGateway = v.InferOutput<typeof fromGateway>;
 
 /** Reads a line of the gateway; undefined when it is not a valid message. @throws never */
 export function readFromGateway(line: string): FromGateway | undefined {
-  try {
-    return v.parse(fromGateway, JSON.parse(line));
-  } catch {
-    return undefined; // printed by a library in that process
-  }
+  // A library in that process may print other lines.
+  return parseJsonAs(fromGateway, line);
 }
 
 const internal: ErrorCode = "internal";

@@ -33,7 +33,7 @@ export async function nameIn(
   const stored = await storedName(folder);
   const name = given ?? stored ?? await firstName(folder, dataRoot);
   const path = join(folder, nameFile);
-  if (name !== stored) await writeDurably(path, new TextEncoder().encode(name), { mode: 0o600 });
+  if (name !== stored) await writeDurably(path, name);
   return name;
 }
 

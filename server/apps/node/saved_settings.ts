@@ -92,8 +92,7 @@ export class SavedSettings {
         const text = `Cannot lower ${flag} without confirmation: after a restart, ${loss}`;
         throw new SkyringError("conflict", text, { data: { needs: "confirmation" } });
       }
-      const bytes = new TextEncoder().encode(`${JSON.stringify(saved, null, 2)}\n`);
-      await writeDurably(this.#path, bytes, { mode: 0o600 });
+      await writeDurably(this.#path, `${JSON.stringify(saved, null, 2)}\n`);
       this.#saved = saved;
       if (!setting.needsRestart) this.#active = { ...this.#active, [flag]: saved[flag] };
       this.#log.info("setting_saved", { flag, value });

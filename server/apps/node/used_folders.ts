@@ -69,7 +69,7 @@ export async function noteUsedFolder(config: Settings): Promise<void> {
   const text = `${data}\n${isAtHome ? sameDisk : ownDisk}\n`;
   if (new TextDecoder().decode(await readIfThere(note)) === text) return;
   await Deno.mkdir(dirname(note), { recursive: true });
-  await writeDurably(note, new TextEncoder().encode(text), { mode: 0o600 });
+  await writeDurably(note, text);
 }
 
 /** Numbers of devices change at a boot, so only two of the same moment can be compared. */

@@ -4,6 +4,7 @@
 import * as v from "valibot";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { holderOf } from "../../platform/disk/folder_lock.ts";
+import { parseJsonAs } from "../../platform/work/json.ts";
 import type { Service, ServiceManager } from "./service_manager.ts";
 import { type Account, errorsAs } from "./this_machine.ts";
 
@@ -53,10 +54,8 @@ export function lastErrorIn(log: string, isOwnOnly = false): string | undefined 
   // The setup prints the version before each start.
   const lines = log.split(/\r?\n/).filter((line) => !/^(?:skyring \d\S*)?\s*$/.test(line));
   const errors = lines.flatMap((line) => {
-    const logged = v.safeParse(failureLine, jsonIn(line));
-    if (logged.success) {
-      return [logged.output.error.replace(/^\w+: /, "").replace(/\s*\n\s*/g, " ")];
-    }
+    const logged = parseJsonAs(failureLine, line);
+    if (logged) return [logged.error.replace(/^\w+: /, "").replace(/\s*\n\s*/g, " ")];
     return /^skyring: (Cannot .*)/.exec(line)?.[1] ?? [];
   });
   return errors.at(-1) ?? (isOwnOnly ? undefined : lines.at(-1));
@@ -75,12 +74,4 @@ async function faultOfLogin({ service, account }: Start): Promise<string | undef
     environment: { ...service.environment, ...service.secrets },
   });
   return errors === undefined ? undefined : lastErrorIn(errors) ?? "its pool is not responding";
-}
-
-function jsonIn(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined; // a plain line
-  }
 }

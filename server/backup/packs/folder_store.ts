@@ -40,7 +40,7 @@ export function folderStore(folder: string, pace: Pace | undefined): ObjectStore
       const path = join(folder, name);
       await pace?.(bytes.length);
       await makeFolder(dirname(path), folder);
-      await writeDurably(path, bytes, { mode: 0o600 }).finally(() => removeIfThere(`${path}.new`));
+      await writeDurably(path, bytes).finally(() => removeIfThere(`${path}.new`));
       return { name, bytes: bytes.length, writtenAt: Date.now() };
     },
     async remove({ name }) {

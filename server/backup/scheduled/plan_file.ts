@@ -159,7 +159,7 @@ export class PlanFile {
       if (json === JSON.stringify(this.#state)) return;
       await Deno.mkdir(this.folder, { recursive: true, mode: 0o700 });
       const path = join(this.folder, "plans.json");
-      await writeDurably(path, new TextEncoder().encode(json), { mode: 0o600 });
+      await writeDurably(path, json);
       await flushNames([this.folder]);
       this.#state = state;
     } finally {

@@ -1,10 +1,10 @@
 // Tests a backup target before it is saved, and explains what is wrong with it.
 
 import { randomBytes } from "node:crypto";
-import { basename, dirname, join, resolve, sep } from "node:path";
+import { dirname, join, resolve, sep } from "node:path";
 import { hasCode } from "../../../shared/base/errors.ts";
 import { sinceText } from "../../../shared/base/words.ts";
-import { namesIn, statIfThere } from "../../platform/disk/durable_file.ts";
+import { namesIn, realPathOf, statIfThere } from "../../platform/disk/durable_file.ts";
 import { isPlainBackup } from "../backup_folder.ts";
 import { isEncryptedFolder } from "../backup_target.ts";
 import { misuse } from "../../command/cli_failure.ts";
@@ -44,12 +44,6 @@ export async function allowedPath(path: string, allowed: string | undefined): Pr
 
 function isInside(inner: string, outer: string): boolean {
   return join(inner, sep).startsWith(join(outer, sep));
-}
-
-/** Follows the links in a path whose last parts may not exist yet. */
-async function realPathOf(path: string): Promise<string> {
-  if (await statIfThere(path)) return await Deno.realPath(path);
-  return join(await realPathOf(dirname(path)), basename(path));
 }
 
 /** Checks that a folder is writable. @returns warnings for the admin */

@@ -121,7 +121,7 @@ export class SummaryFile {
     file.writeUInt32LE(head.length, 4);
     file.writeUInt32LE(crc32(file.subarray(4)), 0);
     try {
-      await writeDurably(this.#path, file, { mode: 0o600 });
+      await writeDurably(this.#path, file);
       const opened = await Deno.open(this.#path, { append: true });
       this.#open = { file: opened, stateBytes: file.length, bytes: file.length };
     } catch {

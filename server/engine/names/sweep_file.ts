@@ -7,6 +7,7 @@ import * as v from "valibot";
 import { asNodeId } from "../../../shared/base/ids.ts";
 import { readIfThere, writeDurably } from "../../platform/disk/durable_file.ts";
 import type { LastRun } from "../../platform/disk/last_run.ts";
+import { parseJsonAs } from "../../platform/work/json.ts";
 import type { RegisterHead } from "../cluster/consensus/written_rows.ts";
 
 const ballot = v.tuple([
@@ -41,11 +42,9 @@ export async function openSweepFile(
   },
 ): Promise<SweepFile> {
   const path = join(folder, "sweep.json");
-  const text = new TextDecoder().decode(await readIfThere(path));
-  const read = v.safeParse(v.pipe(v.string(), v.parseJson(), fileSchema), text);
+  const saved = parseJsonAs(fileSchema, await readIfThere(path));
   return {
-    rows: read.success && read.output.run === last?.run ? read.output.rows : undefined,
-    write: (rows) =>
-      writeDurably(path, new TextEncoder().encode(JSON.stringify({ run, rows })), { mode: 0o600 }),
+    rows: saved && saved.run === last?.run ? saved.rows : undefined,
+    write: (rows) => writeDurably(path, JSON.stringify({ run, rows })),
   };
 }

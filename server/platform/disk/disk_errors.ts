@@ -79,3 +79,13 @@ function hasCode(thrown: unknown, codes: readonly string[]): boolean {
   if (!(thrown instanceof Error) || !("code" in thrown)) return false;
   return codes.some((code) => code === thrown.code);
 }
+
+/** Runs a synchronous file operation; undefined if its path does not exist. @throws other errors */
+export function ifExists<Result>(operation: () => Result): Result | undefined {
+  try {
+    return operation();
+  } catch (thrown) {
+    if (thrown instanceof Deno.errors.NotFound) return undefined;
+    throw thrown;
+  }
+}

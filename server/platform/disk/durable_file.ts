@@ -1,18 +1,19 @@
 // Writes small files that are complete after any crash. The new file is written beside the old one,
 // synced and renamed, and the folder is synced. Readers see the old or the new bytes, never a mix.
 
-import { dirname } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { MiB } from "../../../shared/base/limits.ts";
-import { isDiskFull, isMissingFile } from "./disk_errors.ts";
+import { ifExists, isDiskFull, isMissingFile } from "./disk_errors.ts";
 import { diskFailure } from "./disk_failure.ts";
 import { syncFile, syncFolder, whenReleased } from "../work/system.ts";
 
-/** Replaces a file safely; `mode` as in chmod. @throws {SkyringError} disk_failed */
+/** Replaces a file safely. It is private by default. @throws {SkyringError} disk_failed */
 export async function writeDurably(
   path: string,
-  bytes: Uint8Array,
-  options: { readonly mode: number },
+  content: Uint8Array | string,
+  options: { readonly mode: number } = { mode: 0o600 },
 ): Promise<void> {
+  const bytes = typeof content === "string" ? new TextEncoder().encode(content) : content;
   const temporary = `${path}.new`;
   try {
     await removeIfThere(temporary);
@@ -74,6 +75,12 @@ export async function statIfThere(path: string): Promise<Deno.FileInfo | undefin
   }
 }
 
+/** Resolves symbolic links in a path whose last parts need not exist yet. @throws disk errors */
+export async function realPathOf(path: string): Promise<string> {
+  if (await statIfThere(path)) return await Deno.realPath(path);
+  return join(await realPathOf(dirname(path)), basename(path));
+}
+
 /** Removes a file; false when there is none. @throws other disk errors */
 export async function removeIfThere(
   path: string,
@@ -90,12 +97,7 @@ export async function removeIfThere(
 
 /** The names in a folder; none when it does not exist. @throws other disk errors */
 export function namesIn(folder: string): string[] {
-  try {
-    return [...Deno.readDirSync(folder)].map(({ name }) => name);
-  } catch (thrown) {
-    if (thrown instanceof Deno.errors.NotFound) return [];
-    throw thrown;
-  }
+  return ifExists(() => [...Deno.readDirSync(folder)].map(({ name }) => name)) ?? [];
 }
 
 /** Reads exactly this many bytes, with zeros where the file ends early. @throws disk errors */

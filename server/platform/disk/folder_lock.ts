@@ -8,6 +8,7 @@ import { basename, join } from "node:path";
 import * as v from "valibot";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
+import { parseJsonAs } from "../work/json.ts";
 import { usedNotesFolder } from "./used_notes.ts";
 import { isDiskFull } from "./disk_errors.ts";
 import { explainDiskError } from "./disk_failure.ts";
@@ -83,7 +84,7 @@ export async function tryLockFolder(folder: string): Promise<FolderLock | undefi
     folder,
     publish: (info) => {
       const text = JSON.stringify(info, undefined, 2) + "\n";
-      return writeDurably(join(folder, infoFile), new TextEncoder().encode(text), { mode: 0o600 });
+      return writeDurably(join(folder, infoFile), text);
     },
     release: async () => {
       if (!held) return;
@@ -224,13 +225,7 @@ async function remedyOf(folder: string, error: unknown): Promise<string | undefi
 
 async function readInfo(folder: string): Promise<FolderInfo | undefined> {
   const bytes = await readIfThere(join(folder, infoFile));
-  if (!bytes) return undefined;
-  try {
-    return v.parse(infoSchema, JSON.parse(new TextDecoder().decode(bytes)));
-  } catch (error) {
-    if (error instanceof SyntaxError || error instanceof v.ValiError) return undefined;
-    throw error;
-  }
+  return parseJsonAs(infoSchema, bytes);
 }
 
 async function removeInfo(folder: string): Promise<void> {

@@ -107,7 +107,7 @@ async function save(folder: string, identity: Identity): Promise<void> {
     boot: identity.boot,
   };
   const text = JSON.stringify(content, undefined, 2) + "\n";
-  await writeDurably(join(folder, identityFile), fromString(text), { mode: 0o600 });
+  await writeDurably(join(folder, identityFile), text);
 }
 
 function parseIdentity(bytes: Uint8Array, path: string): { key: PrivateKey; boot: number } {

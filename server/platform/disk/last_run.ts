@@ -15,6 +15,7 @@
 
 import { join } from "node:path";
 import * as v from "valibot";
+import { parseJsonAs } from "../work/json.ts";
 import { readIfThere, writeDurably } from "./durable_file.ts";
 import { databaseFile } from "./renewal.ts";
 
@@ -80,16 +81,12 @@ function bootTime(now: number): number | null {
 /** The note of a folder; "unreadable" if it is damaged. @throws {SkyringError} disk_failed */
 export async function readRunNote(folder: string): Promise<RunNote | "unreadable" | undefined> {
   const bytes = await readIfThere(join(folder, lastRunFile));
-  if (bytes === undefined) return undefined;
-  const text = new TextDecoder().decode(bytes);
-  const note = v.safeParse(v.pipe(v.string(), v.parseJson(), noteSchema), text);
-  return note.success ? note.output : "unreadable";
+  return bytes && (parseJsonAs(noteSchema, bytes) ?? "unreadable");
 }
 
 /** Replaces the note. @throws {SkyringError} disk_failed */
 export function writeRunNote(folder: string, note: RunNote): Promise<void> {
-  const bytes = new TextEncoder().encode(`${JSON.stringify(note)}\n`);
-  return writeDurably(join(folder, lastRunFile), bytes, { mode: 0o600 });
+  return writeDurably(join(folder, lastRunFile), `${JSON.stringify(note)}\n`);
 }
 
 /** Notes damage at once, since the process ends next. It never throws. */

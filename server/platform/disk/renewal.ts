@@ -7,6 +7,7 @@
 
 import { join } from "node:path";
 import * as v from "valibot";
+import { parseJsonAs } from "../work/json.ts";
 import { readIfThere, removeIfThere, statIfThere, writeDurably } from "./durable_file.ts";
 import { diskFailure } from "./disk_failure.ts";
 import { syncFolder } from "../work/system.ts";
@@ -61,15 +62,11 @@ export async function endRenewal(folder: string): Promise<void> {
 
 async function readMark(folder: string): Promise<Mark | undefined> {
   const bytes = await readIfThere(join(folder, renewingFile));
-  if (bytes === undefined) return undefined;
-  const text = new TextDecoder().decode(bytes);
-  const mark = v.safeParse(v.pipe(v.string(), v.parseJson(), markSchema), text);
-  return mark.success ? mark.output : { kept: "damaged", moved: true };
+  return bytes && (parseJsonAs(markSchema, bytes) ?? { kept: "damaged", moved: true });
 }
 
 function writeMark(folder: string, mark: Mark): Promise<void> {
-  const bytes = new TextEncoder().encode(`${JSON.stringify(mark)}\n`);
-  return writeDurably(join(folder, renewingFile), bytes, { mode: 0o600 });
+  return writeDurably(join(folder, renewingFile), `${JSON.stringify(mark)}\n`);
 }
 
 async function moveAside(folder: string, kept: string): Promise<void> {

@@ -29,8 +29,7 @@ export async function readSecret(folder: string, name: SecretName): Promise<stri
 
 /** Stores a text on disk, readable by its owner only. @throws {SkyringError} disk_failed */
 export async function writeSecret(folder: string, name: SecretName, text: string): Promise<void> {
-  const bytes = new TextEncoder().encode(`${text}\n`);
-  await writeDurably(join(folder, name), bytes, { mode: 0o600 });
+  await writeDurably(join(folder, name), `${text}\n`);
 }
 
 /** The stored text. If there is none, it is made and stored, and `made` is true. */

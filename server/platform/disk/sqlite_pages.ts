@@ -7,6 +7,7 @@
 // skipped, because they hold rows that were deleted.
 // Source: https://sqlite.org/fileformat2.html
 
+import { ifExists } from "./disk_errors.ts";
 import { readAt } from "./durable_file.ts";
 
 /** A column. Integers beyond 2^53 lose their last digits. */
@@ -42,7 +43,7 @@ const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 /** Every readable row of the database at `path`. @throws system errors when it cannot be opened */
 export function* rowsOfPages(path: string, counted: PageCount): Generator<readonly Column[]> {
   using file = Deno.openSync(path);
-  using log = openIfThere(`${path}-wal`);
+  using log = ifExists(() => Deno.openSync(`${path}-wal`));
   const pages = pagesOf(file, log);
   markFreePages(pages);
   const free = pages.known.slice();
@@ -56,15 +57,6 @@ export function* rowsOfPages(path: string, counted: PageCount): Generator<readon
   counted.pages = pages.count;
   const unknown = pages.known.subarray(1).reduce((sum, known) => sum + 1 - known, 0);
   counted.bad = Math.min(pages.count, unknown + torn);
-}
-
-function openIfThere(path: string): Deno.FsFile | undefined {
-  try {
-    return Deno.openSync(path);
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return undefined;
-    throw error;
-  }
 }
 
 function viewAt(file: Deno.FsFile, offset: number, length: number): DataView {

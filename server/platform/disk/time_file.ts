@@ -18,7 +18,7 @@ export async function openTimeFile(path: string): Promise<TimeFile> {
   const write = async (at: number) => {
     const text = `${new Date(at).toISOString()}\n`;
     try {
-      await writeDurably(path, new TextEncoder().encode(text), { mode: 0o600 });
+      await writeDurably(path, text);
     } catch (error) {
       if (!(error instanceof SkyringError)) throw error;
     }

@@ -20,6 +20,7 @@ import {
 } from "../../../shared/team/computers/shares.ts";
 import { hexId } from "../../../shared/team/computers/sync_report.ts";
 import { CliFailure, exitCodes } from "../../command/cli_failure.ts";
+import { parseJsonAs } from "../../platform/work/json.ts";
 import { infoAt, isAbsence } from "../../transfer/local/local_entry.ts";
 import { replaceText } from "../../transfer/local/local_files.ts";
 import { identityOf } from "../sync_state.ts";
@@ -108,8 +109,8 @@ export function openView(root: string, user: ViewState["user"]): ViewState {
 /** Reads the state file of `sync --all` from disk. @throws {CliFailure} if missing or damaged */
 export function readView(root: string): ViewState {
   const text = readIfThere(join(root, stateName));
-  const read = v.safeParse(v.pipe(v.string(), v.parseJson(), stateShape), text);
-  if (read.success) return read.output;
+  const state = parseJsonAs(stateShape, text);
+  if (state) return state;
   const why = text === undefined
     ? "it was replaced or unmounted; mount it again, or restart sync"
     : `its ${stateName} is damaged; delete that file to download the shared folders again`;

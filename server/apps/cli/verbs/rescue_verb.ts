@@ -1,7 +1,7 @@
 // `rescue`: copies the files out of data folders or backups, without a pool and without changing
 // them. It checks every byte, and names what is missing.
 
-import { basename, dirname, join, resolve, sep } from "node:path";
+import { join, resolve, sep } from "node:path";
 import { setImmediate as turn } from "node:timers/promises";
 import { MiB } from "../../../../shared/base/limits.ts";
 import { formatCount, formatSize } from "../../../../shared/base/units.ts";
@@ -16,7 +16,7 @@ import {
   unnamedFolder,
 } from "../../../engine/upkeep/rescue/rescued_items.ts";
 import type { Source } from "../../../engine/upkeep/rescue/salvage.ts";
-import { statIfThere } from "../../../platform/disk/durable_file.ts";
+import { realPathOf, statIfThere } from "../../../platform/disk/durable_file.ts";
 import { CliFailure, type ExitCode, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import { type Command, operandsMax, type Verb } from "../../../command/command.ts";
 import { type Progress, startProgress } from "../../../command/progress.ts";
@@ -220,11 +220,6 @@ async function outputOf(
 function sourceOf({ args: { operands, flags }, userFolder }: Command): string {
   const sources = operands.map((operand) => resolve(userFolder, operand)).sort();
   return JSON.stringify([sources, flags.get("at"), flags.get("folder")]);
-}
-
-async function realPathOf(path: string): Promise<string> {
-  if (await statIfThere(path) !== undefined) return await Deno.realPath(path);
-  return join(await realPathOf(dirname(path)), basename(path));
 }
 
 function tellSources(

@@ -6,7 +6,6 @@ import { createPrivateKey, type X509Certificate } from "node:crypto";
 import * as v from "valibot";
 import { tlsPairShape } from "../../../../shared/api/certificate_answers.ts";
 import { backoffMs } from "../../../../shared/base/backoff.ts";
-import { utf8Of } from "../../../../shared/base/bytes.ts";
 import { messageOf } from "../../../../shared/base/errors.ts";
 import { nearExpiry, type Validity } from "../../../../shared/access/https/renewal.ts";
 import { readIfThere, writeDurably } from "../../../platform/disk/durable_file.ts";
@@ -167,7 +166,7 @@ export class ManagedCertificate {
     this.#use(cached);
     const until = new Date(validityOf(pair.cert).to).toISOString();
     log.info("certificate_renewed", { names, until });
-    await writeDurably(cachePath, utf8Of(JSON.stringify(cached)), { mode: 0o600 })
+    await writeDurably(cachePath, JSON.stringify(cached))
       .catch((error) => log.warn("certificate_not_cached", { error }));
   }
 

@@ -39,7 +39,7 @@ const blockPart = /^(?:segments|quarantine|staging|reserve|checked|imported|\d{6
 /** Marks the folder: its node `id` has left. Durable once resolved. @throws {SkyringError} */
 export async function markDeparted(folder: string, id: string): Promise<void> {
   const text = `${JSON.stringify({ version: 1, left: id })}\n`;
-  await writeDurably(join(folder, markFile), new TextEncoder().encode(text), { mode: 0o600 });
+  await writeDurably(join(folder, markFile), text);
 }
 
 /** Whether a folder is marked. @throws {SkyringError} disk_failed */

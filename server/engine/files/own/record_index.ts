@@ -8,6 +8,7 @@ import { decodeCurrent } from "../../../../shared/files/file_entry.ts";
 import type { CatalogEntry } from "../../../../shared/names/catalog_entry.ts";
 import { valueHeader } from "../../../../shared/names/own_names.ts";
 import { compareAsListed } from "../../../../shared/access/people/rights.ts";
+import { parseJsonAs } from "../../../platform/work/json.ts";
 import { knownOf } from "../file_info.ts";
 import type { Catalog } from "../../names/catalog.ts";
 
@@ -183,9 +184,7 @@ export function parseOwnRecord<Value>(
   { shape }: IndexedKind<Value>,
   body: Uint8Array,
 ): Value | undefined {
-  const json = decodeCurrent(body)?.headers?.[valueHeader] ?? "{}";
-  const parsed = v.safeParse(v.pipe(v.string(), v.parseJson(), shape), json);
-  return parsed.success ? parsed.output : undefined;
+  return parseJsonAs(shape, decodeCurrent(body)?.headers?.[valueHeader] ?? "{}");
 }
 
 function compare(one: Posting, other: Posting): number {

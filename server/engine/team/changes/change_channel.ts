@@ -6,6 +6,7 @@ import { utf8Of } from "../../../../shared/base/bytes.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import type { NodeId } from "../../../../shared/base/ids.ts";
 import type { Channel, ChannelLimits } from "../../../platform/net/network.ts";
+import { parseJsonAs } from "../../../platform/work/json.ts";
 import {
   type ChangeSourcePorts,
   readChanges,
@@ -56,8 +57,7 @@ function encode(message: SourceRequest | v.InferOutput<typeof reply>): Uint8Arra
 }
 
 function decode<Message>(schema: v.GenericSchema<unknown, Message>, bytes: Uint8Array): Message {
-  const json = v.pipe(v.string(), v.parseJson(), schema);
-  const parsed = v.safeParse(json, new TextDecoder().decode(bytes));
-  if (parsed.success) return parsed.output;
+  const message = parseJsonAs(schema, bytes);
+  if (message !== undefined) return message;
   throw new SkyringError("bad_message", "Cannot read changes: a peer sent a malformed message");
 }

@@ -18,6 +18,7 @@ import type { NodeId } from "../../../../shared/base/ids.ts";
 import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
 import { readIfThere, writeDurably } from "../../../platform/disk/durable_file.ts";
 import { poolTokenFile, writeSecret } from "../../../platform/disk/secret_file.ts";
+import { parseJsonAs } from "../../../platform/work/json.ts";
 import type { Log } from "../../../platform/work/log.ts";
 
 const endedMax = 100;
@@ -164,8 +165,7 @@ export class AdminTokens {
     const { folder } = this.#options;
     const state = { ...next, own: hashOf(own) };
     if (own !== this.#own) await writeSecret(folder, "token", own);
-    const bytes = new TextEncoder().encode(`${JSON.stringify(state)}\n`);
-    await writeDurably(join(folder, poolTokenFile), bytes, { mode: 0o600 });
+    await writeDurably(join(folder, poolTokenFile), `${JSON.stringify(state)}\n`);
     [this.#state, this.#own] = [state, own];
   }
 
@@ -177,9 +177,8 @@ export class AdminTokens {
 async function readState({ folder, log }: AdminTokenOptions): Promise<State | undefined> {
   const bytes = await readIfThere(join(folder, poolTokenFile));
   if (bytes === undefined) return undefined;
-  const text = new TextDecoder().decode(bytes);
-  const read = v.safeParse(v.pipe(v.string(), v.parseJson(), stateShape), text);
-  if (read.success) return read.output;
+  const state = parseJsonAs(stateShape, bytes);
+  if (state) return state;
   log.warn("pool_token_unreadable", {
     next: "this node will get the admin token from the other nodes",
   });

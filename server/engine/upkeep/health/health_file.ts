@@ -63,7 +63,7 @@ export async function openHealthFile(
   const write = async () => {
     const text = JSON.stringify(memory);
     if (text === onDisk) return;
-    await writeDurably(path, new TextEncoder().encode(text), { mode: 0o600 });
+    await writeDurably(path, text);
     onDisk = text;
   };
   return {

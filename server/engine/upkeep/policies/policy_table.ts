@@ -1,7 +1,6 @@
 // The policies as this node's catalog has them, in memory. Every write asks for one, so a lookup
 // reads no record.
 
-import * as v from "valibot";
 import { erasureFeature } from "../../../../shared/base/version.ts";
 import { decodeCurrent } from "../../../../shared/files/file_entry.ts";
 import { valueHeader } from "../../../../shared/names/own_names.ts";
@@ -12,6 +11,7 @@ import {
   policyRecords,
   type PolicyTable,
 } from "../../../../shared/upkeep/policies/policy.ts";
+import { parseJsonAs } from "../../../platform/work/json.ts";
 import type { FormRules } from "../../files/file_forms.ts";
 import type { Catalog } from "../../names/catalog.ts";
 
@@ -20,8 +20,6 @@ export interface KnownPolicies extends FormRules {
   /** It is the same object until a policy changes. */
   table(): PolicyTable;
 }
-
-const stored = v.pipe(v.string(), v.parseJson(), policyRecords.shape);
 
 /** Follows the policies in a catalog. */
 export function knownPolicies(
@@ -40,8 +38,8 @@ export function knownPolicies(
     const entries = catalog.names("file", { prefix, after: undefined, limit: 10 * policiesMax });
     return new Map(entries.flatMap(({ value }): [string, Policy][] => {
       const json = decodeCurrent(value.body)?.headers?.[valueHeader];
-      const { success, output } = v.safeParse(stored, json);
-      return success ? [[output.folder, output]] : [];
+      const policy = parseJsonAs(policyRecords.shape, json);
+      return policy ? [[policy.folder, policy]] : [];
     }));
   };
   const table = (): PolicyTable => {

@@ -11,6 +11,7 @@ import * as v from "valibot";
 import { formatCount, formatSize } from "../../../../shared/base/units.ts";
 import type { Database } from "../../../platform/disk/database.ts";
 import { readIfThere, writeDurably } from "../../../platform/disk/durable_file.ts";
+import { parseJsonAs } from "../../../platform/work/json.ts";
 import type { Log } from "../../../platform/work/log.ts";
 import { countKeptSince, readCatalogLineage } from "../../names/catalog_table.ts";
 import { shellWord } from "../../../../shared/base/shell.ts";
@@ -172,18 +173,14 @@ async function hasLost(
 async function stateAtStart(path: string, options: BrakeOptions): Promise<State> {
   const { node, rebuilt, renewed } = options;
   const bytes = await readIfThere(path);
-  const text = new TextDecoder().decode(bytes);
-  const read = v.safeParse(v.pipe(v.string(), v.parseJson(), stateSchema), text);
   const isFirst = bytes === undefined && !renewed;
-  const found = read.success
-    ? read.output
-    : { node: isFirst ? node : "", lineage: "", records: 0, at: 0, rebuilt: false };
+  const found = parseJsonAs(stateSchema, bytes) ??
+    { node: isFirst ? node : "", lineage: "", records: 0, at: 0, rebuilt: false };
   const state = { ...found, rebuilt: found.rebuilt || rebuilt };
   if (rebuilt || renewed) await write(path, state);
   return state;
 }
 
 function write(path: string, state: State): Promise<void> {
-  const bytes = new TextEncoder().encode(`${JSON.stringify(state)}\n`);
-  return writeDurably(path, bytes, { mode: 0o600 });
+  return writeDurably(path, `${JSON.stringify(state)}\n`);
 }

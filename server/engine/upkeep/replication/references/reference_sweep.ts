@@ -23,6 +23,7 @@ import {
   leafOfPoint,
 } from "../../../../../shared/upkeep/replication/covered_ranges.ts";
 import { checkRestMs } from "../../../../../shared/upkeep/replication/upkeep_rates.ts";
+import { parseJsonAs } from "../../../../platform/work/json.ts";
 import type { Log } from "../../../../platform/work/log.ts";
 import type { StepReport, Workers } from "../../../../platform/work/workers.ts";
 import type { Catalog } from "../../../names/catalog.ts";
@@ -265,17 +266,14 @@ export class ReferenceSweep implements WantedView {
     this.#comparedTo = 0;
     const fault = await references.rows.open();
     if (fault !== undefined) log.warn("references_rebuilt", { error: fault });
-    const text = new TextDecoder().decode(references.rows.saved("state"));
-    const read = v.safeParse(v.pipe(v.string(), v.parseJson(), stateSchema), text);
-    const isOurs = read.success && read.output.node === identity.id &&
-      [identity.boot - 1, identity.boot].includes(read.output.boot);
+    const saved = parseJsonAs(stateSchema, references.rows.saved("state"));
+    const isOurs = saved?.node === identity.id &&
+      [identity.boot - 1, identity.boot].includes(saved.boot);
     const ranges = isOurs ? references.rows.saved("ranges") : undefined;
     this.#covered = ranges && new CoveredRanges(ranges);
-    this.#state = isOurs
-      ? { ...read.output, boot: identity.boot, keepVersionsMs }
-      : this.#newState();
+    this.#state = isOurs ? { ...saved, boot: identity.boot, keepVersionsMs } : this.#newState();
     // Versions whose time was over may count again.
-    if (read.success && read.output.keepVersionsMs < keepVersionsMs) this.request();
+    if (saved && saved.keepVersionsMs < keepVersionsMs) this.request();
     references.load({ isTrusted: isOurs && missingAtStart === 0 });
     this.#feed.load();
     // A node starts again when its clock is set far back.
