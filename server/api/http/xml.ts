@@ -2,6 +2,7 @@
 // document with a DTD is refused, so there are no entities but the five of XML itself.
 // Source: XML 1.0; Namespaces in XML 1.0
 
+import { Buffer } from "node:buffer";
 import {
   xmlAttributesMax,
   xmlDepthMax,
@@ -15,7 +16,7 @@ export const unreadXmlReason = "it is malformed, has a DTD, or exceeds a limit "
 /** Answers repeat the namespace of each element. */
 const spaceCharactersMax = 256;
 const xmlSpace = "http://www.w3.org/XML/1998/namespace";
-const entities = new Map(Object.entries({ amp: "&", lt: "<", gt: ">", quot: '"', apos: "'" }));
+const entities = Object.entries({ amp: "&", lt: "<", gt: ">", quot: '"', apos: "'" });
 
 /** An element with text; nothing when the value is undefined. @throws never */
 export function text(name: string, value: string | number | boolean | undefined): string {
@@ -88,7 +89,7 @@ const tokens = [
     .raw`<(\/?)(${tagName})((?:\s+${tagName}\s*=\s*(?:${quoted})){0,${xmlAttributesMax}})\s*(\/?)>`,
   "[^<]+",
 ].join("|");
-const characterReference = /^#(?:\d{1,7}|x[0-9a-f]{1,6})$/i;
+const invalidEntity = /&(?!(?:amp|lt|gt|quot|apos|#\d{1,7}|#[xX][\da-fA-F]{1,6});)/;
 const attributeToken = new RegExp(String.raw`(${tagName})\s*=\s*(${quoted})`, "gu");
 
 /** Reads a document. @returns its root; undefined when it is malformed @throws never */
@@ -127,7 +128,8 @@ export function parseXml(source: string): Element | undefined {
 }
 
 function emptyElement(of: Pick<OpenElement, "tag" | "spaces"> & Partial<Element>): OpenElement {
-  return { space: "", name: "", attributes: [], ...of, nodes: [], children: [], text: "" };
+  const { tag, spaces, space = "", name = "", attributes = [] } = of;
+  return { tag, spaces, space, name, attributes, nodes: [], children: [], text: "" };
 }
 
 /** An element with its names resolved; undefined when one has an unknown prefix. */
@@ -136,7 +138,8 @@ function openTag(
   attributes: string,
   outer: Spaces,
 ): OpenElement | undefined {
-  const pairs = [...attributes.matchAll(attributeToken)].map(([, name = "", value = ""]) => ({
+  const matches = attributes === "" ? [] : [...attributes.matchAll(attributeToken)];
+  const pairs = matches.map(([, name = "", value = ""]) => ({
     name,
     value: unescaped(value.slice(1, -1).replace(/[\t\n\r]/g, " ")),
   }));
@@ -181,27 +184,39 @@ function resolved(name: string, spaces: Spaces): XmlName | undefined {
 }
 
 /**
- * Decodes entities; undefined at the first invalid one. String.replace() cannot stop there, and
- * collects all matches first, which takes 500 MiB for 4 MB of ampersands.
+ * Decodes entities; undefined if one is invalid. A request can contain a million, so this creates
+ * no string for each, as String.replace() would.
  */
 function unescaped(value: string): string | undefined {
-  const pieces: string[] = [];
-  let read = 0;
-  for (let start = value.indexOf("&"); start >= 0; start = value.indexOf("&", read)) {
-    const end = value.indexOf(";", start);
-    const character = end < 0 ? undefined : decodeEntity(value.slice(start + 1, end));
-    if (character === undefined) return undefined;
-    pieces.push(value.slice(read, start) + character);
-    read = end + 1;
+  if (!value.includes("&")) return value;
+  if (invalidEntity.test(value)) return undefined;
+  const units = new Uint16Array(value.length);
+  let length = 0;
+  for (let at = 0; at < value.length; at++) {
+    let code = value.charCodeAt(at);
+    if (value[at] === "&") {
+      code = entityCodeAt(value, at + 1);
+      while (value[at] !== ";") at++;
+    }
+    if (code > 0x10ffff) return undefined;
+    // UTF-16 needs a surrogate pair for these code points.
+    if (code > 0xffff) units[length++] = 0xd7c0 + (code >> 10);
+    units[length++] = code > 0xffff ? 0xdc00 + (code & 0x3ff) : code;
   }
-  return pieces.join("") + value.slice(read);
+  return Buffer.from(units.buffer, 0, 2 * length).toString("utf16le");
 }
 
-function decodeEntity(name: string): string | undefined {
-  if (name[0] !== "#") return entities.get(name);
-  if (!characterReference.test(name)) return undefined;
-  const code = Number(`0${name.slice(1)}`);
-  return code <= 0x10ffff ? String.fromCodePoint(code) : undefined;
+/** The code point of the well-formed entity whose name begins at `at`. */
+function entityCodeAt(value: string, at: number): number {
+  if (value[at] !== "#") {
+    return entities.find((entity) => value.startsWith(entity[0], at))?.[1].charCodeAt(0) ?? 0;
+  }
+  const radix = value[at + 1] === "x" || value[at + 1] === "X" ? 16 : 10;
+  let code = 0;
+  for (at += radix === 16 ? 2 : 1; value[at] !== ";"; at++) {
+    code = code * radix + parseInt(value.charAt(at), radix);
+  }
+  return code;
 }
 
 /** An element as text that is valid inside any document. @throws never */
