@@ -216,8 +216,7 @@ class FolderWriter implements BackupWriter {
 
   async add(cid: Cid, bytes: Uint8Array): Promise<void> {
     await this.#pace?.(bytes.length);
-    const leave = await this.#turn.take(1);
-    try {
+    return await this.#turn.run(async () => {
       const open = this.#open ??= await this.#begin();
       // After a failed write, the next record takes the place of its remains.
       await open.file.seek(open.end, Deno.SeekMode.Start);
@@ -227,9 +226,7 @@ class FolderWriter implements BackupWriter {
       this.#blocks.add(cid, { path: open.path, offset, bytes: bytes.length });
       open.end = offset + bytes.length;
       if (open.end >= segmentBytesMax) await this.#end();
-    } finally {
-      leave();
-    }
+    });
   }
 
   async write({ at, pages, own, keys }: NewRun): Promise<void> {
@@ -251,8 +248,7 @@ class FolderWriter implements BackupWriter {
   }
 
   async #sync(): Promise<void> {
-    const leave = await this.#turn.take(1);
-    await this.#end().finally(leave);
+    await this.#turn.run(() => this.#end());
   }
 
   async #begin(): Promise<{ file: Deno.FsFile; path: string; end: number }> {

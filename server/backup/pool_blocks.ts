@@ -35,8 +35,7 @@ export class PoolBlocks {
       if (bytes !== undefined && matches(cid, bytes)) return bytes;
     }
     // Only the request for one block tells why the pool cannot give it.
-    const leave = await this.#singles.take();
-    try {
+    return await this.#singles.run(async () => {
       const answer = await this.#client.request("GET", `/api/blocks/${cid}`);
       const bytes = new Uint8Array(await answer.arrayBuffer());
       if (matches(cid, bytes)) return bytes;
@@ -44,9 +43,7 @@ export class PoolBlocks {
         "bad_block",
         `Cannot use block ${cid}: its content does not match its hash`,
       );
-    } finally {
-      leave();
-    }
+    });
   }
 
   async #fetchBatch(cids: readonly Cid[]): Promise<ReadonlyMap<Cid, Uint8Array>> {

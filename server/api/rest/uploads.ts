@@ -13,6 +13,7 @@ import {
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { MiB } from "../../../shared/base/limits.ts";
 import { encodeName } from "../../../shared/base/name.ts";
+import { createKeyedTurns } from "../../platform/work/keyed_turns.ts";
 import { Semaphore } from "../../platform/work/semaphore.ts";
 import { plainHeaders } from "../http/plain_headers.ts";
 import { plainRequest } from "../http/plain_request.ts";
@@ -41,28 +42,18 @@ export function routeUploads(app: App, services: Services): void {
     gives: uploadsAnswer,
     handle: async ({ req: { raw } }) => {
       const length = Math.min(batchBytesMax, contentLength(raw.headers) ?? Infinity);
-      const release = await memory.take(length);
-      try {
-        return await storeAll(raw, services);
-      } finally {
-        release();
-      }
+      return await memory.run(() => storeAll(raw, services), length);
     },
   });
 }
 
 async function storeAll(request: Request, services: Services): Promise<JsonResponse<Results>> {
   const uploads = uploadsIn(await readSmall(request, batchBytesMax));
-  const lanes = new Map<string, Promise<unknown>>();
-  const results: Promise<Results["items"][number]>[] = [];
-  for (const upload of uploads) {
-    // Files of one name are stored in order.
-    const lane = upload.name.normalize("NFC");
-    const store = () => resultOf(upload, { request, services });
-    const result = lanes.get(lane)?.then(store) ?? store();
-    lanes.set(lane, result);
-    results.push(result);
-  }
+  // Files of one name are stored in order.
+  const turns = createKeyedTurns<string>();
+  const results = uploads.map((upload) =>
+    turns.run(upload.name.normalize("NFC"), () => resultOf(upload, { request, services }))
+  );
   // A bug fails the request, but only when nothing of it runs any more.
   await Promise.allSettled(results);
   return jsonResponse({ items: await Promise.all(results) });

@@ -2,6 +2,7 @@
 // that stays silent. So, as in S3, the status 200 and white space go ahead, and the document
 // follows. It may then be an error: clients know that of these operations.
 
+import { within } from "../../platform/work/until_aborted.ts";
 import { streamOf } from "../http/responses.ts";
 import { asS3Error, errorAnswer } from "./s3_answers.ts";
 
@@ -13,7 +14,7 @@ export async function keptAlive(
   answer: Promise<Response>,
   { silenceMs = silenceMsMax }: { readonly silenceMs?: number } = {},
 ): Promise<Response> {
-  const early = await soon(answer, silenceMs);
+  const early = await within(answer, silenceMs);
   if (early !== undefined) return early;
   const late = answer.catch((thrown) => {
     const error = asS3Error(thrown);
@@ -25,18 +26,8 @@ export async function keptAlive(
   async function* bytes(): AsyncGenerator<Uint8Array, void, void> {
     const encoder = new TextEncoder();
     yield encoder.encode('<?xml version="1.0" encoding="UTF-8"?>\n');
-    while (await soon(late, silenceMs) === undefined) yield encoder.encode(" ");
+    while (await within(late, silenceMs) === undefined) yield encoder.encode(" ");
     yield encoder.encode((await (await late).text()).replace(declaration, ""));
   }
   return new Response(streamOf(bytes()), { headers: { "content-type": "application/xml" } });
-}
-
-async function soon(answer: Promise<Response>, ms: number): Promise<Response | undefined> {
-  const over = Promise.withResolvers<undefined>();
-  const timer = setTimeout(() => over.resolve(undefined), ms);
-  try {
-    return await Promise.race([answer, over.promise]);
-  } finally {
-    clearTimeout(timer);
-  }
 }

@@ -11,6 +11,7 @@ import { waitFor } from "../../../shared/peer/wait.ts";
 import { removeIfThere } from "../../platform/disk/durable_file.ts";
 import { holderOf, holdersIn, isHeld } from "../../platform/disk/folder_lock.ts";
 import { localUrl } from "../../platform/net/http_address.ts";
+import { Semaphore } from "../../platform/work/semaphore.ts";
 import type { Config } from "../launch/config.ts";
 import { nodeRights } from "../launch/permissions.ts";
 import { homeFolder, partArguments, programFolder } from "../../platform/program/program.ts";
@@ -152,12 +153,9 @@ interface Room {
 function changesOf(
   { options, slots, launch, changed }: Room,
 ): Pick<Cluster, "add" | "start" | "stop" | "kill" | "pause" | "resume" | "remove"> {
-  let turn: Promise<unknown> = Promise.resolve();
-  const inTurn = <T>(change: () => T | Promise<T>): Promise<T> => {
-    const next = turn.then(change).finally(changed);
-    turn = next.catch(() => undefined); // the caller of this change gets the error
-    return next;
-  };
+  const turns = new Semaphore(() => 1);
+  const inTurn = <T>(change: () => T | Promise<T>): Promise<T> =>
+    turns.run(change).finally(changed);
   const need = (name: string): Slot => {
     const slot = slots.get(name);
     if (slot !== undefined) return slot;

@@ -83,8 +83,7 @@ export class SavedSettings {
       const why = setting ? `it is set by ${setting.origin}` : "set it on the node's machine";
       throw new SkyringError("forbidden", `Cannot change ${flag} here: ${why}`);
     }
-    const release = await this.#turn.take();
-    try {
+    return await this.#turn.run(async () => {
       const saved = { ...this.#saved, [flag]: value || undefined };
       const next = this.#configWith({ ...this.#active, [flag]: saved[flag] });
       const loss = isConfirmed ? undefined : describeLoss(this.config(), next);
@@ -97,9 +96,7 @@ export class SavedSettings {
       if (!setting.needsRestart) this.#active = { ...this.#active, [flag]: saved[flag] };
       this.#log.info("setting_saved", { flag, value });
       this.#log.setLevel(next.logLevel);
-    } finally {
-      release();
-    }
+    });
   }
 
   #configWith(saved: Saved): Config {

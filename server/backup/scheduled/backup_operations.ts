@@ -138,8 +138,7 @@ export class BackupOperations {
 
   /** Lists a folder as it was saved by one backup run, by default the newest run. */
   async browse(place: OnPlan & CallInput<"backup.browse">): Promise<CallOutput<"backup.browse">> {
-    const release = await this.#turn.take();
-    try {
+    return await this.#turn.run(async () => {
       const { backup, listing } = this.#browsed ??= {
         backup: await readBackup(await targetOf(place)),
         listing: new RunListing(),
@@ -149,9 +148,7 @@ export class BackupOperations {
         ...await listing.list(backup, { ...place, at }),
         runs: backup.runs.slice(0, runsMax),
       };
-    } finally {
-      release();
-    }
+    });
   }
 
   /** Creates ports that keep the last output lines in `lines`. */

@@ -64,8 +64,7 @@ export class BackupSetup {
   }
 
   async create(proof: CallInput<"backup.create">): Promise<void> {
-    const release = await this.#creations.take();
-    await this.#create(proof).finally(release);
+    await this.#creations.run(() => this.#create(proof));
   }
 
   async #create({ draft, key }: CallInput<"backup.create">): Promise<void> {

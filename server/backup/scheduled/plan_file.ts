@@ -152,8 +152,7 @@ export class PlanFile {
 
   async #save(edit: (state: State) => Partial<State>): Promise<void> {
     if (this.#fault) throw this.#fault;
-    const release = await this.#turn.take();
-    try {
+    return await this.#turn.run(async () => {
       const state = { ...this.#state, ...edit(this.#state) };
       const json = JSON.stringify(state);
       if (json === JSON.stringify(this.#state)) return;
@@ -162,8 +161,6 @@ export class PlanFile {
       await writeDurably(path, json);
       await flushNames([this.folder]);
       this.#state = state;
-    } finally {
-      release();
-    }
+    });
   }
 }

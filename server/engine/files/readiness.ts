@@ -3,6 +3,7 @@
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { StoreUse } from "../../../shared/blocks/block_store.ts";
 import { isGone } from "../../../shared/cluster/membership/status.ts";
+import { within } from "../../platform/work/until_aborted.ts";
 import type { Netmap } from "../cluster/membership/netmap.ts";
 import { othersVote } from "../cluster/membership/opinions.ts";
 
@@ -17,9 +18,7 @@ export async function assertRoster(netmap: Netmap, until: number): Promise<void>
   const unlisten = netmap.onEvent((event) => {
     if (event.kind === "roster" && event.roster.members.some(({ id }) => id === self)) resolve();
   });
-  const late = setTimeout(resolve, Math.max(0, until - performance.now()));
-  await joined;
-  clearTimeout(late);
+  await within(joined, Math.max(0, until - performance.now()));
   unlisten();
   if (netmap.roster() !== undefined) return;
   throw new SkyringError("not_ready", "Cannot serve files: this node has not joined a pool yet", {

@@ -1,6 +1,6 @@
 // Limits concurrent work: a semaphore, and a loop over many items.
 
-/** A counting semaphore, first come, first served. No method throws. */
+/** A counting semaphore, first come, first served. */
 export class Semaphore {
   readonly #places: () => number;
   readonly #queue: { readonly count: number; readonly start: () => void }[] = [];
@@ -34,6 +34,16 @@ export class Semaphore {
       this.#queue.push({ count, start });
       this.#startNext();
     });
+  }
+
+  /** Runs `task` while holding `count` places. @throws what the task throws */
+  async run<Result>(task: () => Result | Promise<Result>, count: number = 1): Promise<Result> {
+    const release = await this.take(count);
+    try {
+      return await task();
+    } finally {
+      release();
+    }
   }
 
   /** A caller that wants more places than exist starts when nobody else has any. */

@@ -5,6 +5,7 @@ import { Buffer } from "node:buffer";
 import { randomBytes, scrypt, timingSafeEqual } from "node:crypto";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { type Attempt, Attempts } from "../../../../shared/access/people/attempts.ts";
+import { Semaphore } from "../../../platform/work/semaphore.ts";
 
 /** 32 MiB and about 0.2 s. OWASP's Password Storage Cheat Sheet rates it as N = 2^17 with p = 1. */
 const cost = { N: 2 ** 15, r: 8, p: 3 };
@@ -23,8 +24,7 @@ export async function hashPassword(password: string): Promise<string> {
 export class PasswordChecks {
   readonly #attempts = new Attempts();
   readonly #now: () => number;
-  #last: Promise<unknown> = Promise.resolve();
-  #waiting = 0;
+  readonly #turns = new Semaphore(() => 1);
 
   constructor(now: () => number) {
     this.#now = now;
@@ -38,14 +38,11 @@ export class PasswordChecks {
     password: string,
     { stored, ...attempt }: Attempt & { readonly stored: string | undefined },
   ): Promise<boolean> {
-    if (this.#waiting >= waitingMax) {
+    if (this.#turns.held + this.#turns.waiting >= waitingMax) {
       throw new SkyringError("busy", "Cannot check the password: too many logins at once");
     }
     this.#attempts.begin(attempt, this.#now());
-    this.#waiting++;
-    const turn = this.#last.then(() => matches(password, stored));
-    this.#last = Promise.allSettled([turn]).then(() => this.#waiting--);
-    const isRight = await turn;
+    const isRight = await this.#turns.run(() => matches(password, stored));
     if (isRight) this.#attempts.succeeded(attempt);
     return isRight;
   }

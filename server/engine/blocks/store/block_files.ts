@@ -49,7 +49,7 @@ import type { Statement } from "../../../platform/disk/database.ts";
 import { isOutOfHandles, isUnreadable } from "../../../platform/disk/disk_errors.ts";
 import { explainDiskError } from "../../../platform/disk/disk_failure.ts";
 import { freeBytes, openDiskReserve, reservePath } from "../../../platform/disk/disk_space.ts";
-import { createKeyedTurns } from "./keyed_turns.ts";
+import { createKeyedTurns } from "../../../platform/work/keyed_turns.ts";
 import { readSmallBlock } from "./loose_blocks.ts";
 import { dropMissingBlocks } from "./missing_segments.ts";
 import { offsetOf, recordHeaderBytes, segmentOf } from "./segment_format.ts";

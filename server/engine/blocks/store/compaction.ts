@@ -20,7 +20,7 @@ import type { BlockSpace } from "./block_space.ts";
 import type { BufferedIndex } from "./buffered_index.ts";
 import type { Database } from "../../../platform/disk/database.ts";
 import { freeAtOnce } from "../../../platform/disk/disk_space.ts";
-import type { KeyedTurns } from "./keyed_turns.ts";
+import type { KeyedTurns } from "../../../platform/work/keyed_turns.ts";
 import { removeLooseFiles, removeLooseFolders } from "./loose_blocks.ts";
 import { offsetOf, recordHeaderBytes } from "./segment_format.ts";
 import type { SegmentWriter } from "./segment_writer.ts";

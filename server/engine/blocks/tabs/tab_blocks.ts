@@ -187,8 +187,7 @@ export class TabBlocks implements TabCopies {
 
   /** Asks one tab what it has. Only a few questions run at once. */
   async #ask(tab: Tab, cids: readonly Cid[]): Promise<void> {
-    const release = await this.#haves.take();
-    try {
+    return await this.#haves.run(async () => {
       if (!this.has(tab.id)) return;
       const options = { timeoutMs: tabHaveMs, lease: false };
       const answer = await this.#ports.exchange.have(tab.id, cids, options);
@@ -200,25 +199,20 @@ export class TabBlocks implements TabCopies {
       cids.forEach((cid, index) => {
         if (answer.held[index]) this.#words.add(cid, tab.id, now);
       });
-    } finally {
-      release();
-    }
+    });
   }
 
   /** Takes one block from one tab. */
   async #take(tab: Tab, cid: Cid, signal: AbortSignal): Promise<Uint8Array | undefined> {
     if (tab.wants.waiting >= tabWantsWaitingMax) return undefined;
-    const release = await tab.wants.take();
-    try {
+    return await tab.wants.run(async () => {
       if (tab.gone.signal.aborted || signal.aborted) return undefined;
       const wanted = this.#ports.exchange.want(tab.id, cid, { timeoutMs: tabWantMs, signal });
       const outcome = await untilAborted(wanted, tab.gone.signal);
       if (outcome === undefined) return undefined;
       if (!signal.aborted) this.#judge(tab, cid, outcome);
       return outcome.ok ? outcome.bytes : undefined;
-    } finally {
-      release();
-    }
+    });
   }
 
   #judge(tab: Tab, cid: Cid, outcome: WantOutcome): void {

@@ -71,8 +71,7 @@ export class Thumbnails {
         retriable: true,
       });
     }
-    const free = await this.#reads.take();
-    try {
+    return await this.#reads.run(async () => {
       signal?.throwIfAborted();
       const known = await this.#known(cid);
       if (known !== undefined) return known;
@@ -86,14 +85,11 @@ export class Thumbnails {
         this.#decode(cid, bytes).finally(() => this.#making.delete(cid));
       this.#making.set(cid, making);
       return await making;
-    } finally {
-      free();
-    }
+    });
   }
 
   async #decode(cid: Cid, bytes: Uint8Array<ArrayBuffer>): Promise<Uint8Array> {
-    const free = await this.#thread.take();
-    try {
+    return await this.#thread.run(async () => {
       // If the decoder ends the process, the next start does not try this picture again at once.
       if (!this.#isStopped) await this.#cache.set(cid, none);
       if (this.#isStopped) {
@@ -104,9 +100,7 @@ export class Thumbnails {
       else if (thumbnail.length > 0) await this.#cache.set(cid, thumbnail);
       if (this.#worker !== undefined) this.#idle = setTimeout(() => this.#endThread(), idleMs);
       return thumbnail ?? none;
-    } finally {
-      free();
-    }
+    });
   }
 
   #ask(bytes: Uint8Array<ArrayBuffer>): Promise<Uint8Array> {

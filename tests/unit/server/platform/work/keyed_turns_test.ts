@@ -1,7 +1,7 @@
 // One task at a time for a key, any number for different keys.
 
 import assert from "node:assert/strict";
-import { createKeyedTurns } from "../../../../../../server/engine/blocks/store/keyed_turns.ts";
+import { createKeyedTurns } from "../../../../../server/platform/work/keyed_turns.ts";
 
 Deno.test("KeyedTurns.run() keeps tasks of one key in order and apart", async () => {
   const turns = createKeyedTurns<string>();

@@ -1,9 +1,8 @@
-// Runs one task at a time for each key; different keys run in parallel. So a put never meets a
-// removal of the same block halfway.
+// Runs one task at a time for each key; different keys run in parallel.
 //
 // Invariant: tasks of one key start in the order of the calls, even after a failure.
 
-import { BusyMap } from "../../../../shared/base/busy_map.ts";
+import { BusyMap } from "../../../shared/base/busy_map.ts";
 
 export interface KeyedTurns<Key> {
   /** Runs `task` after all earlier tasks of `key` have ended. @throws what the task throws */
