@@ -21,6 +21,11 @@ export class RecentMap<Key, Item> {
     this.#sizeMax = sizeMax;
   }
 
+  /** The number of entries. */
+  get count(): number {
+    return this.#kept.size;
+  }
+
   /** The entry under a key, which counts as used now. */
   get(key: Key): Item | undefined {
     const kept = this.#kept.get(key);

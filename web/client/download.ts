@@ -39,18 +39,6 @@ export interface Download extends CallOptions {
   readonly load?: (cid: Cid) => Promise<Uint8Array>;
 }
 
-/** A stream of pieces that reads nothing ahead. @throws never */
-export function streamOf(pieces: AsyncGenerator<Uint8Array>): ReadableStream<Uint8Array> {
-  return new ReadableStream<Uint8Array>({
-    async pull(controller) {
-      const { done, value } = await pieces.next();
-      if (done) controller.close();
-      else controller.enqueue(value);
-    },
-    cancel: async () => void await pieces.return(undefined),
-  }, { highWaterMark: 0 });
-}
-
 /**
  * Yields a part of the content `cid`. `first` is the answer that began it, if there is one.
  * @throws {SkyringError} when no node can go on

@@ -13,10 +13,11 @@ import {
 } from "../../shared/base/name.ts";
 import { dateOf, type FileAttributes, kindOf, modeOf } from "../../shared/files/file_attributes.ts";
 import { isRenameOverQuota } from "../../shared/files/quota.ts";
+import { streamOf } from "../../shared/peer/byte_stream.ts";
 import type { Ask, CallOptions, Connection } from "./connection.ts";
 import { changedDownload, type OldCopy } from "./changed_leaves.ts";
 import { checkedDownload, verifiedSize } from "./checked_download.ts";
-import { downloadedBytes, type Part, streamOf } from "./download.ts";
+import { downloadedBytes, type Part } from "./download.ts";
 import type { DecryptWith, EncryptFor } from "./encryption.ts";
 import {
   type Doubts,

@@ -2,10 +2,11 @@
 // the condition that was not met. Source: RFC 4918, 13 and 16
 
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
+import { streamOf } from "../../../shared/peer/byte_stream.ts";
 import { within } from "../../platform/work/until_aborted.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { statusOf } from "../http/problems.ts";
-import { bytesResponse, streamOf } from "../http/responses.ts";
+import { bytesResponse } from "../http/responses.ts";
 import { element, text } from "../http/xml.ts";
 
 /** A refusal for which the API has no code. */

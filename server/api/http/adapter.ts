@@ -17,6 +17,7 @@ import {
   httpLingerMs,
   KiB,
 } from "../../../shared/base/limits.ts";
+import { streamOf } from "../../../shared/peer/byte_stream.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { bodyChunks, type Chunks } from "./body_chunks.ts";
@@ -27,7 +28,7 @@ import { plainRequest } from "./plain_request.ts";
 import { problemResponse } from "./problems.ts";
 import { headersAsSent, type RawRequest, type S3Handler } from "./raw_request.ts";
 import { type S3Domains, s3RouteOf } from "./s3_routing.ts";
-import { piecesOf, streamOf, wholeBodyOf } from "./responses.ts";
+import { piecesOf, wholeBodyOf } from "./responses.ts";
 import { type TargetReader, targetReader } from "./target.ts";
 import { loggedOf, type RequestEnd } from "./request_end.ts";
 import { UploadKeepalive } from "./upload_keepalive.ts";

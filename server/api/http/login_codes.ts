@@ -3,6 +3,7 @@
 // It also ends with the token under which it was made, or a stolen token would outlive its change.
 
 import { toHex } from "../../../shared/base/hash.ts";
+import { RecentMap } from "../../../shared/base/recent_map.ts";
 
 const codeMs = 3_600_000;
 /** Most unused codes at a time; a new one replaces the oldest. */
@@ -12,8 +13,9 @@ const codeBytes = 16;
 /** The codes of one process; they end with it. */
 export class LoginCodes {
   readonly #now: () => number;
-  /** Oldest first. */
-  readonly #codes = new Map<string, { readonly expiry: number; readonly token: string }>();
+  readonly #codes = new RecentMap<string, { readonly expiry: number; readonly token: string }>(
+    codesMax,
+  );
 
   /** `now` in milliseconds of any steady clock. */
   constructor(now: () => number) {
@@ -22,10 +24,6 @@ export class LoginCodes {
 
   /** A new code, which stands for this admin token. */
   make(token: string): string {
-    for (const [code, { expiry }] of this.#codes) {
-      if (this.#codes.size < codesMax && expiry > this.#now()) break;
-      this.#codes.delete(code);
-    }
     const code = toHex(crypto.getRandomValues(new Uint8Array(codeBytes)));
     this.#codes.set(code, { expiry: this.#now() + codeMs, token });
     return code;

@@ -2,8 +2,8 @@
 // than the answer of a small request.
 
 import { nothing } from "../../../shared/base/bytes.ts";
+import { streamOf } from "../../../shared/peer/byte_stream.ts";
 import type { Chunks } from "./body_chunks.ts";
-import { streamOf } from "./responses.ts";
 import type { RequestUrl } from "./target.ts";
 
 /** The parts of a request that code of this project uses. */

@@ -2,6 +2,7 @@
 // from a broken one.
 
 import { utf8Of } from "../../../shared/base/bytes.ts";
+import { streamOf } from "../../../shared/peer/byte_stream.ts";
 import { plainHeaders } from "./plain_headers.ts";
 
 /** Status and headers of an answer. The names are in lower case. */
@@ -152,19 +153,4 @@ export function textResponse(
     status: options.status ?? 200,
     headers: { "content-type": options.type, "cache-control": "no-store", ...options.headers },
   });
-}
-
-/** A byte stream that fetches nothing before its first read. @throws never */
-export function streamOf(source: AsyncIterable<Uint8Array>): ReadableStream<Uint8Array> {
-  const iterator = source[Symbol.asyncIterator]();
-  return new ReadableStream<Uint8Array>({
-    async pull(controller) {
-      const { done, value } = await iterator.next();
-      if (done) controller.close();
-      else controller.enqueue(value);
-    },
-    async cancel() {
-      await iterator.return?.();
-    },
-  }, { highWaterMark: 0 });
 }

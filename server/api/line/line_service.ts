@@ -2,8 +2,8 @@
 // process, without a socket. A gateway asks any node, so a push can reach another node and a
 // download survives the death of its node.
 
+import { streamOf } from "../../../shared/peer/byte_stream.ts";
 import { parseJsonAs } from "../../platform/work/json.ts";
-import { streamOf } from "../http/responses.ts";
 import * as v from "valibot";
 import { type ErrorCode, SkyringError } from "../../../shared/base/errors.ts";
 import { asCid, type Cid } from "../../../shared/base/ids.ts";

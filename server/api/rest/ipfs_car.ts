@@ -5,10 +5,10 @@
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { encodeCarHeader, encodeCarSection } from "../../../shared/blocks/car.ts";
+import { streamOf } from "../../../shared/peer/byte_stream.ts";
 import { exportBlocks, type ExportOptions } from "../../engine/blocks/dag_export.ts";
 import { judgeRead } from "../http/conditions.ts";
 import { dispositionOf } from "../http/media_types.ts";
-import { streamOf } from "../http/responses.ts";
 import type { ResolvedPath } from "./ipfs_path.ts";
 
 export const carType = "application/vnd.ipld.car";

@@ -15,9 +15,10 @@ import {
   startedJobAnswer,
 } from "../../../shared/api/job_answers.ts";
 import { isOn, type Shaped } from "../../../shared/api/fields.ts";
+import { streamOf } from "../../../shared/peer/byte_stream.ts";
 import type { NodeActions, Ordered, OrderOptions } from "../../engine/upkeep/admin/node_actions.ts";
 import { decodeSegments, readJson } from "../http/requests.ts";
-import { type JsonResponse, jsonResponse, streamOf } from "../http/responses.ts";
+import { type JsonResponse, jsonResponse } from "../http/responses.ts";
 import { type App, pageQuery, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import { listOf } from "./nodes.ts";

@@ -3,7 +3,7 @@
 // Invariant: headers follow from the set's index alone. A body that fails breaks the connection, so
 // no client takes half a member for a whole one.
 
-import { streamOf } from "../http/responses.ts";
+import { streamOf } from "../../../shared/peer/byte_stream.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { counted } from "../../../shared/base/words.ts";
 import type { memberAnswer } from "../../../shared/api/set_answers.ts";

@@ -4,9 +4,10 @@
 import { Buffer } from "node:buffer";
 import { counted } from "../../../shared/base/words.ts";
 import { tagsText } from "../../../shared/files/buckets/tags.ts";
+import { streamOf } from "../../../shared/peer/byte_stream.ts";
 import { type FormPart, formParts } from "../http/form_parts.ts";
 import { requestKeyHeader } from "../http/requests.ts";
-import { bytesResponse, streamOf } from "../http/responses.ts";
+import { bytesResponse } from "../http/responses.ts";
 import { visitedUrl } from "../http/s3_routing.ts";
 import { documentOf, parseXml, text } from "../http/xml.ts";
 import {

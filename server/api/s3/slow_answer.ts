@@ -2,8 +2,8 @@
 // that stays silent. So, as in S3, the status 200 and white space go ahead, and the document
 // follows. It may then be an error: clients know that of these operations.
 
+import { streamOf } from "../../../shared/peer/byte_stream.ts";
 import { within } from "../../platform/work/until_aborted.ts";
-import { streamOf } from "../http/responses.ts";
 import { asS3Error, errorAnswer } from "./s3_answers.ts";
 
 const silenceMsMax = 10_000;

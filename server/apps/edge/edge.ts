@@ -11,9 +11,10 @@
 import type { Caller } from "../../../shared/access/people/rights.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { parseCid } from "../../../shared/blocks/cid.ts";
+import { streamOf } from "../../../shared/peer/byte_stream.ts";
 import type { LoginDesk } from "../../api/app/login.ts";
 import { problemResponse } from "../../api/http/problems.ts";
-import { platformResponse, streamOf } from "../../api/http/responses.ts";
+import { platformResponse } from "../../api/http/responses.ts";
 import { hasDateCondition } from "../../api/http/conditions.ts";
 import { wantsContent } from "../../api/links/link_request.ts";
 import { sendFile } from "../../api/rest/file_pull.ts";

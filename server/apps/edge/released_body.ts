@@ -3,7 +3,8 @@
 // when Deno asks for the next. The server holds the bytes itself until it has sent them.
 
 import { KiB } from "../../../shared/base/limits.ts";
-import { streamOf, wholeBodyOf } from "../../api/http/responses.ts";
+import { streamOf } from "../../../shared/peer/byte_stream.ts";
+import { wholeBodyOf } from "../../api/http/responses.ts";
 import { freeBehind } from "../../platform/net/socket_buffers.ts";
 
 /** Even an empty chunk takes memory, so small ones are joined if the body's length is known. */

@@ -1,10 +1,10 @@
 // The page of the audit log, and its export.
 
+import { streamOf } from "../../../../shared/peer/byte_stream.ts";
 import { AuditPage } from "../../../../web/pages/access/audit.tsx";
 import { auditPage } from "../../../engine/access/people/audit.ts";
 import { dispositionOf } from "../../http/media_types.ts";
 import { encodeCursor, pageLimitMax, pageOf } from "../../http/requests.ts";
-import { streamOf } from "../../http/responses.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { page, type Ui } from "../base/page_routes.ts";

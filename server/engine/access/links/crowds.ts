@@ -7,6 +7,7 @@ import { SkyringError } from "../../../../shared/base/errors.ts";
 import { httpConnectionsMax } from "../../../../shared/base/limits.ts";
 import { crowdWaitMsMax } from "../../../../shared/base/crowd_limits.ts";
 import { Room } from "../../../../shared/access/crowd/room.ts";
+import { RecentMap } from "../../../../shared/base/recent_map.ts";
 import {
   type CrowdCounts,
   reportedCrowdsMax,
@@ -57,8 +58,7 @@ export class Crowds {
   readonly leafLists: LeafLists = new LeafLists();
   readonly #ports: CrowdPorts;
   readonly #rooms = new Map<string, OpenRoom>();
-  /** By link, the least recently used first. */
-  readonly #links = new Map<string, Totals>();
+  readonly #links = new RecentMap<string, Totals>(countedLinksMax);
   readonly #totals: Totals = { finished: 0, savedBytes: 0, nodeBytes: 0 };
   readonly #reportCounts = new Map<string, number>();
   #periodStart = -Infinity;
@@ -129,7 +129,7 @@ export class Crowds {
 
   #own(): CrowdCounts[] {
     const visitors = this.#visitorsByLink();
-    return [...this.#links].map(([link, totals]) => (
+    return this.#links.entries().map(([link, totals]) => (
       { link, visitors: visitors.get(link) ?? 0, ...totals }
     ));
   }
@@ -181,10 +181,7 @@ export class Crowds {
       totals.savedBytes += gain("fromNeighbours");
       totals.nodeBytes += gain("fromNode");
     }
-    this.#links.delete(link);
     this.#links.set(link, ofLink);
-    const [oldest = link] = this.#links.keys();
-    if (this.#links.size > countedLinksMax) this.#links.delete(oldest);
   }
 }
 

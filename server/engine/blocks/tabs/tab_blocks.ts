@@ -6,6 +6,7 @@
 // a time. After a tab has gone, only a limited number of its answers and penalties are kept.
 
 import type { Cid, NodeId } from "../../../../shared/base/ids.ts";
+import { RecentMap } from "../../../../shared/base/recent_map.ts";
 import {
   tabForgiveMs,
   tabHaveMs,
@@ -263,22 +264,17 @@ export class TabBlocks implements TabCopies {
  * tab may drop a block at any time. The size is limited. No method throws.
  */
 export class TabWords {
-  /** By block, the last named one at the end; by tab, the time of its answer. */
-  readonly #words = new Map<Cid, Map<NodeId, number>>();
+  /** By block and tab, the time of its answer. */
+  readonly #words = new RecentMap<Cid, Map<NodeId, number>>(tabWordsMax);
 
   get size(): number {
-    return this.#words.size;
+    return this.#words.count;
   }
 
   add(cid: Cid, tab: NodeId, now: number): void {
     const said = this.#words.get(cid) ?? new Map<NodeId, number>();
     said.set(tab, now);
-    this.#words.delete(cid);
     this.#words.set(cid, said);
-    for (const oldest of this.#words.keys()) {
-      if (this.#words.size <= tabWordsMax) break;
-      this.#words.delete(oldest);
-    }
   }
 
   delete(cid: Cid, tab: NodeId): void {

@@ -3,6 +3,7 @@
 
 import { idEnding, type NodeId } from "../../../../shared/base/ids.ts";
 import { rosterMembersMax } from "../../../../shared/base/limits.ts";
+import { RecentMap } from "../../../../shared/base/recent_map.ts";
 import {
   type NodeReport,
   reportedNodesMax,
@@ -16,7 +17,8 @@ const rememberedMs = 60_000;
 
 /** The last refusals of nodes. */
 export class RefusedMembers {
-  readonly #last = new Map<NodeId, { readonly clash: VersionClash; readonly at: number }>();
+  /** Bounded, because versions are compared before any proof, so strangers can add entries. */
+  readonly #last = new RecentMap<NodeId, { clash: VersionClash; at: number }>(rosterMembersMax);
   readonly #now: () => number;
 
   /** `now`: milliseconds that never go back. */
@@ -28,11 +30,7 @@ export class RefusedMembers {
   note(event: PeerEvent): void {
     if (event.kind === "admitted") this.#last.delete(event.id);
     if (event.kind !== "refused" || event.id === undefined || event.clash === undefined) return;
-    this.#last.delete(event.id);
     this.#last.set(event.id, { clash: event.clash, at: this.#now() });
-    // Versions are compared before any proof, so strangers can cause such events.
-    const [oldest] = this.#last.keys();
-    if (oldest !== undefined && this.#last.size > rosterMembersMax) this.#last.delete(oldest);
   }
 
   /** The refused ones of these members, for the node's report. */

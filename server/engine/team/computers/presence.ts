@@ -5,6 +5,7 @@
 import * as v from "valibot";
 import { utf8Of } from "../../../../shared/base/bytes.ts";
 import type { NodeId } from "../../../../shared/base/ids.ts";
+import { RecentMap } from "../../../../shared/base/recent_map.ts";
 import { syncReportShape } from "../../../../shared/team/computers/sync_report.ts";
 import { accountFolder, computerFolder } from "../../../../shared/names/own_names.ts";
 import { workIsOver } from "../../../../shared/peer/wait.ts";
@@ -45,7 +46,7 @@ interface PresencePorts {
 /** Tracks each computer's latest heartbeat, and wakes its long poll. */
 export class Presence {
   readonly #ports: PresencePorts;
-  readonly #sightings = new Map<string, Sighting>();
+  readonly #sightings = new RecentMap<string, Sighting>(entriesMax);
   /** Waiting long polls, each with the name of its computer's record. */
   readonly #polls = new Map<AbortController, string>();
   #isStopped = false;
@@ -54,7 +55,9 @@ export class Presence {
     this.#ports = ports;
     ports.channel?.handle((_from, bytes) => {
       const prefix = new TextDecoder().decode(bytes);
-      return utf8Of(JSON.stringify([...this.#sightings].filter(([id]) => id.startsWith(prefix))));
+      return utf8Of(
+        JSON.stringify(this.#sightings.entries().filter(([id]) => id.startsWith(prefix))),
+      );
     });
     ports.catalog.onChange((changes) => {
       if (this.#polls.size === 0) return;
@@ -70,11 +73,7 @@ export class Presence {
 
   /** Records a request that this node has received. */
   note(id: string, sighting: Sighting): void {
-    const merged = { ...this.#sightings.get(id), ...sighting };
-    this.#sightings.delete(id);
-    this.#sightings.set(id, merged);
-    const [oldest = ""] = this.#sightings.keys();
-    if (this.#sightings.size > entriesMax) this.#sightings.delete(oldest);
+    this.#sightings.set(id, { ...this.#sightings.get(id), ...sighting });
   }
 
   /** Collects heartbeats from the nodes that respond in time, for computer IDs with this prefix. */
@@ -93,7 +92,7 @@ export class Presence {
       const { activity } = (ours.activity?.at ?? 0) >= (theirs.activity?.at ?? 0) ? ours : theirs;
       this.note(id, { seenAt: Math.max(ours.seenAt, theirs.seenAt), activity });
     }
-    return this.#sightings;
+    return new Map(this.#sightings.entries());
   }
 
   /** A signal that aborts when a computer's record or any account changes, or the node stops. */

@@ -11,6 +11,7 @@ import {
   controlMessageBytesMax,
   jobsToldMax,
 } from "../../../../shared/base/limits.ts";
+import { RecentMap } from "../../../../shared/base/recent_map.ts";
 import type { JobSnapshot } from "../../../../shared/upkeep/admin/job.ts";
 import {
   type ControlReply,
@@ -68,7 +69,7 @@ export interface AskOptions {
 /** One node's end of the control channel. */
 export class Control {
   readonly #options: ControlOptions;
-  readonly #told = new Map<string, JobSnapshot>();
+  readonly #told = new RecentMap<string, JobSnapshot>(jobsToldMax);
   #handleCall: CallHandler | undefined;
 
   constructor(options: ControlOptions) {
@@ -115,17 +116,12 @@ export class Control {
 
   /** Jobs of other nodes, with the latest news. @throws never */
   told(): readonly JobSnapshot[] {
-    return [...this.#told.values()];
+    return this.#told.entries().map(([, job]) => job);
   }
 
   /** Notes another node's news about its job. @throws never */
   note(job: JobSnapshot): void {
-    this.#told.delete(job.id);
     this.#told.set(job.id, job);
-    for (const id of this.#told.keys()) {
-      if (this.#told.size <= jobsToldMax) break;
-      this.#told.delete(id);
-    }
     this.#options.onTold(job);
   }
 
