@@ -17,6 +17,16 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
+  ok:
+    name: The README's test command, without root or other programs
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: npx -y "deno@$(node -p 'require("./package.json").config.deno')" task ok --no-skipped
+
   gate:
     name: The whole gate on Linux
     runs-on: ubuntu-latest

@@ -3,6 +3,7 @@
 
 import { fileURLToPath } from "node:url";
 import { type Browser, type BrowserContext, chromium, type Page } from "playwright-core";
+import { programPath } from "../gate/needs.ts";
 import { untilMsMax } from "../e2e/until.ts";
 import { testSession } from "../http/token_fetch.ts";
 
@@ -99,14 +100,7 @@ export async function shoot(page: Page, name: string): Promise<void> {
 
 /** Where the system's Chromium is. @throws {Error} when it is not installed */
 export function chromiumPath(): string {
-  const folders = (Deno.env.get("PATH") ?? "").split(":");
-  const found = folders.map((folder) => `${folder}/chromium`).find((path) => {
-    try {
-      return Deno.statSync(path).isFile;
-    } catch {
-      return false; // not in this folder of the path
-    }
-  });
-  if (found === undefined) throw new Error("Cannot find chromium on the path");
+  const found = programPath("chromium");
+  if (found === undefined) throw new Error("Cannot find Chromium or Chrome on the PATH");
   return found;
 }

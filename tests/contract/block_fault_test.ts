@@ -6,22 +6,10 @@
 import assert from "node:assert/strict";
 import { checkFolder, lastWords } from "./crash_check.ts";
 import { diskFailedExit, largeSeed } from "./crash_child.ts";
+import { needing } from "../gate/needs.ts";
 
 const child = new URL("./crash_child.ts", import.meta.url).pathname;
-const hasStrace = await canRun("strace");
-const ignore = !hasStrace;
-const note = hasStrace ? "" : " (install the package strace)";
 const blocks = 24;
-
-async function canRun(program: string): Promise<boolean> {
-  try {
-    const command = new Deno.Command(program, { args: ["-V"], stdout: "null", stderr: "null" });
-    return (await command.output()).success;
-  } catch (thrown) {
-    if (thrown instanceof Deno.errors.NotFound) return false;
-    throw thrown;
-  }
-}
 
 interface Fault {
   /** System calls, joined by commas. */
@@ -87,8 +75,7 @@ const killPoints: readonly Omit<Fault, "lanes" | "what">[] = [
 ];
 
 Deno.test({
-  name: `block store keeps its word when killed at a sync, write or unlink${note}`,
-  ignore,
+  ...needing(["strace"], "block store keeps its word when killed at a sync, write or unlink"),
   fn: async () => {
     let killed = 0;
     for (const point of killPoints) {
@@ -103,8 +90,7 @@ Deno.test({
 });
 
 Deno.test({
-  name: `block store keeps its word when killed at a write past the page cache${note}`,
-  ignore,
+  ...needing(["strace"], "block store keeps its word when killed at a write past the page cache"),
   fn: async () => {
     // Only direct writes name their place in the call. The kill comes long before the last block.
     const fault = { calls: "pwrite64", paths: ["blocks/segments/1"], what: "signal=KILL:when=4" };
@@ -117,8 +103,7 @@ Deno.test({
 });
 
 Deno.test({
-  name: `block store waits for no sync of the index when it stores a block${note}`,
-  ignore,
+  ...needing(["strace"], "block store waits for no sync of the index when it stores a block"),
   fn: async () => {
     const what = "delay_exit=1";
     await runWith({ calls: syncs, paths: ["skyring.db-wal"], what, lanes: 1 }, (run) => {
@@ -133,8 +118,7 @@ Deno.test({
 });
 
 Deno.test({
-  name: `block store acknowledges nothing after a failed sync and stops${note}`,
-  ignore,
+  ...needing(["strace"], "block store acknowledges nothing after a failed sync and stops"),
   fn: async () => {
     for (
       const [path, nth] of [
@@ -168,8 +152,7 @@ Deno.test({
 });
 
 Deno.test({
-  name: `block store refuses as full when the disk is, and lives on${note}`,
-  ignore,
+  ...needing(["strace"], "block store refuses as full when the disk is, and lives on"),
   fn: async () => {
     // The faults come after the writes that make the tables.
     const wal = { calls: "pwrite64", paths: ["skyring.db-wal"], lanes: 1 };

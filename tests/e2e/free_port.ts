@@ -3,16 +3,16 @@
 // that run side by side take theirs from ranges of their own, and the gate names the range.
 
 /** Files of tests that may run side by side. */
-export const lanesMax = 4;
-/** Names the range, from 0. */
+export const lanesMax = 20;
+/** Names the range, from 0, and the number of ranges: `0/3`. */
 export const laneVariable = "SKYRING_TEST_LANE";
 
-const lane = Number(Deno.env.get(laneVariable) ?? 0);
+const [lane = 0, lanes = 4] = Deno.env.get(laneVariable)?.split("/").map(Number) ?? [];
 /** Browsers and fetch refuse port 10,080. Source: Fetch, port blocking */
 const firstPort = 10_100;
-const singlePorts = 2_500;
+const singlePorts = Math.floor(10_000 / lanes);
 const clusterStep = 200;
-const clustersEach = 10;
+const clustersEach = Math.floor(40 / lanes);
 /** Ports between a cluster's first port and the gateway's, and on to the line protocols'. */
 const gatewayOffset = 60;
 const lineOffset = 100;
@@ -20,12 +20,13 @@ const lineOffset = 100;
 /** Ports given out already. Their owners may not listen yet. */
 const givenPorts = new Set<number>();
 
-/** A port that was free just now, and is given out once. */
+/** A port that was free just now, and was not given out recently. */
 export function freePort(): number {
   for (;;) {
     const port = firstPort + lane * singlePorts + Math.floor(Math.random() * singlePorts);
     if (givenPorts.has(port)) continue;
     givenPorts.add(port);
+    if (givenPorts.size > 0.8 * singlePorts) givenPorts.delete([...givenPorts][0] ?? port);
     if (areFree([port])) return port;
   }
 }

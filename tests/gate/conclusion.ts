@@ -12,10 +12,11 @@ export function conclude(report: TestReport, args: readonly string[]): number {
   for (const name of report.skipped) {
     console.log(`ignored: ${name}\n  needs ${remedyOf(name) ?? "no reason"}`);
   }
-  console.log(summaryLine(report));
   const isExcused = (name: string) =>
     args.includes("--without-vectors") && /\[needs [^\]]*\bvectors\b/.test(name);
   const isIncomplete = args.includes("--no-skipped") && !report.skipped.every(isExcused);
   if (isIncomplete) console.error("Cannot pass: tests were ignored (see above)");
+  console.log(`${Math.round(report.cpuSeconds ?? 0)} CPU seconds in total`);
+  console.log(summaryLine(report));
   return report.failed.length === 0 && report.passed > 0 && !isIncomplete ? 0 : 1;
 }

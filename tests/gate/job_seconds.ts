@@ -1,5 +1,5 @@
 // How long each job of the gate took on two cores. The longest jobs start first, so that no lane
-// ends long after the others. `deno task ok --record` measures them again.
+// ends long after the others. `.ci/run --record` measures them again.
 
 /** Seconds by the name of a job. */
 export type JobSeconds = Readonly<Record<string, number>>;
@@ -11,9 +11,14 @@ export function recordedSeconds(): JobSeconds {
   return JSON.parse(Deno.readTextFileSync(file));
 }
 
-/** Replaces the recorded seconds, sorted by name so that a diff is easy to read. */
-export function recordSeconds(seconds: JobSeconds): void {
-  const rows = Object.keys(seconds).sort().map((name) => [name, Math.round(seconds[name] ?? 0)]);
+/** Updates the recorded seconds, and drops those of jobs that no longer exist. */
+export function recordSeconds(
+  measured: JobSeconds,
+  jobs: readonly { readonly name: string }[],
+): void {
+  const seconds = { ...recordedSeconds(), ...measured };
+  const rows = jobs.map(({ name }) => name).filter((name) => name in seconds).sort()
+    .map((name) => [name, Math.round(seconds[name] ?? 0)]);
   Deno.writeTextFileSync(file, `${JSON.stringify(Object.fromEntries(rows), null, 2)}\n`);
 }
 

@@ -1,15 +1,20 @@
 // The gate's work as jobs: each is one run of `deno`, a check or some tests. Lanes take them side
 // by side. A job's output is shown only when it fails, so that two jobs never mix their lines.
 
-import { setPriority } from "node:os";
+import { existsSync } from "node:fs";
+import { totalmem } from "node:os";
 import { join, resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { stripVTControlCharacters } from "node:util";
+import { knownV8Flags } from "../../server/apps/launch/deno_program.ts";
 import { nodeV8Flags } from "../../server/apps/launch/permissions.ts";
 import { lanesMax, laneVariable } from "../e2e/free_port.ts";
+import { tempFolder } from "../temp_folder.ts";
+import { denoOnlyVariable, needsMark } from "./needs.ts";
 import { emptyReport, joinReports, parseJunit, type TestReport } from "./test_report.ts";
 
-const root = fileURLToPath(new URL("../..", import.meta.url));
+/** The checkout. */
+export const root: string = fileURLToPath(new URL("../..", import.meta.url));
 
 /**
  * One run of `deno`: a check, which counts as one test, or some files of tests. All files of a job
@@ -19,6 +24,8 @@ export interface Job {
   readonly name: string;
   readonly check?: readonly string[];
   readonly tests?: readonly string[];
+  /** Selects the tests by whether they declare needs (needs.ts). By default, all of them run. */
+  readonly needs?: "only" | "without" | undefined;
 }
 
 /** Jobs that need a processor all the time, and jobs that often wait for others or for a clock. */
@@ -40,79 +47,106 @@ const computingNice = 3;
  * a node and a command would each compile them again after the other.
  */
 const sameFlags = { DENO_V8_FLAGS: nodeV8Flags().join() };
+/** Tests run most code too briefly to repay its optimization, and no core is free to help V8. */
+const testV8Flags = knownV8Flags([
+  "--invocation-count-for-maglev=2000",
+  "--invocation-count-for-turbofan=30000",
+  "--single-threaded-gc",
+]);
+/** A lane may run a pool of several nodes, and a browser. */
+const laneBytes = 1.5 * 2 ** 30;
+const progressEveryMs = 30_000;
 
 /**
  * Runs all jobs, and says how long each took. Each processor has a lane that begins with the jobs
  * that wait, and one lane more begins with those that compute.
- * @throws when a run of tests leaves no report
  */
 export async function runJobs(jobs: Jobs, onDone?: OnDone): Promise<TestReport> {
   const computing = jobs.computing.map((job) => ({ job, nice: computingNice }));
   const waiting = jobs.waiting.map((job) => ({ job, nice: 0 }));
+  const total = computing.length + waiting.length;
+  const lanes = Math.min(
+    lanesMax,
+    navigator.hardwareConcurrency + 1,
+    Math.ceil(totalmem() / laneBytes),
+  );
+  const running = new Set<string>();
+  let finished = 0;
   let report = emptyReport;
   const lane = async (index: number) => {
     const [first, second] = index === 0 ? [computing, waiting] : [waiting, computing];
     const take = () => first.shift() ?? second.shift();
     for (let next = take(); next !== undefined; next = take()) {
       const startedAt = performance.now();
-      const done = await runJob(next.job, { lane: index, nice: next.nice });
+      running.add(next.job.name);
+      const done = await runJob(next.job, { lane: `${index}/${lanes}`, nice: next.nice });
+      running.delete(next.job.name);
       const seconds = (performance.now() - startedAt) / 1000;
       const verdict = done.failed.length === 0 ? "passed" : "FAILED";
-      console.log(`${verdict} ${seconds.toFixed(1).padStart(6)} s  ${next.job.name}`);
+      const [wall, cpu] = [seconds, done.cpuSeconds ?? 0].map((s) => s.toFixed(1).padStart(6));
+      const count = `${++finished}/${total}`.padStart(7);
+      console.log(`${count} ${verdict} ${wall} s ${cpu} CPU s  ${next.job.name}`);
       onDone?.(next.job, seconds);
       report = joinReports(report, done);
     }
   };
-  const lanes = Math.min(lanesMax, navigator.hardwareConcurrency + 1);
-  await Promise.all(Array.from({ length: lanes }, (_, index) => lane(index)));
+  const showProgress = () => console.log(`        running ${[...running].join("; ")}`);
+  const timer = setInterval(showProgress, progressEveryMs);
+  await Promise.all(Array.from({ length: lanes }, (_, index) => lane(index)))
+    .finally(() => clearInterval(timer));
   return report;
 }
 
 /** Where a job runs. */
 interface Place {
-  readonly lane: number;
+  /** The value of `laneVariable`. */
+  readonly lane: string;
   readonly nice: number;
 }
 
-async function runJob({ name, check, tests }: Job, place: Place): Promise<TestReport> {
-  return tests === undefined
-    ? await runCheck(name, { args: check ?? [], nice: place.nice })
-    : await runTests(tests, place);
-}
-
-async function runCheck(
-  name: string,
-  { args, nice }: { readonly args: readonly string[]; readonly nice: number },
-): Promise<TestReport> {
-  const success = await runDeno(args, { isQuiet: true, nice });
-  return { ...emptyReport, passed: success ? 1 : 0, failed: success ? [] : [name] };
+async function runJob({ name, check = [], tests, needs }: Job, place: Place): Promise<TestReport> {
+  if (tests !== undefined) return await runTests(tests, { ...place, needs });
+  const { success, cpuSeconds } = await runDeno(check, { isQuiet: true, nice: place.nice });
+  return { ...emptyReport, passed: success ? 1 : 0, failed: success ? [] : [name], cpuSeconds };
 }
 
 /**
  * Runs the tests of some files or folders, one after another. In a lane, the paths are files, and
- * their output is shown only when a test fails. @throws when the run leaves no report
+ * their output is shown only when a test fails.
  */
-export async function runTests(paths: readonly string[], place?: Place): Promise<TestReport> {
-  const folder = await Deno.makeTempDir({ prefix: "skyring-report-" });
-  try {
-    const path = join(folder, "report.xml");
-    const flags = ["--no-prompt", "-A", "--no-check", `--junit-path=${path}`];
-    const files = place === undefined ? paths : await joinFiles(folder, paths);
-    const success = await runDeno(["test", ...flags, ...files], {
-      isQuiet: place !== undefined,
-      nice: place?.nice ?? 0,
-      env: {
-        ...place && { [laneVariable]: String(place.lane) },
-        ...place?.nice === 0 && sameFlags,
-      },
-    });
-    const result = parseJunit(await readReport(path, paths));
-    // A module that throws while it loads has no test case of its own.
-    const isSilent = !success && result.failed.length === 0;
-    return isSilent ? { ...result, failed: [`run of ${paths.join(" ")}`] } : result;
-  } finally {
-    await Deno.remove(folder, { recursive: true });
-  }
+export async function runTests(
+  paths: readonly string[],
+  place?: Place & Pick<Job, "needs">,
+): Promise<TestReport> {
+  await using folder = await tempFolder();
+  const path = join(folder.path, "report.xml");
+  const flags = ["--no-prompt", "-A", "--no-check", `--junit-path=${path}`];
+  if (place !== undefined && testV8Flags.length > 0) flags.push(`--v8-flags=${testV8Flags}`);
+  if (place?.needs === "only") flags.push(`--filter=${needsMark}`);
+  const isDenoOnly = place?.needs === "without";
+  const files = place === undefined ? paths : await joinFiles(folder.path, paths);
+  const { success, cpuSeconds } = await runDeno(["test", ...flags, ...files], {
+    isQuiet: place !== undefined,
+    nice: place?.nice ?? 0,
+    env: {
+      [denoOnlyVariable]: isDenoOnly ? "1" : "",
+      ...place && { [laneVariable]: place.lane },
+      ...place?.nice === 0 && sameFlags,
+    },
+  });
+  const xml = existsSync(path) ? await Deno.readTextFile(path) : "";
+  const { passed, failed, skipped } = xml === "" ? emptyReport : parseJunit(xml);
+  // The report lists the tests of the other half as skipped.
+  const isSelected = (name: string) =>
+    place?.needs === undefined || name.includes(needsMark) !== isDenoOnly;
+  // A module that cannot load has no test case of its own, and a crashed run leaves no report.
+  const isSilent = (!success || xml === "") && failed.length === 0;
+  return {
+    passed,
+    failed: isSilent ? [`run of ${paths.join(" ")}`] : failed,
+    skipped: skipped.filter(isSelected),
+    cpuSeconds,
+  };
 }
 
 /** A module that imports all the files. @returns what `deno test` needs to run it */
@@ -125,15 +159,6 @@ async function joinFiles(folder: string, files: readonly string[]): Promise<stri
   return [...reporter, "--config", join(root, "deno.json"), all];
 }
 
-async function readReport(path: string, paths: readonly string[]): Promise<string> {
-  try {
-    return await Deno.readTextFile(path);
-  } catch (cause) {
-    throw new Error(`Cannot read results of ${paths.join(" ")}: no report was written`, { cause });
-  }
-}
-
-/** @returns whether it ended with 0 */
 async function runDeno(
   args: readonly string[],
   { isQuiet, nice, env = {} }: {
@@ -141,26 +166,34 @@ async function runDeno(
     readonly nice: number;
     readonly env?: Record<string, string>;
   },
-): Promise<boolean> {
+): Promise<{ readonly success: boolean; readonly cpuSeconds: number }> {
+  await using folder = await tempFolder();
+  const times = join(folder.path, "times");
+  await Deno.writeTextFile(times, "");
+  // Deno cannot report the CPU time of a child, but every shell can.
+  const script = `nice -n ${nice} "$@"; code=$?; times >"$0"; exit $code`;
   const output = isQuiet ? "piped" : "inherit";
-  const child = new Deno.Command(Deno.execPath(), {
-    args: [...args],
+  const result = await new Deno.Command("sh", {
+    args: ["-c", script, times, Deno.execPath(), ...args],
     cwd: root,
     env,
     stdin: "null",
     stdout: output,
     stderr: output,
-  }).spawn();
-  if (nice > 0) setPriority(child.pid, nice);
-  if (!isQuiet) return (await child.status).success;
-  const { success, stdout, stderr } = await child.output();
-  if (!success) {
-    const text = [stdout, stderr].map((bytes) => new TextDecoder().decode(bytes)).join("\n");
+  }).output();
+  if (isQuiet && !result.success) {
+    const text = [result.stdout, result.stderr].map((bytes) => new TextDecoder().decode(bytes))
+      .join("\n");
     console.log(text);
     // Repeat each error's first line, because long dumps can push it out of a truncated CI log.
     for (const [line] of stripVTControlCharacters(text).matchAll(/^error: .{1,300}/gm)) {
       console.log(line);
     }
   }
-  return success;
+  const cpuSeconds = (await Deno.readTextFile(times)).matchAll(/(\d+)m(\d+)[.,](\d+)s/g)
+    .reduce(
+      (sum, [, minutes, whole, part]) => sum + 60 * Number(minutes) + Number(`${whole}.${part}`),
+      0,
+    );
+  return { success: result.success, cpuSeconds };
 }

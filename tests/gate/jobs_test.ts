@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { inFolder } from "../temp_folder.ts";
 import { type Job, runJobs } from "./jobs.ts";
 
 const check = (name: string, code: string): Job => ({ name, check: ["eval", code] });
@@ -34,4 +35,26 @@ Deno.test("runJobs() loads a module once for all files of a job", async () => {
   } finally {
     await Deno.remove(folder, { recursive: true });
   }
+});
+
+Deno.test("runJobs() divides the tests of a file by their needs, and skips none", () =>
+  inFolder(async (folder) => {
+    const file = `${folder}/mixed_test.ts`;
+    await Deno.writeTextFile(
+      file,
+      `import { needing } from "${import.meta.resolve("./needs.ts")}";
+       Deno.env.set("SKYRING_VECTORS", "here");
+       for (const test of ["a", needing(["vectors"], "b")]) Deno.test(test, () => { throw 1; });`,
+    );
+    for (const [needs, name] of [["without", "a"], ["only", "b [needs vectors]"]] as const) {
+      const report = await runJobs({ computing: [{ name, tests: [file], needs }], waiting: [] });
+      assert.deepEqual([report.failed, report.skipped], [[name], []]);
+      assert.ok(Number(report.cpuSeconds) > 0);
+    }
+  }));
+
+Deno.test("runJobs() counts a file that cannot load as failed, and continues", async () => {
+  const computing = [{ name: "missing", tests: ["missing_test.ts"] }, check("next", "0")];
+  const report = await runJobs({ computing, waiting: [] });
+  assert.deepEqual([report.passed, report.failed.length], [1, 1]);
 });

@@ -1,5 +1,18 @@
 // Tests that need a program or data that a bare machine may lack. Such a test is ignored there,
 // under a name that says what it needs, and the gate lists it with the package to install.
+// `deno task ok` leaves all of these tests to `.ci/run`, so it runs the same on every machine.
+
+/** Part of the name of every test with needs. */
+export const needsMark = "[needs ";
+/** Set while `deno task ok` runs. */
+export const denoOnlyVariable = "SKYRING_TEST_DENO_ONLY";
+const chromiumNames = [
+  "chromium",
+  "chromium-browser",
+  "google-chrome",
+  "google-chrome-stable",
+  "chrome",
+];
 
 /** What a test may need, and how to get it. */
 export type Need =
@@ -39,6 +52,7 @@ export type Need =
   | "script"
   | "strace"
   | "systemd-analyze"
+  | "prlimit"
   | "ps"
   | "litmus"
   | "mc"
@@ -92,13 +106,14 @@ const remedies: Readonly<Record<Need, string>> = {
   unzip: "the Debian package unzip",
   zsh: "the Debian package zsh",
   promtool: "the Debian package prometheus",
-  chromium: "the Debian package chromium",
+  chromium: "the Debian package chromium, or Google Chrome",
   nc: "the Debian package netcat-openbsd",
   node: "Node.js 20 or later (the Debian package nodejs)",
   npm: "npm (the Debian package npm, or Node.js with it)",
   script: "the Debian package bsdutils",
   strace: "the Debian package strace",
   "systemd-analyze": "the Debian package systemd",
+  prlimit: "the Debian package util-linux",
   ps: "the Debian package procps",
   git: "the Debian package git",
   litmus: "the Debian package litmus",
@@ -126,8 +141,8 @@ export function needing(
   needs: readonly Need[],
   name: string,
 ): { readonly name: string; readonly ignore: boolean } {
-  const missing = needs.filter((need) => !isPresent(need));
-  return { name: `${name} [needs ${needs.join(", ")}]`, ignore: missing.length > 0 };
+  const ignore = Boolean(Deno.env.get(denoOnlyVariable)) || !needs.every(isPresent);
+  return { name: `${name} ${needsMark}${needs.join(", ")}]`, ignore };
 }
 
 /** How to make an ignored test run, taken from its name; undefined when it does not say. */
@@ -147,10 +162,16 @@ export function isPresent(need: Need): boolean {
   if (need === "other-systems") return (Deno.env.get("SKYRING_SYSTEMS") ?? "") !== "";
   if (need === "vectors") return (Deno.env.get("SKYRING_VECTORS") ?? "") !== "";
   if (need === "newest-programs") return (Deno.env.get("SKYRING_PROGRAMS") ?? "") !== "";
+  return programPath(need) !== undefined;
+}
+
+/** Where a program is on the PATH. Chrome counts as Chromium. @throws never */
+export function programPath(program: Need): string | undefined {
+  const names = program === "chromium" ? chromiumNames : [program];
   const folders = (Deno.env.get("PATH") ?? "").split(Deno.build.os === "windows" ? ";" : ":");
-  return folders.some((folder) => {
+  return names.flatMap((name) => folders.map((folder) => `${folder}/${name}`)).find((path) => {
     try {
-      return Deno.statSync(`${folder}/${need}`).isFile;
+      return Deno.statSync(path).isFile;
     } catch {
       return false; // not in this folder of the path
     }

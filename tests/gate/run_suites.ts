@@ -1,22 +1,23 @@
-// What the gate runs: the checks, the quick tests by group, and each file of tests with real
-// processes by itself. It finds all tests by their names, but for those of long_tests.ts.
+// What the gate runs. It finds all tests by their file names, except those of long_tests.ts, and
+// puts each in exactly one half: `deno task ok` if it needs only Deno, or else the rest of `.ci/run`.
 
 import { join, relative, resolve } from "node:path";
-import { fileURLToPath } from "node:url";
-import { longestFirst, recordSeconds } from "./job_seconds.ts";
-import { type Job, type OnDone, runJobs, runTests } from "./jobs.ts";
+import { longestFirst } from "./job_seconds.ts";
+import { type Job, type OnDone, root, runJobs, runTests } from "./jobs.ts";
 import { longTests } from "./long_tests.ts";
+import { affectedFiles, filesReaching } from "./references.ts";
 import type { TestReport } from "./test_report.ts";
 
-const types: Job = { name: "types", check: ["check", "--quiet", "server", "shared", "web"] };
 const checks: readonly Job[] = [
+  { name: "types", check: ["check", "--quiet", "server", "shared", "web"] },
   { name: "lint", check: ["lint", "--quiet"] },
   { name: "format", check: ["fmt", "--check", "--quiet"] },
 ];
+const simulatorMain = "tests/sim/main.ts";
 /** Four seeds of each profile and story: 100 runs. */
 const simulator: Job = {
   name: "100 runs of the simulator",
-  check: ["run", "--no-prompt", "--no-check", "-A", "tests/sim/main.ts", "--runs", "4"],
+  check: ["run", "--no-prompt", "--no-check", "-A", simulatorMain, "--runs", "4"],
 };
 /**
  * Folders whose tests share a process. A file belongs to the first one that holds it, and runs by
@@ -28,6 +29,8 @@ const groups = [
   "tests/unit/server/engine",
   "tests/unit/server/platform",
   "tests/unit/server/apps",
+  "tests/unit/server/sync",
+  "tests/unit/server",
   "tests/unit",
   "tests/contract",
   "tests/client",
@@ -35,40 +38,60 @@ const groups = [
   "tests/aged",
   "tests/gate",
 ];
+/** A larger group is split, so that it can use several cores. Each part loads the modules again. */
+const groupFilesMax = 36;
+/** These read the whole tree, so every change affects them. */
+const treeTests = ["tests/tidy_test.ts", "tests/manual", "tests/e2e/documents_test.ts"];
 /** What `--quick` runs without paths, chosen from seconds.json to take about three minutes. */
 const quickPaths = ["tests/unit", "tests/gate", "tests/manual", "tests/http/rights_table_test.ts"];
 const tooSlowForQuick = [
   "tests/unit/server/apps",
   "tests/unit/server/engine/cluster/consensus",
   "tests/unit/server/platform",
+  "tests/unit/server/sync",
 ];
-const root = fileURLToPath(new URL("../..", import.meta.url));
 
-/** The whole gate. With `records`, it saves the seconds. @throws when a run leaves no report */
-export async function runGate({ records }: { readonly records: boolean }): Promise<TestReport> {
-  const seconds: Record<string, number> = {};
-  const report = await runAllTests(
-    [types, simulator, ...checks],
-    (job, took) => seconds[job.name] = took,
-  );
-  if (records) recordSeconds(seconds);
-  return report;
+/** The jobs of `deno task ok`, or those that the `changed` files can affect. */
+export function okJobs(changed?: readonly string[]): Job[] {
+  const files = affected([simulatorMain, ...gateFiles(["tests"])], changed);
+  const tests = files.filter((file) => file !== simulatorMain && !needsProcesses(file));
+  return [
+    ...checks,
+    ...files.includes(simulatorMain) ? [simulator] : [],
+    ...jobsOf(tests, "without"),
+  ];
 }
 
-/** The checks, and the tests under `paths` or else the quick ones. @throws as runGate() */
-export async function runQuickGate(paths: readonly string[]): Promise<TestReport> {
+/** The jobs for every test that okJobs() leaves out. */
+export function restJobs(changed?: readonly string[]): Job[] {
+  const files = affected(gateFiles(["tests"]), changed);
+  const others = files.filter((file) => !needsProcesses(file));
+  const withNeeds = filesReaching(others, { targets: ["tests/gate/needs.ts"], root });
+  return [...jobsOf(files.filter(needsProcesses)), ...jobsOf(withNeeds, "only")];
+}
+
+/** The checks, and all tests under `paths`, or else the quick ones. */
+export function quickJobs(paths: readonly string[]): Job[] {
+  if (paths.length > 0) return [...checks, ...jobsOf(gateFiles([...paths, "tests/tidy_test.ts"]))];
+  const slow = gateFiles(tooSlowForQuick);
+  const files = gateFiles([...quickPaths, "tests/tidy_test.ts"]);
+  return [...checks, ...jobsOf(files.filter((file) => !slow.includes(file)), "without")];
+}
+
+/** Builds the scripts, and runs the jobs. */
+export async function runGate(jobs: readonly Job[], onDone?: OnDone): Promise<TestReport> {
+  console.log(`Building the scripts, then running ${jobs.length} jobs`);
   await makeBundle();
-  const tests = jobsOf(gateFiles([...paths.length > 0 ? paths : quickPaths, "tests/tidy_test.ts"]))
-    .filter(({ name }) => paths.length > 0 || !tooSlowForQuick.includes(name));
+  const waits = ({ name }: Job) => /^tests\/(browser|e2e|pool|release)\//.test(name);
   return await runJobs({
-    computing: [],
-    waiting: longestFirst([types, ...tests, ...checks]),
-  });
+    computing: longestFirst(jobs.filter((job) => !waits(job))),
+    waiting: longestFirst(jobs.filter(waits)),
+  }, onDone);
 }
 
-/** The tests under `paths` one after another, or all. @throws as runGate() */
+/** The tests under `paths` one after another, or all. */
 export async function runSuites(paths: readonly string[]): Promise<TestReport> {
-  if (paths.length === 0) return await runAllTests([]);
+  if (paths.length === 0) return await runGate(jobsOf(gateFiles(["tests"])));
   await makeBundle();
   return await runTests(paths);
 }
@@ -82,21 +105,27 @@ export function gateFiles(paths: readonly string[]): string[] {
   );
 }
 
-async function runAllTests(before: readonly Job[], onDone?: OnDone): Promise<TestReport> {
-  await makeBundle();
-  const files = gateFiles(["tests"]);
-  const waits = (path: string) => /^tests\/(browser|e2e|pool|release)\//.test(path);
-  return await runJobs({
-    computing: longestFirst([...before, ...jobsOf(files.filter((path) => !waits(path)))]),
-    waiting: longestFirst(jobsOf(files.filter(waits))),
-  }, onDone);
+function needsProcesses(file: string): boolean {
+  return /^tests\/(browser|e2e|release)\//.test(file) && file !== "tests/e2e/smoke_test.ts";
 }
 
-/** A job for each group that has some of the files, and for each file of no group. */
-function jobsOf(files: readonly string[]): Job[] {
-  const nameOf = (file: string) => groups.find((group) => file.startsWith(`${group}/`)) ?? file;
-  const jobs = Map.groupBy(files, nameOf);
-  return [...jobs].map(([name, tests]) => ({ name, tests }));
+function affected(files: readonly string[], changed?: readonly string[]): readonly string[] {
+  if (changed === undefined) return files;
+  return [...new Set([...gateFiles(treeTests), ...affectedFiles(files, { changed, root })])];
+}
+
+/** Jobs for each group that has some of the files, and one for each file of no group. */
+function jobsOf(files: readonly string[], needs?: Job["needs"]): Job[] {
+  const groupOf = (file: string) => groups.find((group) => file.startsWith(`${group}/`)) ?? file;
+  return [...Map.groupBy(files, groupOf)].flatMap(([group, tests]): Job[] => {
+    if (needs === "only") return [{ name: `${group}, with other programs`, tests, needs }];
+    const parts = Math.ceil(tests.length / groupFilesMax);
+    return Array.from({ length: parts }, (_, part) => ({
+      name: part === 0 ? group : `${group}, part ${part + 1}`,
+      tests: tests.filter((_, index) => index % parts === part),
+      needs,
+    }));
+  });
 }
 
 /** All files of tests below a folder, from the root of the checkout, sorted. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { longestFirst } from "./job_seconds.ts";
 import { longTests, soakArguments } from "./long_tests.ts";
-import { gateFiles } from "./run_suites.ts";
+import { gateFiles, okJobs, restJobs } from "./run_suites.ts";
 
 Deno.test("gateFiles() gives the tests under files and folders, but no long ones", () => {
   const own = "tests/gate/run_suites_test.ts";
@@ -10,6 +10,24 @@ Deno.test("gateFiles() gives the tests under files and folders, but no long ones
   }
   assert.ok(gateFiles(["tests/gate"]).every((file) => file.startsWith("tests/gate/")));
   assert.deepEqual(gateFiles(["tests/gat", "server", ...longTests]), []);
+});
+
+Deno.test("every test runs in exactly one half of the gate", () => {
+  const [ok, rest] = [okJobs(), restJobs()];
+  for (const file of gateFiles(["tests"])) {
+    const runs = [ok, rest].map((jobs) =>
+      jobs.filter(({ tests }) => tests?.includes(file)).map(({ needs = "all" }) => needs)
+    ).join("|");
+    const text = Deno.readTextFileSync(new URL(`../../${file}`, import.meta.url));
+    const allowed = ["|all", "without|only", .../needing\(\s*\[/.test(text) ? [] : ["without|"]];
+    assert.ok(allowed.includes(runs), `${file}: ${runs}`);
+  }
+});
+
+Deno.test("okJobs() runs only the checks of the tree beside a changed test", () => {
+  const changed = gateFiles(["tests/unit/shared/base"]).slice(0, 1);
+  const files = okJobs(changed).flatMap(({ tests = [] }) => tests);
+  assert.deepEqual(files.filter((file) => !/^tests\/(manual|tidy|gate)/.test(file)), changed);
 });
 
 Deno.test("longestFirst() starts with new jobs, and then with the slowest", () => {

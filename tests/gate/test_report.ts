@@ -6,6 +6,8 @@ export interface TestReport {
   readonly passed: number;
   readonly failed: readonly string[];
   readonly skipped: readonly string[];
+  /** User and system time, including child processes. */
+  readonly cpuSeconds?: number;
 }
 
 /** A report of nothing yet. */
@@ -48,6 +50,7 @@ export function joinReports(first: TestReport, second: TestReport): TestReport {
     passed: first.passed + second.passed,
     failed: [...first.failed, ...second.failed],
     skipped: [...first.skipped, ...second.skipped],
+    cpuSeconds: (first.cpuSeconds ?? 0) + (second.cpuSeconds ?? 0),
   };
 }
 

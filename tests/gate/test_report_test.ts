@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
+import { inFolder } from "../temp_folder.ts";
 import { emptyReport, joinReports, parseJunit, summaryLine } from "./test_report.ts";
-import { isPresent, needing, remedyOf } from "./needs.ts";
+import { denoOnlyVariable, isPresent, needing, programPath, remedyOf } from "./needs.ts";
 
 const xml = `<?xml version="1.0" encoding="UTF-8"?>
 <testsuites name="deno test" tests="5" failures="1" errors="0" time="0.010">
@@ -38,12 +39,25 @@ Deno.test("summaryLine() names skipped tests only when there are any", () => {
   assert.equal(summaryLine(joined), "3 passed, 1 failed, 1 skipped");
 });
 
-Deno.test("needing() ignores a test when what it needs is missing, and says the remedy", () => {
-  const path = Deno.env.get("PATH") ?? "";
-  const vectors = Deno.env.get("SKYRING_VECTORS");
+function withVariables(variables: Record<string, string>, test: () => void): void {
+  const before = Deno.env.toObject();
+  for (const [name, value] of Object.entries(variables)) Deno.env.set(name, value);
   try {
-    Deno.env.set("PATH", "/nowhere");
-    Deno.env.delete("SKYRING_VECTORS");
+    test();
+  } finally {
+    for (const name of Object.keys(variables)) Deno.env.set(name, before[name] ?? "");
+  }
+}
+
+Deno.test("programPath() takes Chrome for Chromium", () =>
+  inFolder(async (folder) => {
+    const chrome = `${folder}/google-chrome`;
+    await Deno.writeTextFile(chrome, "");
+    withVariables({ PATH: folder }, () => assert.equal(programPath("chromium"), chrome));
+  }));
+
+Deno.test("needing() ignores a test when what it needs is missing, and says the remedy", () => {
+  withVariables({ PATH: "/nowhere", SKYRING_VECTORS: "", [denoOnlyVariable]: "" }, () => {
     const test = needing(["strace", "vectors"], "kill() kills");
     assert.deepEqual(test, { name: "kill() kills [needs strace, vectors]", ignore: true });
     assert.match(remedyOf(test.name) ?? "", /package strace, and the public test vectors/);
@@ -51,9 +65,5 @@ Deno.test("needing() ignores a test when what it needs is missing, and says the 
     Deno.env.set("SKYRING_VECTORS", "/somewhere");
     assert.equal(isPresent("vectors"), true);
     assert.equal(needing(["vectors"], "x").ignore, false);
-  } finally {
-    Deno.env.set("PATH", path);
-    if (vectors !== undefined) Deno.env.set("SKYRING_VECTORS", vectors);
-    else Deno.env.delete("SKYRING_VECTORS");
-  }
+  });
 });

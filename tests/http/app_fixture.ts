@@ -32,6 +32,10 @@ import { servicesOf } from "../../server/api/app/caller_services.ts";
 import { fixtureJobs, withRealJobs } from "./fixture_undo.ts";
 import { ChangeFeed } from "../../server/engine/team/changes/change_feed.ts";
 import { Presence } from "../../server/engine/team/computers/presence.ts";
+import { passwordCost } from "../../server/engine/access/auth/passwords.ts";
+
+// A hash names its own cost, so a low one runs the same code. Node processes use the real cost.
+Object.assign(passwordCost, { N: 2 ** 9, p: 1 });
 
 export const fixturePort = 7_000;
 /** Shared by all tests, because its key is slow to compute. */

@@ -10,6 +10,7 @@ import type { FetchHandler } from "../../server/api/http/adapter.ts";
 import { standingStill, until } from "../e2e/until.ts";
 import { rawSocket } from "./socket.ts";
 import { unreadLog } from "./test_logs.ts";
+import { needing } from "../gate/needs.ts";
 
 const KiB = 1024;
 
@@ -160,43 +161,46 @@ Deno.test("createListener() closes the connection when it answers before the bod
   });
 });
 
-Deno.test("createListener() gets an early answer to curl in the middle of an upload", async () => {
-  const handler: FetchHandler = async (request) => {
-    const reader = request.body?.getReader();
-    for (let taken = 0; reader && taken < 256 * KiB;) {
-      taken += (await reader.read()).value?.length ?? 0;
-    }
-    return text("full", 507);
-  };
-  await withServer(handler, async (port) => {
-    const curl = new Deno.Command("curl", {
-      args: [
-        "-sS",
-        "-m",
-        "20",
-        "-w",
-        "%{http_code}",
-        "-H",
-        "Expect:",
-        "-T",
-        "-",
-        `http://127.0.0.1:${port}/x`,
-      ],
-      stdin: "piped",
-      stdout: "piped",
-      stderr: "piped",
-    }).spawn();
-    const writer = curl.stdin.getWriter();
-    const feed = (async () => {
-      const chunk = new Uint8Array(256 * KiB);
-      for (let count = 0; count < 1_000; count++) await writer.write(chunk);
-    })().catch(() => undefined); // curl stops reading when it has its answer
-    const output = await curl.output();
-    await feed;
-    await writer.close().catch(() => undefined); // the pipe broke when curl ended
-    assert.match(new TextDecoder().decode(output.stdout), /507$/);
-  });
-});
+Deno.test(
+  needing(["curl"], "createListener() gets an early answer to curl in the middle of an upload"),
+  async () => {
+    const handler: FetchHandler = async (request) => {
+      const reader = request.body?.getReader();
+      for (let taken = 0; reader && taken < 256 * KiB;) {
+        taken += (await reader.read()).value?.length ?? 0;
+      }
+      return text("full", 507);
+    };
+    await withServer(handler, async (port) => {
+      const curl = new Deno.Command("curl", {
+        args: [
+          "-sS",
+          "-m",
+          "20",
+          "-w",
+          "%{http_code}",
+          "-H",
+          "Expect:",
+          "-T",
+          "-",
+          `http://127.0.0.1:${port}/x`,
+        ],
+        stdin: "piped",
+        stdout: "piped",
+        stderr: "piped",
+      }).spawn();
+      const writer = curl.stdin.getWriter();
+      const feed = (async () => {
+        const chunk = new Uint8Array(256 * KiB);
+        for (let count = 0; count < 1_000; count++) await writer.write(chunk);
+      })().catch(() => undefined); // curl stops reading when it has its answer
+      const output = await curl.output();
+      await feed;
+      await writer.close().catch(() => undefined); // the pipe broke when curl ended
+      assert.match(new TextDecoder().decode(output.stdout), /507$/);
+    });
+  },
+);
 
 Deno.test("createListener() aborts signal and body when the client leaves", async () => {
   let cancelled = 0;

@@ -8,6 +8,7 @@ import { createFixturePool, type FixturePool } from "./fixture_pool.ts";
 import { rawSocket } from "./socket.ts";
 import { fetchWithToken as fetch, tokenHeader, tokenLine } from "./token_fetch.ts";
 import { unreadLog } from "./test_logs.ts";
+import { needing } from "../gate/needs.ts";
 
 async function withPool(
   make: (inner: FixturePool) => FixturePool,
@@ -79,26 +80,29 @@ Deno.test("PUT that ends short leaves the old version and answers nothing good",
   });
 });
 
-Deno.test("curl fails on a file that loses a block midway, and gets an early refusal", async () => {
-  await withPool((inner) => inner, async (port, pool) => {
-    const body = new Uint8Array(2_000_000).map((_, index) => index >> 12);
-    const small = url(port, "/api/files/x?chunk-size=256KiB");
-    await (await fetch(small, { method: "PUT", body })).text();
-    const map = await (await fetch(url(port, "/api/files/x?view=blocks"))).json();
-    await pool.lose([map.items[5].cid]);
-    const pulled = await new Deno.Command("curl", {
-      args: [
-        ...["-sS", "-m", "20", "-o", "/dev/null"],
-        ...["-H", `Authorization: ${tokenHeader.authorization}`, url(port, "/api/files/x")],
-      ],
-    }).output();
-    assert.notEqual(pulled.code, 0);
-    const refused = await fetch(url(port, "/api/files/x"), {
-      method: "PUT",
-      body: new Uint8Array(8_000_000),
-      headers: { "if-none-match": "*" },
+Deno.test(
+  needing(["curl"], "curl fails on a file that loses a block midway, and gets an early refusal"),
+  async () => {
+    await withPool((inner) => inner, async (port, pool) => {
+      const body = new Uint8Array(2_000_000).map((_, index) => index >> 12);
+      const small = url(port, "/api/files/x?chunk-size=256KiB");
+      await (await fetch(small, { method: "PUT", body })).text();
+      const map = await (await fetch(url(port, "/api/files/x?view=blocks"))).json();
+      await pool.lose([map.items[5].cid]);
+      const pulled = await new Deno.Command("curl", {
+        args: [
+          ...["-sS", "-m", "20", "-o", "/dev/null"],
+          ...["-H", `Authorization: ${tokenHeader.authorization}`, url(port, "/api/files/x")],
+        ],
+      }).output();
+      assert.notEqual(pulled.code, 0);
+      const refused = await fetch(url(port, "/api/files/x"), {
+        method: "PUT",
+        body: new Uint8Array(8_000_000),
+        headers: { "if-none-match": "*" },
+      });
+      assert.equal(refused.status, 412);
+      await refused.body?.cancel();
     });
-    assert.equal(refused.status, 412);
-    await refused.body?.cancel();
-  });
-});
+  },
+);

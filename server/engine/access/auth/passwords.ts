@@ -8,16 +8,17 @@ import { type Attempt, Attempts } from "../../../../shared/access/people/attempt
 import { Semaphore } from "../../../platform/work/semaphore.ts";
 
 /** 32 MiB and about 0.2 s. OWASP's Password Storage Cheat Sheet rates it as N = 2^17 with p = 1. */
-const cost = { N: 2 ** 15, r: 8, p: 3 };
+export const passwordCost = { N: 2 ** 15, r: 8, p: 3 };
 const hashBytes = 32;
 /** Checks that wait for their turn. More would wait longer than a person does. */
 const waitingMax = 32;
 
 /** A password as it is stored. */
 export async function hashPassword(password: string): Promise<string> {
+  const { N, r, p } = passwordCost;
   const salt = randomBytes(16).toString("base64url");
-  const hash = await derive(password, { salt, ...cost });
-  return ["scrypt", cost.N, cost.r, cost.p, salt, hash.toString("base64url")].join("$");
+  const hash = await derive(password, { salt, N, r, p });
+  return ["scrypt", N, r, p, salt, hash.toString("base64url")].join("$");
 }
 
 /** Checks the passwords that visitors give: one at a time, and few wrong ones from each visitor. */
@@ -49,7 +50,8 @@ export class PasswordChecks {
 }
 
 async function matches(password: string, stored: string | undefined): Promise<boolean> {
-  const [, N = cost.N, r = cost.r, p = cost.p, salt = "", hash = ""] = stored?.split("$") ?? [];
+  const [, N = passwordCost.N, r = passwordCost.r, p = passwordCost.p, salt = "", hash = ""] =
+    stored?.split("$") ?? [];
   const given = await derive(password, { salt, N: Number(N), r: Number(r), p: Number(p) });
   const wanted = Buffer.from(hash, "base64url");
   return wanted.length === hashBytes && timingSafeEqual(given, wanted);
@@ -57,7 +59,7 @@ async function matches(password: string, stored: string | undefined): Promise<bo
 
 function derive(
   password: string,
-  { salt, ...options }: typeof cost & { readonly salt: string },
+  { salt, ...options }: typeof passwordCost & { readonly salt: string },
 ): Promise<Buffer> {
   const { promise, resolve, reject } = Promise.withResolvers<Buffer>();
   const maxmem = 256 * options.N * options.r;

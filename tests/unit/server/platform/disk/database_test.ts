@@ -13,6 +13,7 @@ import {
   openDatabase,
 } from "../../../../../server/platform/disk/database.ts";
 import { inFolder } from "../../../../temp_folder.ts";
+import { needing } from "../../../../gate/needs.ts";
 
 const facts: Migrations = {
   name: "facts",
@@ -270,11 +271,13 @@ Deno.test("openDatabase() refuses or reads a damaged file, and says corrupt", ()
   }));
 
 // A file size limit stands in for a disk quota here, since SQLite reports both with the same error.
-Deno.test("write() survives a commit that the system refuses without ENOSPC", () =>
-  inFolder(async (folder) => {
-    const source = import.meta.resolve("../../../../../server/platform/disk/database.ts");
-    const options = JSON.stringify({ path: `${folder}/db`, migrations: [facts] });
-    const script = `
+Deno.test(
+  needing(["prlimit"], "write() survives a commit that the system refuses without ENOSPC"),
+  () =>
+    inFolder(async (folder) => {
+      const source = import.meta.resolve("../../../../../server/platform/disk/database.ts");
+      const options = JSON.stringify({ path: `${folder}/db`, migrations: [facts] });
+      const script = `
       const database = await (await import("${source}")).openDatabase(${options});
       Deno.addSignalListener("SIGXFSZ", () => {});
       new Deno.Command("prlimit", { args: ["--fsize=2000000", "--pid=" + Deno.pid] }).outputSync();
@@ -283,6 +286,8 @@ Deno.test("write() survives a commit that the system refuses without ENOSPC", ()
         console.log(await database.write([statement]).then(() => "ok", (error) => error.code));
       }
       Deno.exit();`;
-    const { stdout } = await new Deno.Command(Deno.execPath(), { args: ["eval", script] }).output();
-    assert.equal(new TextDecoder().decode(stdout), "ok\nok\nmetadata_full\nok\n");
-  }));
+      const { stdout } = await new Deno.Command(Deno.execPath(), { args: ["eval", script] })
+        .output();
+      assert.equal(new TextDecoder().decode(stdout), "ok\nok\nmetadata_full\nok\n");
+    }),
+);
