@@ -44,6 +44,7 @@ const sinceSecond = {
   s3Things,
 };
 const sinceThird = { ...sinceSecond, ...features };
+const { dashboardSetting, ...sinceFifth } = since070;
 
 const formats = [
   [firstFormat, sinceFirst],
@@ -51,7 +52,8 @@ const formats = [
   [secondRelease, sinceThird],
   [thirdRelease, { ...sinceThird, restrictedKey }],
   [fourthRelease, { ...sinceThird, restrictedKey }],
-  [lastRelease, { ...sinceThird, restrictedKey, ...since070 }],
+  // Object lock prevents later changes of settings.
+  [lastRelease, { dashboardSetting, ...sinceThird, restrictedKey, ...sinceFifth }],
 ] as const;
 
 for (const [release, stored] of formats) {
@@ -113,7 +115,7 @@ async function refuseOldNodes(
   const before = await read();
   await assert.rejects(cli("sync", "--once", "synced"), advice);
   // Later releases have the routes for these commands.
-  if (release === firstRelease) await assert.rejects(cli("mv", "synced", "moved"), advice);
+  if (release === secondRelease) await assert.rejects(cli("mv", "synced", "moved"), advice);
   if (release === thirdRelease) await assert.rejects(cli("rm", "-r", "synced"), advice);
   assert.deepEqual(await read(), before);
 }
