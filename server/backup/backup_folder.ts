@@ -13,7 +13,6 @@
 
 import { Buffer } from "node:buffer";
 import { join } from "node:path";
-import { setImmediate as turn } from "node:timers/promises";
 import * as v from "valibot";
 import { poolKeysShape } from "../../shared/api/backup_answers.ts";
 import { segmentBytesMax } from "../../shared/base/disk_limits.ts";
@@ -45,6 +44,7 @@ import { misuse } from "../command/cli_failure.ts";
 import type { Pace } from "./packs/object_store.ts";
 import { flushFiles, flushNames } from "../platform/disk/flush.ts";
 import { runsByTime } from "../../shared/formats/v0_5/backup_runs.ts";
+import { nextTurn } from "../platform/work/clock.ts";
 
 const markFile = "skyring-backup";
 const markText = "A backup of a Skyring pool, format 1.\n" +
@@ -206,7 +206,7 @@ class FolderWriter implements BackupWriter {
     for (const cid of share > 0 ? this.#blocks.cids({ unclaimed: false }) : []) {
       if (Math.random() >= share) continue;
       onRead(this.#blocks.get(cid)?.length ?? 0);
-      await turn();
+      await nextTurn();
     }
   }
 

@@ -1,7 +1,6 @@
 // Tells the pool how a run goes, for its health and its page. A report that does not arrive never
 // stops a run. It has the target's name, and none of its keys.
 
-import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
 import { backupListAnswer } from "../../shared/api/backup_answers.ts";
 import {
@@ -13,6 +12,7 @@ import { hasCode, messageOf } from "../../shared/base/errors.ts";
 import { readShape } from "../../web/client/answer_shape.ts";
 import type { BackupPorts } from "./backup_ports.ts";
 import type { Place } from "./backup_target.ts";
+import { randomBytes } from "../platform/work/random.ts";
 
 type Outcome = Omit<NonNullable<BackupNews["run"]>, "id">;
 

@@ -9,7 +9,6 @@
 
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import { setImmediate as turn } from "node:timers/promises";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import {
   httpIdleTimeoutMs,
@@ -33,6 +32,7 @@ import { type TargetReader, targetReader } from "./target.ts";
 import { loggedOf, type RequestEnd } from "./request_end.ts";
 import { UploadKeepalive } from "./upload_keepalive.ts";
 import { interceptForHttps, type ManagedHttps } from "./managed_https.ts";
+import { nextTurn } from "../../platform/work/clock.ts";
 
 /** With cached blocks and a fast client nothing waits. After this time, other work may run. */
 const turnMs = 10;
@@ -281,7 +281,7 @@ async function pump(
       }
       if (!outgoing.write(rest, written)) await firstOf(outgoing, ["drain", "close"]);
       if (performance.now() - turnedAt > turnMs) {
-        await turn();
+        await nextTurn();
         turnedAt = performance.now();
       }
       if (outgoing.destroyed) return;

@@ -4,11 +4,11 @@
 //
 // The session of a user lies in the same cookie. It has a `~` (engine/access/auth/credentials.ts).
 
-import { randomBytes } from "node:crypto";
 import { isSame } from "../../engine/access/auth/signing.ts";
 import type { Login } from "../../engine/access/people/accounts.ts";
 import { expiryOfSession, nameIn, sessionMs } from "../../engine/access/auth/credentials.ts";
 import { sealOf } from "./token_seal.ts";
+import { randomBytes } from "../../platform/work/random.ts";
 
 const cookiesMax = 50;
 const deviceSeconds = 365 * 86_400;

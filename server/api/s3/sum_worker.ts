@@ -1,7 +1,7 @@
-/// <reference lib="webworker" />
 // The thread of sum_threads.ts. It adds the bytes of many bodies to their sums.
 
 import { createSum, type Sum, type SumName } from "./checksums.ts";
+import { threadMain } from "../../platform/work/thread.ts";
 
 /** The next bytes of a body. Their buffer is transferred, and comes back with the answer. */
 export interface SumOrder {
@@ -17,8 +17,7 @@ export interface SumAnswer {
   readonly digests: readonly Uint8Array[];
 }
 
-if (typeof WorkerGlobalScope !== "undefined" && self instanceof WorkerGlobalScope) {
-  const scope = self as DedicatedWorkerGlobalScope;
+export default threadMain((scope) => {
   const bodies = new Map<number, readonly Sum[]>();
   const add = async ({ body, kinds, bytes, isLast }: SumOrder) => {
     const sums = bodies.get(body) ?? await Promise.all(kinds.map(createSum));
@@ -30,4 +29,4 @@ if (typeof WorkerGlobalScope !== "undefined" && self instanceof WorkerGlobalScop
   };
   let last = Promise.resolve();
   scope.onmessage = ({ data }: MessageEvent<SumOrder>) => last = last.then(() => add(data));
-}
+});

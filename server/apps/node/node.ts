@@ -63,7 +63,7 @@ import { SavedSettings } from "./saved_settings.ts";
 import { RecentLog } from "../../platform/work/recent_log.ts";
 import type { NodeBackups } from "../../backup/scheduled/node_backups.ts";
 
-type NodeOptions = Pick<NodeNetworkOptions, "config" | "seat" | "log" | "speaks">;
+type NodeOptions = Pick<NodeNetworkOptions, "config" | "seat" | "log" | "speaks" | "transports">;
 
 type StartOptions = NodeOptions & { readonly log: RecentLog; readonly settings: SavedSettings };
 

@@ -51,6 +51,8 @@ const startingAnswer = (resource: string) =>
   errorAnswer(asS3Error(starting), { resource, requestId: "" });
 const starting = new SkyringError("not_ready", "Cannot serve the request: the node is starting");
 
+const sockets = { createHost, createHttpServer };
+
 export interface NodeNetworkOptions {
   readonly config: Config;
   readonly seat: Seat;
@@ -62,6 +64,8 @@ export interface NodeNetworkOptions {
   readonly clockIsRight: () => boolean;
   /** The protocol versions of this program; only tests replace them. */
   readonly speaks?: Speaks;
+  /** Replaces libp2p and node:http, for the simulator. */
+  readonly transports?: typeof sockets;
 }
 
 export interface NodeNetwork {
@@ -201,10 +205,12 @@ async function makeMembership(
   return { swim, goodbyes, healthFile, netmap, reach, refused };
 }
 
-function makeHttp({ config, seat, log, disk: { buffers } }: NodeNetworkOptions) {
+function makeHttp(
+  { config, seat, log, disk: { buffers }, transports = sockets }: NodeNetworkOptions,
+) {
   let app: App | undefined;
   let s3: S3Handler | undefined;
-  const http = createHttpServer(
+  const http = transports.createHttpServer(
     async (request, connection) =>
       await app?.fetch(request, connection) ?? problemResponse(starting),
     {
@@ -234,10 +240,11 @@ function makeHttp({ config, seat, log, disk: { buffers } }: NodeNetworkOptions) 
 }
 
 async function makeHost(
-  { config, seat, disk: { identity, database, blocks }, log, speaks }: NodeNetworkOptions,
+  { config, seat, disk, log, speaks, transports = sockets }: NodeNetworkOptions,
   { http, origins }: { http: HttpServer; origins: () => Netmap },
 ): Promise<Host> {
-  return await createHost({
+  const { identity, database, blocks } = disk;
+  return await transports.createHost({
     group: config.group,
     privateKey: identity.privateKey,
     secrets: seat.secrets ?? [],

@@ -72,9 +72,12 @@ export interface Seat {
  * Takes a seat. `now` in ms since the epoch.
  * @throws {SkyringError} locked, bad_setting, disk_failed
  */
-export async function takeSeat(config: Config, now: () => number): Promise<Seat> {
+export async function takeSeat(
+  config: Config,
+  now: () => number,
+  claims = new PortClaims(),
+): Promise<Seat> {
   const { index, lock: folderLock } = await takeFolder(config);
-  const claims = new PortClaims();
   const release = () => claims.release().then(folderLock.release);
   const lock = { ...folderLock, release };
   try {

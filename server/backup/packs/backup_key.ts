@@ -4,7 +4,7 @@
 // Source: RFC 8439. docs/internals/backup-format.md describes the bytes.
 
 import { Buffer } from "node:buffer";
-import { createCipheriv, createDecipheriv, createHmac, randomBytes } from "node:crypto";
+import { createCipheriv, createDecipheriv, createHmac } from "node:crypto";
 import { gunzipSync, gzipSync } from "node:zlib";
 import * as v from "valibot";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
@@ -12,6 +12,7 @@ import { readTextFile } from "../../platform/disk/text_file.ts";
 import { misuse } from "../../command/cli_failure.ts";
 import { createFile } from "../../transfer/local/new_file.ts";
 import { keyDigitsIn } from "../../../shared/backup/recovery_key.ts";
+import { randomBytes } from "../../platform/work/random.ts";
 
 const cipher = "chacha20-poly1305";
 const nonceBytes = 12;

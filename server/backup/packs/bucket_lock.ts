@@ -9,7 +9,6 @@
 // Invariant: a holder stops before others take its lock for stale. Ages are compared on the clock
 // of the store.
 
-import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
 import { basename } from "node:path";
 import * as v from "valibot";
@@ -17,6 +16,7 @@ import { hasCode, SkyringError, undefinedIf } from "../../../shared/base/errors.
 import { removeIfThere } from "../../platform/disk/durable_file.ts";
 import type { BackupKey } from "./backup_key.ts";
 import type { LockWish, ObjectStore, StoredObject, StoreLock } from "./object_store.ts";
+import { randomBytes } from "../../platform/work/random.ts";
 
 const renewMs = 5 * 60_000;
 const heldMs = 20 * 60_000;

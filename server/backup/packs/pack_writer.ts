@@ -4,7 +4,6 @@
 // break, and one without an index is waste.
 
 import { Buffer } from "node:buffer";
-import { randomBytes } from "node:crypto";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { KiB, MiB } from "../../../shared/base/limits.ts";
 import { codecOf } from "../../../shared/blocks/cid.ts";
@@ -12,6 +11,7 @@ import { Semaphore } from "../../platform/work/semaphore.ts";
 import { seal } from "./backup_key.ts";
 import type { IndexEntry, Pack } from "./pack_index.ts";
 import type { PackPorts } from "./pack_reader.ts";
+import { randomBytes } from "../../platform/work/random.ts";
 
 interface OpenPack {
   readonly pack: Pack;

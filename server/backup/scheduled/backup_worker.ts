@@ -1,4 +1,3 @@
-/// <reference lib="webworker" />
 // The worker thread in which a node runs backups. Calls to fetch() in this thread go directly to
 // the node's HTTP handler, so a backup needs no open port, certificate or saved token. Requests to
 // the destination bucket use node:http instead, and go over the network.
@@ -6,6 +5,7 @@
 import { orAborted } from "../../platform/work/until_aborted.ts";
 import { failureOf } from "../../command/cli_failure.ts";
 import { BackupOperations, type ProgressState } from "./backup_operations.ts";
+import { threadMain } from "../../platform/work/thread.ts";
 
 type Failure = { kind: "failure"; id: number; message: string };
 
@@ -22,16 +22,12 @@ export type FromWorker =
   | { kind: "result"; id: number; value: unknown }
   | Failure;
 
-if (typeof WorkerGlobalScope !== "undefined" && self instanceof WorkerGlobalScope) {
-  serve(self as DedicatedWorkerGlobalScope);
-}
-
-function serve(scope: DedicatedWorkerGlobalScope): void {
+export default threadMain((scope) => {
   const post = (message: FromWorker): void => scope.postMessage(message);
   const operations = new BackupOperations((progress) => post({ kind: "progress", progress }));
   const fetching = new Map<number, PromiseWithResolvers<Response>>();
   let lastId = 0;
-  globalThis.fetch = async (input, options) => {
+  scope.fetch = async (input, options) => {
     const request = new Request(input, options as RequestInit);
     const { url, method, headers, signal } = request;
     const body = request.body && await request.arrayBuffer();
@@ -53,4 +49,4 @@ function serve(scope: DedicatedWorkerGlobalScope): void {
       post({ kind: "failure", id, message: failureOf(error).message });
     }
   };
-}
+});

@@ -4,7 +4,7 @@
 //
 // Invariant: a change to a plan and the pending notification about it are saved in one write.
 
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import * as v from "valibot";
 import { publicPlanShape, retentionDelayMs } from "../../../shared/backup/backup_plan.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
@@ -13,6 +13,7 @@ import { readIfThere, writeDurably } from "../../platform/disk/durable_file.ts";
 import { flushNames } from "../../platform/disk/flush.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { Semaphore } from "../../platform/work/semaphore.ts";
+import { syncFolder } from "../../platform/work/system.ts";
 
 const [text, time] = [v.string(), v.number()];
 const planShape = v.object({
@@ -157,6 +158,7 @@ export class PlanFile {
       const json = JSON.stringify(state);
       if (json === JSON.stringify(this.#state)) return;
       await Deno.mkdir(this.folder, { recursive: true, mode: 0o700 });
+      await syncFolder(dirname(this.folder));
       const path = join(this.folder, "plans.json");
       await writeDurably(path, json);
       await flushNames([this.folder]);

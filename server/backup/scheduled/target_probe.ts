@@ -1,6 +1,5 @@
 // Tests a backup target before it is saved, and explains what is wrong with it.
 
-import { randomBytes } from "node:crypto";
 import { dirname, join, resolve, sep } from "node:path";
 import { hasCode } from "../../../shared/base/errors.ts";
 import { sinceText } from "../../../shared/base/words.ts";
@@ -9,6 +8,7 @@ import { isPlainBackup } from "../backup_folder.ts";
 import { isEncryptedFolder } from "../backup_target.ts";
 import { misuse } from "../../command/cli_failure.ts";
 import type { PackBackup } from "../packs/pack_backup.ts";
+import { randomBytes } from "../../platform/work/random.ts";
 
 /**
  * Resolves a disk target against `--backup-folder`.

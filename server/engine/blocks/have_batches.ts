@@ -2,9 +2,9 @@
 // restoring a folder checks the blocks of many small files at once, and one message and one lease
 // write per file would cost more than changing its name.
 
-import { setImmediate as turn } from "node:timers/promises";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { haveCidsMax } from "../../../shared/base/limits.ts";
+import { nextTurn } from "../../platform/work/clock.ts";
 
 /** For each block, whether the peer has it; undefined if the peer did not answer. */
 export type Held = readonly boolean[] | undefined;
@@ -32,7 +32,7 @@ export class HaveBatches {
     let batch = this.#open.get(key);
     if (batch === undefined || batch.cids.length + cids.length > haveCidsMax) {
       const all: Cid[] = [];
-      const answer = turn().then(() => {
+      const answer = nextTurn().then(() => {
         if (this.#open.get(key)?.cids === all) this.#open.delete(key);
         return send(all);
       });

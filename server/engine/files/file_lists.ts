@@ -1,6 +1,5 @@
 // Lists of files. They come from this node's catalog, after it has the changes of the other nodes.
 
-import { setImmediate as turn } from "node:timers/promises";
 import { decodeCurrent } from "../../../shared/files/file_entry.ts";
 import { fileKey, type FileRecord } from "../../../shared/files/file_record.ts";
 import { hiddenFrom, isSecretName } from "../../../shared/names/own_names.ts";
@@ -12,6 +11,7 @@ import { type CopyCounts, createCopyCounts } from "./copy_counts.ts";
 import { infoOf, knownOf, ownersUsable } from "./file_info.ts";
 import { isImpliedRecord } from "./folder_marks.ts";
 import type { ChangePorts, EntryPage, EntryQuery, FilePage, KnownFile, Pool } from "./pool.ts";
+import { nextTurn } from "../../platform/work/clock.ts";
 
 export interface FileListsPorts
   extends PullPorts, FreshPagePorts, Pick<ChangePorts, "assertReadable"> {
@@ -88,7 +88,7 @@ async function filesOf(
     : { entries: listedNames(ports.catalog, served(ports, names)), next: null };
   const shown: { readonly name: string; readonly file: FileRecord; readonly at: number }[] = [];
   for (const [index, { name, changedAt: at, body }] of entries.entries()) {
-    if (index % namesInTurn === namesInTurn - 1) await turn();
+    if (index % namesInTurn === namesInTurn - 1) await nextTurn();
     const file = decodeCurrent(body);
     if (file !== undefined) shown.push({ name, file, at });
   }

@@ -4,7 +4,6 @@
 // Invariant: a page is stored before a record names it, and only in the place of versions that the
 // record still lists unchanged. Its versions' blocks are therefore referenced all the time.
 
-import { randomBytes } from "node:crypto";
 import { assert } from "../../../shared/base/assert.ts";
 import { joined } from "../../../shared/base/bytes.ts";
 import { isRefusal, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
@@ -54,6 +53,7 @@ import type { Catalog } from "../names/catalog.ts";
 import type { ChangeOptions, RecordWrite } from "../names/records.ts";
 import type { Activity } from "./activity.ts";
 import { changeRecord, type FileRecordsPorts } from "./file_records.ts";
+import { randomBytes } from "../../platform/work/random.ts";
 
 /** What holds ask of the pool (engine/jobs/undo/holds.ts). Times in ms since the epoch. */
 export interface HoldRules {

@@ -1,6 +1,6 @@
 // What a bucket's settings ask of a new version: an id, a lock, and room in the quota.
 
-import { createHash, randomBytes } from "node:crypto";
+import { createHash } from "node:crypto";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import {
   assertRetainable,
@@ -10,6 +10,7 @@ import {
 import { nullVersion } from "../../../shared/files/file_history.ts";
 import type { FileRecord, VersionLock } from "../../../shared/files/file_record.ts";
 import type { ChangeCaller, ImportedVersion, NameOptions } from "./pool.ts";
+import { randomBytes } from "../../platform/work/random.ts";
 
 /** What the settings of buckets ask of the pool. Methods throw as those of Pool. */
 export interface BucketRules {

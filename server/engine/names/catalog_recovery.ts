@@ -7,7 +7,6 @@
 // revocation of a key. If some names have no quorum, the node then serves requests and keeps
 // retrying, and listings report that they may be incomplete.
 
-import { setImmediate as turn } from "node:timers/promises";
 import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { counted } from "../../../shared/base/words.ts";
 import { compareBallots } from "../../../shared/cluster/consensus/ballot.ts";
@@ -21,6 +20,7 @@ import { readRegisterPage } from "../cluster/consensus/committed_rows.ts";
 import type { Catalog } from "./catalog.ts";
 import { claimVoteLog, readVoteLogRun, readVotePage } from "./vote_log.ts";
 import type { RegisterHead } from "../cluster/consensus/written_rows.ts";
+import { nextTurn } from "../../platform/work/clock.ts";
 
 export interface CatalogRecoveryOptions {
   readonly database: Database;
@@ -88,7 +88,7 @@ export class CatalogRecovery {
       }
       return next;
     };
-    for (let next: number | undefined = 0; next !== undefined; await turn()) {
+    for (let next: number | undefined = 0; next !== undefined; await nextTurn()) {
       const after: number = next;
       next = database.together(() => compare(after));
     }

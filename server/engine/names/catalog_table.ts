@@ -4,7 +4,6 @@
 // and ranges use the index over (point, id). Rows are stored in key order, in which a new node
 // copies them.
 
-import { setImmediate as turn } from "node:timers/promises";
 import { decode } from "cborg";
 import { encodePlain } from "../../../shared/base/cbor.ts";
 import type { Lineage, Slot } from "../../../shared/base/ids.ts";
@@ -23,6 +22,7 @@ import {
 import { readInBackground } from "../../platform/disk/background_read.ts";
 import type { Database, Migrations, SqlValue, Statement } from "../../platform/disk/database.ts";
 import type { Tables } from "../../platform/disk/memory_tables.ts";
+import { nextTurn } from "../../platform/work/clock.ts";
 
 /** The catalog's table, for openDatabase(). */
 export const catalogMigrations: Migrations = {
@@ -335,7 +335,7 @@ export async function readSummary(database: Database): Promise<CatalogSummary> {
       const point = ((marks[at] ?? 0) * 256 + (marks[at + 1] ?? 0)) * 2 ** 32;
       summary.tree.add(point, (marks as Uint8Array).subarray(at + 2, at + 2 + entryIdBytes));
     }
-    if (marks.length > markBytesInTurn) await turn();
+    if (marks.length > markBytesInTurn) await nextTurn();
   }
   const live = "catalog INDEXED BY catalog_names WHERE deleted = 0 AND";
   for await (const range of keyRanges(database, live)) {
@@ -355,7 +355,7 @@ export async function readSummary(database: Database): Promise<CatalogSummary> {
 async function* keyRanges(database: Database, rows: string): AsyncGenerator<readonly string[]> {
   const sql = `SELECT kind, name FROM ${rows} (kind, name) > (?, ?)
     ORDER BY kind, name LIMIT 1 OFFSET ${rowsInTurn - 1}`;
-  for (let after = ["", ""];; await turn()) {
+  for (let after = ["", ""];; await nextTurn()) {
     const last = database.readOne<RecordKey>(sql, ...after);
     if (last === undefined) return yield [...after, beyondPrefix(""), ""];
     yield [...after, last.kind, last.name];

@@ -7,11 +7,11 @@
 // node start begins an epoch with a random ID, and a log position is an epoch plus a sequence
 // number. A position is valid only if the log still assigns that number to that epoch.
 
-import { randomBytes } from "node:crypto";
 import { undefinedIf } from "../../../shared/base/errors.ts";
 import { ownFolder, renameFolder } from "../../../shared/names/own_names.ts";
 import type { Database, Migrations } from "../../platform/disk/database.ts";
 import type { ListedName } from "./name_search.ts";
+import { randomBytes } from "../../platform/work/random.ts";
 
 /** The log's capacity, at most 32 MB. A client that has missed more changes must list again. */
 export const changesKept = 250_000;

@@ -4,9 +4,9 @@
 // pages wait for those commits.
 
 import { Buffer } from "node:buffer";
-import { setImmediate as turn } from "node:timers/promises";
 import type { RecordKey, RecordKind } from "../../../shared/cluster/consensus/value.ts";
 import type { Catalog } from "./catalog.ts";
+import { nextTurn } from "../../platform/work/clock.ts";
 
 /**
  * Gets the last changes of all other members, and waits until reads of the catalog see them.
@@ -45,7 +45,7 @@ export async function freshPage<Page extends { readonly next: string | null }>(
   if (!asks) return { ...await read(), stale: false };
   const { mark } = catalog;
   // The questions leave first. After an error, the second read throws it again.
-  const early = turn().then(read).catch(() => undefined);
+  const early = nextTurn().then(read).catch(() => undefined);
   let page: Page | undefined;
   const isFresh = await freshCatalog(async () => {
     const first = await early;

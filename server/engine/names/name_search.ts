@@ -2,7 +2,6 @@
 // While it is being built, a request scans a limited number of names instead, and `next` says where
 // to continue.
 
-import { setImmediate as turn } from "node:timers/promises";
 import { searchNamesAtOnce, searchNamesMax } from "../../../shared/base/limits.ts";
 import { foldName } from "../../../shared/base/name.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
@@ -12,6 +11,7 @@ import type { Catalog } from "./catalog.ts";
 import type { LevelRow, NamePage } from "./catalog_table.ts";
 import { trees } from "./index/index_tables.ts";
 import { searchWords } from "./index/word_search.ts";
+import { nextTurn } from "../../platform/work/clock.ts";
 
 /** Records that a list reads or decodes in one turn: a thousand would delay all else by 10 ms. */
 export const namesInTurn = 200;
@@ -95,7 +95,7 @@ async function listCatalog(
     entries.push(...page.filter((entry) => !skips(entry)));
     last = page.at(-1)?.name;
     if (page.length < asked) break;
-    if (entries.length <= limit) await turn();
+    if (entries.length <= limit) await nextTurn();
   }
   const shown = entries.slice(0, limit);
   return { entries: shown, next: entries.length > limit ? shown.at(-1)?.name ?? null : null };

@@ -14,7 +14,6 @@
 // pass follows a crash, an emptied catalog, a handover, and more such rows than the node remembers.
 // A stop in order saves these rows for the next start (sweep_file.ts).
 
-import { setImmediate as turn } from "node:timers/promises";
 import { counted } from "../../../shared/base/words.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
@@ -34,6 +33,7 @@ import type { SweepFile } from "./sweep_file.ts";
 import { orAborted } from "../../platform/work/until_aborted.ts";
 import type { StepReport, Workers } from "../../platform/work/workers.ts";
 import { readLastVote, trimVoteLog } from "./vote_log.ts";
+import { nextTurn } from "../../platform/work/clock.ts";
 
 export interface RecordSweepOptions {
   readonly database: Database;
@@ -252,7 +252,7 @@ async function readOn(
   const needed = pass.last / pageRows / (wholePassMs / everyMs);
   const pagesPerStep = Math.min(pagesPerStepMax, Math.max(pagesPerStepMin, needed));
   for (let pages = 0; pages < pagesPerStep; pages++) {
-    if (pages > 0) await turn();
+    if (pages > 0) await nextTurn();
     const page = await database.whenCached(() =>
       pass.rows === undefined
         ? readRegisterPage(database, { after: pass.after, limit: pageRows })

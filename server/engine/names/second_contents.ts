@@ -7,7 +7,6 @@
 // Once all are here, consensus hears of it. Until then, former deciders keep their registers, and a
 // leaver stays (CONSENSUS.md H4, R8). In larger pools, three registers have each value.
 
-import { setImmediate as turn } from "node:timers/promises";
 import { counted } from "../../../shared/base/words.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { asSlot, type NodeId } from "../../../shared/base/ids.ts";
@@ -26,6 +25,7 @@ import { ringPlacement } from "../cluster/consensus/ring_placement.ts";
 import type { Catalog } from "./catalog.ts";
 import { dropContents, hasContents, readEntry, readKeys } from "./catalog_table.ts";
 import type { Records } from "./records.ts";
+import { nextTurn } from "../../platform/work/clock.ts";
 
 /**
  * Whether this catalog also has the small values of keys. `second`: it has, since another member
@@ -105,7 +105,7 @@ export function startSecondContents(options: SecondContentsOptions): SecondConte
     lacking = done.unanswered;
     if (lacking > 0) return waiting;
     if (!done.isAll || pass !== now) {
-      await turn(); // a step that copies nothing has waited for nothing
+      await nextTurn(); // a step that copies nothing has waited for nothing
       return report(true);
     }
     if (wholeUnder !== present && consensus.roster() === present) consensus.copied(present.epoch);

@@ -1,4 +1,3 @@
-/// <reference lib="webworker" />
 // Checks a database that is in use, on a thread and a read-only connection of its own. It gets the
 // path, and answers once: with a Failure, or with null for a sound file.
 
@@ -6,11 +5,11 @@ import { DatabaseSync } from "node:sqlite";
 import type { Failure } from "./database_messages.ts";
 import { findDamage } from "./page_check.ts";
 import { failureOf } from "./sqlite_failure.ts";
+import { threadMain } from "../work/thread.ts";
 
-if (typeof WorkerGlobalScope !== "undefined" && self instanceof WorkerGlobalScope) {
-  const scope = self as DedicatedWorkerGlobalScope;
+export default threadMain((scope) => {
   scope.onmessage = ({ data: path }: MessageEvent<string>) => scope.postMessage(check(path));
-}
+});
 
 function check(path: string): Failure | null {
   let database: DatabaseSync | undefined;

@@ -1,4 +1,3 @@
-/// <reference lib="webworker" />
 // The one writer of the node's database, in its own thread. It joins the transactions of many
 // callers into one commit. It also checkpoints the write-ahead log itself, because SQLite's
 // automatic checkpoint hides a failed sync and would retry it.
@@ -17,6 +16,7 @@ import { findDamage } from "./page_check.ts";
 import { failureOf, isFailedWrite } from "./sqlite_failure.ts";
 import { bindable, prepareOnce } from "./sqlite_statement.ts";
 import { type SqlValue, ThreadMemory } from "./thread_memory.ts";
+import { threadMain, type ThreadScope } from "../work/thread.ts";
 
 // Limits of the worker alone.
 
@@ -34,39 +34,215 @@ const pageBytes = 4_096;
 /** So many statements and pages of blobs are committed before the sizes are looked at again. */
 const uncheckedMax = 256;
 
-let database: DatabaseSync | undefined;
-let path = "";
-let synced = true;
-let checking: Int32Array = new Int32Array(1);
-/** Failed writes in a row after which the disk had room. */
-const unexplained = { commit: 0, checkpoint: 0 };
-let unchecked = 0;
-let known: DatabaseSizes = { database: 0, wal: 0 };
-const texts: string[] = [];
-const statements = new Map<number, StatementSync>();
-let commitStatement: StatementSync | undefined;
+/** The writing connection to one database. */
+class Writer {
+  #database: DatabaseSync | undefined;
+  #path = "";
+  #synced = true;
+  #checking: Int32Array = new Int32Array(1);
+  /** Failed writes in a row after which the disk had room. */
+  readonly #unexplained = { commit: 0, checkpoint: 0 };
+  #unchecked = 0;
+  #known: DatabaseSizes = { database: 0, wal: 0 };
+  readonly #texts: string[] = [];
+  readonly #statements = new Map<number, StatementSync>();
+  #commitStatement: StatementSync | undefined;
 
-if (typeof WorkerGlobalScope !== "undefined" && self instanceof WorkerGlobalScope) {
-  const scope = self as DedicatedWorkerGlobalScope;
-  scope.onmessage = ({ data: opening }: MessageEvent<Opening>) => {
+  serve(scope: ThreadScope, opening: Opening): void {
     try {
-      scope.postMessage(open(opening));
-      void new ThreadMemory(opening.memory).serve(answer, () => database !== undefined);
+      scope.postMessage(this.#open(opening));
+      void new ThreadMemory(opening.memory)
+        .serve((question) => this.#answer(question), () => this.#database !== undefined);
     } catch (thrown) {
-      const failure = thrown instanceof Refusal ? thrown.failure : judged(thrown);
+      const failure = thrown instanceof Refusal ? thrown.failure : this.#judged(thrown);
       scope.postMessage({ kind: "refused", failure } satisfies Opened);
     }
-  };
-}
+  }
 
-function answer(question: readonly SqlValue[]): Answer {
-  try {
-    return question[0] === "commit" ? commit(question) : stop();
-  } catch (thrown) {
-    const { kind, message } = failureOf(thrown);
-    return ["failed", kind, message];
+  #answer(question: readonly SqlValue[]): Answer {
+    try {
+      return question[0] === "commit" ? this.#commit(question) : this.#stop();
+    } catch (thrown) {
+      const { kind, message } = failureOf(thrown);
+      return ["failed", kind, message];
+    }
+  }
+
+  #open(message: Opening): Opened {
+    this.#path = message.path;
+    // A clean stop removes the log, so a log with content means a crash.
+    const wasUnclean = fileBytes(`${this.#path}-wal`) > 0;
+    const opened = new DatabaseSync(this.#path);
+    this.#database = opened;
+    // On macOS, a plain fsync() leaves the data in the disk's own cache.
+    opened.exec("PRAGMA fullfsync = ON; PRAGMA checkpoint_fullfsync = ON");
+    opened.exec(`
+    PRAGMA page_size = 4096; PRAGMA busy_timeout = 5000; PRAGMA journal_mode = WAL;
+    PRAGMA synchronous = FULL;
+    PRAGMA wal_autocheckpoint = 0; PRAGMA foreign_keys = ON; PRAGMA temp_store = MEMORY;
+    PRAGMA cell_size_check = ON; PRAGMA trusted_schema = OFF;
+    PRAGMA cache_size = ${message.isDerived ? -4_096 : -16_384};`);
+    const isSmall = fileBytes(this.#path) <= checkBytesMax;
+    const { checkAll, checksLarge } = message;
+    const wasChecked = !message.isDerived && (checkAll || isSmall || checksLarge === "always" ||
+      checksLarge === "after a crash" && wasUnclean);
+    const damage = wasChecked ? findDamage(opened, checkAll) : undefined;
+    if (damage !== undefined) throw new Refusal({ kind: "corrupt", message: damage });
+    this.#checking = new Int32Array(message.checking);
+    opened.exec("BEGIN IMMEDIATE");
+    migrate(opened, message);
+    this.#commitTransaction(opened);
+    this.#checkpoint(opened);
+    freezeAccessTime(`${this.#path}-wal`);
+    this.#known = this.#sizes();
+    return { kind: "opened", sizes: this.#known, wasUnclean, wasChecked };
+  }
+
+  #commit(question: readonly SqlValue[]): Answer {
+    if (this.#database === undefined) throw new Error("Cannot commit: the database is not open");
+    if ((question[1] === 1) !== this.#synced) {
+      this.#synced = !this.#synced;
+      this.#database.exec(`PRAGMA synchronous = ${this.#synced ? "FULL" : "NORMAL"}`);
+    }
+    const failures = this.#commitWhatWorks(this.#database, this.#transactionsIn(question));
+    if (this.#unchecked >= uncheckedMax) {
+      this.#checkpointWhenLong(this.#database);
+      this.#known = this.#sizes();
+      this.#unchecked = 0;
+    }
+    const told = failures.flatMap((failure) => [failure?.kind ?? null, failure?.message ?? null]);
+    return ["committed", this.#known.database, this.#known.wal, ...told];
+  }
+
+  #transactionsIn(question: readonly SqlValue[]): Transaction[] {
+    const transactions: Transaction[] = [];
+    for (let at = 2; at < question.length;) {
+      const transaction = [];
+      for (let count = Number(question[at++]); count > 0; count--, this.#unchecked++) {
+        const sql = question[at++];
+        const values: SQLInputValue[] = [];
+        for (let left = Number(question[at++]); left > 0; left--) {
+          const value = question[at++] ?? null;
+          if (value instanceof Uint8Array) this.#unchecked += value.length / pageBytes;
+          values.push(bindable(value));
+        }
+        transaction.push({
+          text: typeof sql === "string" ? this.#texts.push(sql) - 1 : Number(sql),
+          values,
+        });
+      }
+      transactions.push(transaction);
+    }
+    return transactions;
+  }
+
+  /**
+   * One commit for all. After a wrong statement or on a full disk, each half is tried alone. So one
+   * transaction does not fail the others, and a large write does not stop deletes. A savepoint for
+   * each transaction would copy every page that it changes.
+   */
+  #commitWhatWorks(
+    opened: DatabaseSync,
+    transactions: readonly Transaction[],
+  ): readonly (Failure | null)[] {
+    /** Only then an unknown error is a statement's. Else it is the database's, such as a lock. */
+    let isRunning = false;
+    try {
+      opened.exec("BEGIN IMMEDIATE");
+      isRunning = true;
+      for (const transaction of transactions) {
+        for (const { text, values } of transaction) this.#statementOf(opened, text).run(...values);
+      }
+      isRunning = false;
+      this.#commitTransaction(opened);
+      this.#unexplained.commit = 0;
+      return transactions.map(() => null);
+    } catch (thrown) {
+      const failure = this.#judged(thrown, "commit");
+      if (failure.kind !== "full" && !(isRunning && failure.kind === "statement")) throw thrown;
+      if (opened.isTransaction) opened.exec("ROLLBACK");
+      if (transactions.length <= 1) return [failure];
+    }
+    const half = Math.ceil(transactions.length / 2);
+    return [transactions.slice(0, half), transactions.slice(half)]
+      .flatMap((some) => this.#commitWhatWorks(opened, some));
+  }
+
+  /**
+   * Commits the transaction with a prepared statement. Unlike exec(), a prepared statement reports
+   * the error code that identifies an exceeded disk quota.
+   */
+  #commitTransaction(opened: DatabaseSync): void {
+    (this.#commitStatement ??= opened.prepare("COMMIT")).run();
+  }
+
+  #statementOf(opened: DatabaseSync, text: number): StatementSync {
+    const cached = this.#statements.get(text);
+    if (cached !== undefined) return cached;
+    const sql = this.#texts[text];
+    if (sql === undefined) {
+      throw new Error(`Cannot run SQL statement ${text}: it was never prepared`);
+    }
+    const prepared = prepareOnce(opened, sql);
+    this.#statements.set(text, prepared);
+    return prepared;
+  }
+
+  /** Moves a long log into the database. It waits for readers only if the log is very long. */
+  #checkpointWhenLong(opened: DatabaseSync): void {
+    const pages = logPages(opened);
+    if (pages < walPagesCheckpoint) return;
+    // A check reads for longer than a commit may wait, so the log grows until it has ended.
+    const waits = pages >= walPagesMax && Atomics.load(this.#checking, 0) === 0;
+    this.#checkpoint(opened, waits ? "TRUNCATE" : "PASSIVE");
+  }
+
+  /** On a full disk the log keeps its content, and a later commit tries again. */
+  #checkpoint(opened: DatabaseSync, mode: "PASSIVE" | "TRUNCATE" = "PASSIVE"): void {
+    try {
+      opened.prepare(`PRAGMA wal_checkpoint(${mode})`).get();
+      this.#unexplained.checkpoint = 0;
+    } catch (thrown) {
+      if (this.#judged(thrown, "checkpoint").kind !== "full") throw thrown;
+    }
+  }
+
+  /** As failureOf(), but a write that a quota refused counts as a full disk. */
+  #judged(thrown: unknown, during?: "commit" | "checkpoint"): Failure {
+    const failure = failureOf(thrown);
+    if (!isFailedWrite(thrown)) return failure;
+    try {
+      const isBroken = hasRoomBeside(this.#path) &&
+        (during === undefined || ++this.#unexplained[during] > unexplainedMax);
+      return isBroken ? failure : { kind: "full", message: "the disk or quota is full" };
+    } catch {
+      return failure; // the probe failed for another reason than space
+    }
+  }
+
+  #stop(): Answer {
+    // Closing moves and removes the log, which marks a clean stop.
+    if (this.#database !== undefined) {
+      this.#checkpoint(this.#database);
+      this.#database.close();
+    }
+    this.#database = undefined;
+    return ["stopped"];
+  }
+
+  #sizes(): DatabaseSizes {
+    const row = this.#database?.prepare("PRAGMA freelist_count").get();
+    const free = Number(row?.["freelist_count"] ?? 0) * pageBytes;
+    return {
+      database: Math.max(0, fileBytes(this.#path) - free),
+      wal: fileBytes(`${this.#path}-wal`),
+    };
   }
 }
+
+export default threadMain((scope) => {
+  scope.onmessage = ({ data }: MessageEvent<Opening>) => new Writer().serve(scope, data);
+});
 
 /** A reason why the database must not be opened. */
 class Refusal extends Error {
@@ -75,34 +251,6 @@ class Refusal extends Error {
     super(failure.message);
     this.failure = failure;
   }
-}
-
-function open(message: Opening): Opened {
-  path = message.path;
-  // A clean stop removes the log, so a log with content means a crash.
-  const wasUnclean = fileBytes(`${path}-wal`) > 0;
-  const opened = new DatabaseSync(path);
-  database = opened;
-  // On macOS, a plain fsync() leaves the data in the disk's own cache.
-  opened.exec("PRAGMA fullfsync = ON; PRAGMA checkpoint_fullfsync = ON");
-  opened.exec(`
-    PRAGMA page_size = 4096; PRAGMA busy_timeout = 5000; PRAGMA journal_mode = WAL;
-    PRAGMA synchronous = FULL;
-    PRAGMA wal_autocheckpoint = 0; PRAGMA foreign_keys = ON; PRAGMA temp_store = MEMORY;
-    PRAGMA cell_size_check = ON; PRAGMA trusted_schema = OFF;
-    PRAGMA cache_size = ${message.isDerived ? -4_096 : -16_384};`);
-  const isSmall = fileBytes(path) <= checkBytesMax;
-  const { checkAll, checksLarge } = message;
-  const wasChecked = !message.isDerived && (checkAll || isSmall || checksLarge === "always" ||
-    checksLarge === "after a crash" && wasUnclean);
-  const damage = wasChecked ? findDamage(opened, checkAll) : undefined;
-  if (damage !== undefined) throw new Refusal({ kind: "corrupt", message: damage });
-  checking = new Int32Array(message.checking);
-  migrate(opened, message);
-  checkpoint(opened);
-  freezeAccessTime(`${path}-wal`);
-  known = sizes();
-  return { kind: "opened", sizes: known, wasUnclean, wasChecked };
 }
 
 /**
@@ -120,7 +268,6 @@ function freezeAccessTime(file: string): void {
 }
 
 function migrate(opened: DatabaseSync, { migrations, features }: Opening): void {
-  opened.exec("BEGIN IMMEDIATE");
   opened.exec(
     "CREATE TABLE IF NOT EXISTS schema_versions (name TEXT PRIMARY KEY, version INTEGER NOT NULL)",
   );
@@ -144,152 +291,15 @@ function migrate(opened: DatabaseSync, { migrations, features }: Opening): void 
     if (additions !== undefined) opened.exec(additions);
     opened.prepare("INSERT OR REPLACE INTO schema_versions VALUES (?, ?)").run(name, steps.length);
   }
-  commitTransaction(opened);
-}
-
-function commit(question: readonly SqlValue[]): Answer {
-  if (database === undefined) throw new Error("Cannot commit: the database is not open");
-  if ((question[1] === 1) !== synced) {
-    synced = !synced;
-    database.exec(`PRAGMA synchronous = ${synced ? "FULL" : "NORMAL"}`);
-  }
-  const failures = commitWhatWorks(database, transactionsIn(question));
-  if (unchecked >= uncheckedMax) {
-    checkpointWhenLong(database);
-    known = sizes();
-    unchecked = 0;
-  }
-  const told = failures.flatMap((failure) => [failure?.kind ?? null, failure?.message ?? null]);
-  return ["committed", known.database, known.wal, ...told];
 }
 
 /** Statements by the numbers of their texts. */
 type Transaction = readonly { readonly text: number; readonly values: SQLInputValue[] }[];
 
-function transactionsIn(question: readonly SqlValue[]): Transaction[] {
-  const transactions: Transaction[] = [];
-  for (let at = 2; at < question.length;) {
-    const transaction = [];
-    for (let count = Number(question[at++]); count > 0; count--, unchecked++) {
-      const sql = question[at++];
-      const values: SQLInputValue[] = [];
-      for (let left = Number(question[at++]); left > 0; left--) {
-        const value = question[at++] ?? null;
-        if (value instanceof Uint8Array) unchecked += value.length / pageBytes;
-        values.push(bindable(value));
-      }
-      transaction.push({
-        text: typeof sql === "string" ? texts.push(sql) - 1 : Number(sql),
-        values,
-      });
-    }
-    transactions.push(transaction);
-  }
-  return transactions;
-}
-
-/**
- * One commit for all. After a wrong statement or on a full disk, each half is tried alone. So one
- * transaction does not fail the others, and a large write does not stop deletes. A savepoint for
- * each transaction would copy every page that it changes.
- */
-function commitWhatWorks(
-  opened: DatabaseSync,
-  transactions: readonly Transaction[],
-): readonly (Failure | null)[] {
-  /** Only then an unknown error is a statement's. Else it is the database's, such as a lock. */
-  let isRunning = false;
-  try {
-    opened.exec("BEGIN IMMEDIATE");
-    isRunning = true;
-    for (const transaction of transactions) {
-      for (const { text, values } of transaction) statementOf(opened, text).run(...values);
-    }
-    isRunning = false;
-    commitTransaction(opened);
-    unexplained.commit = 0;
-    return transactions.map(() => null);
-  } catch (thrown) {
-    const failure = judged(thrown, "commit");
-    if (failure.kind !== "full" && !(isRunning && failure.kind === "statement")) throw thrown;
-    if (opened.isTransaction) opened.exec("ROLLBACK");
-    if (transactions.length <= 1) return [failure];
-  }
-  const half = Math.ceil(transactions.length / 2);
-  return [transactions.slice(0, half), transactions.slice(half)]
-    .flatMap((some) => commitWhatWorks(opened, some));
-}
-
-/**
- * Commits the transaction with a prepared statement. Unlike exec(), a prepared statement reports
- * the error code that identifies an exceeded disk quota.
- */
-function commitTransaction(opened: DatabaseSync): void {
-  (commitStatement ??= opened.prepare("COMMIT")).run();
-}
-
-function statementOf(opened: DatabaseSync, text: number): StatementSync {
-  const known = statements.get(text);
-  if (known !== undefined) return known;
-  const sql = texts[text];
-  if (sql === undefined) throw new Error(`Cannot run SQL statement ${text}: it was never prepared`);
-  const prepared = prepareOnce(opened, sql);
-  statements.set(text, prepared);
-  return prepared;
-}
-
-/** Moves a long log into the database. It waits for readers only if the log is very long. */
-function checkpointWhenLong(opened: DatabaseSync): void {
-  const pages = logPages(opened);
-  if (pages < walPagesCheckpoint) return;
-  // A check reads for longer than a commit may wait, so the log grows until it has ended.
-  const waits = pages >= walPagesMax && Atomics.load(checking, 0) === 0;
-  checkpoint(opened, waits ? "TRUNCATE" : "PASSIVE");
-}
-
-/** On a full disk the log keeps its content, and a later commit tries again. */
-function checkpoint(opened: DatabaseSync, mode: "PASSIVE" | "TRUNCATE" = "PASSIVE"): void {
-  try {
-    opened.prepare(`PRAGMA wal_checkpoint(${mode})`).get();
-    unexplained.checkpoint = 0;
-  } catch (thrown) {
-    if (judged(thrown, "checkpoint").kind !== "full") throw thrown;
-  }
-}
-
-/** As failureOf(), but a write that a quota refused counts as a full disk. */
-function judged(thrown: unknown, during?: keyof typeof unexplained): Failure {
-  const failure = failureOf(thrown);
-  if (!isFailedWrite(thrown)) return failure;
-  try {
-    const isBroken = hasRoomBeside(path) &&
-      (during === undefined || ++unexplained[during] > unexplainedMax);
-    return isBroken ? failure : { kind: "full", message: "the disk or quota is full" };
-  } catch {
-    return failure; // the probe failed for another reason than space
-  }
-}
-
 /** Pages of the log that are not in the database yet. */
 function logPages(opened: DatabaseSync): number {
   const row = opened.prepare("PRAGMA wal_checkpoint(NOOP)").get();
   return Number(row?.["log"] ?? 0) - Number(row?.["checkpointed"] ?? 0);
-}
-
-function stop(): Answer {
-  // Closing moves and removes the log, which marks a clean stop.
-  if (database !== undefined) {
-    checkpoint(database);
-    database.close();
-  }
-  database = undefined;
-  return ["stopped"];
-}
-
-function sizes(): DatabaseSizes {
-  const row = database?.prepare("PRAGMA freelist_count").get();
-  const free = Number(row?.["freelist_count"] ?? 0) * pageBytes;
-  return { database: Math.max(0, fileBytes(path) - free), wal: fileBytes(`${path}-wal`) };
 }
 
 function fileBytes(file: string): number {

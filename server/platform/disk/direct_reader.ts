@@ -1,7 +1,7 @@
 // Reads file ranges with direct I/O (direct_io.ts), off the main thread. It throws only for
 // unreadable sectors. After any other error, the caller falls back to a buffered read.
 
-import { closeSync, constants, open, read } from "node:fs";
+import fs from "node:fs";
 import { promisify } from "node:util";
 import { Semaphore } from "../work/semaphore.ts";
 import { alignedMemory, hasDirectIo, pageBytes, wholePages } from "./direct_io.ts";
@@ -30,8 +30,8 @@ export class DirectReader {
   readonly #buffers: Uint8Array[] = [];
   /** Reads of shards come in groups, and to open the file costs as much as to read one. */
   readonly #files = new Map<string, SharedFile>();
-  readonly #open = promisify(open);
-  readonly #read = promisify(read);
+  readonly #open = promisify(fs.open);
+  readonly #read = promisify(fs.read);
   #isSupported = hasDirectIo;
 
   /** @param bytesMax the most bytes of one range */
@@ -48,7 +48,7 @@ export class DirectReader {
     if (!this.#isSupported) return false;
     const { path } = range;
     const file = this.#files.get(path) ??
-      { opened: this.#open(path, constants.O_RDONLY | constants.O_DIRECT), readers: 0 };
+      { opened: this.#open(path, fs.constants.O_RDONLY | fs.constants.O_DIRECT), readers: 0 };
     this.#files.set(path, file);
     file.readers++;
     let handle: number | undefined;
@@ -89,7 +89,7 @@ export class DirectReader {
 
 function closeQuietly(handle: number): void {
   try {
-    closeSync(handle);
+    fs.closeSync(handle);
   } catch {
     // Nothing was written, so nothing is lost.
   }

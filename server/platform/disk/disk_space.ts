@@ -2,13 +2,13 @@
 // is given up when the disk is full. A full disk is no failure: the node still reads, and votes
 // wait for space.
 
-import { randomFillSync } from "node:crypto";
-import { statfsSync } from "node:fs";
+import fs from "node:fs";
 import { dirname } from "node:path";
 import { diskReserveBytes } from "../../../shared/base/disk_limits.ts";
 import { MiB } from "../../../shared/base/limits.ts";
 import { hasRoomBeside, isDiskFull, probeBytes } from "./disk_errors.ts";
 import { removeIfThere, statIfThere } from "./durable_file.ts";
+import { randomBytes } from "../work/random.ts";
 
 /**
  * Bytes that this user may still write on the file system of `path`.
@@ -16,7 +16,7 @@ import { removeIfThere, statIfThere } from "./durable_file.ts";
  */
 export function freeBytes(path: string): number {
   // `bsize` is the best size of a write: 1 MiB on shared folders of virtual machines.
-  const { bavail, bsize, frsize = 0 }: DiskFacts = statfsSync(path);
+  const { bavail, bsize, frsize = 0 }: DiskFacts = fs.statfsSync(path);
   return bavail * (frsize > 0 ? frsize : bsize);
 }
 
@@ -109,11 +109,9 @@ async function giveUp(path: string): Promise<void> {
 }
 
 async function fill(path: string, bytes: number): Promise<void> {
-  const part = new Uint8Array(1 * MiB);
   using file = await Deno.open(path, { write: true, create: true, truncate: true });
   for (let done = 0; done < bytes;) {
-    randomFillSync(part);
-    done += await file.write(part.subarray(0, Math.min(part.length, bytes - done)));
+    done += await file.write(randomBytes(Math.min(MiB, bytes - done)));
   }
 }
 

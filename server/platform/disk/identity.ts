@@ -3,7 +3,11 @@
 // If the database has counted fewer starts, it was restored from a backup, and the node must take a
 // new identity.
 
-import { generateKeyPair, privateKeyFromProtobuf, privateKeyToProtobuf } from "@libp2p/crypto/keys";
+import {
+  generateKeyPairFromSeed,
+  privateKeyFromProtobuf,
+  privateKeyToProtobuf,
+} from "@libp2p/crypto/keys";
 import type { PrivateKey } from "@libp2p/interface";
 import { peerIdFromPrivateKey } from "@libp2p/peer-id";
 import { join } from "node:path";
@@ -15,6 +19,8 @@ import { toHex } from "../../../shared/base/hash.ts";
 import { asNodeId, type NodeId } from "../../../shared/base/ids.ts";
 import { readIfThere, writeDurably } from "./durable_file.ts";
 import { damageAdvice } from "./renewal.ts";
+import { randomBytes } from "../work/random.ts";
+import { flushNames } from "./flush.ts";
 
 const identityFile = "identity";
 const bootsMax = 2 ** 32 - 1;
@@ -86,7 +92,10 @@ export async function disownDatabase(folder: string): Promise<void> {
 }
 
 async function makeIdentity(folder: string): Promise<Identity> {
-  const identity = identityOf(await generateKeyPair("Ed25519"), { boot: 1, fresh: true });
+  // A new data folder survives a power failure only if its parent is flushed too.
+  await flushNames([folder]);
+  const privateKey = await generateKeyPairFromSeed("Ed25519", randomBytes(32));
+  const identity = identityOf(privateKey, { boot: 1, fresh: true });
   await save(folder, identity);
   return identity;
 }

@@ -2,7 +2,6 @@
 // normally takes all waiting queries as a batch. If it is slow, more are started, so that queries
 // for cached pages do not queue behind one that needs the disk.
 
-import { setImmediate } from "node:timers";
 import { hasSpareHandles } from "./disk_errors.ts";
 import type { QueryResult, ReaderRequest, ThreadQuery } from "./reader_worker.ts";
 

@@ -1,10 +1,10 @@
-/// <reference lib="webworker" />
 // Runs queries for reader_threads.ts on its own read-only connection.
 
 import { DatabaseSync } from "node:sqlite";
 import type { Failure, Statement } from "./database_messages.ts";
 import { failureOf } from "./sqlite_failure.ts";
 import { bindable, cacheStatements } from "./sqlite_statement.ts";
+import { threadMain } from "../work/thread.ts";
 
 /** A query for a reader thread. If `returnsRows` is false, it only warms the page cache. */
 export interface ThreadQuery {
@@ -32,61 +32,67 @@ const connectionMs = 100;
 /** A query slower than this ends its transaction, since long transactions delay checkpoints. */
 const slowQueryMs = 1;
 
-let closeTimer: ReturnType<typeof setTimeout> | undefined;
-let database: DatabaseSync | undefined;
-let prepare: ReturnType<typeof cacheStatements> | undefined;
+/** A read-only connection that opens on demand. */
+class Reader {
+  #closeTimer: ReturnType<typeof setTimeout> | undefined;
+  #database: DatabaseSync | undefined;
+  #prepare: ReturnType<typeof cacheStatements> | undefined;
 
-if (typeof WorkerGlobalScope !== "undefined" && self instanceof WorkerGlobalScope) {
-  const scope = self as DedicatedWorkerGlobalScope;
-  scope.onmessage = ({ data: { path, queries } }: MessageEvent<ReaderRequest>) => {
-    const results = queries.map((query) => run(path, query));
-    if (queries.length === 0) close();
-    else closeTimer ??= setTimeout(close, connectionMs);
-    scope.postMessage(results);
-  };
-}
+  answer({ path, queries }: ReaderRequest): QueryResult[] {
+    const results = queries.map((query) => this.#run(path, query));
+    if (queries.length === 0) this.#close();
+    else this.#closeTimer ??= setTimeout(() => this.#close(), connectionMs);
+    return results;
+  }
 
-function close(): void {
-  clearTimeout(closeTimer);
-  database?.close();
-  database = prepare = closeTimer = undefined;
-}
+  #close(): void {
+    clearTimeout(this.#closeTimer);
+    this.#database?.close();
+    this.#database = this.#prepare = this.#closeTimer = undefined;
+  }
 
-function run(path: string, { sql, paramLists, returnsRows }: ThreadQuery): QueryResult {
-  let startedAt = performance.now();
-  try {
-    if (prepare === undefined) {
-      database = new DatabaseSync(path, { readOnly: true });
-      database.exec("PRAGMA busy_timeout = 5000; PRAGMA temp_store = MEMORY");
-      prepare = cacheStatements(database);
+  #run(path: string, { sql, paramLists, returnsRows }: ThreadQuery): QueryResult {
+    let startedAt = performance.now();
+    try {
+      if (this.#prepare === undefined) {
+        this.#database = new DatabaseSync(path, { readOnly: true });
+        this.#database.exec("PRAGMA busy_timeout = 5000; PRAGMA temp_store = MEMORY");
+        this.#prepare = cacheStatements(this.#database);
+      }
+      // If the query only warms the page cache, count its rows instead of building JavaScript
+      // objects. MATERIALIZED makes SQLite still read every selected column. Its temporary table
+      // costs more than it saves in a batch, whose queries return only a few rows each.
+      const isBatch = paramLists.length > 1;
+      const text = returnsRows || isBatch
+        ? sql
+        : `WITH q AS MATERIALIZED (${sql}) SELECT count(*) FROM q`;
+      const statement = this.#prepare(text);
+      const tookMs: number[] = [];
+      const rows = paramLists.flatMap((params) => {
+        // Short queries are much cheaper in one transaction than in one each.
+        if (isBatch && !this.#database?.isTransaction) this.#database?.exec("BEGIN");
+        const found = statement.all(...params.map(bindable));
+        const ms = performance.now() - startedAt;
+        tookMs.push(ms);
+        startedAt += ms;
+        if (ms > slowQueryMs) this.#endTransaction();
+        return returnsRows ? found : [];
+      });
+      this.#endTransaction();
+      return { rows, tookMs };
+    } catch (thrown) {
+      this.#close();
+      return failureOf(thrown);
     }
-    // If the query only warms the page cache, count its rows instead of building JavaScript
-    // objects. MATERIALIZED makes SQLite still read every selected column. Its temporary table
-    // costs more than it saves in a batch, whose queries return only a few rows each.
-    const isBatch = paramLists.length > 1;
-    const text = returnsRows || isBatch
-      ? sql
-      : `WITH q AS MATERIALIZED (${sql}) SELECT count(*) FROM q`;
-    const statement = prepare(text);
-    const tookMs: number[] = [];
-    const rows = paramLists.flatMap((params) => {
-      // Short queries are much cheaper in one transaction than in one each.
-      if (isBatch && !database?.isTransaction) database?.exec("BEGIN");
-      const found = statement.all(...params.map(bindable));
-      const ms = performance.now() - startedAt;
-      tookMs.push(ms);
-      startedAt += ms;
-      if (ms > slowQueryMs) endTransaction();
-      return returnsRows ? found : [];
-    });
-    endTransaction();
-    return { rows, tookMs };
-  } catch (thrown) {
-    close();
-    return failureOf(thrown);
+  }
+
+  #endTransaction(): void {
+    if (this.#database?.isTransaction) this.#database.exec("COMMIT");
   }
 }
 
-function endTransaction(): void {
-  if (database?.isTransaction) database.exec("COMMIT");
-}
+export default threadMain((scope) => {
+  const reader = new Reader();
+  scope.onmessage = ({ data }: MessageEvent<ReaderRequest>) =>
+    scope.postMessage(reader.answer(data));
+});

@@ -6,7 +6,7 @@
 import { join } from "node:path";
 import { readIfThere, writeDurably } from "./durable_file.ts";
 import { blocksFolder } from "./disk_space.ts";
-import { randomWord } from "../work/random_word.ts";
+import { randomWord } from "../work/random.ts";
 import { shellWord } from "../../../shared/base/shell.ts";
 
 /** Which of the two files. */

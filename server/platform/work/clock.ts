@@ -46,6 +46,11 @@ export function createSteadyClock(
   return { now: () => read().steady, sleptMs: () => read().slept };
 }
 
+/** Resolves after pending I/O and timers have run, so that a long loop does not delay them. */
+export function nextTurn(): Promise<void> {
+  return new Promise((resolve) => setImmediate(resolve));
+}
+
 const beatMs = 125;
 
 /**

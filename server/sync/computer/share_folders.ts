@@ -8,7 +8,6 @@
 // A share's folder is identified by its marker and not by its name, so renaming, swapping or
 // replacing local folders never connects files to the wrong share. No user file is deleted here.
 
-import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import * as v from "valibot";
 import {
@@ -24,6 +23,7 @@ import { parseJsonAs } from "../../platform/work/json.ts";
 import { infoAt, isAbsence } from "../../transfer/local/local_entry.ts";
 import { replaceText } from "../../transfer/local/local_files.ts";
 import { identityOf } from "../sync_state.ts";
+import { randomBytes } from "../../platform/work/random.ts";
 
 const [stateName, containerName] = [".skyring-view", "Shared with me"];
 const [containerMarker, shareMarker] = [".skyring-sync-shares", ".skyring-share"];

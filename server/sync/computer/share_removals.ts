@@ -5,7 +5,6 @@
 // share's folder before the first one is sent. If the folder then disappears, the files with that
 // ID are restored from the pool's trash. If the folder stays, the ID is discarded.
 
-import { randomBytes } from "node:crypto";
 import { hasCode } from "../../../shared/base/errors.ts";
 import { formatCount } from "../../../shared/base/units.ts";
 import { failureOf } from "../../command/cli_failure.ts";
@@ -13,6 +12,7 @@ import type { Command } from "../../command/command.ts";
 import { someOf } from "../../command/question.ts";
 import type { SyncStatus } from "../sync_host.ts";
 import { editShare, type LocalShare, type ShareDeletions } from "./share_folders.ts";
+import { randomBytes } from "../../platform/work/random.ts";
 
 /**
  * The longest pause within one removal. A longer limit would more often restore files that the user

@@ -1,7 +1,7 @@
-/// <reference lib="webworker" />
 // Reads and hashes a part of a file: in a thread of local_leaves.ts, or called directly.
 
 import { createHash } from "node:crypto";
+import { threadMain } from "../../platform/work/thread.ts";
 
 /** `count` leaves of a file, from the leaf with the number `first` on. */
 export interface LeafRange {
@@ -20,10 +20,9 @@ export interface HashedLeaf {
 /** Reads of this size stay in the processor's cache until they are hashed. */
 const buffer = new Uint8Array(256 * 1024);
 
-if (typeof WorkerGlobalScope !== "undefined" && self instanceof WorkerGlobalScope) {
-  const scope = self as DedicatedWorkerGlobalScope;
+export default threadMain((scope) => {
   scope.onmessage = (event: MessageEvent<LeafRange>) => scope.postMessage(hashLeaves(event.data));
-}
+});
 
 /** The leaves of a range; fewer if the file ends in it. @throws the system's error */
 export function hashLeaves({ path, chunkBytes, first, count }: LeafRange): HashedLeaf[] {

@@ -1,10 +1,10 @@
 // Hashes the leaves of a local file. A push of content that the pool has takes as long as this, so
 // a large file is hashed by several threads.
 
-import { setImmediate as turn } from "node:timers/promises";
 import { MiB } from "../../../shared/base/limits.ts";
 import { WorkerClient } from "../../platform/work/worker_client.ts";
 import { type HashedLeaf, hashLeaves, type LeafRange } from "./leaf_worker.ts";
+import { nextTurn } from "../../platform/work/clock.ts";
 
 /** One thread hashes so much at a time, in about 10 ms. */
 const partBytes = 8 * MiB;
@@ -31,7 +31,7 @@ export async function* leavesOf(path: string, chunkBytes: number): AsyncGenerato
         yield* leaves;
         if (leaves[count - 1]?.size !== chunkBytes) return;
       }
-      await turn(); // transfers of other files go on meanwhile
+      await nextTurn(); // transfers of other files go on meanwhile
     }
   } finally {
     for (const helper of helpers) helper.stop();

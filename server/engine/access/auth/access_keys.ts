@@ -8,7 +8,6 @@
 // A key that a user has made ends when they cease to be an admin, and with the key with which they
 // asked for it.
 
-import { randomBytes } from "node:crypto";
 import * as v from "valibot";
 import { checkedLabel, makerShape, randomKey } from "./credentials.ts";
 import {
@@ -43,6 +42,7 @@ import {
 import { chosenKeys, openSecret, sealSecret } from "./stored_keys.ts";
 import { restoredSecrets } from "./restored_secrets.ts";
 import { type OwnRecord, type RecordIndex, sortedById } from "../../files/own/record_index.ts";
+import { randomBytes } from "../../../platform/work/random.ts";
 
 /** All about a key but its secret. */
 export interface KeyFacts extends AccessRights {

@@ -5,11 +5,12 @@
 //   device       NAME "~" SEAL                marks a browser in which this user has logged in
 //   invitation   NAME "~" RANDOM              stored as a hash
 
-import { createHash, randomBytes, randomInt } from "node:crypto";
+import { createHash } from "node:crypto";
 import { isSame, sign } from "./signing.ts";
 import * as v from "valibot";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import type { AccessKey } from "./derived_keys.ts";
+import { randomBytes, randomText } from "../../../platform/work/random.ts";
 
 /** What the sessions of a user depend on. */
 export interface SessionOwner {
@@ -37,10 +38,8 @@ export function randomId(): string {
 
 /** A new key. Its secret has 40 characters, as many as S3 clients expect. */
 export function randomKey(): AccessKey {
-  const pick = (from: string, length: number) =>
-    Array.from({ length }, () => from[randomInt(from.length)]).join("");
-  const id = pick(`${capitals}234567`, 14);
-  const rest = pick(`${capitals}${capitals.toLowerCase()}0123456789`, 22);
+  const id = randomText(`${capitals}234567`, 14);
+  const rest = randomText(`${capitals}${capitals.toLowerCase()}0123456789`, 22);
   return { id: `SKY${id}`, secret: `sky_${id}${rest}` };
 }
 

@@ -4,11 +4,11 @@
 //   id     = RIGHTS "-" EXPIRY "-" SALT ["-" BUCKET]     r or rw; seconds in base 36, 0 for never
 //   secret = base64url of HMAC-SHA256(pool key, "skyring s3 key\n" id)
 
-import { randomInt } from "node:crypto";
 import { RecentMap } from "../../../../shared/base/recent_map.ts";
 import { madeIdForm } from "../../../../shared/files/buckets/key_forms.ts";
 import type { KeyGrant } from "../../../../shared/access/people/key_grants.ts";
 import { sign } from "./signing.ts";
+import { randomText } from "../../../platform/work/random.ts";
 
 const saltCharacters = "0123456789abcdefghijklmnopqrstuvwxyz";
 const saltLength = 8;
@@ -41,7 +41,7 @@ export function makeAccessKey(
 ): AccessKey {
   const expiry = expiresAt === undefined ? "0" : Math.ceil(expiresAt / 1_000).toString(36);
   for (;;) {
-    const salt = Array.from({ length: saltLength }, () => saltCharacters[randomInt(36)]).join("");
+    const salt = randomText(saltCharacters, saltLength);
     const id = [mayWrite ? "rw" : "r", expiry, salt, ...buckets].join("-");
     const secret = secretOf(id, poolKey);
     // Commands such as `mc alias set` would take such a secret for a flag.

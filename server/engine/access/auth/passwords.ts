@@ -2,10 +2,11 @@
 // later release can raise it. Source: RFC 7914
 
 import { Buffer } from "node:buffer";
-import { randomBytes, scrypt, timingSafeEqual } from "node:crypto";
+import nodeCrypto, { timingSafeEqual } from "node:crypto";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { type Attempt, Attempts } from "../../../../shared/access/people/attempts.ts";
 import { Semaphore } from "../../../platform/work/semaphore.ts";
+import { randomBytes } from "../../../platform/work/random.ts";
 
 /** 32 MiB and about 0.2 s. OWASP's Password Storage Cheat Sheet rates it as N = 2^17 with p = 1. */
 export const passwordCost = { N: 2 ** 15, r: 8, p: 3 };
@@ -63,7 +64,8 @@ function derive(
 ): Promise<Buffer> {
   const { promise, resolve, reject } = Promise.withResolvers<Buffer>();
   const maxmem = 256 * options.N * options.r;
-  scrypt(password.normalize("NFKC"), salt, hashBytes, { ...options, maxmem }, (error, key) => {
+  const text = password.normalize("NFKC");
+  nodeCrypto.scrypt(text, salt, hashBytes, { ...options, maxmem }, (error, key) => {
     if (error) reject(error);
     else resolve(key);
   });

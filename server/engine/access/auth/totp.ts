@@ -1,9 +1,9 @@
 // The codes of a second factor: time-based ones from an authenticator app, and recovery codes.
 // Source: RFC 6238, with the defaults that every app supports (SHA-1, 6 digits, 30 seconds)
 
-import { randomBytes } from "node:crypto";
 import { base32, base32upper } from "multiformats/bases/base32";
 import { hashOf } from "./credentials.ts";
+import { randomBytes } from "../../../platform/work/random.ts";
 
 const stepMs = 30_000;
 const secretBytes = 20;

@@ -5,10 +5,11 @@
 // Links of 0.1.0 have the expiry alone in the place of the id. Its nodes read the expiry up to the
 // hyphen, so they serve the plain links of later releases, too.
 
-import { createHash, randomBytes } from "node:crypto";
+import { createHash } from "node:crypto";
 import { isSame, sign } from "../auth/signing.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { encodeName } from "../../../../shared/base/name.ts";
+import { randomBytes } from "../../../platform/work/random.ts";
 
 /** What a link grants. */
 export interface Grant {

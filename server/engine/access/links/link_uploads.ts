@@ -5,7 +5,6 @@
 // A file is counted in the link's record after its last byte, and before it gets its name. An
 // upload in parts reserves its whole size there before its first part.
 
-import { randomUUID } from "node:crypto";
 import type { Shaped } from "../../../../shared/api/fields.ts";
 import type { partAnswer, partUploadAnswer } from "../../../../shared/api/part_answers.ts";
 import { assert } from "../../../../shared/base/assert.ts";
@@ -87,7 +86,7 @@ export class LinkUploads {
 
   /** Begins an upload in parts, or finds it again. It needs the size. @throws as store() */
   async begin(link: OpenLink, given: PartsWish): Promise<Shaped<typeof partUploadAnswer>> {
-    const { size, key = randomUUID() } = given;
+    const { size, key = crypto.randomUUID() } = given;
     if (size === undefined) {
       throw new SkyringError(
         "bad_request",
@@ -260,7 +259,7 @@ export class LinkUploads {
     // The key that made the link may be one that can neither list nor read.
     const { facts } = this.#ports.own;
     for (let number = 1;; number++) {
-      const mark = number > numbersTried ? randomUUID().slice(0, 8) : number;
+      const mark = number > numbersTried ? crypto.randomUUID().slice(0, 8) : number;
       const name = allowed(
         checkName(number === 1 ? wanted : wanted.replace(/(\.[^./]+)?$/, ` (${mark})$1`)),
       );

@@ -2,7 +2,6 @@
 // every node has it and no route can change it. A pool that never had a user logs only an admin's
 // purge of held files.
 
-import { randomBytes } from "node:crypto";
 import * as v from "valibot";
 import type { AuditEntry } from "../../../../shared/api/people_answers.ts";
 import { isRefusal } from "../../../../shared/base/errors.ts";
@@ -11,6 +10,7 @@ import type { Caller } from "../../../../shared/access/people/rights.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
 import type { Accounts } from "./accounts.ts";
 import { assertAdmin, type PeoplePorts } from "./user_changes.ts";
+import { randomBytes } from "../../../platform/work/random.ts";
 
 /** What was done. */
 export type Deed = Pick<AuditEntry, "action" | "subject"> & { readonly detail?: string };

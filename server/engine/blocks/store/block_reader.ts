@@ -6,7 +6,7 @@
 //
 // Most large blocks are read only once, so only a second read brings them into the page cache.
 
-import { closeSync, open, read, readSync } from "node:fs";
+import fs from "node:fs";
 import { promisify } from "node:util";
 import { openSegmentsMax } from "../../../../shared/base/disk_limits.ts";
 import { blockBytesMax } from "../../../../shared/base/limits.ts";
@@ -50,8 +50,8 @@ export class BlockReader {
   readonly #cachedAt = new RecentMap<string, number>(cachedMax.bytes);
   readonly #direct = new DirectReader(blockBytesMax);
   readonly #coldReads = new Semaphore(() => coldReadsMax);
-  readonly #open = promisify(open);
-  readonly #read = promisify(read);
+  readonly #open = promisify(fs.open);
+  readonly #read = promisify(fs.read);
 
   constructor(options: ReaderOptions) {
     this.#options = options;
@@ -81,7 +81,7 @@ export class BlockReader {
       for (let at = 0, count = 0; at < buffer.length; at += count) {
         const call = [descriptor, buffer, at, buffer.length - at, range.offset + at] as const;
         const isHere = isRecent && streak.isActive;
-        count = isHere ? readSync(...call) : (await this.#read(...call)).bytesRead;
+        count = isHere ? fs.readSync(...call) : (await this.#read(...call)).bytesRead;
         if (count === 0) return undefined;
       }
       if (isRecent) streak.record(performance.now() - startedAt);
@@ -140,7 +140,7 @@ export class BlockReader {
 }
 
 function releaseFile(file: OpenFile): void {
-  if (--file.users === 0 && file.descriptor !== undefined) closeSync(file.descriptor);
+  if (--file.users === 0 && file.descriptor !== undefined) fs.closeSync(file.descriptor);
 }
 
 function keyOf({ path, offset, bytes }: FileRange): string {

@@ -2,7 +2,6 @@
 // answer is missing, the machine asks again. Record messages for one peer wait for the end of the
 // turn of the event loop, and leave together: under load most of their cost is the cost of sending.
 
-import { setImmediate } from "node:timers";
 import type { NodeId } from "../../../../shared/base/ids.ts";
 import {
   controlMessageBytesMax,

@@ -6,7 +6,7 @@
 // the first part and again at the end. It consists of exactly the parts that the client names.
 
 import { Buffer } from "node:buffer";
-import { createHash, randomUUID } from "node:crypto";
+import { createHash } from "node:crypto";
 import * as v from "valibot";
 import type { Shaped } from "../../../../shared/api/fields.ts";
 import {
@@ -118,7 +118,7 @@ export class PartUploads {
       const text = `Cannot store the file: it would have over ${partsMax} parts; use larger parts`;
       throw new SkyringError("too_large", text, { data: { limit: partsMax } });
     }
-    const id = this.idOf({ ...wish, key: wish.key ?? randomUUID() });
+    const id = this.idOf({ ...wish, key: wish.key ?? crypto.randomUUID() });
     const where = this.#whereOf(id);
     if (!checkOldName(partName({ place: placeOfUpload(where) }, 0)).ok) {
       const text = `Cannot store ${name} in parts: the name of its top-level folder is too long`;
@@ -306,7 +306,7 @@ export class PartUploads {
   /** The name whose rights, quota and form apply to the parts. */
   #targetOf(name: string): string {
     if (this.#ports.linkFolder === undefined) return name;
-    return name.slice(0, name.lastIndexOf("/") + 1) + randomUUID();
+    return name.slice(0, name.lastIndexOf("/") + 1) + crypto.randomUUID();
   }
 
   #termsOf({ name, size, partBytes, replicas, need, chunkBytes }: PartsWish): Terms {

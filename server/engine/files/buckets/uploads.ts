@@ -7,7 +7,7 @@
 
 import { nothing } from "../../../../shared/base/bytes.ts";
 import { ownFolders } from "../../../../shared/names/own_names.ts";
-import { randomWord } from "../../../platform/work/random_word.ts";
+import { randomWord } from "../../../platform/work/random.ts";
 import { allInOrder } from "../../../platform/work/all_in_order.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import { entryPages, filePages, openIfThere } from "../pool_reads.ts";

@@ -2,7 +2,6 @@
 // its bytes before it stores the first one, and keeps them until its name is in the catalog. So
 // writes at the same time cannot pass a quota together, unless they go through different nodes.
 
-import { setTimeout as sleep } from "node:timers/promises";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
 import type { VersioningSettings } from "../../../../shared/files/buckets/versioning.ts";
@@ -13,6 +12,7 @@ import { isOwnName } from "../../../../shared/names/own_names.ts";
 import type { QuotaRules, QuotaWrite, Reservation } from "../new_versions.ts";
 import type { Catalog } from "../../names/catalog.ts";
 import type { BucketUsage } from "./bucket_usage.ts";
+import { waitFor } from "../../../../shared/peer/wait.ts";
 
 interface QuotaPorts {
   readonly catalog: Pick<Catalog, "get">;
@@ -86,7 +86,7 @@ export class Quotas implements QuotaRules {
         if (!mayFitSoon || waitedMs >= waitMsMax) {
           throw overQuota(limited, { bytes, room, partBytes });
         }
-        await sleep(askEveryMs);
+        await waitFor(askEveryMs);
       }
     };
     await resize(write.bytes);

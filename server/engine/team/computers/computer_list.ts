@@ -1,7 +1,6 @@
 // The dashboard's operations on syncing computers. Admins can view and remove any computer, but
 // only its owner can give it instructions.
 
-import { randomBytes } from "node:crypto";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import type { Selection } from "../../../../shared/team/computers/shares.ts";
 import type { Caller } from "../../../../shared/access/people/rights.ts";
@@ -18,6 +17,7 @@ import {
 import { withAudit } from "../../access/people/pending_commands.ts";
 import { readActivity, removeLegacySync } from "../../access/people/user_activity.ts";
 import type { ComputerPorts } from "./computer_requests.ts";
+import { randomBytes } from "../../../platform/work/random.ts";
 
 /** A stored computer, updated with its latest heartbeat and progress. */
 export interface Computer extends StoredComputer {

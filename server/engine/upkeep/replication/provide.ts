@@ -3,7 +3,6 @@
 // block (dht_holders.ts). The owners of a root announce it when it is new, and again before its
 // record expires.
 
-import { setTimeout as sleep } from "node:timers/promises";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import { MiB } from "../../../../shared/base/limits.ts";
 import { counted } from "../../../../shared/base/words.ts";
@@ -13,6 +12,7 @@ import type { Providers } from "../../../platform/net/providers.ts";
 import type { Catalog } from "../../names/catalog.ts";
 import type { RingView } from "../../blocks/place.ts";
 import type { StepReport, Workers } from "../../../platform/work/workers.ts";
+import { waitFor } from "../../../../shared/peer/wait.ts";
 
 export interface ProvideOptions {
   readonly catalog: Catalog;
@@ -78,7 +78,8 @@ export function startProviding(options: ProvideOptions): void {
     if (after === undefined) passAt = beganAt + againMs;
     else {
       const pages = options.catalog.count("file") / pageFiles;
-      await sleep(Math.min(pauseMsMax, againMs / 4 / pages), undefined, { signal });
+      await waitFor(Math.min(pauseMsMax, againMs / 4 / pages), signal);
+      signal.throwIfAborted();
     }
     return { more: after !== undefined, progress: "announcing files in the DHT" };
   };
