@@ -22,6 +22,7 @@ import {
 } from "./gate/shape_rules.ts";
 import { readTree, type Violation } from "./gate/source_tree.ts";
 import { entryPoints } from "./gate/entry_points.ts";
+import { uncontrolledEffects } from "./gate/effect_rules.ts";
 
 const sources = readTree(fileURLToPath(new URL("..", import.meta.url)));
 /** The attackers of SECURITY.md, each with the prevented attacks and the names of their tests. */
@@ -42,6 +43,8 @@ Deno.test("no catch is empty", () => holds(emptyCatches(sources)));
 Deno.test("no object literal is spread", () => holds(spreadLiterals(sources)));
 Deno.test("the pure modules of shared have neither clock, randomness nor I/O", () =>
   holds(impureCore(sources)));
+Deno.test("simulated code has only effects that the simulator controls", () =>
+  holds(uncontrolledEffects(sources)));
 Deno.test("files have a header and a name of their own", () => holds(badFiles(sources)));
 Deno.test("exports say what they do", () => holds(undocumentedExports(sources)));
 

@@ -19,6 +19,7 @@ import {
   undocumentedExports,
 } from "./shape_rules.ts";
 import { parseSource, type Source, type Violation } from "./source_tree.ts";
+import { uncontrolledEffects } from "./effect_rules.ts";
 
 function tree(files: Record<string, string>): Source[] {
   return Object.entries(files).map(([path, text]) => parseSource(path, text));
@@ -249,4 +250,29 @@ Deno.test("undocumentedExports() finds silent and default exports", () => {
     "server/d.ts:2",
     "server/e.ts:1",
   ]);
+});
+
+Deno.test("upwardImports() keeps the order of the engine's subjects", () => {
+  const sources = tree({
+    "server/engine/names/a.ts": 'import "../files/b.ts";',
+    "server/engine/files/b.ts": 'import "../names/a.ts";',
+    "server/backup/c.ts": 'import "../apps/cli/d.ts";',
+  });
+  assert.deepEqual(found(upwardImports(sources)), [
+    "server/engine/names/a.ts:1",
+    "server/backup/c.ts:1",
+  ]);
+});
+
+Deno.test("uncontrolledEffects() finds timers, randomness and I/O that bypass the simulator", () => {
+  const text = [
+    'import { createHash } from "node:crypto"; await import("otpauth"); Deno.openSync("a");',
+    'import { setImmediate as turn } from "node:timers/promises";',
+    'import { hash, randomBytes } from "node:crypto";',
+    'import fs from "node:fs"; fs.statfsSync("a"); fs.writeFileSync("a", "");',
+    "await Deno.connect({});",
+    'await import("yaml");',
+  ].join("\n");
+  const sources = tree({ "server/engine/files/a.ts": text, "server/platform/net/a.ts": text });
+  assert.deepEqual(uncontrolledEffects(sources).map(({ line }) => line), [2, 3, 4, 5, 6]);
 });

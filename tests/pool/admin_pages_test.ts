@@ -4,14 +4,14 @@ import assert from "node:assert/strict";
 import { until } from "../e2e/until.ts";
 import { type Ask, asking } from "../http/team.ts";
 import { testToken } from "../http/token_fetch.ts";
-import { inProcess, type LocalNode, LocalPool } from "./local_pool.ts";
+import { type LocalNode, LocalPool } from "./local_pool.ts";
+import { simulatedTest } from "../sim/world/simulate.ts";
 
 const readToken = "a-token-that-only-reads";
 
-Deno.test({
-  ...inProcess,
-  name: "an admin needs no terminal for settings, notifications, checks and a new token",
-  async fn(test) {
+simulatedTest(
+  "an admin needs no terminal for settings, notifications, checks and a new token",
+  async (test) => {
     await using pool = await LocalPool.start({ nodes: 1 });
     await pool.add(["--capacity=2GiB", `--read-token=${readToken}`]);
     await pool.formed();
@@ -19,7 +19,7 @@ Deno.test({
       await test.step(step.name, () => step(pool));
     }
   },
-});
+);
 
 function at({ url }: LocalNode, token = testToken): Ask {
   return asking(url, { authorization: `Bearer ${token}` });

@@ -7,7 +7,8 @@ import { Records } from "../../server/engine/names/records.ts";
 import { databaseFile } from "../../server/platform/disk/renewal.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { until } from "../e2e/until.ts";
-import { inProcess, type LocalNode, LocalPool } from "./local_pool.ts";
+import { type LocalNode, LocalPool } from "./local_pool.ts";
+import { simulatedTest } from "../sim/world/simulate.ts";
 
 const names = Array.from({ length: 20 }, (_, index) => `new/${10 + index}`);
 
@@ -40,7 +41,7 @@ const histories = {
   "a release without a vote log": "DELETE FROM vote_log; UPDATE vote_log_run SET run = 'earlier'",
 };
 for (const [release, sql] of Object.entries(histories)) {
-  Deno.test(`the first listing after a crash of ${release} is complete`, inProcess, async () => {
+  simulatedTest(`the first listing after a crash of ${release} is complete`, async () => {
     await using pool = await LocalPool.start({ nodes: 1 });
     await loseCatalogCommits(pool, () => sql);
     await pool.node(0).start();
@@ -49,7 +50,7 @@ for (const [release, sql] of Object.entries(histories)) {
   });
 }
 
-Deno.test("no node claims a complete listing until the voters recover", inProcess, async () => {
+simulatedTest("no node claims a complete listing until the voters recover", async () => {
   await using pool = await LocalPool.start({ nodes: 3 });
   // Clear the last node's vote log, so that it acts like a non-voter with nothing to recover.
   await loseCatalogCommits(pool, (node) => node === pool.node(2) ? "DELETE FROM vote_log" : "");

@@ -1,14 +1,14 @@
 // Tests a real node's file index: how the node recovers from losing it, and how `doctor` checks it.
 
 import assert from "node:assert/strict";
-import { inProcess, LocalPool } from "./local_pool.ts";
+import { LocalPool } from "./local_pool.ts";
 import { runVerb } from "./local_verbs.ts";
 import { testToken as token } from "../http/token_fetch.ts";
+import { simulatedTest } from "../sim/world/simulate.ts";
 
-Deno.test({
-  ...inProcess,
-  name: "a node without its file index enforces quotas, and doctor checks and rebuilds the index",
-  async fn() {
+simulatedTest(
+  "a node without its file index enforces quotas, and doctor checks and rebuilds the index",
+  async () => {
     await using pool = await LocalPool.start({ nodes: 1 });
     const node = pool.node(0);
     const upload = { method: "PUT", body: new Uint8Array(600_000) };
@@ -34,4 +34,4 @@ Deno.test({
       assert.match(found, />office\/Verträge\/<.*>office\/Verträge\/a\.pdf</s);
     }
   },
-});
+);

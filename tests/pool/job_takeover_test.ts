@@ -3,8 +3,9 @@
 import assert from "node:assert/strict";
 import { until } from "../e2e/until.ts";
 import { testToken } from "../http/token_fetch.ts";
-import { inProcess, type LocalNode, LocalPool } from "./local_pool.ts";
+import { type LocalNode, LocalPool } from "./local_pool.ts";
 import { runVerb } from "./local_verbs.ts";
+import { simulatedTest } from "../sim/world/simulate.ts";
 
 const names = Array.from({ length: 320 }, (_, at) => `team/${String(at).padStart(3, "0")}`);
 
@@ -17,10 +18,9 @@ async function storeAll(node: LocalNode, text: string): Promise<void> {
   }
 }
 
-Deno.test({
-  ...inProcess,
-  name: "another node finishes the undo of a stopped node, and keeps a later edit",
-  async fn() {
+simulatedTest(
+  "another node finishes the undo of a stopped node, and keeps a later edit",
+  async () => {
     await using pool = await LocalPool.start({ nodes: 3 });
     const [first, second] = [pool.node(0), pool.node(1)];
     const textOf = async (name: string) => await (await second.fetch(`/api/files/${name}`)).text();
@@ -62,4 +62,4 @@ Deno.test({
     assert.match(copied.text, /copied 320 files from team\/ to copy\//);
     assert.equal(await textOf("copy/318"), "edited");
   },
-});
+);

@@ -2,9 +2,10 @@
 
 import assert from "node:assert/strict";
 import { operate } from "./backup_fixture.ts";
-import { inProcess, LocalPool } from "./local_pool.ts";
+import { LocalPool } from "./local_pool.ts";
+import { simulatedTest } from "../sim/world/simulate.ts";
 
-Deno.test("a link works on every node as soon as its file is restored", inProcess, async () => {
+simulatedTest("a link works on every node as soon as its file is restored", async () => {
   await using pool = await LocalPool.start({ nodes: 3 });
   const { send } = operate(pool);
   await send("PUT /api/files/docs/a", "shared");

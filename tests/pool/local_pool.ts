@@ -1,6 +1,6 @@
-// Several real nodes in the process of a test. They start in a fraction of the time that as many
-// processes need, and talk over loopback like any others. Signals, `kill -9`, installs and upgrades
-// need processes: see tests/e2e/node_pool.ts.
+// Several real nodes in the process of a test. Inside simulatedTest(), each runs on a simulated
+// machine; prefer that. Otherwise they talk over loopback, for tests that need libp2p or another
+// program. Signals, installs and upgrades need processes: see tests/e2e/node_pool.ts.
 //
 //   Deno.test({ ...inProcess, name, fn: async () => {
 //     await using pool = await LocalPool.start({ nodes: 3 });
@@ -19,29 +19,43 @@ import { createLog } from "../../server/platform/work/log.ts";
 import { freePort } from "../e2e/free_port.ts";
 import { until } from "../e2e/until.ts";
 import { fetchWithToken, testToken } from "../http/token_fetch.ts";
+import { SimulatedHost } from "../sim/world/host.ts";
+import { SimulatedServer } from "../sim/world/http.ts";
+import { currentProcess, type Machine, type Process } from "../sim/world/world.ts";
 
 /** Options for `Deno.test`: timers of libp2p may end later than their node. */
 export const inProcess = { sanitizeOps: false, sanitizeResources: false } as const;
 
 const logLinesMax = 500;
+const simulatedTransports = {
+  createHost: (options: never) => Promise.resolve(new SimulatedHost(options)),
+  createHttpServer: (handler: never, options: never) => new SimulatedServer(handler, options),
+} as never;
+/** Simulated ports are not shared with other programs, so they need no claim. */
+const noClaims = { take: () => Promise.resolve(true), release: () => Promise.resolve() } as never;
+
+function nextPort(): number {
+  return currentProcess()?.world.network.freePort() ?? freePort();
+}
 
 /** One node. It keeps its folder, name and ports when it stops and starts. */
 export class LocalNode {
   readonly name: string;
   readonly folder: string;
   readonly url: string;
-  readonly p2pPort = freePort();
+  readonly p2pPort = nextPort();
   /** Its newest log lines from `info` on, over all its starts. */
   readonly log: string[] = [];
   /** What later starts use in place of the configuration, for values that have no flag. */
   overrides: Partial<Config> = {};
-  /** A hook that wraps each start of the node, for example to give the node its own clock. */
-  aroundStart = (start: () => Promise<RunningNode>): Promise<RunningNode> => start();
+  readonly #machine: Machine | undefined;
+  #process: Process | undefined;
   readonly #args: readonly string[];
   #started: { readonly node: RunningNode; readonly seat: Seat } | undefined;
 
   constructor(folder: string, { name, flags }: { name: string; flags: readonly string[] }) {
-    const port = freePort();
+    const port = nextPort();
+    this.#machine = currentProcess()?.world.addMachine(name);
     this.name = name;
     this.folder = join(folder, name);
     this.url = `http://127.0.0.1:${port}`;
@@ -49,6 +63,12 @@ export class LocalNode {
       ...[`--name=${name}`, `--data=${this.folder}`, `--token=${testToken}`, "--no-mdns"],
       ...[`--port=${port}`, `--p2p-port=${this.p2pPort}`, "--host=127.0.0.1", ...flags],
     ];
+  }
+
+  /** Its simulated machine, with its clock and disk. */
+  get machine(): Machine {
+    assert.ok(this.#machine, `${this.name} is not simulated`);
+    return this.#machine;
   }
 
   get isRunning(): boolean {
@@ -61,19 +81,35 @@ export class LocalNode {
     return this.#started.node;
   }
 
+  /** Its view of the pool, by its own clock. */
+  look(): ReturnType<RunningNode["look"]> {
+    return this.#process?.run(this.running.look) ?? this.running.look();
+  }
+
   /** Starts it, and returns when it listens. `flags` count for this start alone. */
   async start(flags: readonly string[] = []): Promise<void> {
+    const process = this.#process = this.#machine?.spawn();
+    if (process === undefined) return await this.#start(flags);
+    process.cleanups.add(() => this.#started = undefined);
+    try {
+      await process.call(() => this.#start(flags, process));
+    } catch (error) {
+      process.kill();
+      throw error;
+    }
+  }
+
+  async #start(flags: readonly string[], process?: Process): Promise<void> {
     const config = { ...readProcessConfig([...this.#args, ...flags]), ...this.overrides };
-    const seat = await takeSeat(config, Date.now);
+    const seat = await takeSeat(config, Date.now, process && noClaims);
     const write = (line: string) => {
+      if (process?.isAlive === false) return;
       if (this.log.push(line) > logLinesMax) this.log.shift();
     };
     const log = createLog({ format: "text", level: "info", write, now: Date.now });
     try {
-      this.#started = {
-        seat,
-        node: await this.aroundStart(() => startNode({ config, seat, log })),
-      };
+      const transports = process && simulatedTransports;
+      this.#started = { seat, node: await startNode({ config, seat, log, transports }) };
     } catch (error) {
       await seat.lock.release();
       throw error;
@@ -82,10 +118,17 @@ export class LocalNode {
 
   /** Stops it cleanly, if it runs. */
   async stop(): Promise<void> {
-    const started = this.#started;
+    const [started, process] = [this.#started, this.#process];
+    if (started === undefined) return;
     this.#started = undefined;
-    await started?.node.stop();
-    await started?.seat.lock.release();
+    const stop = () => started.node.stop().then(started.seat.lock.release);
+    await (process?.call(stop) ?? stop());
+    process?.kill();
+  }
+
+  /** Ends a simulated node as `kill -9` does. */
+  kill(): void {
+    for (const process of this.machine.processes) process.kill();
   }
 
   /** A request with the admin token, unless it has another credential. */
@@ -123,7 +166,7 @@ export class LocalPool {
   readonly folder: string;
   readonly #flags: readonly string[];
 
-  private constructor(folder: string, flags: readonly string[]) {
+  constructor(folder: string, flags: readonly string[]) {
     this.folder = folder;
     this.#flags = flags;
   }
@@ -163,18 +206,24 @@ export class LocalPool {
   /** Starts a new node that joins the first running one. It does not wait for `formed()`. */
   async add(flags: readonly string[] = []): Promise<LocalNode> {
     const joins = this.running.slice(0, 1).map(({ url }) => `--join=${url}`);
+    const node = this.define(flags);
+    await node.start(joins);
+    return node;
+  }
+
+  /** Adds a node without starting it. */
+  define(flags: readonly string[] = []): LocalNode {
     const name = `n${this.nodes.length}`;
     const node = new LocalNode(this.folder, { name, flags: [...this.#flags, ...flags] });
     this.nodes.push(node);
     claimCpuShares(this.nodes.length);
-    await node.start(joins);
     return node;
   }
 
   /** Waits until each running node is ready, and has all running ones as members that are alive. */
   async formed(): Promise<void> {
     const knowsAll = async (node: LocalNode) => {
-      const { isReady, nodes } = node.running.look();
+      const { isReady, nodes } = node.look();
       if (!isReady) return false;
       const roster: { id: string }[] = (await node.json("/api/ring")).nodes;
       return this.running.every(({ running: { id } }) =>

@@ -2,13 +2,13 @@
 
 import assert from "node:assert/strict";
 import { SkyringClient } from "../../web/client/skyring_client.ts";
-import { inProcess, LocalPool } from "./local_pool.ts";
+import { LocalPool } from "./local_pool.ts";
 import { runVerb } from "./local_verbs.ts";
+import { simulatedTest } from "../sim/world/simulate.ts";
 
-Deno.test({
-  ...inProcess,
-  name: "a member's copies and trash --empty end with 0 when their change is made",
-  async fn() {
+simulatedTest(
+  "a member's copies and trash --empty end with 0 when their change is made",
+  async () => {
     await using pool = await LocalPool.start({ nodes: 1 });
     const node = pool.node(0);
     const post = (path: string, value: object) => {
@@ -35,4 +35,4 @@ Deno.test({
       assert.deepEqual([bytes, next], [3, null]);
     }
   },
-});
+);

@@ -10,6 +10,7 @@ import { needing } from "../gate/needs.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { inProcess, type LocalNode, LocalPool } from "./local_pool.ts";
 import { runVerb } from "./local_verbs.ts";
+import { simulatedTest } from "../sim/world/simulate.ts";
 
 const MiB = 2 ** 20;
 
@@ -18,7 +19,7 @@ function verb({ url, folder }: LocalNode, ...words: string[]): ReturnType<typeof
 }
 
 function problemAt(node: LocalNode, code: string): HealthReport["problems"][number] | undefined {
-  return node.running.look().health.problems.find((problem) => problem.code === code);
+  return node.look().health.problems.find((problem) => problem.code === code);
 }
 
 async function statusOf(node: LocalNode, path: string, init?: RequestInit): Promise<number> {
@@ -35,10 +36,9 @@ function sent(node: LocalNode, path: string, init?: RequestInit): Promise<number
   });
 }
 
-Deno.test({
-  ...inProcess,
-  name: "a pool tells what a resize costs and which files cannot be read, and takes a new disk",
-  fn: async (test) => {
+simulatedTest(
+  "a pool tells what a resize costs and which files cannot be read, and takes a new disk",
+  async (test) => {
     await using pool = await LocalPool.start({ nodes: 3, flags: ["--capacity=300MiB"] });
     const [first, last] = [pool.node(0), pool.node(2)];
 
@@ -102,7 +102,7 @@ Deno.test({
       await pool.formed();
     });
   },
-});
+);
 
 Deno.test({
   ...inProcess,

@@ -5,8 +5,9 @@ import { until } from "../e2e/until.ts";
 import { submit } from "../http/html_forms.ts";
 import { moment, names, put, share, textOf } from "../http/past_steps.ts";
 import { teamAt } from "../http/team.ts";
-import { inProcess, type LocalNode, LocalPool } from "./local_pool.ts";
+import { type LocalNode, LocalPool } from "./local_pool.ts";
 import { Crash } from "./stories/crash.ts";
+import { simulatedTest } from "../sim/world/simulate.ts";
 
 /** The number of writes between tested crash points. 1 tests every point, but is slow. */
 const stride = 3;
@@ -20,11 +21,10 @@ async function crashInside(
   writes: number,
   start: () => Promise<unknown>,
 ): Promise<boolean> {
-  using crash = await Crash.after(node, writes);
+  using crash = Crash.after(node, writes);
   await start().catch((error) => assert.ok(crash.signal.aborted, error));
-  await until("the crash or the end", () => crash.signal.aborted || crash.openJobs.size === 0);
+  await until("the crash or the end", () => crash.isOver);
   if (!crash.signal.aborted) return false;
-  await crash.stopped();
   const isRecorded = crash.openJobs.size > 0;
   await node.start();
   await until(
@@ -36,7 +36,7 @@ async function crashInside(
   return true;
 }
 
-Deno.test("the Undo of a folder move survives a crash", inProcess, async () => {
+simulatedTest("the Undo of a folder move survives a crash", async () => {
   await using pool = await LocalPool.start({ nodes: 1 });
   const { add, admin } = teamAt(pool.node(0).url);
   const [anna, bob] = [await add("anna"), await add("bob")];
@@ -64,7 +64,7 @@ Deno.test("the Undo of a folder move survives a crash", inProcess, async () => {
   }
 });
 
-Deno.test("a recovery of two folders survives a crash", inProcess, async () => {
+simulatedTest("a recovery of two folders survives a crash", async () => {
   await using pool = await LocalPool.start({ nodes: 1 });
   const { add, admin } = teamAt(pool.node(0).url);
   const anna = await add("anna", { grants: [{ folder: "team", access: "write" }] });

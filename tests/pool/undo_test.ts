@@ -1,13 +1,15 @@
 // A mass change on three real nodes that are 70 % full: the warning, the hold, and the undo.
 
 import assert from "node:assert/strict";
-import { createHash, randomBytes } from "node:crypto";
+import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { until } from "../e2e/until.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { signS3 } from "./stories/visitor.ts";
-import { inProcess, LocalPool } from "./local_pool.ts";
+import { LocalPool } from "./local_pool.ts";
 import { runVerb } from "./local_verbs.ts";
+import { simulatedTest } from "../sim/world/simulate.ts";
+import { randomBytes } from "../../server/platform/work/random.ts";
 
 const [count, fileBytes, capacity] = [60, 350_000, 30_000_000];
 
@@ -88,10 +90,9 @@ async function damage(
   await cli("sync", "--once", "--force", "docs", "docs");
 }
 
-Deno.test({
-  ...inProcess,
-  name: "a mass change by S3, WebDAV and sync is told, held in a full pool, and undone",
-  async fn(test) {
+simulatedTest(
+  "a mass change by S3, WebDAV and sync is told, held in a full pool, and undone",
+  async (test) => {
     await using pool = await LocalPool.start({ nodes: 3, flags: [`--capacity=${capacity}`] });
     const given = await filled(pool);
     const { run, cli, s3, key, local, names, whole } = given;
@@ -147,4 +148,4 @@ Deno.test({
       assert.deepEqual((await pool.node(0).json("/api/holds")).items, []);
     });
   },
-});
+);

@@ -4,8 +4,9 @@
 import assert from "node:assert/strict";
 import { until } from "../e2e/until.ts";
 import { testToken } from "../http/token_fetch.ts";
-import { inProcess, type LocalNode, LocalPool } from "./local_pool.ts";
+import { type LocalNode, LocalPool } from "./local_pool.ts";
 import { runVerb } from "./local_verbs.ts";
+import { simulatedTest } from "../sim/world/simulate.ts";
 
 const numbers = Array.from({ length: 30 }, (_, at) => at);
 
@@ -37,7 +38,7 @@ async function readAll(node: LocalNode, word: string) {
 }
 
 function healthSays(node: LocalNode, words: RegExp) {
-  return until(`health to say ${words}`, () => words.test(node.running.look().health.summary));
+  return until(`health to say ${words}`, () => words.test(node.look().health.summary));
 }
 
 function votersAt(node: LocalNode, count: number) {
@@ -47,10 +48,9 @@ function votersAt(node: LocalNode, count: number) {
   });
 }
 
-Deno.test({
-  ...inProcess,
-  name: "five voters take every write while two nodes are off, and a smaller pool has three",
-  fn: async (test) => {
+simulatedTest(
+  "five voters take every write while two nodes are off, and a smaller pool has three",
+  async (test) => {
     await using pool = await LocalPool.start({ nodes: 1, flags: [] });
     const first = pool.node(0);
 
@@ -86,7 +86,7 @@ Deno.test({
       await writeAll(pool.node(1), "five");
       const listed = await verb(pool.node(2), "download", "-r", "f", "saved");
       assert.equal(listed.code, 0, listed.text);
-      const codes = first.running.look().health.problems.map(({ code }) => code);
+      const codes = first.look().health.problems.map(({ code }) => code);
       assert.ok(!codes.includes("names_blocked"), codes.join());
       assert.match((await verb(first, "voters")).text, /fault tolerance: n\d and n\d/);
       const back = await verb(first, "voters", "3");
@@ -114,17 +114,16 @@ Deno.test({
       const form = { method: "POST", body: new URLSearchParams({ count: "3" }) };
       const answer = await first.fetch("/ui/voters", { ...form, redirect: "manual" });
       assert.equal(answer.status, 303, await answer.text());
-      assert.ok(first.running.look().isReady, "a load balancer must find a node meanwhile");
+      assert.ok(first.look().isReady, "a load balancer must find a node meanwhile");
       assert.equal((await votersAt(first, 3)).count, 3);
       await readAll(pool.node(5), "five");
     });
   },
-});
+);
 
-Deno.test({
-  ...inProcess,
-  name: "a machine with three disks has one vote, and never all copies while another is off",
-  fn: async () => {
+simulatedTest(
+  "a machine with three disks has one vote, and never all copies while another is off",
+  async () => {
     await using pool = await LocalPool.start({ nodes: 3 });
     const [b, c] = [await pool.add(["--zone=b"]), await pool.add(["--zone=c"])];
     await pool.formed();
@@ -143,4 +142,4 @@ Deno.test({
     await writeAll(b, "without three disks");
     await readAll(c, "without three disks");
   },
-});
+);

@@ -1,15 +1,15 @@
 // A node in another zone fetches its missing copies, while the repair bandwidth limit is changed.
 
 import assert from "node:assert/strict";
-import { randomBytes } from "node:crypto";
 import { KiB, MiB } from "../../shared/base/limits.ts";
 import { until } from "../e2e/until.ts";
-import { inProcess, LocalPool } from "./local_pool.ts";
+import { LocalPool } from "./local_pool.ts";
+import { simulatedTest } from "../sim/world/simulate.ts";
+import { randomBytes } from "../../server/platform/work/random.ts";
 
-Deno.test({
-  name: "the zone backlog is shown while repair is limited, and clears once the limit is removed",
-  ...inProcess,
-  async fn() {
+simulatedTest(
+  "the zone backlog is shown while repair is limited, and clears once the limit is removed",
+  async () => {
     await using pool = await LocalPool.start({ nodes: 2 });
     const [office, home] = [pool.node(0), await pool.add(["--zone=home"])];
     await pool.formed();
@@ -46,4 +46,4 @@ Deno.test({
     });
     await until("an empty backlog", async () => await backlog() === 0);
   },
-});
+);

@@ -9,11 +9,9 @@ import { sha256Text } from "../../shared/base/hash.ts";
 import { createPrng, type Prng } from "../../shared/base/prng.ts";
 import { cidOfDigest } from "../../shared/blocks/cid.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
-import type { NodeChild } from "../e2e/node_child.ts";
 import { fetchWithToken } from "../http/token_fetch.ts";
 import type { Answer, Condition, Operation, Question } from "./name_history.ts";
 
-const clients = 16;
 /** More questions never wait at one node, so that one without answers does not hold all clients. */
 const openPerNodeMax = 3;
 const namesAtOnce = 3;
@@ -38,6 +36,12 @@ export interface Asked extends Operation {
   readonly note: string;
 }
 
+interface AskedNode {
+  readonly name: string;
+  /** The URL of a file on this node. */
+  file(name: string): string;
+}
+
 /** What all clients saw. */
 export interface Histories {
   /** By name; answers that promise nothing are left out. */
@@ -49,14 +53,14 @@ export interface Histories {
 }
 
 interface Work extends Histories {
-  readonly nodes: readonly NodeChild[];
+  readonly nodes: readonly AskedNode[];
   readonly run: string;
   readonly client: Deno.HttpClient;
   readonly now: () => number;
   /** Tag that was last seen under a name, by anyone. */
   readonly last: Map<string, string>;
   /** Questions that wait for an answer, by node. */
-  readonly open: Map<NodeChild, number>;
+  readonly open: Map<AskedNode, number>;
   /** Every tag that a write was asked to bring, with its name. */
   readonly written: Map<string, string>;
   lastId: number;
@@ -64,9 +68,10 @@ interface Work extends Histories {
 
 /** Asks until `stop`; then, in peace, reads every name through every node. */
 export async function askNames(
-  nodes: readonly NodeChild[],
+  nodes: readonly AskedNode[],
   options: {
     readonly seed: number;
+    readonly clients?: number;
     readonly stop: AbortSignal;
     /** Resolves when the pool is whole again. */
     readonly peace: Promise<void>;
@@ -87,7 +92,7 @@ export async function askNames(
     now: () => performance.now() - began,
   };
   try {
-    await Promise.all(Array.from({ length: clients }, async (_, number) => {
+    await Promise.all(Array.from({ length: options.clients ?? 16 }, async (_, number) => {
       const prng = createPrng(options.seed * 1_000 + number);
       while (!options.stop.aborted) await askOnce(work, prng);
     }));
@@ -135,7 +140,7 @@ async function ask(
   work: Work,
   { name, node, question: drawn }: {
     readonly name: string;
-    readonly node: NodeChild;
+    readonly node: AskedNode;
     readonly question: Question;
   },
 ): Promise<Answer | undefined> {

@@ -9,11 +9,12 @@
 //   --renames     only the stories of 40 renames; one node means the HTTP fixture
 
 import assert from "node:assert/strict";
-import { inProcess } from "../pool/local_pool.ts";
 import { allSteps } from "../pool/stories/plot.ts";
 import { tellRenameStory } from "../pool/stories/rename_story.ts";
 import { PoolVenue, withFixtureVenue } from "../pool/stories/rename_venues.ts";
 import { Storyteller } from "../pool/stories/story.ts";
+import { simulatedTest } from "../sim/world/simulate.ts";
+import { realNow } from "../sim/world/clock.ts";
 
 const given = (name: string) =>
   Deno.args.find((arg) => arg.split("=")[0] === `--${name}`)?.slice(name.length + 3);
@@ -27,38 +28,33 @@ const delayMs = Number(given("delay") ?? 0);
 const shrinkMs = Number(given("shrink") ?? 300) * 1_000;
 
 for (const nodes of sizes) {
-  Deno.test({
-    ...inProcess,
-    name: `new stories hold in a pool of ${nodes}, from seed ${firstSeed}`,
-    async fn() {
-      await using teller = await Storyteller.open(nodes);
-      await trySeeds((seed) => teller.tell(seed, { shrinkMs, delayMs }));
-      const left = allSteps.map(({ name }) => name).filter((name) => !teller.reached.has(name));
-      console.log(`  ${teller.steps} steps; never done: ${left.join(", ") || "none"}`);
-    },
+  simulatedTest(`new stories hold in a pool of ${nodes}, from seed ${firstSeed}`, async () => {
+    await using teller = await Storyteller.open(nodes);
+    await trySeeds((seed) => teller.tell(seed, { shrinkMs, delayMs }));
+    const left = allSteps.map(({ name }) => name).filter((name) => !teller.reached.has(name));
+    console.log(`  ${teller.steps} steps; never done: ${left.join(", ") || "none"}`);
   });
 }
 
 for (const nodes of renameSizes) {
-  Deno.test({
-    ...inProcess,
-    name: `new rename stories hold in a pool of ${nodes}, from seed ${firstSeed}`,
-    async fn() {
-      await using pool = nodes > 1 ? await PoolVenue.open({ delayMs }) : undefined;
-      await trySeeds(async (seed) => {
-        try {
-          await pool?.reset();
-          if (pool) await tellRenameStory(pool, { seed });
-          else await withFixtureVenue((venue) => tellRenameStory(venue, { seed }));
-        } catch (error) {
-          const flags = `--renames --seed=${seed} --nodes=${nodes} --delay=${delayMs} --stories=1`;
-          return `${
-            Deno.inspect(error)
-          }\nAgain: deno task soak tests/soak/stories_test.ts -- ${flags}`;
-        }
-      });
-      if (pool) console.log(`  ${pool.crashes} crashes`);
-    },
+  const name = `new rename stories hold in a pool of ${nodes}, from seed ${firstSeed}`;
+  const tryRenames = (tell: (seed: number) => Promise<unknown>) =>
+    trySeeds((seed) =>
+      tell(seed).then(() => undefined, (error) => {
+        const flags = `--renames --seed=${seed} --nodes=${nodes} --delay=${delayMs} --stories=1`;
+        const command = `deno task soak tests/soak/stories_test.ts -- ${flags}`;
+        return `${Deno.inspect(error)}\nAgain: ${command}`;
+      })
+    );
+  if (nodes === 1) {
+    const tell = (seed: number) => withFixtureVenue((venue) => tellRenameStory(venue, { seed }));
+    Deno.test(name, () => tryRenames(tell));
+    continue;
+  }
+  simulatedTest(name, async () => {
+    await using pool = await PoolVenue.open({ delayMs });
+    await tryRenames((seed) => pool.reset(seed).then(() => tellRenameStory(pool, { seed })));
+    console.log(`  ${pool.crashes} crashes`);
   });
 }
 
@@ -67,10 +63,10 @@ for (const nodes of renameSizes) {
  * failure report, or undefined if the story passed.
  */
 async function trySeeds(tell: (seed: number) => Promise<string | undefined>): Promise<void> {
-  const endsAt = performance.now() + seconds * 1_000;
+  const endsAt = realNow() + seconds * 1_000;
   const failed: number[] = [];
   let seed = firstSeed;
-  for (; seed - firstSeed < stories && performance.now() < endsAt; seed++) {
+  for (; seed - firstSeed < stories && realNow() < endsAt; seed++) {
     const failure = await tell(seed);
     if (failure === undefined) continue;
     if (given("go-on") === undefined) assert.fail(failure);

@@ -1,17 +1,18 @@
-// Crashes a node of this process between two writes. From that moment the node writes no record, so
-// it can neither continue nor clean up, and its jobs stay as they were last saved.
-//
-// The node then closes its files and connections properly. tests/e2e/ has `kill -9` for the rest.
+// Crashes a simulated node inside an operation. The caller chooses the record at which it happens.
+// The seed chooses the disk write within that record's change, and between a kill and a power
+// failure. The records of jobs are never left in doubt, so the caller knows which jobs are open.
 
-import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Value } from "../../../shared/cluster/consensus/value.ts";
 import { decodeCurrent } from "../../../shared/files/file_entry.ts";
 import { commandFolder, jobFolder, valueHeader } from "../../../shared/names/own_names.ts";
-import { waitFor } from "../../../shared/peer/wait.ts";
 import { Jobs } from "../../../server/engine/upkeep/admin/jobs.ts";
 import { BulkJobs } from "../../../server/engine/jobs/bulk/bulk_jobs.ts";
 import { Records } from "../../../server/engine/names/records.ts";
 import type { LocalNode } from "../local_pool.ts";
+import { currentProcess } from "../../sim/world/world.ts";
+
+/** The change of one record passes about this many crash points of a disk. */
+const pointsPerRecord = 6;
 
 /** Watches the writes of all nodes until it is disposed. */
 export class Crash {
@@ -25,31 +26,36 @@ export class Crash {
   readonly #clients = new AbortController();
   readonly #change = Records.prototype.change;
   readonly #sweep = BulkJobs.prototype.sweep;
-  #stopped: Promise<void> | undefined;
+  readonly #trackedWrites: Promise<unknown>[] = [];
+  #isCrashing = false;
 
   private constructor(node: LocalNode) {
     this.#node = node;
   }
 
   /** Lets the node write `writes` more records of files, and crashes it at the next one. */
-  static async after(node: LocalNode, writes: number): Promise<Crash> {
-    const [crash, victim] = [new Crash(node), await recordsOf(node)];
+  static after(node: LocalNode, writes: number): Crash {
+    const crash = new Crash(node);
     Records.prototype.change = async function (this: Records, key, ...rest) {
-      const isFile = this === victim && key.kind === "file";
-      if (isFile && crash.written.length >= writes) crash.#stop();
-      if (this === victim && crash.#stopped !== undefined) {
-        // The jobs of the node must learn of the stop first, or they would record a failure.
-        await waitFor(1);
-        throw new SkyringError("stopped", "Cannot write: the node has crashed");
+      const isVictim = currentProcess()?.machine === node.machine;
+      const isFile = isVictim && key.kind === "file";
+      const change = () => crash.#change.call(this, key, ...rest);
+      const isTracked = [jobFolder, commandFolder].some((folder) => key.name.startsWith(folder));
+      const isDue = crash.#isCrashing || crash.written.length >= writes;
+      if (isFile && isDue && !crash.signal.aborted) {
+        if (!crash.#isCrashing) void crash.#crashDuring(isTracked ? undefined : change);
+        return await new Promise(() => {});
       }
       // How often a job saves its progress depends on the speed of the machine.
-      const counts = isFile &&
+      const counts = isFile && !crash.signal.aborted &&
         !(key.name.startsWith(jobFolder) && crash.written.includes(key.name));
       // It counts before it ends, so that a crash can separate two writes of the same page.
       if (counts) crash.written.push(key.name);
       let result;
       try {
-        result = await crash.#change.call(this, key, ...rest);
+        const changed = change();
+        if (isVictim && isTracked) crash.#trackedWrites.push(changed);
+        result = await changed;
         if (result.ok) crash.#noteRecord(key.name, result.value);
         return result;
       } finally {
@@ -59,14 +65,14 @@ export class Crash {
     return crash;
   }
 
+  /** Whether the node has crashed, or has finished its jobs without reaching the crash. */
+  get isOver(): boolean {
+    return this.signal.aborted || !this.#isCrashing && this.openJobs.size === 0;
+  }
+
   /** Aborts at the crash, so that the client gives up and does not repeat its request. */
   get signal(): AbortSignal {
     return this.#clients.signal;
-  }
-
-  /** Waits until a node that has crashed is down. */
-  async stopped(): Promise<void> {
-    await this.#stopped;
   }
 
   /** Restarts the node, and holds its jobs back. @returns the function that releases them */
@@ -92,28 +98,25 @@ export class Crash {
     this.openJobs[hasEnded ? "delete" : "add"](name);
   }
 
-  #stop(): void {
-    this.#stopped ??= this.#node.stop();
-    this.#clients.abort();
+  async #crashDuring(change: (() => Promise<unknown>) | undefined): Promise<void> {
+    this.#isCrashing = true;
+    const { machine } = this.#node;
+    const { prng, root } = machine.world;
+    const crash = () => {
+      if (this.signal.aborted) return;
+      machine.disk.onWrite = undefined;
+      if (prng.chance(0.3)) machine.cutPower();
+      else this.#node.kill();
+      root.run(() => this.#clients.abort());
+    };
+    await Promise.allSettled(this.#trackedWrites);
+    machine.disk.crashAt(prng.int(pointsPerRecord), crash);
+    await Promise.allSettled([change?.()]);
+    crash();
   }
 
   [Symbol.dispose](): void {
     Records.prototype.change = this.#change;
     BulkJobs.prototype.sweep = this.#sweep;
   }
-}
-
-/** Finds the `Records` of a node by watching which instance serves a read. */
-async function recordsOf(node: LocalNode): Promise<Records> {
-  const { read } = Records.prototype;
-  const readers: Records[] = [];
-  Records.prototype.read = function (this: Records, key, options) {
-    if (key.name === "crash-probe") readers.push(this);
-    return read.call(this, key, options);
-  };
-  const answer = await node.fetch("/api/files/crash-probe")
-    .finally(() => Records.prototype.read = read);
-  await answer.body?.cancel();
-  if (readers[0] === undefined) throw new Error(`Cannot find the records of ${node.name}`);
-  return readers[0];
 }

@@ -232,18 +232,17 @@ export async function playCrash(
   const { stage, who, lines } = visitor;
   const { act, writes } = plot;
   const node = stage.pool.nodes.find(({ url }) => url === visitor.url) ?? stage.pool.node(0);
-  using crash = await Crash.after(node, writes);
+  using crash = Crash.after(node, writes);
   const { signal } = crash;
   const result = await act.perform(new Visitor(stage, { ...visitor, signal })).catch((error) => {
     if (!signal.aborted) throw error;
   });
   // A job removes its record after the client has seen its result.
-  await until("the end of the job", () => signal.aborted || crash.openJobs.size === 0);
+  await until("the end of the job", () => crash.isOver);
   if (!signal.aborted) {
     if (result?.ok) return { isMissed: true };
     throw new Violation("result", "the last step must be done, but was refused before any crash");
   }
-  await crash.stopped();
   lines.push(`# Kill ${node.name} after these writes: ${crash.written.join(", ")}`);
   if (plot.isJob) checkIntent(crash);
   const resume = stage.pool.running.length === 0 ? await crash.restartWithoutJobs() : undefined;
@@ -293,7 +292,7 @@ async function letPoolFinish(admin: Visitor, crash: Crash): Promise<void> {
   lines.push(`sleep ${takeOverMs / 1_000}`);
   // A node counts the time from when it first sees that nobody runs the job.
   await stage.wake("jobs");
-  stage.clock.aheadMs += takeOverMs;
+  stage.world.epochMs += takeOverMs;
   await stage.settled();
   await until("the pool to finish the interrupted work", async () => {
     for (const worker of ["jobs", "commands"]) await stage.wake(worker);

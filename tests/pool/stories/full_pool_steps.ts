@@ -72,7 +72,7 @@ async function whileFull<Result>(stage: Stage, work: () => Promise<Result>): Pro
       "the nodes to report free space",
       () =>
         stage.pool.running.every((node) =>
-          node.running.look().nodes.every(({ used }) => used < capacityBytes / 2)
+          node.look().nodes.every(({ used }) => used < capacityBytes / 2)
         ),
     );
     await setPurging("resume");

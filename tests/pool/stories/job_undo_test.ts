@@ -4,7 +4,6 @@
 import assert from "node:assert/strict";
 import { Histories } from "../../../server/engine/files/history_changes.ts";
 import { until } from "../../e2e/until.ts";
-import { inProcess } from "../local_pool.ts";
 import { Dice } from "./dice.ts";
 import { byAttachments, pickFilled, renameFolder } from "./folder_steps.ts";
 import { type Model, topOf } from "./model.ts";
@@ -13,6 +12,7 @@ import { type Command, stepsOnFiles } from "./plot.ts";
 import { pickLogin, pressUndo } from "./revert_steps.ts";
 import { filePath, newContent, type Step, Violation } from "./step.ts";
 import { Storyteller } from "./story.ts";
+import { simulatedTest } from "../../sim/world/simulate.ts";
 
 const undoRestore: Step = {
   name: "restore a folder, and run the command that it prints",
@@ -120,7 +120,7 @@ function* plot(model: Model, seed: number): Generator<Command> {
   }
 }
 
-Deno.test("the stories hold when people undo restores and cancelled moves", inProcess, async () => {
+simulatedTest("the stories hold when people undo restores and cancelled moves", async () => {
   await using teller = await Storyteller.open(1);
   for (const seed of [1, 2]) {
     const failure = await teller.tell(seed, { shrinkMs: 0, plot });

@@ -69,7 +69,7 @@ const wait: Step = {
       says: `waits ${time}`,
       async perform({ stage }) {
         stage.script.push(`# Set the clock ahead by ${time}.`);
-        stage.clock.aheadMs += times[time];
+        stage.world.epochMs += times[time];
         await stage.settled();
         return { ok: true };
       },

@@ -9,9 +9,9 @@ import { renameFolder } from "../../../shared/names/own_names.ts";
 import { move, names, put } from "../../http/past_steps.ts";
 import { asking } from "../../http/team.ts";
 import { testToken } from "../../http/token_fetch.ts";
-import { inProcess } from "../local_pool.ts";
 import { tellRenameStory } from "./rename_story.ts";
 import { PoolVenue, withFixtureVenue } from "./rename_venues.ts";
+import { simulatedTest } from "../../sim/world/simulate.ts";
 
 for (const seed of [1, 10, 17]) {
   Deno.test(`history stays exact through 40 renames with skewed clocks, seed ${seed}`, () =>
@@ -38,19 +38,18 @@ Deno.test("the rename stories fail if access to an old name reveals its past", a
   ).finally(() => Lineage.prototype.reveals = reveals);
 });
 
-Deno.test({
-  ...inProcess,
-  name: "history stays exact on three nodes with skewed clocks, one of them distant",
-  async fn(test) {
+simulatedTest(
+  "history stays exact on three nodes with skewed clocks, one of them distant",
+  async (test) => {
     await using venue = await PoolVenue.open({ delayMs: 12 });
-    await venue.reset();
+    await venue.reset(5333);
     await test.step("a short story with a crash", async () => {
       await tellRenameStory(venue, { seed: 5333, renames: 2 });
       assert.ok(venue.crashes > 0);
     });
     await test.step("a deletion on a slow node that missed a rename", () => missRename(venue));
   },
-});
+);
 
 async function missRename({ stage, admin, carl }: PoolVenue): Promise<void> {
   const [slow, fast] = stage.pool.nodes.map(({ url }) =>

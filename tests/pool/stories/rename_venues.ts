@@ -81,8 +81,8 @@ export class PoolVenue implements Venue {
     return venue;
   }
 
-  reset(): Promise<void> {
-    return this.stage.reset();
+  reset(seed: number): Promise<void> {
+    return this.stage.reset(seed);
   }
 
   async chooseNode(dice: Dice): Promise<string> {

@@ -2,27 +2,26 @@
 // that they have sent. Each story begins with a copy of the same data folders. That costs a
 // fraction of a new pool with new users, and lets every story use the same plain names.
 
-import { cpSync, existsSync, rmSync, statfsSync } from "node:fs";
 import { join } from "node:path";
 import { until } from "../../e2e/until.ts";
 import { testToken } from "../../http/token_fetch.ts";
 import { LocalPool } from "../local_pool.ts";
-import { delaySockets } from "../socket_delay.ts";
-import { MovedClock } from "./moved_clock.ts";
+import { readFolder, type SavedFolder, writeFolder } from "../../sim/world/saved_folder.ts";
+import { currentProcess, type World } from "../../sim/world/world.ts";
+import { applyConditions, skewMsMax } from "./conditions.ts";
 
 /** So small that 1 MiB of replaced files is a mass change. */
 export const capacityBytes = 100 * 2 ** 20;
 const capacity = `${capacityBytes / 2 ** 20}MiB`;
-/** How far each node's clock is ahead of the clients'. The pool allows 30 seconds. */
-const skewsMs = [0, 25_000, 5_000];
+const flags = [`--capacity=${capacity}`];
 
 export class Stage {
-  /** The latency added to traffic from other nodes to the first node. Applied by the next reset. */
+  /** The least latency of the first node. Applied by the next reset. */
   delayMs = 0;
-  readonly pool: LocalPool;
-  readonly clock = new MovedClock();
-  /** Where the command line finds its files. */
-  readonly folder: string;
+  pool: LocalPool;
+  readonly world: World;
+  /** The content of each CID that this story has read. */
+  readonly contents = new Map<string, string>();
   /** What a person would type to get here. */
   script: string[] = [];
   /** Secrets and ids by the shell variable that stands for them in the script. */
@@ -31,47 +30,37 @@ export class Stage {
   readonly #times = new Map<number, number>();
   /** The largest difference between two nodes' clocks. Zero until reset() first skews them. */
   #skewMs = 0;
-  #delay: Disposable | undefined;
   readonly #home = Deno.env.get("SKYRING_HOME");
-  #saved: {
-    readonly script: string[];
-    readonly values: Map<string, string>;
-    readonly aheadMs: number;
-  } | undefined;
+  #saved = { script: this.script, values: this.#values, at: 0, folders: [] as SavedFolder[] };
 
   private constructor(pool: LocalPool) {
     this.pool = pool;
-    this.folder = join(pool.folder, "user");
-    Deno.mkdirSync(this.folder);
-    // `sync` records its disks in Skyring's home.
-    Deno.env.set("SKYRING_HOME", join(this.folder, "home"));
-    const flags = `--nodes ${pool.nodes.length} --capacity ${capacity}`;
-    this.script.push(`# skyring cluster ${flags} --token "$TOKEN"`);
-    // Stories have few files, and a job must still need several pages.
-    for (const node of pool.nodes) node.overrides = { bulkPageSize: 2, backupFolder: this.folder };
+    this.world = pool.node(0).machine.world;
+    this.#createUserFolder();
+    this.script.push(`# skyring cluster --nodes ${pool.nodes.length} ${flags} --token "$TOKEN"`);
     for (const [index, node] of pool.nodes.entries()) {
-      const skewMs = skewsMs[index] ?? 0;
-      node.aroundStart = (start) => this.clock.withSkew(skewMs, start);
-      if (skewMs > 0) this.script.push(`# The clock of node ${index + 1} is ${skewMs} ms ahead.`);
       this.#values.set(`NODE${index + 1}`, node.url);
       this.script.push(`NODE${index + 1}=http://127.0.0.1:${7_000 + 2 * index}`);
     }
   }
 
+  /**
+   * Starts a pool in the current world, which it resets: no story may depend on what ran before.
+   */
   static async open(nodes: number): Promise<Stage> {
-    return new Stage(
-      await LocalPool.start({ nodes, dir: findRamDisk(), flags: [`--capacity=${capacity}`] }),
-    );
+    currentProcess()?.world.reset(-nodes);
+    return new Stage(await LocalPool.start({ nodes, flags }));
   }
 
-  #delayFirstNode(): void {
-    const ports = this.pool.nodes.map(({ p2pPort }) => p2pPort);
-    this.#delay?.[Symbol.dispose]();
-    this.#delay = this.delayMs === 0
-      ? undefined
-      : delaySockets(this.delayMs, (socket) =>
-        this.clock.skewOf(socket) === skewsMs[0] &&
-        ports.some((port) => port === socket.localPort || port === socket.remotePort));
+  /** Where the command line finds its files. */
+  get folder(): string {
+    return join(this.pool.folder, "user");
+  }
+
+  #createUserFolder(): void {
+    Deno.mkdirSync(this.folder);
+    // `sync` records its disks in Skyring's home.
+    Deno.env.set("SKYRING_HOME", join(this.folder, "home"));
   }
 
   value(variable: string): string {
@@ -88,7 +77,7 @@ export class Stage {
   async pause(): Promise<number> {
     if (this.#skewMs > 0) {
       this.script.push(`sleep ${this.#skewMs / 1_000 + 1}`);
-      this.clock.aheadMs += this.#skewMs + 1_000;
+      this.world.epochMs += this.#skewMs + 1_000;
       await this.settled();
     }
     const at = Date.now();
@@ -139,26 +128,28 @@ export class Stage {
 
   /** Makes the present state the one that `reset()` goes back to. */
   async save(): Promise<void> {
-    await this.#stopAll();
-    for (const { folder } of this.pool.nodes) {
-      cpSync(folder, `${folder}.saved`, { recursive: true });
-    }
-    this.#saved = { script: this.script, values: this.#values, aheadMs: this.clock.aheadMs };
+    await Promise.all(this.pool.nodes.map((node) => node.stop()));
+    const folders = this.pool.nodes.map(({ folder }) => readFolder(folder));
+    this.#saved = { script: this.script, values: this.#values, at: Date.now(), folders };
   }
 
-  async reset(): Promise<void> {
-    await this.#stopAll();
-    for (const { folder } of this.pool.nodes) {
-      rmSync(folder, { recursive: true });
-      cpSync(`${folder}.saved`, folder, { recursive: true });
+  /** Restarts the world from the saved state, under the conditions that `seed` chooses. */
+  async reset(seed: number): Promise<void> {
+    const { script, values, at, folders } = this.#saved;
+    this.world.reset(seed, at + 1_000);
+    const prefix = `skyring-story-${folders.length}-`;
+    this.pool = new LocalPool(Deno.makeTempDirSync({ prefix }), flags);
+    this.#createUserFolder();
+    for (const saved of folders) {
+      const node = this.pool.define();
+      writeFolder(node.folder, saved);
+      // Stories have few files, and a job must still need several pages.
+      node.overrides = { bulkPageSize: 2, backupFolder: this.folder };
     }
-    rmSync(this.folder, { recursive: true });
-    Deno.mkdirSync(this.folder);
-    this.script = [...this.#saved?.script ?? []];
-    this.#values = new Map(this.#saved?.values);
-    this.clock.aheadMs = this.#saved?.aheadMs ?? 0;
-    this.#skewMs = Math.max(...skewsMs.slice(0, this.pool.nodes.length));
-    this.#delayFirstNode();
+    this.script = [...script, ...applyConditions(this.pool, { delayMs: this.delayMs })];
+    this.#values = new Map(values);
+    this.contents.clear();
+    this.#skewMs = folders.length > 1 ? skewMsMax : 0;
     await Promise.all(this.pool.nodes.map((node) => node.start()));
     await this.settled();
   }
@@ -179,24 +170,9 @@ export class Stage {
     }
   }
 
-  async #stopAll(): Promise<void> {
-    await Promise.all(this.pool.nodes.map((node) => node.stop()));
-  }
-
   async [Symbol.asyncDispose](): Promise<void> {
     await this.pool[Symbol.asyncDispose]();
-    this.clock[Symbol.dispose]();
-    this.#delay?.[Symbol.dispose]();
     if (this.#home === undefined) Deno.env.delete("SKYRING_HOME");
     else Deno.env.set("SKYRING_HOME", this.#home);
   }
-}
-
-/**
- * Returns the path of a RAM disk, which makes fsync cheap; stories simulate no power loss. Returns
- * undefined if the RAM disk is missing or too small, like Docker's default of 64 MB.
- */
-function findRamDisk(): string | undefined {
-  const { bavail = 0, bsize = 0 } = existsSync("/dev/shm") ? statfsSync("/dev/shm") : {};
-  return bavail * bsize > 4e9 ? "/dev/shm" : undefined;
 }

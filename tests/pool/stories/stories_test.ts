@@ -5,10 +5,10 @@
 // One node is enough for most faults in a sequence of steps, and is much quicker than three.
 
 import assert from "node:assert/strict";
-import { inProcess } from "../local_pool.ts";
 import { allSteps, features, rehearse } from "./plot.ts";
 import type { Step } from "./step.ts";
 import { Storyteller } from "./story.ts";
+import { simulatedTest } from "../../sim/world/simulate.ts";
 
 const needsThree = /^(stop a node|start the node|set a storage policy|set the voters)$|of three$/;
 const pools = [{ nodes: 1, firstSeeds: 80 }, { nodes: 3, firstSeeds: 30 }];
@@ -17,10 +17,9 @@ const seedMax = 3_000;
 const storiesMax = 48;
 
 for (const { nodes, firstSeeds } of pools) {
-  Deno.test({
-    ...inProcess,
-    name: `the stories hold in a pool of ${nodes}, and reach every step and situation`,
-    async fn() {
+  simulatedTest(
+    `the stories hold in a pool of ${nodes}, and reach every step and situation`,
+    async () => {
       const seeds = new Seeds(nodes, firstSeeds);
       await using teller = await Storyteller.open(nodes);
       for (let told = 0; told < storiesMax; told++) {
@@ -31,7 +30,7 @@ for (const { nodes, firstSeeds } of pools) {
       }
       assert.deepEqual(seeds.missing(teller.reached), [], "no story has reached these");
     },
-  });
+  );
 }
 
 /** The seeds that have been rehearsed and not yet told. */

@@ -21,6 +21,7 @@ import { type Act, invariants, Violation } from "./step.ts";
 import { type Survey, surveyContents, surveyFiles } from "./survey.ts";
 import { Visitor, wordsOf } from "./visitor.ts";
 import { checkFeeds, type Mirrors } from "./feeds.ts";
+import { realNow } from "../../sim/world/clock.ts";
 
 interface Turn {
   readonly stage: Stage;
@@ -89,10 +90,10 @@ export class Storyteller {
     this.#stage.delayMs = delayMs;
     let failure = await this.#run(seed, (model) => plot(model, seed));
     if (failure === undefined) return undefined;
-    const endsAt = performance.now() + shrinkMs;
+    const endsAt = realNow() + shrinkMs;
     // Source: delta debugging; Zeller and Hildebrandt, IEEE TSE 2002
     for (let size = failure.commands.length >> 1; size > 0; size >>= 1) {
-      for (let start = 0; start + size < failure.commands.length && performance.now() < endsAt;) {
+      for (let start = 0; start + size < failure.commands.length && realNow() < endsAt;) {
         const fewer: Command[] = failure.commands.toSpliced(start, size);
         const next = await this.#run(seed, () => fewer);
         if (next !== undefined && kindOf(next.error) === kindOf(failure.error)) failure = next;
@@ -107,7 +108,7 @@ export class Storyteller {
     commandsFor: (model: Model) => Iterable<Command>,
   ): Promise<Failure | undefined> {
     const stage = this.#stage;
-    await stage.reset();
+    await stage.reset(seed);
     const turn = { stage, model: structuredClone(this.#model), dice: new Dice(seed, "end") };
     const { model } = turn;
     const telling: Telling = {

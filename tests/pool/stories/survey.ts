@@ -19,11 +19,9 @@ export interface Survey {
   readonly credentials: readonly { readonly id: string }[];
 }
 
-/** A CID always has the same content, so this holds for all stories. */
-const contents = new Map<string, string>();
-
 /** The id of the content that has a CID; "" for an empty one. */
 export async function contentIn(admin: Visitor, cid: string): Promise<string> {
+  const { contents } = admin.stage;
   const known = contents.get(cid);
   if (known !== undefined) return known;
   const { ok, status, text } = await admin.api("GET", `/ipfs/${cid}`);

@@ -1,0 +1,73 @@
+// Clocks and timers in virtual time, and constant answers about the machine's load.
+
+import nodeProcess from "node:process";
+import type { Overrides } from "./overrides.ts";
+import { currentProcess, type Process, type Timer } from "./world.ts";
+
+type Callback = (...args: unknown[]) => void;
+
+/** Real milliseconds, for limiting a campaign from inside the simulator. */
+export const realNow = performance.now.bind(performance);
+
+export function simulateClock(overrides: Overrides): void {
+  overrides.methods(Date, {
+    now: ({ world, machine }) => Math.floor(world.epochMs + world.now + machine.skewMs),
+  });
+  const construct = (real: DateConstructor, args: unknown[]) =>
+    Reflect.construct(real, args.length > 0 ? args : [Date.now()]);
+  overrides.value(globalThis, "Date", new Proxy(Date, { construct }));
+  overrides.methods(performance, { now: ({ world }) => world.now });
+  const clear = (_: Process, timeout?: Timeout) => timeout instanceof Timeout && timeout.close();
+  overrides.methods(globalThis, {
+    setTimeout: (process, action: Callback, ms, ...args) =>
+      new Timeout(process, ms, () => action(...args)).refresh(),
+    setInterval(process, action: Callback, ms) {
+      const timeout = new Timeout(process, ms, () => {
+        timeout.refresh();
+        action();
+      });
+      return timeout.refresh();
+    },
+    setImmediate: (process, action: Callback, ...args) => process.after(0, () => action(...args)),
+    clearTimeout: clear,
+    clearInterval: clear,
+  });
+  overrides.methods(AbortSignal, {
+    timeout(process, ms) {
+      const late = new AbortController();
+      process.after(ms, () => late.abort(new DOMException("Signal timed out", "TimeoutError")));
+      return late.signal;
+    },
+  });
+  overrides.methods(Deno, {
+    unrefTimer() {},
+    osUptime: ({ world, machine }) => Math.floor((world.now - (machine.bootedAt ?? 0)) / 1_000),
+    loadavg: () => [0, 0, 0],
+  });
+  const { pid } = Deno;
+  overrides.property(Deno, "pid", { get: () => currentProcess()?.pid ?? pid });
+  overrides.methods(nodeProcess, { resourceUsage: () => ({ fsRead: NaN }) });
+}
+
+class Timeout {
+  #timer: Timer | undefined;
+
+  constructor(readonly process: Process, readonly ms: number, readonly action: () => void) {}
+
+  refresh(): this {
+    this.close();
+    this.#timer = this.process.after(Math.max(1, this.ms || 0), () => {
+      this.process.world.counts.timers++;
+      this.action();
+    });
+    return this;
+  }
+
+  close(): void {
+    if (this.#timer !== undefined) this.#timer.action = undefined;
+  }
+
+  unref(): this {
+    return this;
+  }
+}

@@ -1,0 +1,121 @@
+// A machine's disk: its speed, its faults, and what a power failure can take from it. The files are
+// real, because SQLite needs that, but are never really flushed. Instead, the disk remembers how to
+// undo each change until its file or directory is flushed. Each becomes durable separately.
+
+import type { Process, World } from "./world.ts";
+
+/** A change that a power failure can undo. */
+export interface Change {
+  /** Flushing any of these files or directories makes the change durable. */
+  readonly flushedBy: readonly object[];
+  /** The directory entries that it changed. */
+  readonly paths?: readonly string[];
+  readonly isRename?: boolean;
+  undo(): void;
+  /** Frees what undo() needs. */
+  release?(): void;
+}
+
+/** A moment at which a process can crash. */
+export interface WritePoint {
+  readonly what: string;
+  readonly phase: "before" | "after";
+}
+
+export class Disk {
+  /** The mean duration of an fsync. Other calls take a tenth of it. */
+  fsyncMs = 1;
+  /** While true, every write that needs space fails. */
+  isFull = false;
+  /** Called before and after each write, commit and fsync. It may kill the process. */
+  onWrite: ((point: WritePoint) => void) | undefined;
+  #unflushed: Change[] = [];
+
+  constructor(readonly world: World, readonly name: string) {}
+
+  /** Draws the duration of one call. */
+  delayMs(kind: "fsync" | "other"): number {
+    return this.world.prng.between(0.2, 1.8) * this.fsyncMs * (kind === "fsync" ? 1 : 0.1);
+  }
+
+  /** Calls `crash` at the given write point from now; each write has two, and 0 is the next. */
+  crashAt(points: number, crash: (point: WritePoint) => void): void {
+    this.onWrite = (point) => {
+      if (points-- > 0) return;
+      this.onWrite = undefined;
+      crash(point);
+    };
+  }
+
+  /** Performs a write between its two crash points. */
+  write<Result>(process: Process, what: string, perform: () => Result): Result {
+    process.assertAlive();
+    this.onWrite?.({ what, phase: "before" });
+    process.assertAlive();
+    const result = perform();
+    this.world.counts.writes++;
+    this.world.note(`${this.name} ${what}`);
+    this.onWrite?.({ what, phase: "after" });
+    process.assertAlive();
+    return result;
+  }
+
+  requireSpace(): void {
+    if (!this.isFull) return;
+    throw Object.assign(new Error("No space left on device (os error 28)"), { code: "ENOSPC" });
+  }
+
+  record(change: Change): void {
+    if (this === this.world.root.machine.disk) change.release?.();
+    else this.#unflushed.push(change);
+  }
+
+  /** Starts an fsync. @returns its completion, which covers only the changes made before now */
+  startFlush(inode: object): () => void {
+    const covered = new Set(this.#unflushed.filter(({ flushedBy }) => flushedBy.includes(inode)));
+    return () => {
+      this.world.counts.fsyncs++;
+      this.#keep(covered);
+    };
+  }
+
+  /** Undoes the newest unflushed changes of each file and directory, back to a random one. */
+  loseUnflushed(): void {
+    const { prng } = this.world;
+    const groups = Map.groupBy(this.#unflushed, ({ flushedBy }) => flushedBy[0]);
+    const kept = [...groups.values()]
+      .flatMap((changes) => changes.slice(0, prng.chance(0.5) ? 0 : prng.int(changes.length + 1)));
+    this.#keep(new Set(kept));
+    for (const change of this.#unflushed.toReversed()) change.undo();
+    this.dispose();
+  }
+
+  /** Makes changes durable, together with the earlier ones without which they are impossible. */
+  #keep(changes: Set<Change>): void {
+    const kept: Change[] = [];
+    for (const change of this.#unflushed.toReversed()) {
+      if (!changes.has(change) && !kept.some((later) => dependsOn(later, change))) continue;
+      if (change.paths !== undefined) kept.push(change);
+      changes.add(change);
+      change.release?.();
+    }
+    this.#unflushed = this.#unflushed.filter((change) => !changes.has(change));
+  }
+
+  dispose(): void {
+    for (const change of this.#unflushed.splice(0)) change.release?.();
+  }
+}
+
+/**
+ * A flushed new file does not save its new parent directory, but a rename never loses both names.
+ */
+function dependsOn(later: Change, earlier: Change): boolean {
+  return (later.paths ?? []).some((path) =>
+    earlier.paths?.some((other) => {
+      const isInside = (one: string) => one.startsWith(`${other}/`);
+      if (other === path || other.startsWith(`${path}/`)) return true;
+      return isInside(path) && (earlier.isRename || !later.paths?.every(isInside));
+    })
+  );
+}

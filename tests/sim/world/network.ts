@@ -1,0 +1,93 @@
+// The simulated network: latency, bandwidth and partitions between machines. Like TCP, a pipe keeps
+// its own messages in order and retransmits them through a partition. Pipes overtake each other.
+
+import type { Machine, Process, World } from "./world.ts";
+
+const retransmitMs = 200;
+
+/** A machine's connection to the network. */
+export interface Uplink {
+  /** Added to each message to or from the machine. */
+  readonly delayMs?: number;
+  /** Its rate in each direction. */
+  readonly megabits?: number;
+}
+
+export class Network {
+  /** Each message takes a random time up to this, in addition to the delays of the uplinks. */
+  jitterMs = 0.5;
+  readonly uplinks = new Map<Machine, Uplink>();
+  /** What listens on each port. All machines share one range of ports. */
+  readonly listeners = new Map<number, { readonly process: Process }>();
+  readonly #partitions = new Set<{ one: readonly Machine[]; other: readonly Machine[] }>();
+  readonly #busyUntil = new Map<string, number>();
+  #lastPort = 7_000;
+
+  constructor(readonly world: World) {}
+
+  freePort(): number {
+    return ++this.#lastPort;
+  }
+
+  /** Occupies a port until the process ends. @returns a function that frees it */
+  listen(port: number, listener: { readonly process: Process }): () => void {
+    if (this.listeners.has(port)) throw new Deno.errors.AddrInUse(`Port ${port} is in use`);
+    const free = () => void (listener.process.cleanups.delete(free) && this.listeners.delete(port));
+    this.listeners.set(port, listener);
+    listener.process.cleanups.add(free);
+    return free;
+  }
+
+  /** Separates two groups of machines until the result is disposed. */
+  partition(one: readonly Machine[], other: readonly Machine[]): Disposable {
+    const partition = { one, other };
+    this.#partitions.add(partition);
+    return { [Symbol.dispose]: () => void this.#partitions.delete(partition) };
+  }
+
+  isCut(from: Machine, to: Machine): boolean {
+    return from.bootedAt === undefined || to.bootedAt === undefined ||
+      this.#partitions.values().some(({ one, other }) =>
+        one.includes(from) && other.includes(to) || one.includes(to) && other.includes(from)
+      );
+  }
+
+  /** Reserves bandwidth for a message. @returns the milliseconds until it arrives */
+  transitMs(from: Machine, to: Machine, bytes = 0): number {
+    const { now, prng } = this.world;
+    let [sentAt, latencyMs] = [now, prng.between(0.05, this.jitterMs)];
+    for (const [machine, direction] of [[from, "up"], [to, "down"]] as const) {
+      const { delayMs = 0, megabits = 1_000 } = this.uplinks.get(machine) ?? {};
+      const key = `${machine.name} ${direction}`;
+      const until = Math.max(now, this.#busyUntil.get(key) ?? 0) + bytes / (megabits * 125);
+      this.#busyUntil.set(key, until);
+      sentAt = Math.max(sentAt, until);
+      latencyMs += delayMs;
+    }
+    return sentAt - now + latencyMs;
+  }
+}
+
+/** One direction of a connection. */
+export class Pipe {
+  readonly #queue: { dueAt: number; deliver: () => void }[] = [];
+
+  constructor(readonly from: Process, readonly to: Process) {}
+
+  /** Calls `deliver` in the receiving process once `bytes` have arrived. */
+  send(bytes: number, deliver: () => void): void {
+    const { network, now } = this.from.world;
+    const ms = network.transitMs(this.from.machine, this.to.machine, bytes);
+    if (this.#queue.push({ dueAt: now + ms, deliver }) === 1) this.to.after(ms, this.#arrive);
+  }
+
+  readonly #arrive = (): void => {
+    const { network, now } = this.from.world;
+    if (network.isCut(this.from.machine, this.to.machine)) {
+      return void this.to.after(retransmitMs, this.#arrive);
+    }
+    const [first, next] = [this.#queue.shift(), this.#queue[0]];
+    if (next !== undefined) this.to.after(next.dueAt - now, this.#arrive);
+    first?.deliver();
+  };
+}
