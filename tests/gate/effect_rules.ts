@@ -6,8 +6,11 @@ import ts from "typescript";
 import { lazyModules } from "../sim/world/lazy_modules.ts";
 import type { Source, Violation } from "./source_tree.ts";
 
-const simulatedCode =
-  /^(server\/(engine|sync|backup|platform\/disk|transfer\/local|api\/(dashboard|dav|links|rest|s3))|web\/client)\//;
+const simulatedCode = [
+  /^server\/(engine|sync|backup|platform\/disk|transfer\/local)\//,
+  /^server\/api\/(dashboard|dav|links|rest|s3)\//,
+  /^web\/client\//,
+];
 /** These never run in the simulator. */
 const exempt = /^server\/(engine\/access\/https\/|platform\/disk\/direct_worker\.ts)/;
 /** The names that may not be imported from each built-in module. */
@@ -22,7 +25,7 @@ const forbiddenModules =
   /^node:(timers|fs\/promises|https?|tls|dgram|dns|child_process|worker_threads|perf_hooks)/;
 /** The same for members of the runtime's objects. */
 const forbiddenMembers: Record<string, RegExp> = {
-  Deno: /^(connect|listen|serve|resolveDns|Command|create$|createSync|memoryUsage)/,
+  Deno: /^(connect\w|listen|serve|resolveDns|Command|create$|createSync|memoryUsage)/,
   fs: /^(?!(constants|open|read|readSync|closeSync|statfsSync)$)/,
   nodeCrypto: /^(?!scrypt$)/,
   process: /^(hrtime|uptime|cpuUsage|memoryUsage)$/,
@@ -32,7 +35,7 @@ const forbiddenMembers: Record<string, RegExp> = {
 export function uncontrolledEffects(sources: readonly Source[]): Violation[] {
   const violations: Violation[] = [];
   for (const { path, tree } of sources) {
-    if (!simulatedCode.test(path) || exempt.test(path)) continue;
+    if (!simulatedCode.some((code) => code.test(path)) || exempt.test(path)) continue;
     const visit = (node: ts.Node): void => {
       if (ts.isImportDeclaration(node) && node.importClause?.isTypeOnly) return;
       if (!isUncontrolled(node)) return ts.forEachChild(node, visit);

@@ -270,7 +270,7 @@ Deno.test("uncontrolledEffects() finds timers, randomness and I/O that bypass th
     'import { setImmediate as turn } from "node:timers/promises";',
     'import { hash, randomBytes } from "node:crypto";',
     'import fs from "node:fs"; fs.statfsSync("a"); fs.writeFileSync("a", "");',
-    "await Deno.connect({});",
+    "await Deno.connectTls({});",
     'await import("yaml");',
   ].join("\n");
   const sources = tree({ "server/engine/files/a.ts": text, "server/platform/net/a.ts": text });

@@ -1,7 +1,7 @@
 // The thread of sum_threads.ts. It adds the bytes of many bodies to their sums.
 
 import { createSum, type Sum, type SumName } from "./checksums.ts";
-import { threadMain } from "../../platform/work/thread.ts";
+import { threadMain, type ThreadScope } from "../../platform/work/thread.ts";
 
 /** The next bytes of a body. Their buffer is transferred, and comes back with the answer. */
 export interface SumOrder {
@@ -17,7 +17,8 @@ export interface SumAnswer {
   readonly digests: readonly Uint8Array[];
 }
 
-export default threadMain((scope) => {
+/** Answers the parent thread's messages. */
+export function serve(scope: ThreadScope): void {
   const bodies = new Map<number, readonly Sum[]>();
   const add = async ({ body, kinds, bytes, isLast }: SumOrder) => {
     const sums = bodies.get(body) ?? await Promise.all(kinds.map(createSum));
@@ -29,4 +30,5 @@ export default threadMain((scope) => {
   };
   let last = Promise.resolve();
   scope.onmessage = ({ data }: MessageEvent<SumOrder>) => last = last.then(() => add(data));
-});
+}
+threadMain(serve);

@@ -5,7 +5,7 @@
 import { orAborted } from "../../platform/work/until_aborted.ts";
 import { failureOf } from "../../command/cli_failure.ts";
 import { BackupOperations, type ProgressState } from "./backup_operations.ts";
-import { threadMain } from "../../platform/work/thread.ts";
+import { threadMain, type ThreadScope } from "../../platform/work/thread.ts";
 
 type Failure = { kind: "failure"; id: number; message: string };
 
@@ -22,7 +22,8 @@ export type FromWorker =
   | { kind: "result"; id: number; value: unknown }
   | Failure;
 
-export default threadMain((scope) => {
+/** Answers the parent thread's messages. */
+export function serve(scope: ThreadScope): void {
   const post = (message: FromWorker): void => scope.postMessage(message);
   const operations = new BackupOperations((progress) => post({ kind: "progress", progress }));
   const fetching = new Map<number, PromiseWithResolvers<Response>>();
@@ -49,4 +50,5 @@ export default threadMain((scope) => {
       post({ kind: "failure", id, message: failureOf(error).message });
     }
   };
-});
+}
+threadMain(serve);

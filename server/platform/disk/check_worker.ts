@@ -5,11 +5,13 @@ import { DatabaseSync } from "node:sqlite";
 import type { Failure } from "./database_messages.ts";
 import { findDamage } from "./page_check.ts";
 import { failureOf } from "./sqlite_failure.ts";
-import { threadMain } from "../work/thread.ts";
+import { threadMain, type ThreadScope } from "../work/thread.ts";
 
-export default threadMain((scope) => {
+/** Answers the parent thread's messages. */
+export function serve(scope: ThreadScope): void {
   scope.onmessage = ({ data: path }: MessageEvent<string>) => scope.postMessage(check(path));
-});
+}
+threadMain(serve);
 
 function check(path: string): Failure | null {
   let database: DatabaseSync | undefined;

@@ -240,9 +240,11 @@ class Writer {
   }
 }
 
-export default threadMain((scope) => {
+/** Answers the parent thread's messages. */
+export function serve(scope: ThreadScope): void {
   scope.onmessage = ({ data }: MessageEvent<Opening>) => new Writer().serve(scope, data);
-});
+}
+threadMain(serve);
 
 /** A reason why the database must not be opened. */
 class Refusal extends Error {

@@ -4,7 +4,7 @@ import { DatabaseSync } from "node:sqlite";
 import type { Failure, Statement } from "./database_messages.ts";
 import { failureOf } from "./sqlite_failure.ts";
 import { bindable, cacheStatements } from "./sqlite_statement.ts";
-import { threadMain } from "../work/thread.ts";
+import { threadMain, type ThreadScope } from "../work/thread.ts";
 
 /** A query for a reader thread. If `returnsRows` is false, it only warms the page cache. */
 export interface ThreadQuery {
@@ -91,8 +91,10 @@ class Reader {
   }
 }
 
-export default threadMain((scope) => {
+/** Answers the parent thread's messages. */
+export function serve(scope: ThreadScope): void {
   const reader = new Reader();
   scope.onmessage = ({ data }: MessageEvent<ReaderRequest>) =>
     scope.postMessage(reader.answer(data));
-});
+}
+threadMain(serve);

@@ -1,5 +1,5 @@
-// The entry of a worker thread. A worker's module keeps its state inside the function that it
-// exports by default, so the simulator can run several instances on one thread.
+// The entry of a worker thread. A worker's module keeps its state inside the serve() function
+// that it exports, so the simulator can run several instances on one thread.
 
 /** The part of a worker's global scope that it uses to talk to its parent. */
 export interface ThreadScope {
@@ -8,8 +8,7 @@ export interface ThreadScope {
   fetch: typeof fetch;
 }
 
-/** Calls `serve` if this thread is a worker. @returns `serve`, for the module's default export */
-export function threadMain(serve: (scope: ThreadScope) => void): typeof serve {
+/** Calls `serve` if this thread is a worker. */
+export function threadMain(serve: (scope: ThreadScope) => void): void {
   if ("WorkerGlobalScope" in globalThis) serve(globalThis as unknown as ThreadScope);
-  return serve;
 }

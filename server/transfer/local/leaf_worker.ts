@@ -1,7 +1,7 @@
 // Reads and hashes a part of a file: in a thread of local_leaves.ts, or called directly.
 
 import { createHash } from "node:crypto";
-import { threadMain } from "../../platform/work/thread.ts";
+import { threadMain, type ThreadScope } from "../../platform/work/thread.ts";
 
 /** `count` leaves of a file, from the leaf with the number `first` on. */
 export interface LeafRange {
@@ -20,9 +20,11 @@ export interface HashedLeaf {
 /** Reads of this size stay in the processor's cache until they are hashed. */
 const buffer = new Uint8Array(256 * 1024);
 
-export default threadMain((scope) => {
+/** Answers the parent thread's messages. */
+export function serve(scope: ThreadScope): void {
   scope.onmessage = (event: MessageEvent<LeafRange>) => scope.postMessage(hashLeaves(event.data));
-});
+}
+threadMain(serve);
 
 /** The leaves of a range; fewer if the file ends in it. @throws the system's error */
 export function hashLeaves({ path, chunkBytes, first, count }: LeafRange): HashedLeaf[] {

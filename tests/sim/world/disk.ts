@@ -2,7 +2,13 @@
 // real, because SQLite needs that, but are never really flushed. Instead, the disk remembers how to
 // undo each change until its file or directory is flushed. Each becomes durable separately.
 
-import type { Process, World } from "./world.ts";
+import type { Prng } from "../../../shared/base/prng.ts";
+
+interface World {
+  readonly prng: Prng;
+  readonly counts: { fsyncs: number };
+  note(text: string): void;
+}
 
 /** A change that a power failure can undo. */
 export interface Change {
@@ -29,6 +35,8 @@ export class Disk {
   isFull = false;
   /** Called before and after each write, commit and fsync. It may kill the process. */
   onWrite: ((point: WritePoint) => void) | undefined;
+  /** If false, every change is durable at once. */
+  canLosePower = false;
   #unflushed: Change[] = [];
 
   constructor(readonly world: World, readonly name: string) {}
@@ -48,12 +56,11 @@ export class Disk {
   }
 
   /** Performs a write between its two crash points. */
-  write<Result>(process: Process, what: string, perform: () => Result): Result {
+  write<Result>(process: { assertAlive(): void }, what: string, perform: () => Result): Result {
     process.assertAlive();
     this.onWrite?.({ what, phase: "before" });
     process.assertAlive();
     const result = perform();
-    this.world.counts.writes++;
     this.world.note(`${this.name} ${what}`);
     this.onWrite?.({ what, phase: "after" });
     process.assertAlive();
@@ -66,7 +73,7 @@ export class Disk {
   }
 
   record(change: Change): void {
-    if (this === this.world.root.machine.disk) change.release?.();
+    if (!this.canLosePower) change.release?.();
     else this.#unflushed.push(change);
   }
 

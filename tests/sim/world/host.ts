@@ -11,7 +11,7 @@ import { createPeerTurns } from "../../../server/platform/net/peer_turns.ts";
 import { createTimingDriver } from "../../../server/platform/net/timing_driver.ts";
 import { asNodeId, type NodeId } from "../../../shared/base/ids.ts";
 import type { Caller } from "../../../shared/peer/caller.ts";
-import { Pipe } from "./network.ts";
+import { Pipe } from "./pipe.ts";
 import { PeerStream } from "./peer_stream.ts";
 import { currentProcess, type Process } from "./world.ts";
 

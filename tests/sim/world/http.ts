@@ -9,7 +9,7 @@ import { createRequestEnd } from "../../../server/api/http/request_end.ts";
 import type { HttpServerOptions } from "../../../server/api/http/server.ts";
 import { pendingHeader } from "../../../shared/api/pending_request.ts";
 import { httpStopGraceMs } from "../../../shared/base/limits.ts";
-import { Pipe } from "./network.ts";
+import { Pipe } from "./pipe.ts";
 import type { Overrides } from "./overrides.ts";
 import { currentProcess, type Process } from "./world.ts";
 
@@ -60,7 +60,12 @@ export function simulateHttp(overrides: Overrides): void {
   overrides.methods(Socket.prototype, { connect: refuse });
   overrides.methods(Server.prototype, { listen: refuse });
   overrides.methods(Deno, {
-    // A node only probes its ports with listen().
+    // A node uses connect() and listen() only to probe ports.
+    async connect(process, { port }) {
+      await process.sleep(1);
+      if (process.world.network.listeners.has(port)) return { close() {} };
+      throw new Deno.errors.ConnectionRefused("Connection refused (os error 111)");
+    },
     listen({ world: { network } }, { port }) {
       if (network.listeners.has(port)) throw new Deno.errors.AddrInUse();
       return { addr: { port: port || network.freePort() }, close() {} };

@@ -1,9 +1,16 @@
-// The simulated network: latency, bandwidth and partitions between machines. Like TCP, a pipe keeps
-// its own messages in order and retransmits them through a partition. Pipes overtake each other.
+// The simulated network: ports, latency, bandwidth and partitions between machines.
 
-import type { Machine, Process, World } from "./world.ts";
+import type { Prng } from "../../../shared/base/prng.ts";
 
-const retransmitMs = 200;
+interface Machine {
+  readonly name: string;
+  readonly bootedAt: number | undefined;
+}
+
+interface Process {
+  readonly machine: Machine;
+  readonly cleanups: Set<() => void>;
+}
 
 /** A machine's connection to the network. */
 export interface Uplink {
@@ -23,7 +30,7 @@ export class Network {
   readonly #busyUntil = new Map<string, number>();
   #lastPort = 7_000;
 
-  constructor(readonly world: World) {}
+  constructor(readonly world: { readonly now: number; readonly prng: Prng }) {}
 
   freePort(): number {
     return ++this.#lastPort;
@@ -66,28 +73,4 @@ export class Network {
     }
     return sentAt - now + latencyMs;
   }
-}
-
-/** One direction of a connection. */
-export class Pipe {
-  readonly #queue: { dueAt: number; deliver: () => void }[] = [];
-
-  constructor(readonly from: Process, readonly to: Process) {}
-
-  /** Calls `deliver` in the receiving process once `bytes` have arrived. */
-  send(bytes: number, deliver: () => void): void {
-    const { network, now } = this.from.world;
-    const ms = network.transitMs(this.from.machine, this.to.machine, bytes);
-    if (this.#queue.push({ dueAt: now + ms, deliver }) === 1) this.to.after(ms, this.#arrive);
-  }
-
-  readonly #arrive = (): void => {
-    const { network, now } = this.from.world;
-    if (network.isCut(this.from.machine, this.to.machine)) {
-      return void this.to.after(retransmitMs, this.#arrive);
-    }
-    const [first, next] = [this.#queue.shift(), this.#queue[0]];
-    if (next !== undefined) this.to.after(next.dueAt - now, this.#arrive);
-    first?.deliver();
-  };
 }

@@ -2,7 +2,7 @@
 
 import type { Uint8ArrayList } from "uint8arraylist";
 import type { StreamListener } from "../../../shared/peer/link.ts";
-import type { Pipe } from "./network.ts";
+import type { Pipe } from "./pipe.ts";
 
 const windowBytes = 256 * 1024;
 /** Large frames arrive in pieces, so that a slow connection shows progress. */

@@ -3,14 +3,14 @@
 
 import nodeCrypto from "node:crypto";
 import { basename } from "node:path";
-import sums from "../../../server/api/s3/sum_worker.ts";
-import backup from "../../../server/backup/scheduled/backup_worker.ts";
-import index from "../../../server/engine/names/index/index_worker.ts";
-import check from "../../../server/platform/disk/check_worker.ts";
-import database from "../../../server/platform/disk/database_worker.ts";
-import reader from "../../../server/platform/disk/reader_worker.ts";
+import { serve as sums } from "../../../server/api/s3/sum_worker.ts";
+import { serve as backup } from "../../../server/backup/scheduled/backup_worker.ts";
+import { serve as index } from "../../../server/engine/names/index/index_worker.ts";
+import { serve as check } from "../../../server/platform/disk/check_worker.ts";
+import { serve as database } from "../../../server/platform/disk/database_worker.ts";
+import { serve as reader } from "../../../server/platform/disk/reader_worker.ts";
 import type { ThreadScope } from "../../../server/platform/work/thread.ts";
-import leaves from "../../../server/transfer/local/leaf_worker.ts";
+import { serve as leaves } from "../../../server/transfer/local/leaf_worker.ts";
 import type { Overrides } from "./overrides.ts";
 import { currentProcess, Process } from "./world.ts";
 

@@ -131,7 +131,7 @@ export class World {
   trace = 0;
   /** Receives each line of the trace. */
   onTrace: ((line: string) => void) | undefined;
-  readonly counts = { messages: 0, statements: 0, rows: 0, fsyncs: 0, writes: 0, timers: 0 };
+  readonly counts = { messages: 0, statements: 0, rows: 0, fsyncs: 0, timers: 0 };
   /** The process of the test itself. */
   readonly root = new Machine(this, "test").spawn();
   readonly #machines = new Set<Machine>();
@@ -147,6 +147,7 @@ export class World {
 
   addMachine(name: string): Machine {
     const machine = new Machine(this, name);
+    machine.disk.canLosePower = true;
     this.#machines.add(machine);
     return machine;
   }
