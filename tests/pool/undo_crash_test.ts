@@ -8,6 +8,7 @@ import { teamAt } from "../http/team.ts";
 import { type LocalNode, LocalPool } from "./local_pool.ts";
 import { Crash } from "./stories/crash.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
+import { orAborted } from "../../server/platform/work/until_aborted.ts";
 
 /** The number of writes between tested crash points. 1 tests every point, but is slow. */
 const stride = 3;
@@ -22,7 +23,8 @@ async function crashInside(
   start: () => Promise<unknown>,
 ): Promise<boolean> {
   using crash = Crash.after(node, writes);
-  await start().catch((error) => assert.ok(crash.signal.aborted, error));
+  // After a power failure, the request gets neither an answer nor a reset.
+  await orAborted(start(), crash.signal).catch((error) => assert.ok(crash.signal.aborted, error));
   await until("the crash or the end", () => crash.isOver);
   if (!crash.signal.aborted) return false;
   const isRecorded = crash.openJobs.size > 0;

@@ -127,6 +127,8 @@ export class World {
   network = new Network(this);
   /** The wall clock at virtual time zero. Raising it is like suspending all machines for a time. */
   epochMs = firstWallMs;
+  /** The test fails if it is still running at this virtual time. */
+  limitMs = 30 * 60_000;
   /** A checksum of all messages, responses and writes so far, with their times. */
   trace = 0;
   /** Receives each line of the trace. */
@@ -222,7 +224,9 @@ export class World {
         if (uncaught.length > 0) throw uncaught[0];
         if (hasEnded) return await result;
         for (this.#hasFired = this.#hasKilled = false; !this.#hasFired;) {
-          if (!this.#queue.runNext(Infinity)) throw new Error("Deadlock: no event is left");
+          if (!this.#queue.runNext(this.limitMs)) {
+            throw new Error("The test is stuck in virtual time");
+          }
         }
       }
     } finally {
