@@ -83,6 +83,8 @@ export function createHandover(
   let queue: (Slot | Walk)[] = [];
   let resting: Walk[] = [];
   const urgent = new Set<Walk>();
+  /** Witnesses for whom some walk may have a question. */
+  const needed = new Set<Witness>();
   let wakeAt = Infinity;
   const awaited = new Map<NodeId, number>();
   let lookedAt = 0;
@@ -115,6 +117,7 @@ export function createHandover(
       isLast: false,
       completes,
     });
+    for (const id of configuration.deciders) needed.add(id);
   }
 
   /** Goes on as far as the answers allow. @returns whether the slot's rows are complete */
@@ -123,6 +126,8 @@ export function createHandover(
       const level = walk.levels[walk.levels.length - 1];
       if (level === undefined) return false;
       const { deciders } = level.configuration;
+      // Each tick visits thousands of walks, and most still wait for their first answer.
+      if (level.answers.size === 0 && !level.completes && lost().length === 0) return false;
       const yes = deciders.filter((id) => level.answers.get(id)).length;
       if (yes >= majority(deciders.length)) return true;
       const rest = deciders.filter((id) => !lost().includes(id));
@@ -139,6 +144,7 @@ export function createHandover(
       const older = olderThan(core.history, at);
       if (!level.completes && (isGivenUp || older.kind === "trimmed")) {
         level.isLast = heard === rest.length;
+        needed.add("catalog");
         if (!level.answers.has("catalog")) return false;
       }
       if (older.kind !== "configuration") return true;
@@ -189,6 +195,8 @@ export function createHandover(
     if (newest === undefined) return addLevel(walk, lastOf(walk.slot));
     for (const [id, yes] of newest.answers) if (!yes) newest.answers.delete(id);
     walk.levels = [{ ...newest, since: core.now }];
+    for (const id of newest.configuration.deciders) needed.add(id);
+    if (newest.isLast) needed.add("catalog");
   }
 
   function fill(): void {
@@ -210,19 +218,23 @@ export function createHandover(
   function ask(): void {
     const questions = new Map<Witness, SlotQuestion[]>();
     for (const walk of urgent) if (walks.get(walk.slot) !== walk) urgent.delete(walk);
+    const free = new Set(needed.values().filter((id) => !isBusy(id)));
+    for (const id of lost()) free.delete(id);
     for (const { slot, levels } of urgent.size === 0 ? walks.values() : urgentFirst()) {
+      if (free.size === 0) break;
       const level = levels[levels.length - 1];
       if (level === undefined) continue;
-      const asked = level.configuration.deciders.filter((id) => !lost().includes(id));
+      const asked = level.configuration.deciders;
       for (const id of level.isLast ? [...asked, "catalog" as const] : asked) {
-        if (isBusy(id) || level.answers.has(id)) continue;
+        if (!free.has(id) || level.answers.has(id)) continue;
         const list = questions.get(id) ?? [];
-        if (list.length >= core.settings.slotsPerMessage) continue;
         const { last } = level.configuration;
         list.push({ slot, last, after: level.cursors.get(id) ?? "" });
         questions.set(id, list);
+        if (list.length >= core.settings.slotsPerMessage) free.delete(id);
       }
     }
+    for (const id of free) if (!questions.has(id)) needed.delete(id);
     for (const [to, slots] of questions) {
       const number = core.ask();
       const failures = outstanding.has(to) ? (unanswered.get(to) ?? 0) + 1 : 0;
