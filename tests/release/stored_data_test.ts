@@ -115,7 +115,7 @@ async function refuseOldNodes(
   const before = await read();
   await assert.rejects(cli("sync", "--once", "synced"), advice);
   // Later releases have the routes for these commands.
-  if (release === secondRelease) await assert.rejects(cli("mv", "synced", "moved"), advice);
+  if (release === firstRelease) await assert.rejects(cli("mv", "synced", "moved"), advice);
   if (release === thirdRelease) await assert.rejects(cli("rm", "-r", "synced"), advice);
   assert.deepEqual(await read(), before);
 }

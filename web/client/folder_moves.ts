@@ -45,16 +45,25 @@ export async function moveAtNode(
   connection: Connection,
   { from, to, replace = false, confirm, onProgress, unlessRenamed, ...call }: FolderMove,
 ): Promise<Moved> {
-  const { files, stayed, failed, carried = [], ended = [] } = await runAtNode(connection, {
+  let files = 0;
+  const [carried, ended] = [new Set<string>(), new Set<string>()];
+  const { stayed, failed } = await runAtNode(connection, {
     ...call,
     method: "POST",
     path: "/api/moves",
     headers: renameHeaders(unlessRenamed),
-    json: { from, to, replace, confirm },
+    // Nodes of earlier releases refuse a field that they do not know.
+    json: { from, to, replace, confirm: confirm || undefined },
     read: (value) => readShape(movedAnswer, value),
-    onAnswer: ({ job, files }) => onProgress?.(job?.done ?? files, job),
+    // Nodes of 0.5.0 report a part of the result in each answer.
+    onAnswer(answer) {
+      files += answer.files;
+      onProgress?.(answer.job?.done ?? files, answer.job);
+      for (const line of answer.carried ?? []) carried.add(line);
+      for (const line of answer.ended ?? []) ended.add(line);
+    },
   });
-  const attached = carried.length + ended.length > 0 && { carried, ended };
+  const attached = carried.size + ended.size > 0 && { carried: [...carried], ended: [...ended] };
   return { files, stayed, ...failed !== undefined && { failed }, ...attached };
 }
 
