@@ -71,8 +71,12 @@ export interface Place {
   readonly epoch: number;
 }
 
+const names = new WeakMap<Roster, string>();
+
 /** A hash of the roster's content, the same at every node. @throws never */
 export function rosterName(roster: Roster): string {
+  const known = names.get(roster);
+  if (known !== undefined) return known;
   const { lineage, epoch, placement, members, council, lost, into, parent, older = [] } = roster;
   const { foundedAt, founder, salt } = roster;
   const content = [
@@ -95,7 +99,9 @@ export function rosterName(roster: Roster): string {
     ...(roster.features ?? []).map(({ name, since }) => [name, since]),
     ...(roster.voters === undefined ? [] : [[roster.voters.count, roster.voters.since]]),
   ];
-  return toHex(sha256Text(JSON.stringify(content)));
+  const name = toHex(sha256Text(JSON.stringify(content)));
+  names.set(roster, name);
+  return name;
 }
 
 /** Whether a node is its pool's only member. A joining node has the roster, but is not in it. */
