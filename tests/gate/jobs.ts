@@ -121,7 +121,9 @@ export async function runTests(
   await using folder = await tempFolder();
   const path = join(folder.path, "report.xml");
   const flags = ["--no-prompt", "-A", "--no-check", `--junit-path=${path}`];
-  if (place !== undefined && testV8Flags.length > 0) flags.push(`--v8-flags=${testV8Flags}`);
+  if (place?.nice === computingNice && testV8Flags.length > 0) {
+    flags.push(`--v8-flags=${testV8Flags}`);
+  }
   if (place?.needs === "only") flags.push(`--filter=${needsMark}`);
   const isDenoOnly = place?.needs === "without";
   const files = place === undefined ? paths : await joinFiles(folder.path, paths);

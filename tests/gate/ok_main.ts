@@ -58,4 +58,6 @@ if (reportPath !== undefined) {
   report = joinReports(earlier === "" ? emptyReport : JSON.parse(earlier), report);
   Deno.writeTextFileSync(reportPath, JSON.stringify(report));
 }
-Deno.exit(conclude(report, Deno.args));
+const code = conclude(report, Deno.args);
+// A change may affect none of the rest.
+Deno.exit(jobs.length === 0 && reportPath === undefined ? 0 : code);

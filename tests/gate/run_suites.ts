@@ -41,7 +41,7 @@ const groups = [
 /** A larger group is split, so that it can use several cores. Each part loads the modules again. */
 const groupFilesMax = 36;
 /** These read the whole tree, so every change affects them. */
-const treeTests = ["tests/tidy_test.ts", "tests/manual", "tests/e2e/documents_test.ts"];
+const treeTests = ["tests/tidy_test.ts", "tests/manual"];
 /** What `--quick` runs without paths, chosen from seconds.json to take about three minutes. */
 const quickPaths = ["tests/unit", "tests/gate", "tests/manual", "tests/http/rights_table_test.ts"];
 const tooSlowForQuick = [
@@ -111,7 +111,15 @@ function needsProcesses(file: string): boolean {
 
 function affected(files: readonly string[], changed?: readonly string[]): readonly string[] {
   if (changed === undefined) return files;
-  return [...new Set([...gateFiles(treeTests), ...affectedFiles(files, { changed, root })])];
+  const pageTests = changed.some((path) => path.endsWith(".md"))
+    ? ["tests/e2e/documents_test.ts"]
+    : [];
+  return [
+    ...new Set([
+      ...gateFiles([...treeTests, ...pageTests]),
+      ...affectedFiles(files, { changed, root }),
+    ]),
+  ];
 }
 
 /** Jobs for each group that has some of the files, and one for each file of no group. */

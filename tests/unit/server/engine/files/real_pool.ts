@@ -32,6 +32,11 @@ import type { Purger } from "../../../../../server/engine/jobs/bulk/purges.ts";
 import { Holds } from "../../../../../server/engine/jobs/undo/holds.ts";
 import { ChangeLog, changeLogMigrations } from "../../../../../server/engine/names/change_log.ts";
 import { cacheStatements } from "../../../../../server/platform/disk/sqlite_statement.ts";
+import { createBufferPool } from "../../../../../server/engine/blocks/buffer_pool.ts";
+import { chunkBytesDefault, chunkBytesLarge } from "../../../../../shared/base/limits.ts";
+
+/** As on a node. A new chunk for each small upload would cause frequent full collections. */
+const buffers = createBufferPool([chunkBytesDefault, chunkBytesLarge]);
 
 type Ports = PoolPorts & {
   readonly activity: Activity;
@@ -83,6 +88,7 @@ export function createPoolPorts(
     renames: new KnownRenames({ catalog, own, now, keepVersionsMs: 0 }),
     policies: knownPolicies({ catalog, useFeature: () => Promise.resolve() }),
     ...createTestPool({ nodes: 1, clock: systemClock }).ports(0),
+    buffers,
     catalog,
     records: recordsOf(catalog, stampClock, forcedStamp),
     nodeName: "a",

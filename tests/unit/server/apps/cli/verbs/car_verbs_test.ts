@@ -56,7 +56,8 @@ Deno.test("export cuts a large folder into shards, and import finds all its file
     );
     assert.equal(readFolderNode(blocks[0]?.bytes ?? bytes)?.kind, "shard");
     await run("import", "many.car", "back");
-    for (const name of names) assert.ok(pool.files().has(`back/${name}`), name);
+    const files = pool.files();
+    for (const name of names) assert.ok(files.has(`back/${name}`), name);
   }));
 
 Deno.test("export keeps links and empty folders, and says when a name is missing", () =>
