@@ -1,5 +1,5 @@
-// Entry of `deno task ok`: format, lint, types, and all tests that need only Deno. Each check counts
-// as one test in the last line. Every job runs even if another one has failed.
+// Entry of `deno task ok`: format, lint, types, and all tests that need only Deno. Each check
+// counts as one test in the last line. Every job runs even if another one has failed.
 
 import { messageOf } from "../../shared/base/errors.ts";
 import { conclude, strictFlags } from "./conclusion.ts";

@@ -4,8 +4,9 @@
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 
-const quotedPath =
-  /["'`](\.\.?\/[\w./-]+\.\w+)["'`]|["'`/]((?:server|shared|web|tests|docs)\/[\w./-]+\.\w+|[A-Z]+\.md)\b/g;
+const relativePath = /["'`](\.\.?\/[\w./-]+\.\w+)["'`]/;
+const pathFromRoot = /["'`/]((?:server|shared|web|tests|docs)\/[\w./-]+\.\w+|[A-Z]+\.md)\b/;
+const quotedPath = new RegExp(`${relativePath.source}|${pathFromRoot.source}`, "g");
 const isModule = (path: string): boolean => /\.tsx?$/.test(path);
 
 /** Those of `files` that are one of the `targets`, or lead to one. Paths start at `root`. */

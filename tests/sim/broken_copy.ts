@@ -1,6 +1,6 @@
 // Loads a copy of the sources with a rule broken on purpose: some texts are replaced. The copy is
-// loaded beside the real files, so the product does not know of it. Only the patched files and their
-// importers are copied: the other modules are already compiled and optimized.
+// loaded beside the real files, so the product does not know of it. Only the patched files and
+// their importers are copied: the other modules are already compiled and optimized.
 
 import { dirname, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";

@@ -154,12 +154,6 @@ export function createHandover(
 
   const isHeard = (id: NodeId) => core.alive.has(id) && (unanswered.get(id) ?? 0) < unansweredMax;
 
-  /** The deciders of a walk's oldest configuration whose answers are missing. */
-  function missing({ levels }: Walk): NodeId[] {
-    const level = levels.at(-1);
-    return level?.configuration.deciders.filter((id) => !level.answers.has(id)) ?? [];
-  }
-
   /** Lets a walk rest if it can only go on with nodes that do not answer. */
   function check(walk: Walk): void {
     const level = walk.levels.at(-1);
@@ -322,6 +316,12 @@ export function createHandover(
     remaining,
     awaited: () => awaited,
   };
+}
+
+/** The deciders of a walk's oldest configuration whose answers are missing. */
+function missing({ levels }: Walk): NodeId[] {
+  const level = levels.at(-1);
+  return level?.configuration.deciders.filter((id) => !level.answers.has(id)) ?? [];
 }
 
 function noteCreated({ created }: Walk, rows: readonly AcceptedRow[]): void {
