@@ -1,6 +1,7 @@
 // The page of links, and what all forms share that create one.
 
 import { linkKinds } from "../../../../shared/api/link_answers.ts";
+import { undefinedIf } from "../../../../shared/base/errors.ts";
 import type { ShareLink } from "../../../../web/pages/base/file_view.ts";
 import type { CrowdCounts } from "../../../../shared/cluster/membership/node_report.ts";
 import { CrowdCountsPart } from "../../../../web/pages/access/crowd_counts.tsx";
@@ -88,10 +89,13 @@ export async function linkByForm(
   const password = fields.get("password") || undefined;
   // The form hides the checkbox for an upload link, but still sends it.
   const crowd = fields.has("crowd") && what.kind !== "upload";
-  const link = await createLink(linkPortsOf(services), {
-    wish: { ...what, password, crowd, expiresAt: expiryIn(fields, services.now()) },
-    maker: linkMakerOf(services, request.signal),
-  });
+  const create = (follow: boolean): Promise<ListedLink> =>
+    createLink(linkPortsOf(services), {
+      wish: { ...what, follow, password, crowd, expiresAt: expiryIn(fields, services.now()) },
+      maker: linkMakerOf(services, request.signal),
+    });
+  // The pool cannot enable links that follow a file while a dead node's release is unknown.
+  const link = what.follow && await undefinedIf("conflict", create(true)) || await create(false);
   return withAddress(link, { ui, request });
 }
 
