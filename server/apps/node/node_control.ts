@@ -21,6 +21,7 @@ import type { LeavePorts } from "../../engine/upkeep/admin/leave.ts";
 import { startGrowth } from "../../engine/upkeep/admin/resize.ts";
 import { createLocalActions, type LocalActions } from "../../engine/upkeep/admin/local_actions.ts";
 import { type Lookup, lookup } from "../../engine/files/lookup.ts";
+import { syncWithSurvivors } from "../../engine/names/fresh_catalog.ts";
 import { lossesOf, type LossesPorts } from "../../engine/upkeep/replication/losses.ts";
 import { createNodeActions, type NodeActions } from "../../engine/upkeep/admin/node_actions.ts";
 import { fetchBlock } from "../../engine/blocks/pull.ts";
@@ -384,11 +385,8 @@ function reachable(options: NodeControlOptions): NodeId[] {
 }
 
 function lossPorts(options: NodeControlOptions, signal: AbortSignal): LossesPorts {
-  const { engines: { store, exchange, catalog, sync, freshCatalog }, network: { netmap } } =
-    options;
+  const { engines: { store, exchange, catalog }, network: { netmap } } = options;
   const ports = { store, exchange, ring: netmap, clock: systemClock };
-  const compareWithAll = (): Promise<unknown> =>
-    Promise.all(netmap.aliveOthers().map((peer) => sync.compareWith(peer, signal)));
   return {
     ...ports,
     catalog,
@@ -396,8 +394,7 @@ function lossPorts(options: NodeControlOptions, signal: AbortSignal): LossesPort
     nameOf: netmap.nameOf,
     keepVersionsMs: options.config.keepVersionsMs,
     loadInner: (cid) => fetchBlock(ports, cid, { signal }),
-    // A refresh can need voters that are dead. Then the online nodes know all names that remain.
-    syncCatalog: async () => await freshCatalog() || compareWithAll().then(() => true, () => false),
+    syncCatalog: () => syncWithSurvivors({ ...options.engines, netmap }, signal),
   };
 }
 

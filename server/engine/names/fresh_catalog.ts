@@ -5,6 +5,7 @@ import { hasCode } from "../../../shared/base/errors.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
 import { listingStallMs } from "../../../shared/base/limits.ts";
 import { type ListingPlan, planListing } from "../../../shared/cluster/membership/listing_plan.ts";
+import { isGone } from "../../../shared/cluster/membership/status.ts";
 import { voterCount } from "../../../shared/cluster/ring/voters.ts";
 import type { StreamPort } from "../../platform/net/stream_port.ts";
 import { unlessStalled } from "../../platform/net/timing_driver.ts";
@@ -13,6 +14,7 @@ import type { Netmap } from "../cluster/membership/netmap.ts";
 import type { Reach } from "../cluster/membership/reach.ts";
 import type { Catalog } from "./catalog.ts";
 import { createFreshness, type QueryResult } from "./catalog_freshness.ts";
+import type { CatalogRecovery } from "./catalog_recovery.ts";
 import type { CatalogSync, CatalogSyncOptions } from "./catalog_sync.ts";
 import type { FreshCatalog } from "./fresh_page.ts";
 
@@ -91,6 +93,31 @@ export function createFreshCatalog(ports: FreshCatalogPorts): FreshCatalog {
     if (await isNeeded?.() ?? true) await catalog.settled();
     return isFresh && failures === catalog.failures && !lacksOffers;
   };
+}
+
+interface SurvivorPorts extends Pick<FreshCatalogPorts, "netmap" | "sync" | "catalog"> {
+  readonly freshCatalog: FreshCatalog;
+  readonly recovery: Pick<CatalogRecovery, "isComplete">;
+}
+
+/**
+ * Updates the catalog even if a refresh would need voters that are dead.
+ * @returns whether it now has every name that the remaining members know
+ */
+export async function syncWithSurvivors(
+  { freshCatalog, netmap, sync, catalog, recovery }: SurvivorPorts,
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (await freshCatalog()) return true;
+  const { failures } = catalog;
+  const survivors = netmap.placement().members.filter(({ id }) => !isGone(netmap.stateOf(id)));
+  // After a crash or a merge of pools, some names are not in any catalog yet.
+  const lacksNames = !recovery.isComplete || survivors.some(({ offers }) => offers === true);
+  const peers = survivors.filter(({ id }) => id !== netmap.self);
+  const results = await Promise.allSettled(peers.map(({ id }) => sync.compareWith(id, signal)));
+  await catalog.settled();
+  return !lacksNames && failures === catalog.failures &&
+    results.every(({ status }) => status === "fulfilled");
 }
 
 /**
