@@ -1,21 +1,29 @@
 // Shows the progress of a job that changes a folder. Such a job belongs to the pool, so the user
-// must learn that it continues when the command ends early.
+// must learn whether it continues when the command ends early.
 
 import { hasCode, SkyringError } from "../../shared/base/errors.ts";
 import { counted, whole } from "../../shared/base/words.ts";
 import type { JobProgress, Stayed } from "../../web/client/operations.ts";
+import { within } from "../platform/work/until_aborted.ts";
 import { type ExitCode, exitCodes } from "./cli_failure.ts";
 import type { Command } from "./command.ts";
 import { startProgress } from "./progress.ts";
 
+/** The process exits one second after Ctrl-C. */
+const cancelMsMax = 800;
+
 /** Runs `work`, which reports its progress. Without a job, it reports only a number of files. */
 export async function withJobProgress<Result>(
-  { terminal, now }: Command,
+  command: Command,
   work: (
     show: (progress: Partial<JobProgress> & { readonly done: number }) => void,
   ) => Promise<Result>,
-  { startsJob = true }: { readonly startsJob?: boolean } = {},
+  { startsJob = true, cancelsOnInterrupt = false }: {
+    readonly startsJob?: boolean;
+    readonly cancelsOnInterrupt?: boolean;
+  } = {},
 ): Promise<Result> {
+  const { terminal, now, signal } = command;
   const progress = startProgress({ label: "0 files", total: undefined, terminal, now });
   let job: string | undefined;
   try {
@@ -24,6 +32,10 @@ export async function withJobProgress<Result>(
       progress.label(total ? `${whole(done)} of ${counted(total, "file")}` : counted(done, "file"));
     }).finally(progress.end);
   } catch (error) {
+    if (cancelsOnInterrupt && signal.aborted) {
+      terminal.warn(await cancelJob(command, job));
+      throw error;
+    }
     const hasEnded = hasCode(error, "conflict", "forbidden", "unauthorized", "full", "internal");
     if (job !== undefined && !hasEnded) {
       terminal.warn(`job ${job} continues in the pool; skyring jobs shows its progress`);
@@ -36,6 +48,16 @@ export async function withJobProgress<Result>(
     }
     throw error;
   }
+}
+
+/** @returns a message that says whether the job has stopped */
+async function cancelJob({ client }: Command, id: string | undefined): Promise<string> {
+  // The node cancels the job itself, unless its first response was already on the way.
+  if (id === undefined) return "if a job has started, it should stop now; check with skyring jobs";
+  const request = client.json("DELETE", `/api/jobs/${id}`, { isCleanup: true });
+  return await within(request, cancelMsMax).catch(() => undefined)
+    ? `cancelled job ${id}; its changes so far are not reverted`
+    : `job ${id} may still be running; stop it with skyring jobs --cancel ${id}`;
 }
 
 /** Warns of the files that a job left as they were. @returns the exit code if there are any */

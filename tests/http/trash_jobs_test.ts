@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { SkyringClient } from "../../web/client/skyring_client.ts";
 import { until } from "../e2e/until.ts";
-import { type Office, withCommandLine, withOffice } from "./office.ts";
+import { type Office, withOffice } from "./office.ts";
 
 /** Runs a test in a pool whose nodes report this release. */
 function withRelease(version: string, use: (office: Office) => Promise<void>): Promise<void> {
@@ -20,31 +20,6 @@ async function putInTrash({ bob }: Office, names: string[], operation = "a"): Pr
     await bob(`PUT /api/files/${name}`, { body: "x" });
     await bob(`DELETE /api/files/${name}?operation=${operation}`);
   }
-}
-
-for (const [flag, method] of [["--restore", "restore"], ["--empty", "giveUp"]]) {
-  Deno.test(`\`trash ${flag}\` finishes on the node after Ctrl-C`, () =>
-    withRelease(
-      "0.8.0",
-      (office) =>
-        withCommandLine(office, async ({ run, interrupt, warnings }) => {
-          const { order, ports: { pool } } = office;
-          await putInTrash(office, Array.from({ length: 205 }, (_, index) => `bob/d${index}`));
-          const change = pool[method];
-          pool[method] = (...args) => {
-            interrupt();
-            return change(...args);
-          };
-          await assert.rejects(run("trash", flag, "bob"));
-          assert.match(warnings.join(), /continues in the pool/);
-          await until(
-            "an empty trash",
-            async () => (await order("GET /api/trash")).items.length === 0,
-          );
-          const { items: restored } = await order("GET /api/files?prefix=bob/d&limit=999");
-          assert.equal(restored.length, flag === "--restore" ? 205 : 0);
-        }),
-    ));
 }
 
 Deno.test("a restore job lists every skipped file, and exposes none without confirmation", () =>

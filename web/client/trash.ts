@@ -19,8 +19,8 @@ export interface TrashOptions extends CallOptions {
   /** Called with the number of files that are done. */
   readonly onProgress?: (files: number) => void;
   /**
-   * Lets the node run a large change as a job, which continues after an abort. Called with the
-   * progress of that job, instead of `onProgress`.
+   * Lets the node run a large change as a job. Called with the progress of that job, instead of
+   * `onProgress`. After the first call, an abort no longer stops the job.
    */
   readonly onJob?: (job: JobProgress) => void;
   /** Also restores the files that a newer link or public access would show. */

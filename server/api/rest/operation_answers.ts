@@ -20,7 +20,12 @@ export const waitQuery = {
 /** Starts an operation, or waits for the job that the query names. */
 export async function runOrFollow(
   { operations, caller }: Pick<Services, "operations" | "caller">,
-  { url, operation }: { readonly url: string; readonly operation: Operation },
+  { url, operation, signal }: {
+    readonly url: string;
+    readonly operation: Operation;
+    /** Cancels a new job whose client disconnects before it has learned the job's ID. */
+    readonly signal?: AbortSignal;
+  },
 ): Promise<Outcome> {
   const query = new URL(url).searchParams;
   const limits = { name: "wait", min: 0, max: waitMsMax };
@@ -28,7 +33,7 @@ export async function runOrFollow(
   const id = query.get("job");
   return v.is(jobId, id)
     ? await operations.follow(caller, { id, waitMs })
-    : await operations.run(caller, operation, { waitMs, mayBePoll: !query.has("wait") });
+    : await operations.run(caller, operation, { waitMs, signal, mayBePoll: !query.has("wait") });
 }
 
 /** The common fields of the answer. Clients add up `files`, so only the last answer has a count. */

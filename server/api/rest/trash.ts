@@ -123,7 +123,7 @@ async function changeTrash(services: Services, request: Request) {
     listsSkipped: isRestore,
   } as const;
   if (await usesJob(services, request)) {
-    return jsonResponse(jobFields(await runOrFollow(services, { url, operation: change })));
+    return jsonResponse(jobFields(await runOrFollow(services, { url, operation: change, signal })));
   }
   const withheld = new WithheldFiles(services, change);
   const done = await changeOnePage(services.pool, {

@@ -287,6 +287,7 @@ function withCount<T>(command: Command, change: (options: TrashOptions) => Promi
   return withJobProgress(
     command,
     (show) => change({ onJob: show, onProgress: (done) => show({ done }) }),
+    { cancelsOnInterrupt: true },
   );
 }
 

@@ -10,9 +10,10 @@ import {
   isRefusal,
   messageOf,
   SkyringError,
+  undefinedIf,
 } from "../../../../shared/base/errors.ts";
 import type { Caller } from "../../../../shared/access/people/rights.ts";
-import { within } from "../../../platform/work/until_aborted.ts";
+import { untilAborted, within } from "../../../platform/work/until_aborted.ts";
 import type { JobRun, Jobs } from "../../upkeep/admin/jobs.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
 import { BulkRun, cancelledError, JobLeft, type RunPorts } from "./bulk_run.ts";
@@ -34,6 +35,8 @@ export interface BulkRequest extends Pick<JobRecord, "what" | "key" | "undo"> {
   readonly caller: Caller;
   /** The job preserves changes after this logical timestamp, which may be ahead of the clock. */
   readonly begunAt?: number;
+  /** Cancels the job if it aborts before run() has returned the job's ID. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** How far a job has come. `error` is why it has failed. */
@@ -113,7 +116,12 @@ export class BulkJobs {
     [run.isResumed, run.isDetached] = [false, false];
     this.#begin(run, record);
     this.#recording.delete(run.id);
-    return await this.wait(run.id, { waitMs, caller: request.caller });
+    const state = this.wait(run.id, { waitMs, caller: request.caller });
+    if (await untilAborted(state, request.signal) === undefined) {
+      run.cancel();
+      await undefinedIf("not_found", this.#ports.jobs.cancel(run.id));
+    }
+    return await state;
   }
 
   /** The job that an identical request of the same user has started, if any. */

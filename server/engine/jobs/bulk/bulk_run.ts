@@ -63,6 +63,7 @@ export class BulkRun {
   readonly #ports: RunPorts;
   readonly #abort = new AbortController();
   #job: JobRun | undefined;
+  #isCancelled = false;
   #report: JobReport = {};
   /** The check after a wait, which all changes that were waiting share. */
   #recheck: Promise<unknown> | undefined;
@@ -85,7 +86,7 @@ export class BulkRun {
 
   /** Whether the node is shutting down, so that the job must resume later. */
   get isInterrupted(): boolean {
-    return this.signal.aborted && this.#job?.isCancelled() !== true;
+    return this.signal.aborted && !this.#isCancelled && this.#job?.isCancelled() !== true;
   }
 
   /** Connects the run to its entry in the list of jobs. */
@@ -102,6 +103,13 @@ export class BulkRun {
         ? cancelledError(this.cancellationNote())
         : new SkyringError("stopped", "The node is stopping. The job will resume"),
     );
+  }
+
+  /** Cancels the job from its own node. It need not be listed or recorded. */
+  cancel(): void {
+    if (this.signal.aborted) return;
+    this.#isCancelled = true;
+    this.#abort.abort(cancelledError(this.cancellationNote()));
   }
 
   /** Stops running a cancelled job. The job's stored record must already be marked as ended. */

@@ -109,11 +109,14 @@ export class Operations {
   async run(
     caller: Caller,
     operation: Operation,
-    { waitMs = Infinity, onChecked, mayBePoll = false }: Waiting & {
-      /** Clients of 0.5.0 poll by repeating their request, and must learn of a failure that way. */
-      readonly mayBePoll?: boolean;
-      readonly onChecked?: (() => Promise<void>) | undefined;
-    } = {},
+    { waitMs = Infinity, onChecked, mayBePoll = false, signal }:
+      & Waiting
+      & Pick<BulkRequest, "signal">
+      & {
+        /** Clients of 0.5.0 poll by repeating their request, and must learn of a failure that way. */
+        readonly mayBePoll?: boolean;
+        readonly onChecked?: (() => Promise<void>) | undefined;
+      } = {},
   ): Promise<Outcome> {
     const { jobs } = this.#ports;
     const key = operation.kind === "move"
@@ -134,7 +137,7 @@ export class Operations {
     await onChecked?.();
     return await this.#outcomeOf(
       caller,
-      await jobs.run(operation.kind, { ...request, key }, waitMs),
+      await jobs.run(operation.kind, { ...request, key, signal }, waitMs),
     );
   }
 
