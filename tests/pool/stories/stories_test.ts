@@ -19,16 +19,21 @@ const storiesMax = 48;
 for (const { nodes, firstSeeds } of pools) {
   simulatedTest(
     `the stories hold in a pool of ${nodes}, and reach every step and situation`,
-    async () => {
+    async (_, world) => {
       const seeds = new Seeds(nodes, firstSeeds);
       await using teller = await Storyteller.open(nodes);
+      let first: { seed: number; trace: number } | undefined;
       for (let told = 0; told < storiesMax; told++) {
         const seed = seeds.takeBest(teller.reached);
         if (seed === undefined) break;
         const failure = await teller.tell(seed, { shrinkMs: 120_000 });
         if (failure !== undefined) assert.fail(failure);
+        first ??= { seed, trace: world.trace };
       }
       assert.deepEqual(seeds.missing(teller.reached), [], "no story has reached these");
+      assert.ok(first);
+      await teller.tell(first.seed, { shrinkMs: 0 });
+      assert.equal(world.trace, first.trace, `story ${first.seed} depends on more than its seed`);
     },
   );
 }
