@@ -1,4 +1,4 @@
-// Takes the trash of a renamed folder to its new name (shared/files/past/moved_trash.ts). A rename does
+// Takes the trash of a renamed folder to its new name (past/moved_trash.ts). A rename does
 // that as its last step. For a rename by release 0.5.0, the first look at that trash does.
 //
 // Invariants: the new record has a version before the old one loses it, so each step can be
