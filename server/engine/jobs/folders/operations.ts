@@ -113,7 +113,7 @@ export class Operations {
       & Waiting
       & Pick<BulkRequest, "signal">
       & {
-        /** Clients of 0.5.0 poll by repeating their request, and must learn of a failure that way. */
+        /** Clients of 0.5.0 poll by repeating their request, and learn of a failure that way. */
         readonly mayBePoll?: boolean;
         readonly onChecked?: (() => Promise<void>) | undefined;
       } = {},
