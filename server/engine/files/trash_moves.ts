@@ -1,5 +1,5 @@
-// Takes the trash of a renamed folder to its new name (past/moved_trash.ts). A rename does
-// that as its last step. For a rename by release 0.5.0, the first look at that trash does.
+// Takes the trash of a renamed folder to its new name (past/moved_trash.ts). A rename
+// does that as its last step. For a rename by release 0.5.0, the first look at that trash does.
 //
 // Invariants: the new record has a version before the old one loses it, so each step can be
 // repeated. Renames are followed in their order, since a trash may pass through several names.
