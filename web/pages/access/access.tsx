@@ -1,6 +1,7 @@
 // Access keys for programs that speak S3: a form to make one, what to paste for it, and the list.
 
 import { linesToPaste, type NewKey } from "../../../shared/words/access_lines.ts";
+import { InputField, SelectField } from "../base/fields.tsx";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { Command, CopyField } from "../base/picture.tsx";
 import { KeyFields, KeyLevels, KeyTable, type ShownKey } from "./key_parts.tsx";
@@ -60,21 +61,18 @@ function NewKeyBox({ made }: { readonly made: NonNullable<AccessView["made"]> })
 function MakeForm() {
   return (
     <form method="post" action="/ui/access" class="tools block-s">
-      <label class="field">
-        <span>Label</span>
-        <input class="input" name="label" maxlength={64} autocomplete="off" />
-      </label>
-      <label class="field grow">
-        <span>Bucket, logs-* or media/uploads/</span>
-        <input class="input" name="bucket" placeholder="All buckets" autocapitalize="none" />
-      </label>
-      <label class="field">
-        <span>Rights</span>
-        <select class="select" name="rights">
-          <KeyLevels />
-          <option value="admin">admin: also settings</option>
-        </select>
-      </label>
+      <InputField label="Label" name="label" maxlength={64} autocomplete="off" />
+      <InputField
+        label="Bucket, logs-* or media/uploads/"
+        name="bucket"
+        placeholder="All buckets"
+        autocapitalize="none"
+        grows
+      />
+      <SelectField label="Rights" name="rights">
+        <KeyLevels />
+        <option value="admin">admin: also settings</option>
+      </SelectField>
       <KeyFields />
     </form>
   );

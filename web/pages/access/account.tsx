@@ -8,6 +8,7 @@ import {
   keysPauseText,
   usedText,
 } from "../../../shared/words/people_words.ts";
+import { InputField, SelectField } from "../base/fields.tsx";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { DisplayNameField, NewPassword } from "./invitation.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
@@ -100,20 +101,22 @@ function Password({ user }: Pick<AccountView, "user">) {
 function NewKey() {
   return (
     <form method="post" action="/ui/account/key" class="tools block-s">
-      <label class="field">
-        <span>Label, such as Laptop</span>
-        <input class="input" name="label" required maxlength={64} autocomplete="off" />
-      </label>
-      <label class="field">
-        <span>Limit to folder</span>
-        <input class="input" name="folder" placeholder="All your folders" autocapitalize="none" />
-      </label>
-      <label class="field">
-        <span>Permission</span>
-        <select class="select" name="access">
-          <KeyLevels />
-        </select>
-      </label>
+      <InputField
+        label="Label, such as Laptop"
+        name="label"
+        required
+        maxlength={64}
+        autocomplete="off"
+      />
+      <InputField
+        label="Limit to folder"
+        name="folder"
+        placeholder="All your folders"
+        autocapitalize="none"
+      />
+      <SelectField label="Permission" name="access">
+        <KeyLevels />
+      </SelectField>
       <KeyFields />
     </form>
   );

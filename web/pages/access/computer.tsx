@@ -7,6 +7,7 @@ import {
   type ReportedQuestion,
   type SyncDetails,
 } from "../../../shared/team/computers/sync_report.ts";
+import { Checkbox, Hidden } from "../base/fields.tsx";
 import { Head, Live, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
 import { Ago, Notice, Section } from "../base/picture.tsx";
@@ -114,8 +115,7 @@ function Question({ computer, question: { id, folder, text, choices, suspicious 
         <p>
           <b>Changes in {folder || "this folder"} need a decision.</b> {capital(text)}
         </p>
-        <input type="hidden" name="name" value={computer.id} />
-        <input type="hidden" name="question" value={id} />
+        <Hidden name={computer.id} question={id} />
         {answer && (
           <p>
             <b>Answered: {answer.label}.</b> Waiting for the computer.
@@ -208,14 +208,11 @@ function Folders({ computer: { id, report, selection }, shares }: ComputerView) 
     >
       <form method="post" action="/ui/computer/folders" class="folder-choice">
         <input type="hidden" name="name" value={id} />
-        <label class="check">
-          <input type="checkbox" checked disabled /> My files
-        </label>
+        <Checkbox checked disabled>My files</Checkbox>
         {current.map(({ folder, isSelected }, index) => {
           const outer = !isSelected && enclosingShare(current, folder);
           return (
-            <label class="check">
-              <input type="checkbox" name="sync" value={shareKey(folder)} checked={isSelected} />
+            <Checkbox name="sync" value={shareKey(folder)} checked={isSelected}>
               {isSelected && <input type="hidden" name="was" value={shareKey(folder)} />}
               <span>
                 {folder.slice(0, -1)}{" "}
@@ -225,7 +222,7 @@ function Folders({ computer: { id, report, selection }, shares }: ComputerView) 
                     : shares[index]?.isReadOnly && "read only"}
                 </span>
               </span>
-            </label>
+            </Checkbox>
           );
         })}
         <p>

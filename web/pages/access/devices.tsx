@@ -2,6 +2,7 @@
 // of this pool and a key that is made on the spot.
 
 import { qrCharactersMax, qrCode } from "../../charts/qr_code.ts";
+import { InputField } from "../base/fields.tsx";
 import type { ShareLink } from "../base/file_view.ts";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
@@ -37,10 +38,13 @@ export function DevicesPage({ view, frame }: PageProps<DevicesView>) {
       {made === null
         ? (
           <form method="post" action="/ui/devices" class="tools">
-            <label class="field">
-              <span>Name of the device, such as Laptop</span>
-              <input class="input" name="label" required maxlength={64} autocomplete="off" />
-            </label>
+            <InputField
+              label="Name of the device, such as Laptop"
+              name="label"
+              required
+              maxlength={64}
+              autocomplete="off"
+            />
             <button type="submit" class="btn btn-main">Create its key</button>
           </form>
         )

@@ -1,6 +1,7 @@
 // One group, for admins: its folders and its members.
 
 import type { GroupRow } from "../../../shared/api/people_answers.ts";
+import { Checkbox } from "../base/fields.tsx";
 import { Crumbs, Head, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
 import { Section } from "../base/picture.tsx";
@@ -35,15 +36,9 @@ export function GroupPage({ view, frame }: PageProps<GroupView>) {
           <input type="hidden" name="name" value={name} />
           <fieldset aria-labelledby="members">
             {users.map((user) => (
-              <label class="check">
-                <input
-                  type="checkbox"
-                  name="member"
-                  value={user}
-                  checked={members.includes(user)}
-                />
+              <Checkbox name="member" value={user} checked={members.includes(user)}>
                 {user}
-              </label>
+              </Checkbox>
             ))}
           </fieldset>
           {users.length === 0

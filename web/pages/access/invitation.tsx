@@ -4,6 +4,7 @@ import {
   displayNameLengthMax,
   passwordLengthMin,
 } from "../../../shared/access/people/account_forms.ts";
+import { InputField } from "../base/fields.tsx";
 import { LoneBox } from "../base/lone_page.tsx";
 import { Outcome } from "../base/outcome.tsx";
 import { TrustSteps } from "./trust_steps.tsx";
@@ -58,16 +59,13 @@ export function DisplayNameField(
   { label, value }: { readonly label: string; readonly value: string | undefined },
 ) {
   return (
-    <label class="field">
-      <span>{label}</span>
-      <input
-        class="input"
-        name="displayName"
-        value={value}
-        maxlength={displayNameLengthMax}
-        autocomplete="off"
-      />
-    </label>
+    <InputField
+      label={label}
+      name="displayName"
+      value={value}
+      maxlength={displayNameLengthMax}
+      autocomplete="off"
+    />
   );
 }
 
@@ -81,17 +79,14 @@ export function NewPassword({ name }: { readonly name: string }) {
     <>
       <input name="user" value={name} autocomplete="username" hidden />
       {Object.entries(labels).map(([field, label]) => (
-        <label class="field">
-          <span>{label}</span>
-          <input
-            class="input"
-            type="password"
-            name={field}
-            autocomplete="new-password"
-            minlength={passwordLengthMin}
-            required
-          />
-        </label>
+        <InputField
+          label={label}
+          type="password"
+          name={field}
+          autocomplete="new-password"
+          minlength={passwordLengthMin}
+          required
+        />
       ))}
     </>
   );

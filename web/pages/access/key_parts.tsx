@@ -3,6 +3,7 @@
 import type { KeyRow } from "../../../shared/api/people_answers.ts";
 import { grantsOfUserKey } from "../../../shared/access/people/key_grants.ts";
 import { keyRightsText } from "../../../shared/words/key_words.ts";
+import { InputField, SelectField } from "../base/fields.tsx";
 import { Ago, Until } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
 import { changesHref } from "../base/words.ts";
@@ -101,24 +102,18 @@ export function KeyLevels() {
 export function KeyFields() {
   return (
     <>
-      <label class="field">
-        <span>Also allow (actions:prefix)</span>
-        <input
-          class="input"
-          name="allow"
-          placeholder="delete:backups/restic/locks/"
-          autocomplete="off"
-          autocapitalize="none"
-        />
-      </label>
-      <label class="field">
-        <span>Expires</span>
-        <select class="select" name="days">
-          <option value="0">never</option>
-          <option value="30">in 30 days</option>
-          <option value="365">in a year</option>
-        </select>
-      </label>
+      <InputField
+        label="Also allow (actions:prefix)"
+        name="allow"
+        placeholder="delete:backups/restic/locks/"
+        autocomplete="off"
+        autocapitalize="none"
+      />
+      <SelectField label="Expires" name="days">
+        <option value="0">never</option>
+        <option value="30">in 30 days</option>
+        <option value="365">in a year</option>
+      </SelectField>
       <button type="submit" class="btn btn-main">Create key</button>
     </>
   );

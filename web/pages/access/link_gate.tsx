@@ -1,6 +1,7 @@
 // What stands between a visitor and a link's content: its password, or why it opens nothing.
 
 import { raw } from "hono/html";
+import { InputField } from "../base/fields.tsx";
 import { LoneBox } from "../base/lone_page.tsx";
 import { Refusal } from "../base/picture.tsx";
 
@@ -57,17 +58,14 @@ export function LinkPasswordPage(
     <LoneBox title="Link" heading="This link needs a password." style={style}>
       <Refusal text={refused && refusals[refused]} />
       <form method="post">
-        <label class="field">
-          <span>Password</span>
-          <input
-            class="input"
-            type="password"
-            name="password"
-            autocomplete="off"
-            required
-            autofocus
-          />
-        </label>
+        <InputField
+          label="Password"
+          type="password"
+          name="password"
+          autocomplete="off"
+          required
+          autofocus
+        />
         <button type="submit" class="btn btn-main">Open</button>
       </form>
     </LoneBox>

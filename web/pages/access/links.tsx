@@ -2,6 +2,7 @@
 
 import { formatSize } from "../../../shared/base/units.ts";
 import type { CrowdCounts } from "../../../shared/cluster/membership/node_report.ts";
+import { InputField } from "../base/fields.tsx";
 import { CrowdCountsPart } from "./crowd_counts.tsx";
 import type { ShareLink } from "../base/file_view.ts";
 import { Head, Live, Page, type PageProps } from "../base/frame.tsx";
@@ -191,10 +192,13 @@ function NewLink({ view: { form } }: { readonly view: LinksView }) {
   return (
     <Section id="new-link" title="New link">
       <form method="post" action="/ui/links" class="form new-link">
-        <label class="field">
-          <span>File or folder</span>
-          <input class="input" name="name" value={form.name} required autocapitalize="none" />
-        </label>
+        <InputField
+          label="File or folder"
+          name="name"
+          value={form.name}
+          required
+          autocapitalize="none"
+        />
         <fieldset>
           <legend>The link is for</legend>
           {kinds.map(([kind, label, says]) => (
@@ -233,10 +237,13 @@ function EndByAddress() {
     <details class="block">
       <summary>Revoke a link that is not listed</summary>
       <form method="post" action="/ui/links/end" class="tools">
-        <label class="field grow">
-          <span>Its address. Links from Skyring 0.1.0 are not listed.</span>
-          <input class="input" name="link" required autocomplete="off" />
-        </label>
+        <InputField
+          label="Its address. Links from Skyring 0.1.0 are not listed."
+          name="link"
+          required
+          autocomplete="off"
+          grows
+        />
         <button type="submit" class="btn btn-risk">Revoke that link</button>
       </form>
     </details>

@@ -2,6 +2,7 @@
 // the style sheet, because no other address answers without a token.
 
 import { ssoPath } from "../../../shared/access/people/sso.ts";
+import { InputField } from "../base/fields.tsx";
 import { LoneBox } from "../base/lone_page.tsx";
 import { Command, Notice } from "../base/picture.tsx";
 
@@ -78,27 +79,21 @@ function PasswordForm({ next }: { readonly next: string }) {
   return (
     <form method="post" action="/login">
       {next !== "/" && <input type="hidden" name="next" value={next} />}
-      <label class="field">
-        <span>Name</span>
-        <input
-          class="input"
-          name="name"
-          autocomplete="username"
-          autocapitalize="none"
-          required
-          autofocus
-        />
-      </label>
-      <label class="field">
-        <span>Password</span>
-        <input
-          class="input"
-          type="password"
-          name="password"
-          autocomplete="current-password"
-          required
-        />
-      </label>
+      <InputField
+        label="Name"
+        name="name"
+        autocomplete="username"
+        autocapitalize="none"
+        required
+        autofocus
+      />
+      <InputField
+        label="Password"
+        type="password"
+        name="password"
+        autocomplete="current-password"
+        required
+      />
       <button type="submit" class="btn btn-main">Log in</button>
       <p class="caption">
         Forgot your password? Ask an admin of this pool for a reset link. If you are the admin, log
@@ -113,17 +108,14 @@ function TokenForm({ next, hasFocus }: { readonly next: string; readonly hasFocu
     <>
       <form method="post" action="/login">
         {next !== "/" && <input type="hidden" name="next" value={next} />}
-        <label class="field">
-          <span>Token</span>
-          <input
-            class="input"
-            type="password"
-            name="token"
-            autocomplete="current-password"
-            required
-            autofocus={hasFocus}
-          />
-        </label>
+        <InputField
+          label="Token"
+          type="password"
+          name="token"
+          autocomplete="current-password"
+          required
+          autofocus={hasFocus}
+        />
         <button type="submit" class="btn btn-main">Log in</button>
       </form>
       <p class="caption">

@@ -7,6 +7,7 @@ import {
   secondFactorRules,
 } from "../../../shared/access/people/login_policy.ts";
 import { secondFactorRuleWords, secondFactorText } from "../../../shared/words/people_words.ts";
+import { Checkbox, InputField, SelectField } from "../base/fields.tsx";
 import { Section } from "../base/picture.tsx";
 import { Sheet } from "../base/sheet.tsx";
 
@@ -19,27 +20,21 @@ export function LoginPolicySection({ policy }: { readonly policy: LoginPolicy })
       small="Users who lack a required second factor are logged out, and set it up at their next login."
     >
       <form method="post" action="/ui/people/login-policy" class="tools">
-        <label class="field">
-          <span>Second factor</span>
-          <select class="select" name="secondFactor">
-            {secondFactorRules.map((rule) => (
-              <option value={rule} selected={rule === policy.secondFactor}>
-                {secondFactorRuleWords[rule]}
-              </option>
-            ))}
-          </select>
-        </label>
-        <label class="field">
-          <span>Log out after idle minutes</span>
-          <input
-            class="input"
-            type="number"
-            name="idleMinutes"
-            value={policy.idleMinutes ?? ""}
-            placeholder="No limit"
-            {...idleMinutesRange}
-          />
-        </label>
+        <SelectField label="Second factor" name="secondFactor">
+          {secondFactorRules.map((rule) => (
+            <option value={rule} selected={rule === policy.secondFactor}>
+              {secondFactorRuleWords[rule]}
+            </option>
+          ))}
+        </SelectField>
+        <InputField
+          label="Log out after idle minutes"
+          type="number"
+          name="idleMinutes"
+          value={policy.idleMinutes ?? ""}
+          placeholder="No limit"
+          {...idleMinutesRange}
+        />
         <button type="submit" class="btn">Apply policy</button>
         <a class="btn" href="#logout-all" data-sheet="logout-all">Log out all users…</a>
       </form>
@@ -99,10 +94,9 @@ export function AccountSheets({ user: { name, role } }: { readonly user: UserRow
         deed="Create link"
       >
         <div class="form">
-          <label class="check">
-            <input type="checkbox" name="revokeSessions" checked />
+          <Checkbox name="revokeSessions" checked>
             Revoke the old password and all sessions now
-          </label>
+          </Checkbox>
           <RevokeKeysField />
         </div>
       </Sheet>
@@ -122,9 +116,8 @@ export function AccountSheets({ user: { name, role } }: { readonly user: UserRow
 /** The option to revoke a user's keys when their password changes. */
 export function RevokeKeysField() {
   return (
-    <label class="check">
-      <input type="checkbox" name="revokeKeys" />
+    <Checkbox name="revokeKeys">
       Revoke all access keys; devices must be connected again
-    </label>
+    </Checkbox>
   );
 }

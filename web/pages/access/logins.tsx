@@ -2,6 +2,7 @@
 
 import type { LoginRow } from "../../../shared/api/people_answers.ts";
 import { credentialOf } from "../../../shared/jobs/undo/authors.ts";
+import { Hidden } from "../base/fields.tsx";
 import { Ago } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
 import { changesHref } from "../base/words.ts";
@@ -33,8 +34,7 @@ export function LoginTable({ logins, now, name, action, ownIds = [] }: {
             </td>
             <td class="num">
               <form method="post" action={action}>
-                <input type="hidden" name="name" value={name} />
-                <input type="hidden" name="id" value={id} />
+                <Hidden name={name} id={id} />
                 <button type="submit" class="btn">
                   Log out<span class="sr">: {browser} at {address}</span>
                 </button>

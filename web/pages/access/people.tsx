@@ -3,6 +3,7 @@
 import type { GroupRow, UserRow } from "../../../shared/api/people_answers.ts";
 import { accountNameRule } from "../../../shared/access/people/account_forms.ts";
 import { grantsText, loginText, usedText } from "../../../shared/words/people_words.ts";
+import { Checkbox, InputField } from "../base/fields.tsx";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { FormerAccessField, type FormOutcome, Outcome } from "../base/outcome.tsx";
 import { Section } from "../base/picture.tsx";
@@ -121,14 +122,9 @@ function NewUser({ view: { typed, takenFolder, hasFormerAccess } }: { readonly v
         <RoleField role={typed.get("role") ?? "member"} />
         <QuotaField value={typed.get("quota") ?? ""} />
         {takenFolder !== null && (
-          <label class="check">
-            <input
-              type="checkbox"
-              name="takes"
-              value={takenFolder}
-              checked={typed.get("takes") === takenFolder}
-            />Give them {takenFolder} and all of its contents
-          </label>
+          <Checkbox name="takes" value={takenFolder} checked={typed.get("takes") === takenFolder}>
+            Give them {takenFolder} and all of its contents
+          </Checkbox>
         )}
         {hasFormerAccess && <FormerAccessField />}
         <button type="submit" class="btn btn-main">Create user</button>
@@ -143,19 +139,16 @@ function NameField({ label, name, typed }: {
   readonly typed: URLSearchParams;
 }) {
   return (
-    <label class="field">
-      <span>{label}</span>
-      <input
-        class="input"
-        name={name}
-        value={typed.get(name) ?? ""}
-        required
-        minlength={2}
-        maxlength={32}
-        title={accountNameRule.replaceAll("`", "")}
-        autocomplete="off"
-        autocapitalize="none"
-      />
-    </label>
+    <InputField
+      label={label}
+      name={name}
+      value={typed.get(name) ?? ""}
+      required
+      minlength={2}
+      maxlength={32}
+      title={accountNameRule.replaceAll("`", "")}
+      autocomplete="off"
+      autocapitalize="none"
+    />
   );
 }

@@ -10,6 +10,7 @@ import {
   usedText,
 } from "../../../shared/words/people_words.ts";
 import { attachedWithin } from "../../../shared/jobs/folders/attachment.ts";
+import { Checkbox, SelectField } from "../base/fields.tsx";
 import { AttachmentList } from "../files/attachments.tsx";
 import type { ShareLink } from "../base/file_view.ts";
 import { Crumbs, Head, Page, type PageProps } from "../base/frame.tsx";
@@ -158,22 +159,15 @@ function Settings({ view: { user, groups } }: { readonly view: PersonView }) {
           <fieldset>
             <legend>Groups</legend>
             {groups.map(({ name, members }) => (
-              <label class="check">
-                <input
-                  type="checkbox"
-                  name="in"
-                  value={name}
-                  checked={members.includes(user.name)}
-                />
+              <Checkbox name="in" value={name} checked={members.includes(user.name)}>
                 {name}
-              </label>
+              </Checkbox>
             ))}
           </fieldset>
         )}
-        <label class="check">
-          <input type="checkbox" name="seeds" checked={user.maySeed} />
+        <Checkbox name="seeds" checked={user.maySeed}>
           May seed from a browser tab. Such a tab can read all files of the pool.
-        </label>
+        </Checkbox>
         <button type="submit" class="btn">Save</button>
       </form>
     </Section>
@@ -221,13 +215,10 @@ function Removal({ view: { user, others, attached, madeKeys } }: { readonly view
           </p>
         )}
         {others.length > 0 && (
-          <label class="field">
-            <span>If it is kept, give it to</span>
-            <select class="select" name="heir">
-              <option value="">no new owner</option>
-              {others.map((other) => <option>{other}</option>)}
-            </select>
-          </label>
+          <SelectField label="If it is kept, give it to" name="heir">
+            <option value="">no new owner</option>
+            {others.map((other) => <option>{other}</option>)}
+          </SelectField>
         )}
       </div>
     </Sheet>

@@ -2,6 +2,7 @@
 
 import type { Grant } from "../../../shared/access/people/rights.ts";
 import { accessWords } from "../../../shared/words/people_words.ts";
+import { Hidden, InputField, SelectField } from "../base/fields.tsx";
 import { filesHref } from "../files/file_list.tsx";
 import { Table } from "../base/table.tsx";
 
@@ -41,8 +42,7 @@ export function Rights({ grants, action, name }: {
                   ? <a href={groupHref(group)}>group {group}</a>
                   : (
                     <form method="post" action={action}>
-                      <input type="hidden" name="name" value={name} />
-                      <input type="hidden" name="folder" value={folder || "/"} />
+                      <Hidden name={name} folder={folder || "/"} />
                       <button type="submit" class="btn" name="access" value="none">
                         Revoke<span class="sr">: {folder || "all folders"}</span>
                       </button>
@@ -55,10 +55,13 @@ export function Rights({ grants, action, name }: {
       )}
       <form method="post" action={action} class="tools block-s">
         <input type="hidden" name="name" value={name} />
-        <label class="field">
-          <span>Folder, or / for all</span>
-          <input class="input" name="folder" required autocomplete="off" autocapitalize="none" />
-        </label>
+        <InputField
+          label="Folder, or / for all"
+          name="folder"
+          required
+          autocomplete="off"
+          autocapitalize="none"
+        />
         <AccessField />
         <button type="submit" class="btn">Grant access</button>
       </form>
@@ -69,35 +72,32 @@ export function Rights({ grants, action, name }: {
 /** The choice between reading and writing. */
 export function AccessField() {
   return (
-    <label class="field">
-      <span>Right</span>
-      <select class="select" name="access">
-        <option value="write">{accessWords.write}</option>
-        <option value="read">{accessWords.read}</option>
-      </select>
-    </label>
+    <SelectField label="Right" name="access">
+      <option value="write">{accessWords.write}</option>
+      <option value="read">{accessWords.read}</option>
+    </SelectField>
   );
 }
 
 /** The choice of a role. */
 export function RoleField({ role }: { readonly role: string }) {
   return (
-    <label class="field">
-      <span>Role</span>
-      <select class="select" name="role">
-        <option value="member">member: own folders</option>
-        <option value="admin" selected={role === "admin"}>admin: everything</option>
-      </select>
-    </label>
+    <SelectField label="Role" name="role">
+      <option value="member">member: own folders</option>
+      <option value="admin" selected={role === "admin"}>admin: everything</option>
+    </SelectField>
   );
 }
 
 /** The size that a user's own folder may have. */
 export function QuotaField({ value }: { readonly value: string }) {
   return (
-    <label class="field">
-      <span>Quota, such as 50 GB</span>
-      <input class="input" name="quota" value={value} placeholder="No limit" autocomplete="off" />
-    </label>
+    <InputField
+      label="Quota, such as 50 GB"
+      name="quota"
+      value={value}
+      placeholder="No limit"
+      autocomplete="off"
+    />
   );
 }

@@ -7,6 +7,7 @@ import type { UserRow } from "../../../shared/api/people_answers.ts";
 import type { Challenge } from "../../../shared/access/people/login_policy.ts";
 import { secondFactorText } from "../../../shared/words/people_words.ts";
 import { qrCode } from "../../charts/qr_code.ts";
+import { Hidden, InputField } from "../base/fields.tsx";
 import { LoneBox } from "../base/lone_page.tsx";
 import { Outcome } from "../base/outcome.tsx";
 import { Section } from "../base/picture.tsx";
@@ -39,8 +40,7 @@ export function ChallengePage({ style, challenge, secret, uri, next, refusal }: 
         </>
       )}
       <form method="post" action="/login">
-        <input type="hidden" name="challenge" value={challenge} />
-        <input type="hidden" name="next" value={next} />
+        <Hidden challenge={challenge} next={next} />
         <CodeField label="6-digit code from your authenticator app" hasFocus={!uri} />
         <div class="acts">
           <button type="submit" class="btn btn-main">{uri ? "Turn on" : "Log in"}</button>
@@ -129,10 +129,13 @@ export function ConfirmationFields(
 ) {
   return (
     <>
-      <label class="field">
-        <span>{label}</span>
-        <input class="input" type="password" name="old" autocomplete="current-password" required />
-      </label>
+      <InputField
+        label={label}
+        type="password"
+        name="old"
+        autocomplete="current-password"
+        required
+      />
       {user.secondFactor?.isEnabled && <CodeField label="Code from your app, or a recovery code" />}
     </>
   );
@@ -142,17 +145,14 @@ function CodeField(
   { label, hasFocus = false }: { readonly label: string; readonly hasFocus?: boolean },
 ) {
   return (
-    <label class="field">
-      <span>{label}</span>
-      <input
-        class="input"
-        name="code"
-        autocomplete="one-time-code"
-        autocapitalize="none"
-        spellcheck={false}
-        required
-        autofocus={hasFocus}
-      />
-    </label>
+    <InputField
+      label={label}
+      name="code"
+      autocomplete="one-time-code"
+      autocapitalize="none"
+      spellcheck={false}
+      required
+      autofocus={hasFocus}
+    />
   );
 }

@@ -2,6 +2,7 @@
 
 import type { SsoSetting, SsoView } from "../../../shared/api/sso_answers.ts";
 import { ssoCallbackPath } from "../../../shared/access/people/sso.ts";
+import { Checkbox, InputField } from "../base/fields.tsx";
 import { CopyField, Section } from "../base/picture.tsx";
 
 export interface SsoPart extends SsoView {
@@ -57,23 +58,17 @@ export function SsoSection({ part }: { readonly part: SsoPart }) {
 function SsoForm({ part: { setting, origin, typed } }: { readonly part: SsoPart }) {
   const values = { url: origin, groupsClaim: "groups", keyDays: 30, passwords: true, ...setting };
   const field = (name: TextField) => (
-    <label class="field">
-      <span>{labels[name]}</span>
-      <input
-        class="input"
-        name={name}
-        value={typed?.get(name) ?? [values[name] ?? ""].flat().join(", ")}
-        required={["issuer", "client", "url"].includes(name)}
-        autocomplete="off"
-        autocapitalize="none"
-      />
-    </label>
+    <InputField
+      label={labels[name]}
+      name={name}
+      value={typed?.get(name) ?? [values[name] ?? ""].flat().join(", ")}
+      required={["issuer", "client", "url"].includes(name)}
+      autocomplete="off"
+      autocapitalize="none"
+    />
   );
   const check = (name: "everybody" | "passwords", text: string) => (
-    <label class="check">
-      <input type="checkbox" name={name} checked={typed?.has(name) ?? values[name] === true} />
-      {text}
-    </label>
+    <Checkbox name={name} checked={typed?.has(name) ?? values[name] === true}>{text}</Checkbox>
   );
   return (
     <form method="post" action="/ui/people/sso" class="form form-s block-s">

@@ -1,5 +1,9 @@
 // Labelled form fields.
 
+import type { Child, JSX } from "hono/jsx";
+
+type InputAttributes = JSX.IntrinsicElements["input"];
+
 interface FieldProps {
   readonly label: string;
   readonly name: string;
@@ -14,19 +18,37 @@ interface FieldProps {
  */
 const verbatim = { autocomplete: "off", autocapitalize: "none", spellcheck: false } as const;
 
-/** A labelled single-line input for technical text, such as an address. */
-export function TextField({ label, ...input }: FieldProps) {
+/** A labelled input. With `grows`, it takes the free width of its row. */
+export function InputField(
+  { label, grows, ...input }: InputAttributes & { readonly label: string; readonly grows?: true },
+) {
   return (
-    <label class="field">
+    <label class={grows ? "field grow" : "field"}>
       <span>{label}</span>
-      <input class="input" {...verbatim} {...input} />
+      <input class="input" {...input} />
     </label>
   );
 }
 
-/** A choice among `options`, each a value and its text. */
-export function SelectField({ label, name, value, options }: FieldProps & {
-  readonly options: Iterable<readonly [string | number, string]>;
+/** A labelled single-line input for technical text, such as an address. */
+export function TextField(props: FieldProps) {
+  return <InputField {...verbatim} {...props} />;
+}
+
+/** A checkbox, labelled by its children. */
+export function Checkbox({ children, ...input }: InputAttributes & { readonly children?: Child }) {
+  return (
+    <label class="check">
+      <input type="checkbox" {...input} />
+      {children}
+    </label>
+  );
+}
+
+/** A choice among `options`, each a value and its text, or among `<option>` children. */
+export function SelectField({ label, name, value, options = [], children }: FieldProps & {
+  readonly options?: Iterable<readonly [string | number, string]>;
+  readonly children?: Child;
 }) {
   return (
     <label class="field">
@@ -35,6 +57,7 @@ export function SelectField({ label, name, value, options }: FieldProps & {
         {[...options].map(([one, text]) => (
           <option value={one} selected={String(one) === value}>{text}</option>
         ))}
+        {children}
       </select>
     </label>
   );

@@ -4,6 +4,7 @@ import type { BucketView } from "../../../shared/api/bucket_answers.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { publicLevels } from "../../../shared/files/buckets/policy.ts";
 import { publicWords, settingsLine } from "../../../shared/words/bucket_words.ts";
+import { Checkbox, InputField } from "../base/fields.tsx";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { versionsHref } from "../files/kept_versions.tsx";
 import { policiesHref } from "../pool/policies.tsx";
@@ -38,17 +39,15 @@ export function BucketsPage(
       />
       <Outcome {...outcome} />
       <form method="post" action="/ui/buckets/create" class="tools block-s">
-        <label class="field grow">
-          <span>New bucket</span>
-          <input
-            class="input"
-            name="name"
-            value={name}
-            required
-            pattern="[a-z0-9][a-z0-9.\-]{1,61}[a-z0-9]"
-            title="3 to 63 lowercase letters, digits, dots and hyphens"
-          />
-        </label>
+        <InputField
+          label="New bucket"
+          name="name"
+          value={name}
+          required
+          pattern="[a-z0-9][a-z0-9.\-]{1,61}[a-z0-9]"
+          title="3 to 63 lowercase letters, digits, dots and hyphens"
+          grows
+        />
         {asksForAccess && <FormerAccessField />}
         <button type="submit" class="btn">Create</button>
       </form>
@@ -190,14 +189,13 @@ function ObjectLock({ view: { name, lock } }: { readonly view: BucketView }) {
           />
           <Days label="Retention (days)" field="days" value={days + 365 * years || null} />
         </div>
-        <label class="check">
-          <input type="checkbox" name="sure" value="1" required />
+        <Checkbox name="sure" value="1" required>
           <span>
             {lock === null
               ? "I understand that object lock and versioning cannot be disabled later"
               : "I understand that versions that are already locked keep their retention date"}
           </span>
-        </label>
+        </Checkbox>
         <div class="acts">
           <button type="submit" class="btn btn-risk">
             {lock === null ? "Enable object lock" : "Change the lock"}

@@ -1,6 +1,7 @@
 // One key: its value, with a form to change a short text, and a form to delete it.
 
 import { formatSize } from "../../../shared/base/units.ts";
+import { Hidden } from "../base/fields.tsx";
 import { Crumbs, Head, Page, type PageProps } from "../base/frame.tsx";
 import type { KeyView } from "./key_view.ts";
 import { Ago, MaybeOld } from "../base/picture.tsx";
@@ -43,8 +44,7 @@ function ValueForm({ view: { row, version, text } }: { readonly view: KeyView })
   return (
     <form method="post" action="/ui/key/save">
       <input type="hidden" name="key" value={row.key} />
-      <input type="hidden" name="type" value={row.type} />
-      <input type="hidden" name="version" value={version} />
+      <Hidden type={row.type} version={version} />
       <label>
         <span class="sr">Value</span>
         {/* Browsers drop a line break at the very beginning. */}

@@ -1,5 +1,6 @@
 // Edits a small text. When saving fails, the page comes back with the visitor's text.
 
+import { Hidden } from "../base/fields.tsx";
 import { filesHref, Folders } from "./file_list.tsx";
 import { Head, Page, pageOfName, type PageProps } from "../base/frame.tsx";
 import { Refusal } from "../base/picture.tsx";
@@ -81,8 +82,7 @@ type Edited = Pick<EditView, "name" | "cid" | "text">;
 function EditFields({ name, cid, text }: Edited) {
   return (
     <>
-      <input type="hidden" name="name" value={name} />
-      <input type="hidden" name="cid" value={cid} />
+      <Hidden name={name} cid={cid} />
       {/* Browsers drop the first line end of a text area. */}
       <textarea class="input editor" name="text" aria-label="Text" spellcheck={false}>
         {`\n${text}`}

@@ -3,6 +3,7 @@
 
 import { formatSize } from "../../../shared/base/units.ts";
 import { formText } from "../../../shared/upkeep/policies/form.ts";
+import { InputField } from "../base/fields.tsx";
 import type { FileRow } from "../base/pool_view.ts";
 import { Sheet } from "../base/sheet.tsx";
 import { baseOf, counted } from "../base/words.ts";
@@ -49,17 +50,14 @@ export function FileSheets(
           given={given}
           deed="Change"
         >
-          <label class="field">
-            <span>Copies of each block, or a code such as 4+2</span>
-            <input
-              class="input"
-              name="replicas"
-              pattern="[1-9]|[2-8]\+[1-4]"
-              title="1 to 9 copies, or a code from 2+1 to 8+4"
-              required
-              value={form}
-            />
-          </label>
+          <InputField
+            label="Copies of each block, or a code such as 4+2"
+            name="replicas"
+            pattern="[1-9]|[2-8]\+[1-4]"
+            title="1 to 9 copies, or a code from 2+1 to 8+4"
+            required
+            value={form}
+          />
         </Sheet>
       )}
       <Sheet
@@ -78,17 +76,14 @@ export function FileSheets(
 
 function NameField({ label, value }: { readonly label: string; readonly value: string }) {
   return (
-    <label class="field">
-      <span>{label}</span>
-      <input
-        class="input"
-        name="as"
-        required
-        maxlength={1024}
-        value={baseOf(value)}
-        autocomplete="off"
-      />
-    </label>
+    <InputField
+      label={label}
+      name="as"
+      required
+      maxlength={1024}
+      value={baseOf(value)}
+      autocomplete="off"
+    />
   );
 }
 

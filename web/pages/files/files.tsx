@@ -3,6 +3,7 @@
 
 import { agreeing } from "../../../shared/base/plurals.ts";
 import { formatSize } from "../../../shared/base/units.ts";
+import { InputField } from "../base/fields.tsx";
 import {
   FileGrid,
   filesHref,
@@ -162,10 +163,13 @@ function NewSheets({ folder }: { readonly folder: string }) {
         given={{ folder }}
         deed="Create"
       >
-        <label class="field">
-          <span>Name of the folder</span>
-          <input class="input" name="name" required maxlength={1024} autocomplete="off" />
-        </label>
+        <InputField
+          label="Name of the folder"
+          name="name"
+          required
+          maxlength={1024}
+          autocomplete="off"
+        />
       </Sheet>
       <Sheet
         id="new-text"
@@ -175,16 +179,13 @@ function NewSheets({ folder }: { readonly folder: string }) {
         given={{ folder }}
         deed="Write"
       >
-        <label class="field">
-          <span>Name of the file</span>
-          <input
-            class="input"
-            name="name"
-            placeholder={newTextName}
-            maxlength={1024}
-            autocomplete="off"
-          />
-        </label>
+        <InputField
+          label="Name of the file"
+          name="name"
+          placeholder={newTextName}
+          maxlength={1024}
+          autocomplete="off"
+        />
       </Sheet>
     </>
   );

@@ -1,6 +1,7 @@
 // The progress of a job that moves, copies, deletes or restores many files.
 
 import { jobEnded, type JobSnapshot } from "../../../shared/upkeep/admin/job.ts";
+import { Hidden } from "../base/fields.tsx";
 import { LivePage, type PageProps } from "../base/frame.tsx";
 import { Glyph } from "../base/picture.tsx";
 import { capital } from "../base/words.ts";
@@ -57,8 +58,7 @@ export function FileJobPart({ view: { folder, job, undo } }: { readonly view: Fi
         <p class="caption">The changes that it had already made were not reverted.</p>
       )}
       <form class="acts" method="post" action="/ui/job/cancel">
-        <input type="hidden" name="id" value={id} />
-        <input type="hidden" name="folder" value={folder} />
+        <Hidden id={id} folder={folder} />
         {isRunning && <button type="submit" class="btn">Cancel the job</button>}
         <a class="btn btn-main" href={filesHref({ prefix: folder })}>Open the folder</a>
       </form>

@@ -3,6 +3,7 @@
 
 import type { KeptRow } from "../../../shared/api/version_answers.ts";
 import { formatSize } from "../../../shared/base/units.ts";
+import { Hidden, InputField } from "../base/fields.tsx";
 import { bytesHref } from "./file_list.tsx";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { Table } from "../base/table.tsx";
@@ -36,10 +37,7 @@ export function KeptVersionsPage({ view, frame }: PageProps<KeptView>) {
         says="A bucket with versioning keeps every version, including those of deleted files."
       />
       <form method="get" action="/ui/versions" class="tools block-s">
-        <label class="field grow">
-          <span>Path begins with</span>
-          <input class="input" name="prefix" value={prefix} />
-        </label>
+        <InputField label="Path begins with" name="prefix" value={prefix} grows />
         <button type="submit" class="btn">Show</button>
       </form>
       {[...Map.groupBy(items, ({ name }) => name)].map(([name, kept]) => (
@@ -130,8 +128,7 @@ function Row({ version, now, mayRestore }: {
           ? "latest"
           : cid !== null && mayRestore && (
             <form method="post" action="/ui/file/restore-kept">
-              <input type="hidden" name="name" value={name} />
-              <input type="hidden" name="id" value={id} />
+              <Hidden name={name} id={id} />
               <button type="submit" class="btn" aria-label={`Restore the kept version of ${time}`}>
                 Restore
               </button>

@@ -18,6 +18,7 @@ import {
   type RecoveryPlan,
   restoredFiles,
 } from "../../../shared/api/recovery_plan.ts";
+import { Checkbox, Hidden } from "../base/fields.tsx";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { Notice, Section } from "../base/picture.tsx";
 import { capital, changesHref, counted, exactTime, whole } from "../base/words.ts";
@@ -110,12 +111,7 @@ function isCalm({ holds }: RecoveryView): boolean {
 }
 
 function PlanFields({ plan: { author, at } }: Pick<RecoveryView, "plan">) {
-  return (
-    <>
-      <input type="hidden" name="by" value={author} />
-      <input type="hidden" name="at" value={String(at)} />
-    </>
-  );
+  return <Hidden by={author} at={String(at)} />;
 }
 
 function StopCause({ view: { cause: { keys, isRevoked, more }, plan }, step }: StepProps) {
@@ -218,10 +214,9 @@ function Restore({ view, step }: StepProps) {
             </label>
           )}
           {folders.some(({ obstacles }) => obstacles?.length) && (
-            <label class="check">
-              <input type="checkbox" name="confirm" value="1" required />Restore despite the
-              warnings
-            </label>
+            <Checkbox name="confirm" value="1" required>
+              Restore despite the warnings
+            </Checkbox>
           )}
           <div class="tools">
             <button type="submit" class="btn btn-main">
@@ -355,10 +350,9 @@ function Release({ view, view: { holds, isAdmin, others }, step }: StepProps) {
           {allowed.map((hold) => <ChangeFields hold={hold} />)}
           <button type="submit" class="btn">{button}</button>
           {isAdmin && isCalm(view) && holds.length === 1 && !staysHeld && (
-            <label class="check">
-              <input type="checkbox" name="always" value="1" />Always accept mass changes in this
-              folder
-            </label>
+            <Checkbox name="always" value="1">
+              Always accept mass changes in this folder
+            </Checkbox>
           )}
         </form>
       )}

@@ -4,6 +4,7 @@
 import type { Child } from "hono/jsx";
 import { crowdFileBytesMin } from "../../../shared/base/crowd_limits.ts";
 import { qrCharactersMax, qrCode } from "../../charts/qr_code.ts";
+import { Checkbox, InputField } from "../base/fields.tsx";
 import { holdersFor } from "./file_holders.ts";
 import type { ShareLink } from "../base/file_view.ts";
 import { Confirm } from "../base/sheet.tsx";
@@ -78,20 +79,21 @@ export function LinkDays({ label }: { readonly label?: string }) {
 /** The password of a new link. */
 export function LinkPassword() {
   return (
-    <label class="field">
-      <span>Password (optional)</span>
-      <input class="input" name="password" autocomplete="off" autocapitalize="none" />
-    </label>
+    <InputField
+      label="Password (optional)"
+      name="password"
+      autocomplete="off"
+      autocapitalize="none"
+    />
   );
 }
 
 /** The checkbox that chooses whether a link shows later edits or stays on today's version. */
 function LinkFollow() {
   return (
-    <label class="check">
-      <input type="checkbox" name="follow" checked />
+    <Checkbox name="follow" checked>
       <span>Show later changes</span>
-    </label>
+    </Checkbox>
   );
 }
 

@@ -5,6 +5,7 @@ import type { FolderView } from "../../../shared/api/folder_answers.ts";
 import type { Sharing } from "../../../shared/api/people_answers.ts";
 import { accessLevels } from "../../../shared/access/people/rights.ts";
 import { accessWords } from "../../../shared/words/people_words.ts";
+import { Hidden, SelectField } from "../base/fields.tsx";
 import { Head, Page, pageOfName, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
 import { Section } from "../base/picture.tsx";
@@ -100,12 +101,9 @@ function NewRight({ view }: { readonly view: SharingView }) {
             {groups.map((name) => <option value={`group:${name}`}>Group {name}</option>)}
           </select>
         </label>
-        <label class="field">
-          <span>They may</span>
-          <select class="select" name="access">
-            {accessLevels.map((level) => <option value={level}>{accessWords[level]}</option>)}
-          </select>
-        </label>
+        <SelectField label="They may" name="access">
+          {accessLevels.map((level) => <option value={level}>{accessWords[level]}</option>)}
+        </SelectField>
         <button type="submit" class="btn btn-main">Share</button>
       </form>
       <Past view={view} />
@@ -175,8 +173,7 @@ function Row({ way, view: { folder, people }, user }: {
       <td class="num">
         {way.mayEnd && (
           <form method="post" action={isLink ? "/ui/sharing/link" : "/ui/sharing"}>
-            <input type="hidden" name="name" value={folder} />
-            <input type="hidden" name="folder" value={way.folder} />
+            <Hidden name={folder} folder={way.folder} />
             <input
               type="hidden"
               name="holder"

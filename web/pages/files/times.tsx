@@ -10,6 +10,7 @@ import {
   verdictWords,
 } from "../../../shared/jobs/undo/hold.ts";
 import type { MassChange } from "../../../shared/jobs/undo/mass_change.ts";
+import { Hidden } from "../base/fields.tsx";
 import { Ago, Notice } from "../base/picture.tsx";
 import { counted, exactTime, whole } from "../base/words.ts";
 
@@ -222,10 +223,5 @@ export function HoldNotices(
 
 /** The hidden fields by which a form names a change. */
 export function ChangeFields({ hold: { folder, id } }: { readonly hold: Hold }) {
-  return (
-    <>
-      <input type="hidden" name="folder" value={folder} />
-      <input type="hidden" name="change" value={id} />
-    </>
-  );
+  return <Hidden folder={folder} change={id} />;
 }

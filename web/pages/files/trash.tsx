@@ -4,6 +4,7 @@ import { formatSize } from "../../../shared/base/units.ts";
 import type { TrashRow } from "../../../shared/files/trash_level.ts";
 import { foreignWords } from "../../../shared/files/purge_rights.ts";
 import { purgeHoldWords } from "../../../shared/jobs/undo/hold.ts";
+import { Hidden } from "../base/fields.tsx";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { FormResult } from "../base/outcome.tsx";
 import { Notice, When } from "../base/picture.tsx";
@@ -226,8 +227,7 @@ function Selection({ view: { prefix, query, held } }: { readonly view: TrashView
         </label>
       </div>
       <form id={pickForm} class="tools picked" method="post" action="/ui/trash-selection/restore">
-        <input type="hidden" name="prefix" value={prefix} />
-        <input type="hidden" name="q" value={query} />
+        <Hidden prefix={prefix} q={query} />
         <span class="soft" data-picked aria-live="polite">What is selected:</span>
         <button type="submit" class="btn btn-main">Restore</button>
         <Confirm label="Delete permanently…" warning={warning}>
@@ -277,8 +277,7 @@ function Row({ row, view }: { readonly row: TrashRow<DeletedRow>; readonly view:
       <td class="num">
         {view.mayRestore(name) && (
           <form method="post" action="/ui/trash-selection/restore">
-            <input type="hidden" name="prefix" value={view.prefix} />
-            <input type="hidden" name="q" value={view.query} />
+            <Hidden prefix={view.prefix} q={view.query} />
             <button
               type="submit"
               class="btn"

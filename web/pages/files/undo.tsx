@@ -11,6 +11,7 @@ import {
   keptAuthorWords,
   keptFolderWords,
 } from "../../../shared/words/restore_words.ts";
+import { Checkbox, Hidden } from "../base/fields.tsx";
 import { Head, Live, Page, pageOfName, type PageProps } from "../base/frame.tsx";
 import { Notice, Section } from "../base/picture.tsx";
 import { capital, counted, exactTime, whole } from "../base/words.ts";
@@ -143,26 +144,22 @@ function RestoreForm(
       )}
       {hasWork && mayRestore && (
         <form method="post" action="/ui/undo">
-          <input type="hidden" name="folder" value={folder} />
-          <input type="hidden" name="at" value={String(at)} />
+          <Hidden folder={folder} at={String(at)} />
           {plan.by !== undefined && <input type="hidden" name="by" value={plan.by} />}
           {newer.files > 0 && (
-            <label class="check">
-              <input
-                type="checkbox"
-                name="trash-newer"
-                value="1"
-                checked={trashesNewer}
-                required={back + plan.newNames === 0}
-              />
+            <Checkbox
+              name="trash-newer"
+              value="1"
+              checked={trashesNewer}
+              required={back + plan.newNames === 0}
+            >
               Move the {counted(newer.files, "newer file")} to the trash
-            </label>
+            </Checkbox>
           )}
           {[...plan.obstacles ?? [], ...plan.warnings ?? []].length > 0 && (
-            <label class="check">
-              <input type="checkbox" name="confirm" value="1" required />Restore despite the
-              warnings
-            </label>
+            <Checkbox name="confirm" value="1" required>
+              Restore despite the warnings
+            </Checkbox>
           )}
           <div class="tools">
             <button type="submit" class="btn btn-main">

@@ -1,6 +1,7 @@
 // Earlier versions of a file: what it was, until when, and a button that brings a version back.
 
 import { formatSize } from "../../../shared/base/units.ts";
+import { Hidden } from "../base/fields.tsx";
 import { bytesHref } from "./file_list.tsx";
 import { Ago } from "../base/picture.tsx";
 import type { VersionRow } from "../base/pool_view.ts";
@@ -48,9 +49,7 @@ export function Versions(
             <td class="num">
               {mayRestore && (
                 <form method="post" action="/ui/file/restore">
-                  <input type="hidden" name="name" value={name} />
-                  <input type="hidden" name="cid" value={version.cid} />
-                  <input type="hidden" name="replicas" value={String(version.replicas)} />
+                  <Hidden name={name} cid={version.cid} replicas={String(version.replicas)} />
                   <button
                     type="submit"
                     class="btn"

@@ -2,7 +2,7 @@
 
 import type { CallOutput } from "../../../shared/upkeep/admin/node_calls.ts";
 import { formatSize } from "../../../shared/base/units.ts";
-import { Hidden, SelectField } from "../base/fields.tsx";
+import { Checkbox, Hidden, SelectField } from "../base/fields.tsx";
 import { Crumbs, Head, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
 import { Refusal } from "../base/picture.tsx";
@@ -134,13 +134,12 @@ export function RestorePage(
       <Outcome {...view} />
       <form method="post" action="/ui/backup/restore" class="stack">
         <Hidden id={id} at={at} name={name} />
-        <label class="check">
-          <input type="checkbox" name="replaces" checked={/[^/]$/.test(name)} />
+        <Checkbox name="replaces" checked={/[^/]$/.test(name)}>
           <span>
             Also replace files that have changed since. Their current content is kept as an earlier
             version.
           </span>
-        </label>
+        </Checkbox>
         <div class="acts">
           <button type="submit" class="btn btn-main">Restore</button>
           <a class="btn" href={`/ui/backup/browse?${new URLSearchParams({ id, at: String(at) })}`}>

@@ -2,6 +2,7 @@
 
 import type { Finding } from "../../../shared/upkeep/health/finding.ts";
 import type { Sign, Tone } from "../../charts/glyph.ts";
+import { Checkbox } from "../base/fields.tsx";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
 import { Command, Glyph, Section } from "../base/picture.tsx";
@@ -94,13 +95,12 @@ function Collect() {
         their space now.
       </p>
       <form method="post" action="/ui/maintenance/collect" class="stack">
-        <label class="check">
-          <input type="checkbox" name="force" value="1" />
+        <Checkbox name="force" value="1">
           <span>
             Also delete the blocks of files whose metadata was lost through database damage. Those
             files can then no longer be rescued.
           </span>
-        </label>
+        </Checkbox>
         <div class="acts">
           <button type="submit" class="btn">Delete unused blocks</button>
         </div>

@@ -7,6 +7,7 @@ import type { RingArc } from "../../charts/ring_layout.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import type { MovePlan } from "../../../shared/upkeep/admin/job.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
+import { Checkbox, Hidden } from "../base/fields.tsx";
 import { Crumbs, type FrameView, Head, Page, type PageProps } from "../base/frame.tsx";
 import { Notice, Picture, Refusal } from "../base/picture.tsx";
 import type { RingSummary } from "../base/pool_view.ts";
@@ -430,13 +431,11 @@ function Deed({ view, words }: { readonly view: OrderView; readonly words: Order
   const isPossible = view.canForce && (kind !== "resize" || plan !== null);
   return (
     <form method="post" action={`/ui/node/${kind}`} class="deed">
-      <input type="hidden" name="node" value={node.id} />
-      <input type="hidden" name="size" value={size} />
+      <Hidden node={node.id} size={size} />
       {isPossible && (risky && kind !== "stop" || view.cutsOthers) && (
-        <label class="check">
-          <input type="checkbox" name="force" value="1" />
+        <Checkbox name="force" value="1">
           <span>Continue anyway: I understand the risk</span>
-        </label>
+        </Checkbox>
       )}
       <div class="sheet-foot">
         <a class="btn" href="/ui/nodes">Cancel</a>

@@ -3,6 +3,7 @@
 
 import { raw } from "hono/html";
 import { lessonRing } from "../../charts/lesson_ring.ts";
+import { Hidden } from "../base/fields.tsx";
 import { LonePage } from "../base/lone_page.tsx";
 
 /** A pointer of a node, and whether a node is there. */
@@ -133,8 +134,7 @@ function Selected(
         <Act view={view} kind="fail" at={selected} label="Fail" />
       </div>
       <form method="post" action={addressOf(view)} class="url">
-        <input type="hidden" name="kind" value="lookup" />
-        <input type="hidden" name="at" value={String(selected)} />
+        <Hidden kind="lookup" at={String(selected)} />
         <label for="key">Look up key</label>
         <input
           class="input"

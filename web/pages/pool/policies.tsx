@@ -6,6 +6,7 @@ import { formatSize } from "../../../shared/base/units.ts";
 import { type Form, formText, formWords } from "../../../shared/upkeep/policies/form.ts";
 import type { Outlook, PolicyPlan } from "../../../shared/upkeep/policies/plan.ts";
 import type { Policy } from "../../../shared/upkeep/policies/policy.ts";
+import { Checkbox, Hidden, InputField } from "../base/fields.tsx";
 import { Crumbs, Head, Live, Page, type PageProps } from "../base/frame.tsx";
 import type { VotersState } from "../../../shared/upkeep/policies/writing.ts";
 import { VotersSection } from "./voters.tsx";
@@ -66,22 +67,23 @@ export function PoliciesPage({ view, frame }: PageProps<PoliciesPageView>) {
       </Live>
       <Section id="change" title="Set a policy" small="you can review the plan first">
         <form action="/ui/policies/plan" class="tools">
-          <label class="field grow">
-            <span>Folder or bucket</span>
-            <input class="input" name="folder" value={folder} placeholder="the whole pool" />
-          </label>
-          <label class="field grow">
-            <span>Copies or erasure code</span>
-            <input
-              class="input"
-              name="form"
-              required
-              pattern="\s*\d\s*(\+\s*\d\s*)?"
-              title="A number of copies such as 3, or a code such as 4+2"
-              placeholder="3 or 4+2"
-              autocomplete="off"
-            />
-          </label>
+          <InputField
+            label="Folder or bucket"
+            name="folder"
+            value={folder}
+            placeholder="the whole pool"
+            grows
+          />
+          <InputField
+            label="Copies or erasure code"
+            name="form"
+            required
+            pattern="\s*\d\s*(\+\s*\d\s*)?"
+            title="A number of copies such as 3, or a code such as 4+2"
+            placeholder="3 or 4+2"
+            autocomplete="off"
+            grows
+          />
           <button type="submit" class="btn btn-main">Show the plan</button>
         </form>
       </Section>
@@ -215,13 +217,8 @@ export function PlanPage({ view: { plan, form }, frame }: PageProps<PlanView>) {
         )}
       </div>
       <form method="post" action="/ui/policies" class="stack block-s">
-        <input type="hidden" name="folder" value={folder} />
-        <input type="hidden" name="form" value={form === undefined ? "unset" : formText(form)} />
-        {isRisky && (
-          <label class="check">
-            <input type="checkbox" name="force" value="1" required /> I have read the warnings
-          </label>
-        )}
+        <Hidden folder={folder} form={form === undefined ? "unset" : formText(form)} />
+        {isRisky && <Checkbox name="force" value="1" required>I have read the warnings</Checkbox>}
         <div class="acts">
           <button type="submit" class={`btn ${isRisky ? "btn-risk" : "btn-main"}`}>
             {form === undefined ? "Unset the policy" : `Store as ${formWords(form)}`}

@@ -1,6 +1,7 @@
 // The settings of the whole pool: notifications, the repair limit and the admin token.
 
 import { formatRate } from "../../../shared/base/units.ts";
+import { Checkbox, InputField } from "../base/fields.tsx";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
 import { CopyField, Section } from "../base/picture.tsx";
@@ -111,10 +112,14 @@ function RepairLimit({ pool, own, node }: SettingsView["repair"] & { readonly no
         </p>
       )}
       <form method="post" action="/ui/settings/repair" class="tools">
-        <label class="field grow">
-          <span>Download rate per node</span>
-          <input class="input" name="rate" placeholder="5Mbit/s" autocomplete="off" required />
-        </label>
+        <InputField
+          label="Download rate per node"
+          name="rate"
+          placeholder="5Mbit/s"
+          autocomplete="off"
+          required
+          grows
+        />
         <button type="submit" class="btn">Set the limit</button>
       </form>
       {pool !== null && (
@@ -137,10 +142,9 @@ function TokenForm({ token }: { readonly token: string }) {
     <form method="post" action="/ui/token" class="stack">
       <input type="hidden" name="token" value={token} />
       <CopyField label="The new token (shown only once)" value={token} />
-      <label class="check">
-        <input type="checkbox" required />
+      <Checkbox required>
         <span>I have saved it</span>
-      </label>
+      </Checkbox>
       <div class="acts">
         <button type="submit" class="btn btn-risk">Use the new token</button>
         <a class="btn" href="/ui/settings">Keep the current token</a>

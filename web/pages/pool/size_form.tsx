@@ -3,6 +3,7 @@
 
 import { formatSize } from "../../../shared/base/units.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
+import { Hidden } from "../base/fields.tsx";
 
 interface SizeFormProps {
   readonly node: NodeSnapshot;
@@ -29,8 +30,7 @@ export function SizeForm({ node, size, bytes, steps }: SizeFormProps) {
       hx-target="#plan"
       hx-swap="outerHTML"
     >
-      <input type="hidden" name="node" value={node.id} />
-      <input type="hidden" name="order" value="resize" />
+      <Hidden node={node.id} order="resize" />
       <div class="tools">
         <label class="field-line">
           <span>New size</span>

@@ -2,6 +2,7 @@
 // rest. Without script, the page says what it needs.
 
 import { keySample } from "../../charts/key.ts";
+import { Checkbox } from "../base/fields.tsx";
 import { Frame, type FrameView } from "../base/frame.tsx";
 import { Picture } from "../base/picture.tsx";
 
@@ -95,10 +96,9 @@ function Side({ names }: { readonly names: readonly string[] }) {
       </form>
       <form class="fact" id="tab-keep">
         <h2>What it seeds</h2>
-        <label class="check">
-          <input type="checkbox" id="tab-help" checked />{" "}
+        <Checkbox id="tab-help" checked>
           <span>Help the pool: blocks with the fewest copies first</span>
-        </label>
+        </Checkbox>
         <p>
           <label for="tab-name">Seed a whole file</label>
         </p>
