@@ -161,11 +161,6 @@ export class FetchPlan {
     return this.#wakeAt;
   }
 
-  /** Holders that gave wrong bytes. */
-  banned(): readonly NodeId[] {
-    return [...this.#peers.values()].filter((peer) => peer.banned).map((peer) => peer.id);
-  }
-
   #want(input: FetchInput & { kind: "want" }): void {
     assert(input.index > this.#lastIndex, "blocks are wanted once, in order");
     this.#lastIndex = input.index;

@@ -2,11 +2,7 @@
 // before them is durable. A full disk refuses writes until there is room again.
 
 import { SkyringError } from "../../shared/base/errors.ts";
-import {
-  createOutbox,
-  type Outbox,
-  type Released,
-} from "../../server/engine/cluster/consensus/consensus_outbox.ts";
+import { Outbox, type Released } from "../../server/engine/cluster/consensus/consensus_outbox.ts";
 import type { SimDisk } from "./sim_disk.ts";
 
 export interface SimOutboxOptions {
@@ -22,7 +18,7 @@ export interface SimOutboxOptions {
 export function createSimOutbox(options: SimOutboxOptions): Outbox {
   const { disk, later, release } = options;
   let durable = 0;
-  return createOutbox({
+  return new Outbox({
     release,
     database: { write: () => afterSync(options) },
     table: {

@@ -9,10 +9,7 @@ export type RowCell = "held" | "wanted" | "surplus" | "off";
 export type PeerCell = RowCell | "tab";
 
 /** The row as SVG; `cells` has at least one. @throws never */
-export function row(
-  cells: readonly PeerCell[],
-  options: { readonly label: string; readonly large?: boolean },
-): string {
+export function row(cells: readonly PeerCell[], options: { readonly label: string }): string {
   const fills: Record<"wanted" | "surplus" | "tab", string> = { wanted: "", surplus: "", tab: "" };
   // One stroke with gaps, to keep the markup of many rows short.
   let held = "";
@@ -26,7 +23,7 @@ export function row(
     x += count;
   }
   const stroke = held === "" ? "" : `<path class="r-held" d="${held}"/>`;
-  return `<svg class="row${options.large === true ? " row-l" : ""}" viewBox="0 0 ${x} 10" ` +
+  return `<svg class="row" viewBox="0 0 ${x} 10" ` +
     `preserveAspectRatio="none" role="img" aria-label="${escapeMarkup(options.label)}">` +
     `<path class="p-off" d="M0 4.6h${x}v.8h-${x}z"/>${stroke}${fillPaths(fills)}</svg>`;
 }

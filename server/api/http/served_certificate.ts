@@ -8,13 +8,12 @@ import type { Log } from "../../platform/work/log.ts";
 import { parseChain, pemBlocks, type TlsPair, validityOf } from "../../engine/access/https/pem.ts";
 import { nearExpiry } from "../../../shared/access/https/renewal.ts";
 
-const lookMsDefault = 5_000;
+const lookMs = 5_000;
 
 /** A pair, and where a newer one may come from. */
 export interface TlsSource extends TlsPair {
   /** What the files hold now. @throws when one cannot be read */
   readonly read?: () => TlsPair;
-  readonly lookMs?: number;
 }
 
 /** The pair that a server uses now. */
@@ -57,7 +56,7 @@ export class ServedCertificate {
 
   /** Looks for a new pair from now on. @returns what ends that */
   follow(): () => void {
-    return every(this.#source.lookMs ?? lookMsDefault, () => {
+    return every(lookMs, () => {
       try {
         this.#renew();
         this.#fault = { text: "", looks: 0 };

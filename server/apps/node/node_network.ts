@@ -9,10 +9,7 @@ import { needing, ownSpeech, type Speaks } from "../../../shared/peer/speech.ts"
 import { type Config, publicUrlOf } from "../launch/config.ts";
 import { tlsOf } from "../launch/process_config.ts";
 import { createStartMarks } from "../../engine/cluster/consensus/start_marks.ts";
-import {
-  type ConsensusDriver,
-  createConsensusDriver,
-} from "../../engine/cluster/consensus/consensus_driver.ts";
+import { ConsensusDriver } from "../../engine/cluster/consensus/consensus_driver.ts";
 import { createSteadyClock, systemClock } from "../../platform/work/clock.ts";
 import { type Goodbyes, openGoodbyes } from "../../engine/cluster/membership/goodbyes.ts";
 import { createNetmap, type Netmap } from "../../engine/cluster/membership/netmap.ts";
@@ -107,7 +104,7 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
   const netmap: Netmap = membership.netmap;
   const votes = new VotedChanges(() => performance.now(), (id) => host.timing.distanceMs(id) > 0);
   const steady = createSteadyClock({ wall: Date.now, monotonic: () => performance.now() });
-  const consensus = createConsensusDriver({
+  const consensus = new ConsensusDriver({
     self,
     boot: identity.boot,
     database,

@@ -110,13 +110,9 @@ export function formsOf(ring: RingView, cid: Cid): Cid[] {
 }
 
 /** As holdersOf(), for blocks in any form. Shards count only where they are enough for a leaf. */
-export async function sourcesOf(
-  ports: HoldersPorts,
-  cids: readonly Cid[],
-  query: Pick<HoldersQuery, "signal"> = {},
-): Promise<Holders> {
+export async function sourcesOf(ports: HoldersPorts, cids: readonly Cid[]): Promise<Holders> {
   const forms = cids.map((cid) => formsOf(ports.ring, cid));
-  const asked = await holdersOf(ports, forms.flat(), { ...query, lease: false, anyPoint: true });
+  const asked = await holdersOf(ports, forms.flat(), { lease: false, anyPoint: true });
   const found = asked.values();
   return forms.map((ids) => {
     const enough = ids.flatMap((id) => {

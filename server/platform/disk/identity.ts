@@ -41,8 +41,6 @@ export interface Identity {
   readonly boot: number;
   /** 16 random bytes as hex. They tell two processes with the same key apart. */
   readonly bootId: string;
-  /** Whether this start made the key. */
-  readonly fresh: boolean;
 }
 
 /**
@@ -52,10 +50,10 @@ export interface Identity {
 export async function openIdentity(folder: string): Promise<Identity> {
   const path = join(folder, identityFile);
   const bytes = await readIfThere(path);
-  if (!bytes) return await makeIdentity(folder);
+  if (!bytes) return await renewIdentity(folder);
   const { key, boot } = parseIdentity(bytes, path);
-  if (boot >= bootsMax) return await makeIdentity(folder);
-  const identity = identityOf(key, { boot: boot + 1, fresh: false });
+  if (boot >= bootsMax) return await renewIdentity(folder);
+  const identity = identityOf(key, boot + 1);
   await save(folder, identity);
   return identity;
 }
@@ -74,11 +72,6 @@ export async function readStarts(
   return { id: asNodeId(peerIdFromPrivateKey(key).toString()), starts: boot };
 }
 
-/** Replaces the identity on disk; the old key is lost. @throws {SkyringError} disk_failed */
-export async function renewIdentity(folder: string): Promise<Identity> {
-  return await makeIdentity(folder);
-}
-
 /**
  * Marks the database as one that lost votes, although its number of starts is right. The next start
  * takes a new identity. @throws {SkyringError} corrupt, disk_failed
@@ -88,24 +81,22 @@ export async function disownDatabase(folder: string): Promise<void> {
   const bytes = await readIfThere(path);
   if (!bytes) return;
   const { key, boot } = parseIdentity(bytes, path);
-  await save(folder, identityOf(key, { boot: boot + 1, fresh: false }));
+  await save(folder, identityOf(key, boot + 1));
 }
 
-async function makeIdentity(folder: string): Promise<Identity> {
+/** Replaces the identity on disk; the old key is lost. @throws {SkyringError} disk_failed */
+export async function renewIdentity(folder: string): Promise<Identity> {
   // A new data folder survives a power failure only if its parent is flushed too.
   await flushNames([folder]);
   const privateKey = await generateKeyPairFromSeed("Ed25519", randomBytes(32));
-  const identity = identityOf(privateKey, { boot: 1, fresh: true });
+  const identity = identityOf(privateKey, 1);
   await save(folder, identity);
   return identity;
 }
 
-function identityOf(
-  privateKey: PrivateKey,
-  rest: { readonly boot: number; readonly fresh: boolean },
-): Identity {
+function identityOf(privateKey: PrivateKey, boot: number): Identity {
   const bootId = toHex(crypto.getRandomValues(new Uint8Array(16)));
-  return { id: asNodeId(peerIdFromPrivateKey(privateKey).toString()), privateKey, bootId, ...rest };
+  return { id: asNodeId(peerIdFromPrivateKey(privateKey).toString()), privateKey, bootId, boot };
 }
 
 async function save(folder: string, identity: Identity): Promise<void> {

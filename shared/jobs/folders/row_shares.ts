@@ -4,9 +4,8 @@ import { type Attachment, opensFolder } from "./attachment.ts";
 
 /** What opens one row to others. Access to the folders above it is not included. */
 export interface RowShares {
+  /** Empty if only something inside the folder is shared. */
   readonly own: readonly Pick<Attachment, "kind" | "id">[];
-  /** Whether something inside the folder is shared. */
-  readonly hasInner: boolean;
 }
 
 /** The shares of those rows that have any. The name of a folder ends with a slash. */
@@ -22,7 +21,7 @@ export function sharesOfRows(
       shares.some(({ folder, picks = [] }) =>
         folder.startsWith(row) || picks.some((pick) => pick.startsWith(row))
       );
-    if (own.length > 0 || hasInner) found.set(row, { own, hasInner });
+    if (own.length > 0 || hasInner) found.set(row, { own });
   }
   return found;
 }

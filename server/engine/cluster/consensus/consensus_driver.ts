@@ -41,7 +41,7 @@ import type {
   SlotAnswer,
   SlotQuestion,
 } from "../../../../shared/cluster/consensus/register_message.ts";
-import { createOutbox, type Released } from "./consensus_outbox.ts";
+import { Outbox, type Released } from "./consensus_outbox.ts";
 import { acceptedChange, ownChange } from "./own_change.ts";
 import { ringPlacement } from "./ring_placement.ts";
 import { isRoutine, type Later, TickTimer } from "./tick_timer.ts";
@@ -116,58 +116,17 @@ export type ConsensusBeginning =
   /** The node is still leaving: it does not ask to be a member. */
   | { readonly kind: "leave" };
 
-export interface ConsensusDriver {
-  /** Begins with the state on disk. Call it once, when the network's channels exist. */
-  start(beginning: ConsensusBeginning): void;
-  /** Runs one operation on a register. It never rejects: failures are outcomes. */
-  operate(
-    key: RecordKey,
-    change: Change,
-    options?: { readonly deadlineMs?: number },
-  ): Promise<Outcome>;
-  propose(proposal: Proposal): void;
-  /** Asks for opinions now, since peers came or went. */
-  wake(): void;
-  roster(): Roster | undefined;
-  /** The rosters that this node keeps, oldest first. */
-  history(): readonly Roster[];
-  /** Members of this node's former pool that are on their way into the present one. */
-  membersToCome(): readonly NodeId[];
-  /** Whether the present chain has this lineage, or left it by force. */
-  descendsFrom(lineage: Lineage): boolean;
-  status(): ConsensusStatus;
-  /** Whether this node answers for the slot's registers. */
-  answers(slot: Slot): boolean;
-  /** This node's catalog is the second copy of all registers under the roster of `epoch`. */
-  copied(epoch: number): void;
-  onRoster(listener: (roster: Roster) => void): void;
-  /** Calls `listener` with each value that this node saw decided. */
-  onDecided(listener: (key: RecordKey, value: Value) => void): void;
-  /** Sets the catalog. Slots that need it wait until then. */
-  useCatalog(witness: CatalogWitness): void;
-  /** Whether this node cannot vote because its disk is full. */
-  stuck(): boolean;
-  /** As WrittenRows.take(). It resolves when all that was accepted so far is on disk. */
-  takeWritten(): Promise<Map<string, RegisterHead> | undefined>;
-  /** Ends all operations and waits for the writes. It never rejects. */
-  stop(): Promise<void>;
-}
-
 const opinionsMs = 1_000;
 /** The limit on peer requests waiting for a disk read. Senders retry those that are dropped. */
 const loadingMessagesMax = 4_096;
 /** What deciders answer to a proposer. */
 const replies: ReadonlySet<string> = new Set(["have", "promise", "accepted", "no", "arriving"]);
 
-/** A driver with the state from the database. @throws {SkyringError} corrupt */
-export function createConsensusDriver(options: ConsensusDriverOptions): ConsensusDriver {
-  return new Driver(options);
-}
-
-class Driver implements ConsensusDriver {
+/** A driver with the state from the database. */
+export class ConsensusDriver {
   readonly #options: ConsensusDriverOptions;
   readonly #machine: Consensus;
-  readonly #outbox: ReturnType<typeof createOutbox>;
+  readonly #outbox: Outbox;
   readonly #rows: RegisterRows;
   readonly #written: WrittenRows;
   readonly #sendTo: ReturnType<typeof openConsensusChannels>;
@@ -186,6 +145,7 @@ class Driver implements ConsensusDriver {
   #ended = false;
   #stopping: Promise<void> | undefined;
 
+  /** @throws {SkyringError} corrupt */
   constructor(options: ConsensusDriverOptions) {
     this.#options = options;
     const { self, boot, database, network, seed } = options;
@@ -206,7 +166,7 @@ class Driver implements ConsensusDriver {
       disk: { saved: loadConsensus(database), rows: this.#rows },
       settings: { ...consensusSettings, ...options.settings },
     });
-    this.#outbox = createOutbox({
+    this.#outbox = new Outbox({
       database,
       table,
       release: (output) => this.#release(output),
@@ -223,6 +183,7 @@ class Driver implements ConsensusDriver {
     });
   }
 
+  /** Begins with the state on disk. Call it once, when the network's channels exist. */
   start(beginning: ConsensusBeginning): void {
     if (this.#ended) return;
     this.#tellOpinions();
@@ -231,6 +192,7 @@ class Driver implements ConsensusDriver {
     this.#timer.start();
   }
 
+  /** Runs one operation on a register. It never rejects: failures are outcomes. */
   operate(
     key: RecordKey,
     change: Change,
@@ -290,6 +252,7 @@ class Driver implements ConsensusDriver {
     this.#input({ kind: "propose", proposal });
   }
 
+  /** Asks for opinions now, since peers came or went. */
   wake(): void {
     this.#opinionsAt = 0;
     this.#timer.stir();
@@ -299,15 +262,18 @@ class Driver implements ConsensusDriver {
     return this.#machine.history().at(-1);
   }
 
+  /** The rosters that this node keeps, oldest first. */
   history(): readonly Roster[] {
     return this.#machine.history();
   }
 
+  /** Members of this node's former pool that are on their way into the present one. */
   membersToCome(): readonly NodeId[] {
     const present = this.roster();
     return present === undefined ? [] : membersToCome(present, this.#machine.ended());
   }
 
+  /** Whether the present chain has this lineage, or left it by force. */
   descendsFrom(lineage: Lineage): boolean {
     const present = this.roster();
     return present !== undefined && isOf(present, { lineage, epoch: 0 });
@@ -317,10 +283,12 @@ class Driver implements ConsensusDriver {
     return this.#machine.status();
   }
 
+  /** Whether this node answers for the slot's registers. */
   answers(slot: Slot): boolean {
     return this.#machine.answers(slot);
   }
 
+  /** This node's catalog is the second copy of all registers under the roster of `epoch`. */
   copied(epoch: number): void {
     this.#input({ kind: "copied", epoch });
   }
@@ -329,21 +297,26 @@ class Driver implements ConsensusDriver {
     this.#rosterListeners.push(listener);
   }
 
+  /** Calls `listener` with each value that this node saw decided. */
   onDecided(listener: (key: RecordKey, value: Value) => void): void {
     this.#decidedListeners.push(listener);
   }
 
+  /** Sets the catalog. Slots that need it wait until then. */
   useCatalog(witness: CatalogWitness): void {
     this.#catalog = witness;
   }
 
+  /** Whether this node cannot vote because its disk is full. */
   readonly stuck = () => this.#outbox.stuck();
 
-  takeWritten(): ReturnType<ConsensusDriver["takeWritten"]> {
+  /** As WrittenRows.take(). It resolves when all that was accepted so far is on disk. */
+  takeWritten(): Promise<Map<string, RegisterHead> | undefined> {
     const rows = this.#written.take();
     return this.#outbox.flushed().then(() => rows);
   }
 
+  /** Ends all operations and waits for the writes. It never rejects. */
   stop(): Promise<void> {
     return this.#stopping ??= this.#stop();
   }

@@ -31,18 +31,6 @@ import type { Later } from "./tick_timer.ts";
 /** All outputs but `persist`. */
 export type Released = Exclude<ConsensusOutput, { kind: "persist" }>;
 
-export interface Outbox {
-  put(outputs: readonly ConsensusOutput[]): void;
-  /** Whether so much waits for the disk that no new work should begin. */
-  full(): boolean;
-  /** Whether the disk has no room for what waits. */
-  stuck(): boolean;
-  /** Resolves when all outputs so far were released, or never can be. */
-  flushed(): Promise<void>;
-  /** Like flushed(), but on a full disk it drops what waits, as a crash would. */
-  end(): Promise<void>;
-}
-
 export interface OutboxOptions {
   readonly database: { write(statements: readonly Statement[]): PromiseLike<void> };
   readonly table: Pick<RegisterTable, "show" | "settled">;
@@ -67,12 +55,8 @@ interface Waiting {
 const busyRetryMs = 20;
 const fullRetryMs = 500;
 
-/** An outbox over a database. @throws never */
-export function createOutbox(options: OutboxOptions): Outbox {
-  return new Fifo(options);
-}
-
-class Fifo implements Outbox {
+/** An outbox over a database. */
+export class Outbox {
   readonly #options: OutboxOptions;
   #releasing: { readonly output: Released; readonly after: number }[] = [];
   #waiting: Waiting[] = [];
@@ -119,15 +103,18 @@ class Fifo implements Outbox {
     return !this.#stuck || output.kind !== "send";
   }
 
+  /** Whether so much waits for the disk that no new work should begin. */
   full(): boolean {
     const transactions = this.#written - this.#durable;
     return transactions >= consensusUnsyncedMax || this.#waitingBytes >= consensusUnsyncedBytesMax;
   }
 
+  /** Whether the disk has no room for what waits. */
   stuck(): boolean {
     return this.#stuck;
   }
 
+  /** Like flushed(), but on a full disk it drops what waits, as a crash would. */
   async end(): Promise<void> {
     this.#ending = true;
     if (this.#stuck) this.#broken = true;
@@ -135,6 +122,7 @@ class Fifo implements Outbox {
     await this.flushed();
   }
 
+  /** Resolves when all outputs so far were released, or never can be. */
   flushed(): Promise<void> {
     return new Promise((resolve) => {
       this.#flushing.push({ after: this.#written, resolve });

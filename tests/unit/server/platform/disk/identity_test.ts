@@ -25,7 +25,7 @@ Deno.test("openIdentity() keeps the key, counts starts and draws a boot id each 
   await withFolder(async (folder) => {
     const first = await openIdentity(folder);
     const second = await openIdentity(folder);
-    assert.deepEqual([first.boot, first.fresh, second.boot, second.fresh], [1, true, 2, false]);
+    assert.deepEqual([first.boot, second.boot], [1, 2]);
     assert.equal(second.id, first.id);
     assert.ok(second.privateKey.equals(first.privateKey));
     assert.notEqual(second.bootId, first.bootId);
@@ -49,7 +49,7 @@ Deno.test("renewIdentity() takes another key and begins to count anew", async ()
     const first = await openIdentity(folder);
     const renewed = await renewIdentity(folder);
     assert.notEqual(renewed.id, first.id);
-    assert.deepEqual([renewed.boot, renewed.fresh], [1, true]);
+    assert.equal(renewed.boot, 1);
     assert.equal((await openIdentity(folder)).id, renewed.id);
   });
 });

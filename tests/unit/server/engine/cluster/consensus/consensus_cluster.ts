@@ -13,8 +13,7 @@ import {
   startsSeen,
 } from "../../../../../../server/engine/cluster/consensus/roster_table.ts";
 import {
-  type ConsensusDriver,
-  createConsensusDriver,
+  ConsensusDriver,
 } from "../../../../../../server/engine/cluster/consensus/consensus_driver.ts";
 import { registerKey } from "../../../../../../shared/cluster/consensus/register_key.ts";
 import { createOffers, type Offers } from "../../../../../../server/engine/names/offers.ts";
@@ -69,7 +68,7 @@ export function createTestCluster(
     });
     const boot = startsSeen(database) + 1;
     await countStart(database, boot);
-    const driver = createConsensusDriver({
+    const driver = new ConsensusDriver({
       self: id,
       boot,
       database,

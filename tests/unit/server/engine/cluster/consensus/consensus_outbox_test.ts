@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { SkyringError } from "../../../../../../shared/base/errors.ts";
 import { asNodeId, asSlot, type Slot } from "../../../../../../shared/base/ids.ts";
 import type { ConsensusOutput } from "../../../../../../shared/cluster/consensus/consensus_port.ts";
-import { createOutbox } from "../../../../../../server/engine/cluster/consensus/consensus_outbox.ts";
+import { Outbox } from "../../../../../../server/engine/cluster/consensus/consensus_outbox.ts";
 
 const persist: ConsensusOutput = {
   kind: "persist",
@@ -30,7 +30,7 @@ function outbox() {
   const failures: unknown[] = [];
   const shown: number[] = [];
   const full: number[] = [];
-  const made = createOutbox({
+  const made = new Outbox({
     database: {
       write: (statements) =>
         new Promise((resolve, reject) => {
@@ -58,13 +58,13 @@ function outbox() {
 
 const turn = () => new Promise((resolve) => setTimeout(resolve, 0));
 
-Deno.test("createOutbox() releases outputs at once when no write is before them", () => {
+Deno.test("Outbox releases outputs at once when no write is before them", () => {
   const { outbox: box, left } = outbox();
   box.put([result(1), result(2)]);
   assert.deepEqual(left, [1, 2]);
 });
 
-Deno.test("createOutbox() holds back everything after a persist until it is durable", async () => {
+Deno.test("Outbox holds back everything after a persist until it is durable", async () => {
   const { outbox: box, write, left, shown } = outbox();
   box.put([result(1), persist, result(2)]);
   box.put([result(3)]);
@@ -75,7 +75,7 @@ Deno.test("createOutbox() holds back everything after a persist until it is dura
   assert.deepEqual(left, [1, 2, 3]);
 });
 
-Deno.test("createOutbox() shows a row at once if it is on disk, and lets each vote wait", async () => {
+Deno.test("Outbox shows a row at once if it is on disk, and lets each vote wait", async () => {
   const { outbox: box, write, left } = outbox();
   const row = { key: "new", promised: null, accepted: null, value: null };
   box.put([{ kind: "persist", writes: [{ kind: "row", slot: asSlot(1), row }] }]);
@@ -95,7 +95,7 @@ Deno.test("createOutbox() shows a row at once if it is on disk, and lets each vo
   assert.equal(say("have", "old"), 7, "this node may decide nothing from now on");
 });
 
-Deno.test("createOutbox() joins each turn, and what waits, into one write", async () => {
+Deno.test("Outbox joins each turn, and what waits, into one write", async () => {
   const { outbox: box, write, writes, left } = outbox();
   for (const id of [1, 2, 3]) box.put([persist, result(id)]);
   const first = await write(0);
@@ -110,7 +110,7 @@ Deno.test("createOutbox() joins each turn, and what waits, into one write", asyn
   assert.deepEqual(left, [1, 2, 3, 4, 5]);
 });
 
-Deno.test("createOutbox() tries a busy write again before any later one", async () => {
+Deno.test("Outbox tries a busy write again before any later one", async () => {
   const { outbox: box, write, writes, left, failures } = outbox();
   box.put([persist, result(1)]);
   (await write(0)).reject(
@@ -126,7 +126,7 @@ Deno.test("createOutbox() tries a busy write again before any later one", async 
   assert.deepEqual(failures, []);
 });
 
-Deno.test("createOutbox() sends nothing after a failed write", async () => {
+Deno.test("Outbox sends nothing after a failed write", async () => {
   const { outbox: box, write, left, failures } = outbox();
   const error = new SkyringError("disk_failed", "Cannot use database: fsync failed");
   box.put([persist, result(1)]);
@@ -139,7 +139,7 @@ Deno.test("createOutbox() sends nothing after a failed write", async () => {
 
 const noRoom = new SkyringError("metadata_full", "Cannot write database: it is full");
 
-Deno.test("createOutbox() proposes on a full disk, but casts no vote until there is room", async () => {
+Deno.test("Outbox proposes on a full disk, but casts no vote until there is room", async () => {
   const { outbox: box, write, writes, left, failures, full } = outbox();
   box.put([persist, sent("accepted"), result(1)]);
   (await write(0)).reject(noRoom);
@@ -157,7 +157,7 @@ Deno.test("createOutbox() proposes on a full disk, but casts no vote until there
   assert.deepEqual(failures, []);
 });
 
-Deno.test("createOutbox() drops messages while the disk is full, and never sends them later", async () => {
+Deno.test("Outbox drops messages while the disk is full, and never sends them later", async () => {
   const { outbox: box, write, writes, left } = outbox();
   const send = sent("accepted");
   box.put([persist, result(1), send]);
@@ -170,7 +170,7 @@ Deno.test("createOutbox() drops messages while the disk is full, and never sends
   assert.deepEqual(left, [1], "the result of then, and no message");
 });
 
-Deno.test("createOutbox() tells the machine of installed slots once there is room again", async () => {
+Deno.test("Outbox tells the machine of installed slots once there is room again", async () => {
   const { outbox: box, write, writes, installed } = outbox();
   box.put([persist, { kind: "installed", ask: 1, slots: [asSlot(7)] }]);
   (await write(0)).reject(noRoom);
@@ -183,7 +183,7 @@ Deno.test("createOutbox() tells the machine of installed slots once there is roo
   assert.deepEqual(installed, [7, 8], "else these slots would answer nobody until a restart");
 });
 
-Deno.test("createOutbox() ends on a full disk, and drops what waits", async () => {
+Deno.test("Outbox ends on a full disk, and drops what waits", async () => {
   for (const when of ["before", "during"]) {
     const { outbox: box, write, left, failures } = outbox();
     box.put([persist, sent("accepted")]);
