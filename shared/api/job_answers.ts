@@ -1,7 +1,7 @@
 // The answers about orders to nodes, and about the jobs that carry them out.
 
 import * as v from "valibot";
-import { answer, bytes, count, listOf, text, texts, time } from "./fields.ts";
+import { answer, bytes, type Complete, count, listOf, text, texts, time } from "./fields.ts";
 
 const done = v.object({ done: count, total: count });
 
@@ -63,6 +63,33 @@ export const orderedAnswer = answer(
   ]),
 );
 
+const lossesShape = v.object({
+  blocksChecked: count,
+  blocksLost: count,
+  /** The first names of files and sets with lost blocks. */
+  files: texts,
+  filesLost: count,
+  /** Further files that are whole only if the `silent` members have their blocks. */
+  filesUnknown: v.optional(count),
+  /** The names of those members. */
+  silent: v.optional(texts),
+  /** Names that may lose an earlier version or their copy in the trash, which expire anyway. */
+  historiesLost: v.optional(count),
+  /**
+   * How many slots lose the majority of their registers. Names there are then read from catalogs.
+   * Changes that only the dead nodes knew are lost (CONSENSUS.md H5).
+   */
+  slotsUndecided: count,
+  slots: count,
+  /** Names of other dead nodes that the registers still need. Start them, or forget them too. */
+  waitsFor: texts,
+  /** False if other nodes may know files that this node could not check. */
+  complete: v.boolean(),
+});
+
+/** What may be lost. The counts of blocks are exact when `complete` is true. */
+export type Losses = Complete<typeof lossesShape>;
+
 /** What it meant, or would mean, to forget a node. */
 export const forgottenAnswer = answer(
   "Forgotten",
@@ -72,19 +99,7 @@ export const forgottenAnswer = answer(
     epoch: count,
     lineage: text,
     forced: v.boolean(),
-    mayBeLost: v.object({
-      blocksChecked: count,
-      blocksLost: count,
-      files: texts,
-      filesLost: count,
-      filesUnknown: v.optional(count),
-      silent: v.optional(texts),
-      historiesLost: v.optional(count),
-      slotsUndecided: count,
-      slots: count,
-      waitsFor: texts,
-      complete: v.boolean(),
-    }),
+    mayBeLost: lossesShape,
   }),
 );
 
@@ -103,9 +118,13 @@ export const healReportShape = v.object({
   nodesChecked: count,
   nodesDead: count,
   blocksRestored: count,
+  /** Wanted blocks that no answering node has. They are lost for good when no node was dead. */
   blocksLost: count,
+  /** Files, keys and sets with lost blocks, and the first names. Earlier versions do not count. */
   filesLost: v.optional(count),
   files: v.optional(texts),
+  /** False when more blocks or files may be lost than are counted here. */
   complete: v.optional(v.boolean()),
+  /** Since when every answering node has ended a check of all its blocks; null if one never has. */
   lastCheckAt: v.nullish(time),
 });

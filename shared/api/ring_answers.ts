@@ -20,12 +20,15 @@ export const ringAnswer = answer(
     nodes: v.array(v.object({
       id: text,
       name: text,
+      /** SHA-256 of the peer id, hex: the place on the Chord ring. */
       position: text,
       tokens: count,
       predecessor: v.nullable(text),
       successor: v.nullable(text),
     })),
+    /** Zones with their share of all copies and of the capacity. A `tooSmall` one fills first. */
     zones: v.array(v.object({ zone: text, share, fair: share, tooSmall: v.boolean() })),
+    /** Slots [from, to] have these owners, nearest first. */
     slots: v.array(v.object({ from: count, to: count, owners: texts })),
   }),
 );

@@ -1,5 +1,7 @@
 // What the HTTP app needs of a node, besides the pool. The node's composition root fills it in.
 
+import type { Shaped } from "../../../shared/api/fields.ts";
+import type { ringAnswer } from "../../../shared/api/ring_answers.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import type {
   NodeSnapshot,
@@ -66,23 +68,7 @@ export interface MissingBlock {
 }
 
 /** The ring as /api/ring shows it; slots as runs of equal owners. */
-export interface RingSnapshot {
-  readonly epoch: number;
-  readonly slotCount: number;
-  readonly nodes: readonly RingNode[];
-  /** Slots [from, to] have these owners, nearest first. */
-  readonly slots: readonly {
-    readonly from: number;
-    readonly to: number;
-    readonly owners: readonly string[];
-  }[];
-  /** Zones with their share of all copies and of the capacity. A `tooSmall` one fills up first. */
-  readonly zones: readonly {
-    readonly zone: string;
-    readonly share: number;
-    readonly fair: number;
-    readonly tooSmall: boolean;
-  }[];
+export interface RingSnapshot extends Omit<Shaped<typeof ringAnswer>, "walk"> {
   /** This node's own pointers on the Chord ring; null before it has joined. */
   readonly chord: ChordPointers | null;
 }
@@ -100,16 +86,6 @@ export interface ChordPointers {
     readonly start: string;
     readonly node: string;
   }[];
-}
-
-export interface RingNode {
-  readonly id: string;
-  readonly name: string;
-  /** SHA-256 of the peer id, hex: the place on the Chord ring. */
-  readonly position: string;
-  readonly tokens: number;
-  readonly predecessor: string | null;
-  readonly successor: string | null;
 }
 
 /** A provider of content, for Delegated Routing. */

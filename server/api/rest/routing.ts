@@ -3,7 +3,7 @@
 // Source: specs.ipfs.tech/routing/http-routing-v1, IPIP-484 (filters), IPIP-513 (empty lists)
 
 import { providersAnswer } from "../../../shared/api/ring_answers.ts";
-import { text } from "../../../shared/api/fields.ts";
+import { type Shaped, text } from "../../../shared/api/fields.ts";
 import { brief } from "../http/caching.ts";
 import { type App, route } from "../app/routes.ts";
 import { parseCid } from "../http/requests.ts";
@@ -14,12 +14,7 @@ import { visitedOrigin } from "../app/gateway_word.ts";
 const keptSeconds = 15;
 
 /** A peer as the specification writes it. */
-interface PeerRecord {
-  readonly Schema: "peer";
-  readonly ID: string;
-  readonly Addrs: readonly string[];
-  readonly Protocols: readonly string[];
-}
+type PeerRecord = Shaped<typeof providersAnswer>["Providers"][number];
 
 /** Adds the route. */
 export function routeRouting(app: App, services: Services): void {

@@ -61,9 +61,7 @@ export interface KnownNode {
   readonly connections: NodeConnections;
 }
 
-interface Entry {
-  readonly base: string;
-  readonly given: boolean;
+interface Entry extends KnownNode {
   /** Its rank among the nodes. Each gateway ranks them differently. */
   readonly weight: string;
   answers: boolean;
@@ -87,9 +85,6 @@ interface Entry {
   polling: Promise<void> | undefined;
   silence: AbortController;
   leaving: AbortController;
-  readonly quiet: AbortSignal;
-  readonly gone: AbortSignal;
-  readonly connections: NodeConnections;
 }
 
 /** How a gateway follows a change of the pool's token. */

@@ -14,6 +14,7 @@ import type {
   FileRecord,
   VersionLock,
 } from "../../../shared/files/file_record.ts";
+import type { NameQuery } from "../names/name_search.ts";
 import type { IndexedReads } from "./indexed_reads.ts";
 import type { TrashPlace, TrashRow, TrashSelection } from "../../../shared/files/trash_level.ts";
 import type { RecentChange } from "../../../shared/names/recent_changes.ts";
@@ -486,16 +487,11 @@ export interface Pool extends IndexedReads, TrashViews {
     },
   ): Promise<KnownFile>;
   list(
-    options: {
-      readonly prefix: string;
-      /** Restricts the list to these prefixes below `prefix`, which are sorted and disjoint. */
-      readonly within?: readonly string[];
+    options: Omit<NameQuery, "words"> & {
       /**
        * Words that the name must contain, in any case and with or without accents. Default: none.
        */
       readonly words?: readonly string[];
-      readonly after: string | undefined;
-      readonly limit: number;
       /** Whether the list must include all changes that any node confirmed before the request. */
       readonly fresh?: boolean;
       /** Whether to count the copies along each file. */

@@ -31,8 +31,7 @@ import { createTrashViews } from "./trash_views.ts";
 import { createPastFiles, type PastFilesPorts } from "./past_files.ts";
 import { fetchBlock, type OpenDag, openDag, type PullPorts } from "../blocks/pull.ts";
 import { storeBlocks } from "../blocks/store_blocks.ts";
-import type { Records } from "../names/records.ts";
-import { createFileWrites } from "./file_writes.ts";
+import { createFileWrites, type WritePorts } from "./file_writes.ts";
 import { Histories, type HistoryPorts, type HoldRules } from "./history_changes.ts";
 import type { BucketRules } from "./new_versions.ts";
 import { TrashMoves } from "./trash_moves.ts";
@@ -44,16 +43,13 @@ export interface PoolPorts
     PullPorts,
     ChangePorts,
     AccessRules,
+    Pick<WritePorts, "nodeName" | "sleptMs">,
     Pick<HistoryPorts, "linkedUntil">,
     Omit<PastFilesPorts, "records" | "catalog" | "clock"> {
-  readonly records: Pick<Records, "read" | "change" | "assertDecidable">;
+  readonly records: WritePorts["records"];
   readonly catalog: Catalog;
   readonly buckets: BucketRules;
   readonly policies: FormRules;
-  /** The name of this node, which becomes the writer of files pushed here. */
-  readonly nodeName: string;
-  /** How long this process has slept since its start, in milliseconds. */
-  readonly sleptMs: () => number;
   readonly freshCatalog: FreshCatalog;
   readonly activity: Pick<Activity, "countPush" | "readOn" | "imports">;
   /** Gets the times of work that succeeds. */

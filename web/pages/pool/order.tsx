@@ -2,6 +2,7 @@
 // before and after. A refusal says what is missing and what to do.
 
 import type { Child } from "hono/jsx";
+import type { Losses } from "../../../shared/api/job_answers.ts";
 import { ring } from "../../charts/ring.ts";
 import type { RingArc } from "../../charts/ring_layout.ts";
 import { formatSize } from "../../../shared/base/units.ts";
@@ -26,20 +27,7 @@ export interface OrderView {
   /** The plan; null for forget, and for a resize without a size. */
   readonly plan: MovePlan | null;
   /** What a forget order may lose. */
-  readonly mayBeLost: {
-    readonly blocksLost: number;
-    /** Files that are whole only if the `silent` nodes have their blocks. */
-    readonly filesUnknown: number;
-    readonly silent: readonly string[];
-    readonly filesLost: number;
-    readonly files: readonly string[];
-    /** Slots with names whose last changes may be lost. */
-    readonly slotsUndecided: number;
-    /** Other dead nodes that some names still need. */
-    readonly waitsFor: readonly string[];
-    readonly historiesLost: number;
-    readonly complete: boolean;
-  } | null;
+  readonly mayBeLost: Losses | null;
   /** The progress of the check for losses, while it runs. */
   readonly checking?: string;
   /** Whether other nodes would lose each other by this order. */

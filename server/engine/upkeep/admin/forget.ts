@@ -3,6 +3,8 @@
 //
 // Invariant: without `force`, a node is forgotten only after a complete check has found no loss.
 
+import type { Shaped } from "../../../../shared/api/fields.ts";
+import type { forgottenAnswer, Losses } from "../../../../shared/api/job_answers.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { toHex } from "../../../../shared/base/hash.ts";
 import type { NodeId } from "../../../../shared/base/ids.ts";
@@ -12,21 +14,14 @@ import { isGone } from "../../../../shared/cluster/membership/status.ts";
 import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
 import type { Clock } from "../../../platform/work/clock.ts";
 import type { ConsensusDriver } from "../../cluster/consensus/consensus_driver.ts";
-import type { Losses, LossQuery } from "../replication/losses.ts";
+import type { LossQuery } from "../replication/losses.ts";
 import { assertDecidable } from "./hand_off.ts";
 import type { JobRun } from "./jobs.ts";
 import type { KnownJobPorts } from "./known_jobs.ts";
 import { proposedMark } from "./leave.ts";
 
 /** The result of forgetting a node. */
-export interface Forgotten {
-  readonly id: string;
-  readonly done: boolean;
-  readonly epoch: number;
-  readonly lineage: string;
-  readonly forced: boolean;
-  readonly mayBeLost: Losses;
-}
+export type Forgotten = Shaped<typeof forgottenAnswer> & { readonly mayBeLost: Losses };
 
 /** A request to forget a node. */
 export interface ForgetRequest {

@@ -4,6 +4,8 @@
 // Nodes that do not answer are reported dead. Other nodes replace their blocks only after the
 // roster expels them (--grace), so a healing right after a death does not include that.
 
+import type { Complete, Shaped } from "../../../../shared/api/fields.ts";
+import type { healProgressShape, healReportShape } from "../../../../shared/api/job_answers.ts";
 import type { Cid, NodeId } from "../../../../shared/base/ids.ts";
 import { lostCidsMax, silenceMsMax } from "../../../../shared/base/limits.ts";
 import type { BlockStore } from "../../../../shared/blocks/block_store.ts";
@@ -40,31 +42,9 @@ export interface HealOptions {
 }
 
 /** One line of output: progress lines first, then one report. */
-export type HealLine =
-  | {
-    readonly kind: "progress";
-    readonly nodesDone: number;
-    readonly nodes: number;
-    readonly blocksWanted: number;
-    readonly blocksRestored: number;
-  }
-  | HealReport;
+export type HealLine = Shaped<typeof healProgressShape> | HealReport;
 
-export interface HealReport {
-  readonly kind: "report";
-  readonly nodesChecked: number;
-  readonly nodesDead: number;
-  readonly blocksRestored: number;
-  /** Wanted blocks that no answering node has. They are lost for good when no node was dead. */
-  readonly blocksLost: number;
-  /** Files, keys and sets with lost blocks, and the first names. Earlier versions do not count. */
-  readonly filesLost: number;
-  readonly files: readonly string[];
-  /** False when more blocks or files may be lost than are counted here. */
-  readonly complete: boolean;
-  /** Since when every answering node has ended a check of all its blocks; null if one never has. */
-  readonly lastCheckAt: number | null;
-}
+export type HealReport = Complete<typeof healReportShape>;
 
 /** The search for the files of lost blocks sends no lines, and a silent HTTP request ends. */
 const searchMsMax = 20_000;

@@ -2,6 +2,7 @@
 // members have no copy or fewer than k shards, with their files, and slots without a majority of
 // their deciders. A block that another member without an answer may have is not lost, but unknown.
 
+import type { Losses } from "../../../../shared/api/job_answers.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import type { Cid, NodeId } from "../../../../shared/base/ids.ts";
 import { silenceMsMax, slotCount } from "../../../../shared/base/limits.ts";
@@ -23,31 +24,6 @@ import type { Catalog } from "../../names/catalog.ts";
 import { type FoundHolders, type HoldersPorts, searchHolders } from "../../blocks/holders.ts";
 import { batchesOf, blocksOf } from "../../blocks/dag_blocks.ts";
 import { scanCatalog, type ScanPorts } from "../../names/catalog_scan.ts";
-
-/** What may be lost. The counts of blocks are exact when `complete` is true. */
-export interface Losses {
-  readonly blocksChecked: number;
-  readonly blocksLost: number;
-  /** The first names of files and sets with lost blocks. */
-  readonly files: readonly string[];
-  readonly filesLost: number;
-  /** Further files that are whole only if the `silent` members have their blocks. */
-  readonly filesUnknown: number;
-  /** The names of those members. */
-  readonly silent: readonly string[];
-  /** Names that may lose an earlier version or their copy in the trash, which expire anyway. */
-  readonly historiesLost: number;
-  /**
-   * How many slots lose the majority of their registers. Names there are then read from catalogs.
-   * Changes that only the dead nodes knew are lost (CONSENSUS.md H5).
-   */
-  readonly slotsUndecided: number;
-  readonly slots: number;
-  /** Names of other dead nodes that the registers still need. Start them, or forget them too. */
-  readonly waitsFor: readonly string[];
-  /** False if other nodes may know files that this node could not check. */
-  readonly complete: boolean;
-}
 
 export interface LossesPorts extends HoldersPorts {
   readonly alive: () => readonly NodeId[];

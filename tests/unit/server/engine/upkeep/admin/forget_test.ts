@@ -6,11 +6,9 @@ import {
   registerForget,
 } from "../../../../../../server/engine/upkeep/admin/forget.ts";
 import { Jobs } from "../../../../../../server/engine/upkeep/admin/jobs.ts";
-import type {
-  Losses,
-  LossQuery,
-} from "../../../../../../server/engine/upkeep/replication/losses.ts";
+import type { LossQuery } from "../../../../../../server/engine/upkeep/replication/losses.ts";
 import type { Database } from "../../../../../../server/platform/disk/database.ts";
+import type { Losses } from "../../../../../../shared/api/job_answers.ts";
 import { asNodeId } from "../../../../../../shared/base/ids.ts";
 
 const [id, other] = [asNodeId("12D3KooWaaaaaaaaFirst1"), asNodeId("12D3KooWaaaaaaaaOther2")];
