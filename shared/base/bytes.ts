@@ -9,6 +9,11 @@ const loopedCharactersMax = 256;
 /** No bytes at all: the content of an empty file. @throws never */
 export async function* nothing(): AsyncGenerator<Uint8Array> {}
 
+/** A content of one piece. @throws never */
+export async function* only(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
+  yield bytes;
+}
+
 /**
  * All pieces as one array with a buffer of its own. The platform's `Buffer.concat()` may share a
  * buffer with other data. @throws never

@@ -3,6 +3,7 @@
 // the inner blocks, which are few, and are fetched and checked by themselves. Of a leaf that a
 // range cuts, the whole one is fetched, too.
 
+import { equals } from "uint8arrays/equals";
 import { SkyringError } from "../base/errors.ts";
 import type { Cid } from "../base/ids.ts";
 import { blockBytesMax } from "../base/limits.ts";
@@ -86,7 +87,7 @@ function pieceOf(
   if (size > blockBytesMax) throw wrong(cid, "a block is too long");
   const isWhole = from === 0 && to === size;
   const check = isWhole
-    ? async (taken: readonly Uint8Array[]) => isSame(await hash(taken), digestOf(cid))
+    ? async (taken: readonly Uint8Array[]) => equals(await hash(taken), digestOf(cid))
     : async (taken: readonly Uint8Array[]) => {
       const whole = await load(cid);
       return whole.length === size && equalTo(whole.subarray(from, to)).check(taken);
@@ -98,18 +99,12 @@ function equalTo(wanted: Uint8Array): Piece {
   const check = (taken: readonly Uint8Array[]) => {
     let at = 0;
     return taken.every((bytes) => {
-      const same = isSame(bytes, wanted.subarray(at, at + bytes.length));
+      const same = equals(bytes, wanted.subarray(at, at + bytes.length));
       at += bytes.length;
       return same;
     });
   };
   return { length: wanted.length, check };
-}
-
-function isSame(one: Uint8Array, other: Uint8Array): boolean {
-  if (one.length !== other.length) return false;
-  for (let at = 0; at < one.length; at++) if (one[at] !== other[at]) return false;
-  return true;
 }
 
 /** Returns as many bytes as the caller wants, without copies. */

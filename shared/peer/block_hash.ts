@@ -16,8 +16,3 @@ export type CheckShard = (id: Cid, bytes: Uint8Array) => boolean;
 
 /** Begins a SHA-256. */
 export type StartHash = () => BlockHash;
-
-/** Whether two digests are equal. The time may differ, because digests of blocks are no secret. */
-export function sameDigest(left: Uint8Array, right: Uint8Array): boolean {
-  return left.length === right.length && left.every((byte, index) => byte === right[index]);
-}

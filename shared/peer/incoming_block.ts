@@ -2,10 +2,11 @@
 // and compared with the CID at the end. The array is not shared, so the caller may keep or transfer
 // it.
 
+import { equals } from "uint8arrays/equals";
 import type { Cid } from "../base/ids.ts";
 import { digestOf } from "../blocks/cid.ts";
 import { isShardId } from "../blocks/shard_id.ts";
-import { type CheckShard, sameDigest, type StartHash } from "./block_hash.ts";
+import type { CheckShard, StartHash } from "./block_hash.ts";
 
 /** A block being received. */
 export interface IncomingBlock {
@@ -57,7 +58,7 @@ export function createIncomingBlock(
       if (held !== expected.bytes) return undefined;
       if (partBytes !== undefined) return held === partBytes ? block : undefined;
       if (hash === undefined) return checkShard?.(cid, block) ? block : undefined;
-      const judge = (digest: Uint8Array) => sameDigest(digest, digestOf(cid)) ? block : undefined;
+      const judge = (digest: Uint8Array) => equals(digest, digestOf(cid)) ? block : undefined;
       const digest = hash.digest(block);
       return digest instanceof Promise ? digest.then(judge) : judge(digest);
     },

@@ -1,6 +1,7 @@
 // Files: names and their content. Uploads and downloads are streams, so files may be larger than
 // the memory. When a node fails, another one continues.
 
+import { only } from "../../shared/base/bytes.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { namesAtOnceMax } from "../../shared/base/limits.ts";
 import {
@@ -484,10 +485,6 @@ function partIn(size: number, { start = 0, end = size }: Pick<GetOptions, "start
   if (start === 0 || start < Math.min(end, size)) return { start, end: Math.min(end, size), size };
   const text = `Cannot read that range: the file has ${size} bytes`;
   throw new SkyringError("range_unsatisfiable", text, { data: { size } });
-}
-
-async function* only(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
-  yield await Promise.resolve(bytes);
 }
 
 async function* counted(

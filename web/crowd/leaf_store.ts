@@ -6,10 +6,10 @@
 //
 // Invariant: the leaves before `have` are stored, and each has matched its CID.
 
+import { equals } from "uint8arrays/equals";
 import type { LeafList } from "../../shared/api/crowd_answers.ts";
 import { asCid } from "../../shared/base/ids.ts";
 import { digestOf } from "../../shared/blocks/cid.ts";
-import { sameDigest } from "../../shared/peer/block_hash.ts";
 import type { KeyValues } from "../tab/key_values.ts";
 import type { TabHash } from "../tab/tab_hash.ts";
 
@@ -118,7 +118,7 @@ export class LeafStore {
 
   async #matches(index: number, bytes: Uint8Array): Promise<boolean> {
     const { cid = "" } = this.list.leaves[index] ?? {};
-    return sameDigest(await this.#hash(bytes), digestOf(asCid(cid)));
+    return equals(await this.#hash(bytes), digestOf(asCid(cid)));
   }
 
   /** Returns the bytes gained: none if the previous source has just stored the same leaf. */

@@ -8,11 +8,11 @@
 //
 // Invariant: stored bytes and bytes being written are together at most `quotaBytes`.
 
+import { equals } from "uint8arrays/equals";
 import type { Cid } from "../../shared/base/ids.ts";
 import { blockBytesMax } from "../../shared/base/limits.ts";
 import type { BlockKind, PutOutcome } from "../../shared/blocks/block_store.ts";
 import { digestOf, parseCid } from "../../shared/blocks/cid.ts";
-import { sameDigest } from "../../shared/peer/block_hash.ts";
 import type { ServedBlocks } from "../../shared/peer/block_server.ts";
 import type { KeyValues } from "./key_values.ts";
 
@@ -146,7 +146,7 @@ export class TabStore implements ServedBlocks {
     if (held === undefined) return undefined;
     const content = await this.#values.get(keyOf(cid, held));
     if (content instanceof Uint8Array && content.length === held.bytes) {
-      if (sameDigest(await this.#hash(content), digestOf(cid))) return content;
+      if (equals(await this.#hash(content), digestOf(cid))) return content;
     }
     // The browser lost or damaged the block, so it is taken again like any missing one.
     await this.remove(cid);

@@ -2,11 +2,11 @@
 // the others, then the page's own node over HTTP, which searches the whole pool. All bytes are
 // checked before they are stored.
 
+import { equals } from "uint8arrays/equals";
 import { SkyringError } from "../../shared/base/errors.ts";
 import type { Cid } from "../../shared/base/ids.ts";
 import type { BlockKind } from "../../shared/blocks/block_store.ts";
 import { digestOf } from "../../shared/blocks/cid.ts";
-import { sameDigest } from "../../shared/peer/block_hash.ts";
 import type { NodeApi } from "./node_api.ts";
 import type { NodeLink } from "./node_link.ts";
 import type { TabHash } from "./tab_hash.ts";
@@ -154,7 +154,7 @@ async function overHttp(
   try {
     const bytes = await api.block(cid, signal);
     const digest = await hash.whole(bytes);
-    return sameDigest(digest, digestOf(cid)) ? bytes : undefined;
+    return equals(digest, digestOf(cid)) ? bytes : undefined;
   } catch (error) {
     // The node is away or busy. The next round asks it again.
     if (error instanceof SkyringError || signal.aborted) return undefined;

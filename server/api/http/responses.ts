@@ -154,3 +154,9 @@ export function textResponse(
     headers: { "content-type": options.type, "cache-control": "no-store", ...options.headers },
   });
 }
+
+/** An NDJSON body, with one value per line. If the source fails, the body breaks off. */
+export async function* jsonLines<Line>(lines: AsyncIterable<Line>): AsyncGenerator<Uint8Array> {
+  const encoder = new TextEncoder();
+  for await (const line of lines) yield encoder.encode(`${JSON.stringify(line)}\n`);
+}

@@ -10,7 +10,8 @@ import { streamOf } from "../../../shared/peer/byte_stream.ts";
 import type { GivenBlock } from "../../engine/blocks/store_blocks.ts";
 import { contentLength, parseCid } from "../http/requests.ts";
 import { chunksOf } from "../http/plain_request.ts";
-import { filesOfCar, type FoundFile } from "./car_files.ts";
+import { jsonLines } from "../http/responses.ts";
+import { filesOfCar } from "./car_files.ts";
 import { needIn, replicasIn } from "./file_push.ts";
 import { type App, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
@@ -34,7 +35,7 @@ export function routeCars(app: App, { pool }: Services): void {
         replicas,
         need,
       });
-      const lines = linesOf(await filesOfCar(roots, (cid) => pool.block(cid, signal)));
+      const lines = jsonLines(await filesOfCar(roots, (cid) => pool.block(cid, signal)));
       return new Response(streamOf(lines), { headers: { "content-type": "application/x-ndjson" } });
     },
   });
@@ -93,9 +94,4 @@ function tooLarge(): SkyringError {
 function unreadable(error: unknown): SkyringError {
   if (error instanceof SkyringError) return error;
   return new SkyringError("bad_request", `Cannot read CAR: ${messageOf(error)}`, { cause: error });
-}
-
-async function* linesOf(files: AsyncIterable<FoundFile>): AsyncGenerator<Uint8Array, void, void> {
-  const encoder = new TextEncoder();
-  for await (const file of files) yield encoder.encode(`${JSON.stringify(file)}\n`);
 }

@@ -7,8 +7,6 @@ import * as v from "valibot";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import {
   forgottenAnswer,
-  type healProgressShape,
-  type healReportShape,
   jobAnswer,
   jobListAnswer,
   orderedAnswer,
@@ -18,7 +16,7 @@ import { isOn, type Shaped } from "../../../shared/api/fields.ts";
 import { streamOf } from "../../../shared/peer/byte_stream.ts";
 import type { NodeActions, Ordered, OrderOptions } from "../../engine/upkeep/admin/node_actions.ts";
 import { decodeSegments, readJson } from "../http/requests.ts";
-import { type JsonResponse, jsonResponse } from "../http/responses.ts";
+import { jsonLines, type JsonResponse, jsonResponse } from "../http/responses.ts";
 import { type App, pageQuery, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import { listOf } from "./nodes.ts";
@@ -153,17 +151,9 @@ export function routeJobs(app: App, services: Services): void {
       if (stop !== undefined) {
         throw new SkyringError("read_only", `Cannot heal: ${stop.message}`, { retriable: true });
       }
-      return new Response(streamOf(linesOf(heal(req.raw.signal))), {
+      return new Response(streamOf(jsonLines(heal(req.raw.signal))), {
         headers: { "content-type": "application/x-ndjson", "cache-control": "no-store" },
       });
     },
   });
-}
-
-/** One JSON document per line. When healing fails, the stream breaks off. */
-async function* linesOf(
-  report: AsyncIterable<Shaped<typeof healProgressShape | typeof healReportShape>>,
-): AsyncGenerator<Uint8Array, void, void> {
-  const encoder = new TextEncoder();
-  for await (const line of report) yield encoder.encode(`${JSON.stringify(line)}\n`);
 }

@@ -10,6 +10,7 @@ import {
   batchList,
   uploadsAnswer,
 } from "../../../shared/api/upload_batch.ts";
+import { only } from "../../../shared/base/bytes.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { MiB } from "../../../shared/base/limits.ts";
 import { encodeName } from "../../../shared/base/name.ts";
@@ -106,8 +107,4 @@ function requestOf({ name, query, headers, bytes }: Upload, batch: Request): Req
     chunks: bytes.length === 0 ? null : only(bytes),
     signal: () => batch.signal,
   });
-}
-
-async function* only(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
-  yield bytes;
 }

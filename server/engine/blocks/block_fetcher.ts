@@ -9,6 +9,7 @@
 // Invariants: all bytes given out match their CID. This file hashes local blocks, and the exchange
 // hashes remote ones. Every get() settles. After stop() nothing of this pull runs.
 
+import { equals } from "uint8arrays/equals";
 import { hasCode, messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import {
@@ -171,7 +172,7 @@ export class BlockFetcher {
     try {
       const bytes = await store.get(cid);
       if (bytes === undefined) return undefined;
-      if (equal(await (this.#ports.hash ?? hashBlock)(bytes), digestOf(cid))) {
+      if (equals(await (this.#ports.hash ?? hashBlock)(bytes), digestOf(cid))) {
         store.noteHashed?.(cid, bytes);
         return bytes;
       }
@@ -422,10 +423,6 @@ export class BlockFetcher {
 function isNews({ arrived, own }: Waiting, bytes: Uint8Array): boolean {
   const point = pointOfShard(bytes);
   return point !== own?.point && arrived.every((other) => pointOfShard(other.bytes) !== point);
-}
-
-function equal(one: Uint8Array, other: Uint8Array): boolean {
-  return one.length === other.length && one.every((byte, at) => byte === other[at]);
 }
 
 function failed(cause: unknown): SkyringError {

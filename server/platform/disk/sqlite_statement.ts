@@ -2,7 +2,6 @@
 
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { sqlTextsMax } from "../../../shared/base/disk_limits.ts";
-import type { SqlValue } from "./thread_memory.ts";
 
 /**
  * SQLite plans a statement with `LIMIT ?` anew at each use, which makes a short read four times as
@@ -28,6 +27,6 @@ export function cacheStatements(database: DatabaseSync): (sql: string) => Statem
  * Converts a whole number to a BigInt, so that SQLite receives an integer. node:sqlite binds every
  * JavaScript number as a float.
  */
-export function bindable(value: SqlValue): SqlValue {
+export function bindable<Value>(value: Value): Value | bigint {
   return Number.isSafeInteger(value) ? BigInt(value as number) : value;
 }

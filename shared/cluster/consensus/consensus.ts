@@ -381,7 +381,8 @@ function councilHost(core: Core): Omit<CouncilHost, "better" | "decided"> {
   };
 }
 
-function isRosterBody(body: RosterBody | RecordBody): body is RosterBody {
+/** Whether a message is about the roster rather than a register. */
+export function isRosterBody(body: RosterBody | RecordBody): body is RosterBody {
   return body.kind === "hello" || body.kind === "rosters" || body.kind === "want" ||
     body.kind === "meet" || body.kind.startsWith("r-");
 }

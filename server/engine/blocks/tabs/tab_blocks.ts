@@ -66,11 +66,6 @@ export class TabBlocks implements TabCopies {
     this.#ports = ports;
   }
 
-  /** Tabs connected now. */
-  get size(): number {
-    return this.#tabs.size;
-  }
-
   has(id: NodeId): boolean {
     return this.#tabs.has(id);
   }

@@ -8,6 +8,7 @@ import {
   joinedFramesBytesMax,
   recordMessageBytesMax,
 } from "../../../../shared/base/limits.ts";
+import { isRosterBody } from "../../../../shared/cluster/consensus/consensus.ts";
 import type { ConsensusMessage } from "../../../../shared/cluster/consensus/consensus_port.ts";
 import {
   decodeRecordMessages,
@@ -65,7 +66,7 @@ export function openConsensusChannels(
     batches.clear();
   };
   return (to, message) => {
-    if (isRosterMessage(message)) return roster.notify(to, encodeRosterMessage(message));
+    if (isRosterBody(message.body)) return roster.notify(to, encodeRosterMessage(message));
     if (batches.size === 0) setImmediate(sendAll);
     const batch = batches.get(to) ?? new RecordBatch();
     batches.set(to, batch);
@@ -75,9 +76,4 @@ export function openConsensusChannels(
     batches.delete(to);
     record.notify(to, batch.done());
   };
-}
-
-function isRosterMessage({ body: { kind } }: ConsensusMessage): boolean {
-  return kind === "hello" || kind === "rosters" || kind === "want" || kind === "meet" ||
-    kind.startsWith("r-");
 }

@@ -5,7 +5,7 @@
 
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
-import { joined } from "../../../../shared/base/bytes.ts";
+import { joined, only } from "../../../../shared/base/bytes.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { idEnding, type NodeId } from "../../../../shared/base/ids.ts";
 import {
@@ -198,13 +198,9 @@ async function store(
     return { deleted: false, body: encodeKeyRecord({ type, size }), content: bytes };
   }
   ports.assertRoom(size);
-  const { root } = await pushBytes(ports, once(bytes), { replicas, signal });
+  const { root } = await pushBytes(ports, only(bytes), { replicas, signal });
   const body = encodeKeyRecord({ type, size, blocks: { root, replicas } });
   return { deleted: false, body };
-}
-
-async function* once(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
-  yield bytes;
 }
 
 async function bytesOf(

@@ -6,6 +6,7 @@ import { hasFile, type NameState } from "../../../../shared/files/timeline.ts";
 import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
 import { type Counted, lastPart } from "../../../../shared/jobs/undo/mass_change.ts";
 import type { Named } from "../../../../shared/jobs/undo/past_state.ts";
+import { contentHash } from "../../names/index/record_facts.ts";
 
 /**
  * The capacity of the map of recent copies. A client may copy 100,000 files before deleting any.
@@ -68,7 +69,5 @@ function namesakeKey(name: string): string {
 
 /** FNV-1a, cut to a small integer. A collision lets one deleted file pass as a moved one. */
 function hashOf(text: string): number {
-  let hash = 0x811c9dc5;
-  for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);
-  return hash >> 1;
+  return contentHash(text) >> 1;
 }

@@ -15,7 +15,7 @@
 import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite";
 import { foldName } from "../../../../shared/base/name.ts";
 import { visitorName } from "../../../../shared/access/people/account_forms.ts";
-import { prepareOnce } from "../../../platform/disk/sqlite_statement.ts";
+import { bindable, prepareOnce } from "../../../platform/disk/sqlite_statement.ts";
 
 /**
  * The index format version. Increase it whenever the schema or record_facts.ts changes. An index
@@ -128,15 +128,15 @@ export class IndexTables {
 
   /** Executes an SQL statement. @returns the ID of the last inserted row */
   run(sql: string, ...params: SQLInputValue[]): number {
-    return Number(this.#prepare(sql).run(...params.map(bind)).lastInsertRowid);
+    return Number(this.#prepare(sql).run(...params.map(bindable)).lastInsertRowid);
   }
 
   get<Row>(sql: string, ...params: SQLInputValue[]): Row | undefined {
-    return this.#prepare(sql).get(...params.map(bind)) as Row | undefined;
+    return this.#prepare(sql).get(...params.map(bindable)) as Row | undefined;
   }
 
   all<Row>(sql: string, ...params: SQLInputValue[]): Row[] {
-    return this.#prepare(sql).all(...params.map(bind)) as Row[];
+    return this.#prepare(sql).all(...params.map(bindable)) as Row[];
   }
 
   folder(tree: Tree, name: string): StoredFolder | undefined {
@@ -171,12 +171,4 @@ export function searchTextOf(name: string): string {
 /** The part of a name up to and including its last slash. */
 export function folderPart(name: string): string {
   return name.slice(0, name.lastIndexOf("/") + 1);
-}
-
-/**
- * Converts integers to BigInt. node:sqlite binds numbers as floats, which take more space and are
- * not valid row IDs.
- */
-function bind(value: SQLInputValue): SQLInputValue {
-  return Number.isSafeInteger(value) ? BigInt(value as number) : value;
 }
