@@ -2,7 +2,8 @@
 // For a green verdict it also checks what that promises.
 
 import assert from "node:assert/strict";
-import { type HealthReport, healthStatuses, isFault } from "../../shared/upkeep/health/problem.ts";
+import { healthStatuses } from "../../shared/api/health_answers.ts";
+import { type HealthReport, isFault } from "../../shared/upkeep/health/problem.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { get, store } from "./content.ts";
 import { checkout, type NodeChild } from "./node_child.ts";
