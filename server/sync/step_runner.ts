@@ -12,7 +12,6 @@ import { type Progress, startProgress } from "../command/progress.ts";
 import { ReaderGone } from "../command/terminal.ts";
 import { pathFinder } from "../transfer/local/local_disk.ts";
 import { entryAt, reasonOf } from "../transfer/local/local_entry.ts";
-import { listIgnored } from "../transfer/local/pattern_changes.ts";
 import { DownloadSources } from "./local_content.ts";
 import type { Pass } from "./sync_pass.ts";
 import {
@@ -64,8 +63,14 @@ export async function runSteps(
   const progress = trackProgress(pass, sized);
   using sources = new DownloadSources(steps, { root, database, survey });
   const tools = { progress, sources, claims: new Set<string>(), pathOf: pathFinder(root) };
-  const round: Round = { ...pass, ...tools, survey, common, created: new Map() };
-  const changes = patternChanges(steps, survey);
+  const round: Round = {
+    ...pass,
+    ...tools,
+    survey,
+    common,
+    created: new Map(),
+    patternChanges: patternChanges(steps, survey),
+  };
   const work = async (step: Step) => {
     // Downloads do not wait for the check for folder renames, which would stall them for a round
     // trip every second. A download fails by itself if its name no longer has the planned content.
@@ -75,11 +80,6 @@ export async function runSteps(
     attempts.set(step.name, attempt);
     scanner.report([step.name, step.from ?? step.name]);
     try {
-      if (changes.has(step.name)) {
-        const folders = [...new Set([...changes.values()].flat())];
-        listIgnored(command, { root, folders, away: survey.away });
-        changes.clear();
-      }
       const line = await carryOut(round, step);
       pass.failures.delete(step.name);
       if (line !== undefined) pass.tally.addChange();

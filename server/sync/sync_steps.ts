@@ -21,6 +21,7 @@ import {
 } from "../transfer/local/local_entry.ts";
 import { setAttributes, setMode } from "../transfer/local/local_files.ts";
 import type { Claims } from "../transfer/local/part_file.ts";
+import { listIgnored } from "../transfer/local/pattern_changes.ts";
 import type { Progress } from "../command/progress.ts";
 import { pullFile } from "../transfer/pull_file.ts";
 import { pushFile, pushLatest } from "../transfer/push_file.ts";
@@ -41,6 +42,8 @@ export interface Round extends Pass {
   /** The local folders that sync has created since it planned the current steps. */
   readonly created: Map<string, LocalEntry>;
   readonly claims: Claims;
+  /** The folders whose ignore patterns a step may change, by the name of the step. */
+  readonly patternChanges: ReadonlyMap<string, readonly string[]>;
   /** The local path for a name without a slash at its end. */
   readonly pathOf: (name: string) => string;
 }
@@ -283,8 +286,13 @@ async function fetchInto(
 }
 
 async function pull(round: Round, name: string): Promise<string> {
-  const onPlace = (path: string) =>
-    round.survey.here.has(name) ? requireCommon(round, name) : requireAsFound(path, undefined);
+  const onPlace = (path: string) => {
+    if (round.survey.here.has(name)) {
+      return requireCommon(round, name).then(() => withholdIgnored(round, name));
+    }
+    withholdIgnored(round, name);
+    return requireAsFound(path, undefined);
+  };
   return `downloaded ${name}${await fetchInto(round, { name, onPlace })}`;
 }
 
@@ -299,6 +307,20 @@ async function requireCommon({ command, survey, common }: Round, name: string): 
   }
 }
 
+/**
+ * Keeps ignored files out of the pool although the step for `name` changes their patterns. Call it
+ * right before the change, because the user may save such a file during a download.
+ */
+function withholdIgnored(round: Round, name: string): void {
+  const { command, root, survey: { away, rules } } = round;
+  const folders = round.patternChanges.get(name);
+  if (folders === undefined) return;
+  const found = entryAt(placeOf(round, name));
+  listIgnored(command, { root, folders, away, earlierRules: rules });
+  // The caller may have checked the file already, and a large folder takes time to read.
+  if (found !== undefined && kindOf(found) !== "folder") requireAsFound(found.path, found);
+}
+
 async function keepBoth(round: Round, name: string): Promise<string> {
   let copy = "";
   await fetchInto(round, { name, onPlace: () => void (copy = setAside(round, name)) });
@@ -306,7 +328,9 @@ async function keepBoth(round: Round, name: string): Promise<string> {
 }
 
 /** Gives a local file or folder the name of a conflict copy. @returns that name */
-function setAside({ survey, common, pathOf, state, scanner }: Round, name: string): string {
+function setAside(round: Round, name: string): string {
+  const { survey, common, pathOf, state, scanner } = round;
+  withholdIgnored(round, name);
   const local = sideOf(survey.here, name);
   requireAsFound(local.path, local);
   const other = freeConflictName(name, { database: state.database, pathOf });
@@ -333,6 +357,7 @@ async function deleteHere(round: Round, name: string): Promise<string | undefine
   });
   if (found !== undefined) throw changedMeanwhile(stored(round, found).name);
   await requireCommon(round, name);
+  withholdIgnored(round, name);
   requireSameFolders(round, name);
   Deno.removeSync(path);
   common.delete(name);
@@ -369,6 +394,7 @@ interface Move {
 async function moveHere(round: Round, { name, from }: Move): Promise<string> {
   const { survey, common } = round;
   const [local, file] = [sideOf(survey.here, from), sideOf(survey.there, name)];
+  withholdIgnored(round, name);
   const path = newPlaceOf(round, name);
   requireAsFound(local.path, local);
   requireAsFound(path, undefined);
@@ -455,7 +481,9 @@ async function moveUnconditionally(round: Round, { name, from }: Move): Promise<
   stored(round, { ...old, name: to });
 }
 
-function respell({ survey, common, pathOf }: Round, { name, from }: Move): string {
+function respell(round: Round, { name, from }: Move): string {
+  const { survey, common, pathOf } = round;
+  withholdIgnored(round, name);
   const { path } = survey.here.get(from) ?? sideOf(survey.here, `${from}/`);
   Deno.renameSync(path, pathOf(name));
   const base = common.get(from);

@@ -41,10 +41,15 @@ export interface LocalTree {
 const unknownCharacter = "\ufffd";
 
 /**
- * Reads a folder, sorted by name, and adds its ignore files to `rules`.
+ * Reads a folder, sorted by name, and adds its ignore files to `rules`. `within` limits it to some
+ * subfolders, such as "a/b/", and the folders above them.
  * @throws the system's error for the folder itself; {CliFailure} for its ignore file
  */
-export function readTree(root: string, rules: IgnoreRules): LocalTree {
+export function readTree(
+  root: string,
+  rules: IgnoreRules,
+  { within = [""] }: { readonly within?: readonly string[] } = {},
+): LocalTree {
   const entries: LocalEntry[] = [];
   const left: LeftOut[] = [];
   const unsent: UnsentList[] = [];
@@ -55,7 +60,12 @@ export function readTree(root: string, rules: IgnoreRules): LocalTree {
     if (found.some(({ name }) => name === unsentListName)) {
       unsent.push({ folder, above, names: readUnsent(folder) });
     }
-    for (const child of readChildren(found, { folder, above, rules })) {
+    const wanted = found.filter(({ name }) =>
+      within.some((one) =>
+        above.startsWith(one) || one.startsWith(`${above}${name.normalize("NFC")}/`)
+      )
+    );
+    for (const child of readChildren(wanted, { folder, above, rules })) {
       try {
         if ("kind" in child) left.push(child);
         else if (kindOf(child) === "folder") walk(child);

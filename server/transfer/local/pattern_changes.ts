@@ -33,19 +33,25 @@ export function patternSources(ignoreFile: string): string[] {
  */
 export function listIgnored(
   { args }: Pick<Command, "args">,
-  { root, folders, away = [] }: {
+  { root, folders, away = [], earlierRules }: {
     readonly root: string;
     readonly folders: readonly string[];
     readonly away?: readonly string[];
+    /** The rules before a series of changes. What is ignored only in between is not listed. */
+    readonly earlierRules?: IgnoreRules;
   },
 ): void {
   // --exclude must hide nothing here, since the next command may lack it.
   const rules = ignoreRulesOf({ args: { ...args, flags: new Map() } }, { hasLitter: true });
   const excluded = ignoreRulesOf({ args }, { hasLitter: false });
-  const { entries, left } = readTree(root, rules);
+  const { entries, left } = readTree(root, rules, { within: folders });
+  const wasIgnored = (name: string) =>
+    !earlierRules || earlierRules.ignores(name) || earlierRules.lists(name);
   const paths = new Map(entries.map(({ inner, path }) => [inner === "/" ? "" : inner, path]));
-  const found = left.filter(({ kind, isDirectory }) =>
-    kind === "ignored" || (kind === "unread" && isDirectory)
+  const found = left.filter(({ kind, inner, isDirectory }) =>
+    kind === "ignored"
+      ? wasIgnored(isDirectory ? `${inner}/` : inner)
+      : kind === "unread" && isDirectory
   );
   const names = [...found.map(({ inner }) => inner), ...away.map(bare)]
     .filter((name) => folders.some((folder) => name.startsWith(folder)));
