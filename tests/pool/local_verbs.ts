@@ -4,6 +4,7 @@
 import assert from "node:assert/strict";
 import { parseCliArguments } from "../../server/command/cli_arguments.ts";
 import { failureOf } from "../../server/command/cli_failure.ts";
+import type { Verb } from "../../server/command/command.ts";
 import { tableLines, type Terminal } from "../../server/command/terminal.ts";
 import { verbs } from "../../server/apps/cli/verb_table.ts";
 import { SkyringClient } from "../../web/client/skyring_client.ts";
@@ -11,25 +12,33 @@ import { SkyringClient } from "../../web/client/skyring_client.ts";
 /** Runs `skyring WORDS` in `folder`. @returns its exit code, and both outputs as one text */
 export async function runVerb(
   words: readonly string[],
-  { url, token, folder, stop = new AbortController() }: {
+  { url, token, folder, stop = new AbortController(), verb: given, onText }: {
     readonly url: string;
     readonly token: string;
     readonly folder: string;
     /** Ends the command, as Ctrl-C does. */
     readonly stop?: AbortController;
+    /** Runs in place of the command that the words name. */
+    readonly verb?: Verb;
+    /** Receives the output as it is written. */
+    readonly onText?: (text: string) => void;
   },
 ): Promise<{ readonly code: number; readonly text: string }> {
   let text = "";
+  const write = (more: string) => {
+    text += more;
+    onText?.(more);
+  };
   try {
     const args = parseCliArguments(words, verbs);
-    const verb = verbs[args.verb];
+    const verb = given ?? verbs[args.verb];
     assert.ok(verb, `there is no verb ${args.verb}`);
     const { signal } = stop;
     const code = await verb.run({
       args,
       client: new SkyringClient(url, { token, signal, patienceMs: 30_000 }),
       addresses: { urls: [url], tokens: { [url]: token } },
-      terminal: terminalOf((more) => text += more, args.flags.has("json")),
+      terminal: terminalOf(write, args.flags.has("json")),
       userFolder: folder,
       signal,
       now: () => performance.now(),
@@ -37,7 +46,8 @@ export async function runVerb(
     return { code: code ?? 0, text };
   } catch (error) {
     const { exitCode, message } = failureOf(error);
-    return { code: exitCode, text: `${text}skyring: ${message}\n` };
+    write(`skyring: ${message}\n`);
+    return { code: exitCode, text };
   } finally {
     stop.abort();
   }

@@ -27,8 +27,7 @@ const firstSeed = Math.floor(Math.random() * 2 ** 30);
 
 Deno.test("new seeds of the sync simulator find nothing", async () => {
   for (let seed = firstSeed, end = performance.now() + runMs; performance.now() < end; seed++) {
-    const { violations } = await simulateSync(seed);
-    assert.deepEqual(violations, [], `deno task sim:sync --seed ${seed} --trace`);
+    assert.ifError((await simulateSync(seed)).violation);
   }
 });
 

@@ -1,108 +1,136 @@
-// A simulated computer. It runs the real sync engine on a disk in memory, with a real SQLite
-// database whose uncommitted changes a crash discards.
+// A simulated computer on a slow connection, which runs the real `sync` command.
 
-import type { Command } from "../../../server/command/command.ts";
-import { StateDatabase } from "../../../server/sync/state_database.ts";
-import { createSession, type SyncSession } from "../../../server/sync/sync_pass.ts";
-import type { RunResult } from "../../../server/sync/sync_rounds.ts";
-import { runSync } from "../../../server/sync/sync_run.ts";
-import { hasCode } from "../../../shared/base/errors.ts";
-import { createClient } from "./client.ts";
-import { Disk } from "./disk.ts";
-import { poolFolder, type World } from "./world.ts";
+import { relative } from "node:path";
+import type { Verb } from "../../../server/command/command.ts";
+import { runVerb } from "../../pool/local_verbs.ts";
+import { currentProcess, type Machine, type Process } from "../world/world.ts";
+import { type Ledger, poolFolder } from "./ledger.ts";
+import { onDisk, type Place } from "./user.ts";
 
-export class Computer implements Disposable {
-  readonly disk: Disk;
-  isSyncing = false;
-  /** The result of the last pass, if it finished. */
-  result: RunResult | undefined;
-  hasLostEvents = false;
-  readonly #world: World;
-  readonly #database = new StateDatabase(":memory:");
-  #process: { readonly command: Command; readonly session: SyncSession } | undefined;
+/** A folder cannot take a name if a share would then apply to other files, even deleted ones. */
+const takenName = /home\/(.+?): it was renamed .*(name is taken|only an admin can move)/;
 
-  constructor(world: World, name: string) {
-    this.#world = world;
-    this.#database.commit();
-    this.disk = new Disk(name, world.clock);
-    this.disk.onChange = (path) => {
-      if (path.includes("/.skyring-")) return;
-      if (world.fault("lost event", 0.2)) return void (this.hasLostEvents = true);
-      const scanner = this.#process?.session.scanner;
-      void world.clock.turn(name).then(() => scanner?.reportMoved(path.slice(name.length + 2)));
-    };
-  }
+interface Setup {
+  readonly name: string;
+  readonly root: string;
+  readonly url: string;
+  readonly token: string;
+  readonly verb: Verb;
+}
 
-  /** Starts a pass, unless one is running. */
-  sync({ scansAll = false } = {}): void {
-    if (this.isSyncing) return;
-    const [world, { owner }] = [this.#world, this.disk];
-    const { command, session } = this.#process ??= this.#start();
-    if (scansAll) session.scanner.invalidate();
-    this.hasLostEvents &&= !scansAll;
-    [this.isSyncing, this.result] = [true, undefined];
-    world.count("pass");
-    void world.clock.turn(owner).then(() => runSync(command, session)).then((result) => {
-      for (const { name, error } of result.failed) world.trace(`${owner} fails ${name}: ${error}`);
-      this.result = result;
-    }, (error) => {
-      world.trace(`${owner} fails: ${error}`);
-      if (!hasCode(error, "unreachable")) world.violate(`error: ${error.stack}`);
-    }).finally(() => this.isSyncing = false);
-  }
-
-  crash(): void {
-    const [{ clock, starts, trace }, { owner }] = [this.#world, this.disk];
-    trace(`${owner} crashes`);
-    clock.kill(owner);
-    starts.set(owner, (starts.get(owner) ?? 0) + 1);
-    this.#rollBack();
-    [this.#process, this.isSyncing] = [undefined, false];
-  }
-
+export class Computer {
+  readonly machine: Machine;
+  readonly place: Place;
   /**
-   * Simulates a power failure. Edits that were neither flushed nor uploaded are exempted from the
-   * data loss check, since sync could not have saved them.
+   * Called at each disk write, folder listing and request of sync, with a text such as
+   * "after fsync f", "list a/x" or "PUT /api/files/home/a/f".
    */
+  onEvent: ((event: string) => void) | undefined;
+  /** Makes the node reject the next cursor with which a pass reads the feed. */
+  isCursorExpired = false;
+  lostEventAt = -Infinity;
+  /** The local folders that sync has asked the user to rename. */
+  readonly takenNames = new Set<string>();
+  #process: Process | undefined;
+
+  constructor(readonly ledger: Ledger, readonly setup: Setup) {
+    const [{ world }, { name, root }] = [ledger, setup];
+    const { disk } = this.machine = world.addMachine(name);
+    Deno.mkdirSync(root);
+    this.place = onDisk(this.machine, root);
+    world.network.uplinks.set(this.machine, { megabits: 10, delayMs: world.prng.between(5, 50) });
+    disk.fsyncMs = world.prng.pick([1, 10, 50]) ?? 1;
+    disk.onWrite = ({ phase, what }) => this.#emit(`${phase} ${what}`);
+    disk.onList = (path) => this.#emit(`list ${relative(root, path)}`);
+    disk.losesEvent = () => {
+      const isLost = ledger.fault("lost event", 0.2);
+      if (isLost) this.lostEventAt = world.now;
+      return isLost;
+    };
+  }
+
+  get isRunning(): boolean {
+    return this.#process?.isAlive === true;
+  }
+
+  /** Runs `sync` in a new process. The promise never settles if that is killed. */
+  async sync(...flags: string[]): Promise<{ code: number; text: string }> {
+    const { ledger, setup: { name, root, ...login } } = this;
+    this.kill();
+    ledger.trace(`${name} starts sync ${flags}`);
+    const process = this.#process = this.machine.spawn();
+    process.fetch = (input, init) => this.#request(process, new URL(String(input)), init);
+    const onText = (text: string) => {
+      if (!process.isAlive || text === "") return;
+      ledger.trace(`${name} ${text.trimEnd()}`);
+      const taken = takenName.exec(text)?.[1];
+      if (taken !== undefined) this.takenNames.add(taken);
+      const isFailure = /trying again|internal error|is damaged/.test(text);
+      if (isFailure && !text.includes("Cannot reach")) ledger.violate(`error: ${text}`);
+    };
+    const words = ["sync", "--force", ...flags, root, poolFolder];
+    const result = await process.run(() => runVerb(words, { ...login, folder: root, onText }));
+    await process.sleep(0);
+    if (!flags.includes("--once")) ledger.violate(`error: sync has ended: ${result.text}`);
+    process.kill();
+    return result;
+  }
+
+  kill(): void {
+    if (this.isRunning) this.ledger.trace(`${this.setup.name} is killed`);
+    this.takenNames.clear();
+    this.#process?.kill();
+  }
+
+  /** Edits that were neither flushed nor uploaded may be lost, since sync could not save them. */
   cutPower(): void {
-    const { prng, pool, wanted, trace } = this.#world;
-    this.crash();
-    const before = new Set(this.disk.contents().values());
-    this.disk.cutPower(prng);
-    const stored = new Set([...pool.versions.values()].flat().map((cid) => pool.texts.get(cid)));
-    const lost = before.difference(new Set(this.disk.contents().values()));
-    trace(`${this.disk.owner} loses power, and with it: ${[...lost]}`);
-    for (const text of lost.difference(stored)) wanted.delete(text);
+    const { ledger, place } = this;
+    const before = new Set(place.contents().values());
+    this.machine.cutPower();
+    const after = place.contents();
+    const lost = before.difference(new Set(after.values()));
+    ledger.trace(`${place.owner} loses power, and keeps ${[...after].map((one) => one.join(" "))}`);
+    for (const text of lost.difference(ledger.stored)) ledger.wanted.delete(text);
   }
 
-  [Symbol.dispose](): void {
-    this.#database[Symbol.dispose]();
+  #emit(event: string): void {
+    if (currentProcess() !== this.#process || !this.isRunning) return;
+    this.ledger.world.root.run(() => this.onEvent?.(event));
   }
 
-  #rollBack(): void {
-    this.#database.run("ROLLBACK");
-    this.#database.run("BEGIN");
-  }
-
-  #start(): { readonly command: Command; readonly session: SyncSession } {
-    const [world, { owner }] = [this.#world, this.disk];
-    const say = (line: string) => {
-      world.count("step");
-      world.trace(`${owner} ${line}`);
+  async #request(process: Process, url: URL, init: RequestInit = {}): Promise<Response> {
+    const { ledger, setup: { name } } = this;
+    const event = `${init.method} ${decodeURIComponent(url.pathname)}`;
+    const travel = () => {
+      this.#emit(event);
+      process.assertAlive();
+      if (!ledger.fault("lost request", 0.02)) return;
+      ledger.trace(`${name} loses ${event}`);
+      throw new TypeError("fetch failed", { cause: new Error("connection reset") });
     };
-    const command = {
-      args: { flags: new Map([["force", ""]]), operands: [] },
-      client: createClient(world, owner),
-      terminal: { json: true, say, warn: say },
-      signal: new AbortController().signal,
-      now: () => world.clock.now,
-    } as unknown as Command;
-    const opened = { database: this.#database, [Symbol.dispose]: () => this.#rollBack() };
-    const session = {
-      ...createSession(command, { root: `/${owner}`, folder: poolFolder.slice(0, -1) }),
-      store: { open: () => opened, close: () => {} },
-      batchSize: world.prng.chance(0.25) ? 6 : 1_000,
+    const inspect = async (message: Response) => {
+      const bytes = await message.bytes();
+      const hasContent = /(secret|public) \d/.test(new TextDecoder().decode(bytes));
+      if (hasContent) ledger.violate(`transfer: ${name} needed ${event}`);
+      return bytes;
     };
-    return { command, session };
+    ledger.hotName = event.split(`/api/files/${poolFolder}`)[1] ?? ledger.hotName;
+    travel();
+    if (this.isCursorExpired && url.searchParams.get("wait") === "0") {
+      this.isCursorExpired = false;
+      ledger.trace(`${name} has an expired cursor`);
+      url.searchParams.set("cursor", "expired");
+    }
+    if (!ledger.allowsTransfers && init.body) {
+      init = { ...init, body: await inspect(new Response(init.body)) };
+    }
+    const own = process.fetch;
+    process.fetch = undefined;
+    const sent = fetch(url.href, init);
+    process.fetch = own;
+    const response = await sent;
+    travel();
+    if (!ledger.allowsTransfers) await inspect(response.clone());
+    return response;
   }
 }

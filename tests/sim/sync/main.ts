@@ -1,23 +1,25 @@
-// `deno task sim:sync [--seed N] [--runs N | --seconds N] [--mutant M] [--trace]`: runs the sync
-// simulator. Without --seed it starts at a random one. `--trace` prints every operation and fault.
+// `deno task sim:sync [--seed N] [--runs N | --seconds N] [--mutant M] [--scenario S] [--trace]`
+// Without --seed, it starts at a random one. `--trace` prints every operation and fault.
 // `--seconds` counts CPU time, so that a busy or suspended machine does not shorten a campaign.
 
 import process from "node:process";
 import { parseArgs } from "node:util";
-import { simulatorWith, syncMutants } from "./mutants.ts";
 import { simulateSync } from "./run.ts";
 
 const progressEveryMs = 60_000;
 const text = { type: "string" } as const;
 const { values } = parseArgs({
   args: Deno.args,
-  options: { seed: text, runs: text, seconds: text, mutant: text, trace: { type: "boolean" } },
+  options: {
+    seed: text,
+    runs: text,
+    seconds: text,
+    mutant: text,
+    scenario: text,
+    trace: { type: "boolean" },
+  },
 });
-const mutant = syncMutants[values.mutant ?? ""];
-if (values.mutant !== undefined && mutant === undefined) {
-  throw new Error(`Cannot inject ${values.mutant}: expected one of ${Object.keys(syncMutants)}`);
-}
-const simulate = mutant ? await simulatorWith(mutant) : simulateSync;
+const options = { ...values, print: values.trace ? console.log : undefined };
 const first = Number(values.seed ?? Math.floor(Math.random() * 2 ** 30));
 const runsMax = Number(values.runs ?? (values.seconds ? Infinity : values.seed ? 1 : 100));
 const secondsMax = Number(values.seconds ?? Infinity);
@@ -29,13 +31,10 @@ for (; runs < runsMax && cpuSeconds() < secondsMax; runs++) {
     reportedAt = performance.now();
     console.log(progress());
   }
-  const { violations, counts } = await simulate(
-    first + runs,
-    values.trace ? console.log : undefined,
-  );
+  const { violation, counts } = await simulateSync(first + runs, options);
   for (const [name, count] of Object.entries(counts)) totals[name] = (totals[name] ?? 0) + count;
-  if (violations.length === 0) continue;
-  console.log(`seed ${first + runs}, ${violations[0]}`);
+  if (violation === undefined) continue;
+  console.log(`seed ${first + runs}, ${violation}`);
   failures++;
 }
 const events = Object.entries(totals).map(([name, count]) => `${name} ${count}`).join(", ");

@@ -1,25 +1,31 @@
 // Bugs that are injected into a copy of the sync engine. The simulator must catch each of them.
 
+import type { Verb } from "../../../server/command/command.ts";
 import { loadBroken, type Patch } from "../broken_copy.ts";
-import type { simulateSync } from "./run.ts";
 
-/**
- * The injected bugs by name, each with the invariant that it violates and a seed that exposed it.
- */
-export const syncMutants: Readonly<Record<string, Patch & { invariant: string; seed: number }>> = {
+interface Mutant extends Patch {
+  readonly invariant: string;
+  /** The scenario in which it violates the invariant, whatever the seed. */
+  readonly scenario: string;
+}
+
+const smallBatches = { file: "sync_pass.ts", from: "batchSize: 1_500", to: "batchSize: 6" };
+const loaded = new Map<Patch, Verb>();
+
+export const syncMutants: Readonly<Record<string, Mutant>> = {
   "replace-unchecked": {
     file: "sync_steps.ts",
     from: "await requireContent(command, { path: sideOf(survey.here, name).path, content });",
     to: "",
     invariant: "loss",
-    seed: 35,
+    scenario: "edit-during-download",
   },
   "upload-unconditionally": {
     file: "sync_steps.ts",
     from: "encrypt: undefined, onlyIf,",
     to: "encrypt: undefined,",
     invariant: "loss",
-    seed: 125,
+    scenario: "edit-during-upload",
   },
   "skip-flush": {
     file: "sync_durability.ts",
@@ -27,47 +33,95 @@ export const syncMutants: Readonly<Record<string, Patch & { invariant: string; s
     to:
       "const flushNames = async () => {}, flushContents = flushNames;\nimport { flushesAtOnce } from",
     invariant: "loss",
-    seed: 5,
+    scenario: "power-failure-after-upload",
   },
   "ignore-pool-renames": {
     file: "pool_renames.ts",
     from: "to !== null && await applyRename",
     to: "next.isOwn && await applyRename",
     invariant: "audience",
-    seed: 47,
+    scenario: "swap-while-offline",
   },
   "no-second-look": {
     file: "local_scanner.ts",
     from: "const secondLooksMax = 8;",
     to: "const secondLooksMax = 0;",
     invariant: "share",
-    seed: 67,
+    scenario: "rename-during-scan",
   },
   "no-local-content": {
     file: "sync_steps.ts",
     from: "source: round.sources.pathFor(name),",
     to: "",
     invariant: "transfer",
-    seed: 8,
+    scenario: "copy-in-pool",
   },
   "forget-deletions": {
     file: "state_database.ts",
     from: "    if (this.#marksDirty) {",
     to: "    if (false) {",
     invariant: "convergence",
-    seed: 3,
+    scenario: "delete-old-file",
+  },
+  "flush-root-only": {
+    file: "sync_durability.ts",
+    from: "flushNames(pathsOf([...changed, ...removed], pathOf))",
+    to: "flushNames([pathOf('f')])",
+    invariant: "loss",
+    scenario: "power-failure-after-upload",
+  },
+  "upload-despite-rename": {
+    file: "remote_tree.ts",
+    from: "return { unlessRenamed: cursor };",
+    to: "return {};",
+    invariant: "audience",
+    scenario: "swap-during-upload",
+  },
+  "overlook-feed-gap": {
+    file: "remote_tree.ts",
+    from: "state.hasFeedGap ||= state.cursor === undefined;",
+    to: "",
+    invariant: "audience",
+    scenario: "swap-with-expired-cursor",
+  },
+  "withhold-nothing": {
+    file: "sync_rounds.ts",
+    from: "...holdUnsent(checked)",
+    to: "",
+    invariant: "ignored",
+    scenario: "pattern-removed",
+  },
+  "upload-before-patterns": {
+    file: "sync_rounds.ts",
+    from: "patterns.length > 0 ? patterns : open",
+    to: "open",
+    invariant: "ignored",
+    scenario: "pattern-added",
   },
 };
 
-/** Loads the simulator with one bug. @throws {Error} if its patch no longer fits */
-export async function simulatorWith(patch: Patch): Promise<typeof simulateSync> {
-  const patched = "server/sync";
-  const [run] = await loadBroken({
-    name: "sync",
-    folders: [patched, "tests/sim/sync"],
-    patched,
-    patches: [patch],
-    files: ["tests/sim/sync/run.ts"],
-  });
-  return (run as typeof import("./run.ts")).simulateSync;
+/** Loads the `sync` command with one bug. @throws {Error} if its patch no longer fits */
+export function syncMutant(name: string): Promise<Verb> {
+  const patch = syncMutants[name];
+  if (!patch) throw new Error(`Cannot inject ${name}: expected one of ${Object.keys(syncMutants)}`);
+  return syncWith(patch);
+}
+
+/** Loads a correct `sync` command that needs several batches even for a few files. */
+export function syncInSmallBatches(): Promise<Verb> {
+  return syncWith(smallBatches);
+}
+
+async function syncWith(patch: Patch): Promise<Verb> {
+  if (!loaded.has(patch)) {
+    const [module] = await loadBroken({
+      name: "sync",
+      folders: ["server/sync"],
+      patched: "server/sync",
+      patches: [patch],
+      files: ["server/apps/cli/verbs/sync_verb.ts"],
+    });
+    loaded.set(patch, (module as { syncVerb: Verb }).syncVerb);
+  }
+  return loaded.get(patch) as Verb;
 }

@@ -1,142 +1,134 @@
-// One run of the sync simulator. Users and faults act between any two disk or pool operations of
-// several syncing computers. After each phase, the computers settle and these invariants must hold:
-//
-//   convergence   all disks and the pool have the same files, and a further pass does nothing
-//   loss          every text that no user has discarded still exists
-//   audience      no secret was ever readable through the share (world.ts)
-//   share         the share is still on the folder that it was given to
-//   sole writer   if only one user made changes, the result is exactly that user's files
-//   transfer      if that user only renamed and copied, no content was transferred
+// One run of `sync` in the whole-node simulator. Users and faults act at random times, and at the
+// disk writes and requests of sync. office.ts lists the invariants.
 
-import { isFolder } from "../../../shared/sync/sides.ts";
-import { Computer } from "./computer.ts";
-import { Disk, mountDisks } from "./disk.ts";
-import { act, allActs, inPool, onDisk, type Place, renameActs, sharedAnchor } from "./user.ts";
-import { poolFolder, World } from "./world.ts";
+import { syncVerb } from "../../../server/apps/cli/verbs/sync_verb.ts";
+import type { Verb } from "../../../server/command/command.ts";
+import { simulate } from "../world/simulate.ts";
+import type { Computer } from "./computer.ts";
+import { allFaults, type Fault, Ledger } from "./ledger.ts";
+import { syncInSmallBatches, syncMutant } from "./mutants.ts";
+import { differenceOf, type Office, openOffice, settle } from "./office.ts";
+import { playScenario } from "./scenarios.ts";
+import { act, allActs, onDisk, type Place, renameActs } from "./user.ts";
+
+interface Options {
+  /** The name of a bug to inject. */
+  readonly mutant?: string | undefined;
+  /** The name of a scenario to play instead of random actions. */
+  readonly scenario?: string | undefined;
+  readonly print?: ((line: string) => void) | undefined;
+}
+
+interface Outcome {
+  /** The violated invariant, with details and a command that repeats the run. */
+  readonly violation: string | undefined;
+  readonly counts: Readonly<Record<string, number>>;
+  /** A checksum of everything that happened. */
+  readonly trace: number;
+}
 
 interface Phase {
-  readonly computers: readonly Computer[];
-  readonly users: readonly Place[];
+  /** The only user who acts. By default, all do. */
+  readonly writer?: Place;
   readonly acts: Parameters<typeof act>[2];
-  readonly faults: readonly string[];
+  readonly faults: readonly Fault[];
 }
 
-const allFaults = ["lost event", "lost request", "crash", "power failure", "expired cursor"];
-const settlePassesMax = 12;
+/** Runs one seed. Runs must not overlap. */
+export async function simulateSync(seed: number, options: Options = {}): Promise<Outcome> {
+  const { mutant, scenario, print } = options;
+  const verbs = mutant
+    ? [await syncMutant(mutant)]
+    : [syncVerb, syncVerb, syncVerb, await syncInSmallBatches()];
+  const command = `deno task sim:sync --seed ${seed} --trace` +
+    (mutant ? ` --mutant ${mutant}` : "") + (scenario ? ` --scenario ${scenario}` : "");
+  return await simulate(seed, async (world) => {
+    const ledger = new Ledger(world, print);
+    const length = scenario ? 1 : world.prng.chance(0.3) ? 3 : 2;
+    const run = openOffice(ledger, Array.from({ length }, () => world.prng.pick(verbs) as Verb))
+      .then((office) => scenario ? playScenario(office, scenario) : playPhases(office));
+    const text = await Promise.race([ledger.violation.promise, run]);
+    const violation = text ? `${text}\n  repeat with: ${command}` : undefined;
+    return { violation, counts: ledger.counts, trace: world.trace };
+  }).catch((cause) => {
+    throw new Error(`Cannot finish the run; repeat with: ${command}`, { cause });
+  });
+}
 
-/** Runs one seed. It replaces Deno's file functions meanwhile, so runs must not overlap. */
-export async function simulateSync(
-  seed: number,
-  trace?: (line: string) => void,
-): Promise<Pick<World, "violations" | "counts">> {
-  const world = new World(seed, trace);
-  const { prng, pool } = world;
-  using cleanup = new DisposableStack();
-  const computers = ["A", "B", "C"].slice(0, prng.chance(0.3) ? 3 : 2)
-    .map((name) => cleanup.use(new Computer(world, `sim${name}`)));
-  cleanup.use(mountDisks(computers.map(({ disk }) => disk), world.clock));
-  const users = [...computers.map(({ disk }) => onDisk(disk)), inPool(world)];
-  pool.shares.add(`${poolFolder}a/`);
-  for (
-    const name of [`a/${sharedAnchor}`, "a/x/f", "b/anchor-1", "b/x/f", "b/x/y/g", "c/anchor-2"]
-  ) {
-    pool.put(poolFolder + name, world.newText(!name.startsWith("a/")));
-  }
-  await settle(world, computers);
-  for (let phase = 0; phase < 2 && world.violations.length === 0; phase++) {
+async function playPhases(office: Office): Promise<void> {
+  const { ledger, ledger: { world: { prng } }, computers, colleague } = office;
+  for (let phase = 0; phase < 2; phase++) {
     const kind = prng.pick(["all users", "all users", "sole writer", "renames"]);
-    world.trace(`PHASE ${kind}`);
-    const faults = allFaults.filter(() => prng.chance(0.5));
+    ledger.trace(`PHASE ${kind}`);
+    const faults = allFaults.filter((one) => prng.chance(one === "lost event" ? 0.25 : 0.5));
     if (kind === "all users") {
-      await play(world, { computers, users, acts: allActs, faults });
+      await play(office, { acts: allActs, faults });
       continue;
     }
-    const writer = mirrored(world, users[0] as Place);
-    world.allowsTransfers = kind !== "renames";
+    const writer = mirrored(ledger, (computers[0] as Computer).place);
+    ledger.allowsTransfers = kind !== "renames";
     const acts = kind === "renames" ? renameActs : allActs;
-    const lostEvents = faults.filter((one) => one === "lost event");
-    await play(world, { computers, users: [writer], acts, faults: lostEvents });
-    world.allowsTransfers = true;
-    requireSameFiles(world, { invariant: "sole writer", place: writer });
+    await play(office, { writer, acts, faults: faults.filter((one) => one === "lost event") });
+    ledger.allowsTransfers = true;
+    const difference = differenceOf(writer, await colleague.contents());
+    if (difference !== "") ledger.violate(`sole writer: ${difference}`);
   }
-  return world;
 }
 
-async function play(world: World, { computers, users, acts, faults }: Phase): Promise<void> {
-  const { prng, clock, pool } = world;
-  const busyness = prng.pick([0.01, 0.04, 0.15]) ?? 0;
-  let actsLeft = 2 + prng.int(18);
+async function play(office: Office, { writer, acts, faults }: Phase): Promise<void> {
+  const { ledger, ledger: { world: { prng, root } }, computers, colleague } = office;
+  const users = writer ? [writer] : [...computers.map(({ place }) => place), "colleague" as const];
+  const busyness = prng.pick([0.005, 0.02, 0.06]) ?? 0;
   const offline = prng.chance(0.4) ? prng.pick(computers) : undefined;
-  const maybeAct = (user: Place | undefined) => {
-    // One simulated user edits the pool directly. Skip that user's actions while a folder is being
-    // renamed, because the user could not tell which folder is shared and might put a secret in it.
-    if (!user || user.owner === "pool" && pool.jobs.size > 0 || actsLeft-- <= 0) return;
-    act(world, user, acts);
+  let actsLeft = 2 + prng.int(18);
+  let colleagueIsDone = Promise.resolve();
+  const maybeAct = (user = prng.pick(users), choices = acts) => {
+    if (user === undefined || actsLeft-- <= 0) return;
+    const perform = (place: Place) => act(ledger, place, choices);
+    if (user !== "colleague") perform(user);
+    else colleagueIsDone = colleagueIsDone.then(() => colleague.change(perform));
   };
-  world.faults = faults;
-  for (const { disk } of computers) {
-    const user = users.find(({ owner }) => owner === disk.owner);
-    disk.onList = () => prng.chance(0.04) && maybeAct(user);
+  const maybeFail = (computer: Computer, probability: number) => {
+    if (ledger.fault("kill", probability)) computer.kill();
+    if (ledger.fault("power failure", probability)) computer.cutPower();
+    if (ledger.fault("expired cursor", probability)) computer.isCursorExpired = true;
+  };
+  ledger.faults = faults;
+  for (const computer of computers) {
+    const own = writer ?? computer.place;
+    computer.onEvent = (event) => {
+      if (!event.startsWith("list")) {
+        // No program can guard against an edit between its last check and the next system call.
+        if (prng.chance(busyness)) root.after(0, maybeAct);
+        maybeFail(computer, 0.008);
+      } else if (own.owner === computer.place.owner && prng.chance(0.02)) {
+        // A file that appears during the last scan before its pattern changes cannot be withheld.
+        maybeAct(own, acts.filter((one) => one !== "ignore"));
+      }
+    };
   }
-  for (let stepsLeft = 150; actsLeft > 0 || stepsLeft-- > 0; await clock.step()) {
+  for (let turnsLeft = 10; actsLeft > 0 || turnsLeft-- > 0;) {
     const computer = prng.pick(computers) as Computer;
-    if (prng.chance(busyness)) maybeAct(prng.pick(users));
-    if (computer !== offline && prng.chance(0.03)) computer.sync({ scansAll: prng.chance(0.15) });
-    if (prng.chance(0.005)) clock.now += 4_000;
-    if (world.fault("crash", 0.005)) computer.crash();
-    if (world.fault("power failure", 0.005)) computer.cutPower();
-    if (world.fault("expired cursor", 0.003)) world.trace(`cursors expire (${++pool.epoch})`);
+    if (prng.chance(0.3)) maybeAct();
+    maybeFail(computer, 0.05);
+    if (computer !== offline && !computer.isRunning) {
+      void computer.sync(...prng.chance(0.4) ? ["--once"] : []);
+    }
+    await root.sleep(prng.between(0, 1_000));
   }
-  world.faults = [];
-  await settle(world, computers);
-  const texts = new Set(inPool(world).contents().values());
-  for (const text of world.wanted.difference(texts)) world.violate(`loss: ${text} is gone`);
-  if (![...pool.shares].every((share) => pool.files.has(share + sharedAnchor))) {
-    world.violate(`share: it was left on ${[...pool.shares]}`);
-  }
+  await colleagueIsDone;
+  await settle(office, writer);
 }
 
-/**
- * Runs sync passes on all computers until nothing changes. A computer rescans its whole disk only
- * if its file watcher has lost events.
- */
-async function settle(world: World, computers: readonly Computer[]): Promise<void> {
-  const { clock, counts } = world;
-  while (await clock.step());
-  world.trace("SETTLING");
-  for (let pass = 0, quiet = 0; quiet < computers.length; pass++) {
-    if (pass > settlePassesMax * computers.length) return world.violate("convergence: no rest");
-    const [computer, steps] = [computers[pass % computers.length] as Computer, counts["step"]];
-    clock.now += 600_000;
-    computer.sync({ scansAll: computer.hasLostEvents });
-    while (await clock.step());
-    const { failed = [], awaitsRename = true } = computer.result ?? {};
-    quiet = counts["step"] === steps && failed.length === 0 && !awaitsRename ? quiet + 1 : 0;
-    // If sync reports that a folder's name is taken, rename the local folder as a user would.
-    const taken = failed.find(({ error }) => /name is taken/.test(String(error)));
-    const name = taken?.name.slice(poolFolder.length);
-    if (!name || !computer.disk.contents().has(`${name}/`)) continue;
-    world.trace(`USER ${computer.disk.owner}: renames ${name}, whose name is taken`);
-    onDisk(computer.disk).rename([name, `${name}-${clock.now % 1_000_000}`]);
-    while (await clock.step());
-  }
-  for (const { disk } of computers) {
-    requireSameFiles(world, { invariant: "convergence", place: onDisk(disk) });
-  }
-}
-
-/**
- * Wraps `place` so that each user operation is also applied to a reference disk that sync never
- * touches. The reference disk then has the files that are expected after syncing.
- */
-function mirrored(world: World, place: Place): Place {
-  const copy = onDisk(new Disk("copy", world.clock));
+/** Repeats a user's operations in a folder that sync never touches, to get the expected files. */
+function mirrored(ledger: Ledger, place: Place): Place {
+  const copy = onDisk(ledger.world.root.machine, Deno.makeTempDirSync());
   for (const [name, text] of place.contents()) copy.write(name, text);
   const both = (change: (one: Place) => void) => {
     try {
       [copy, place].forEach(change);
-    } catch {
-      world.violate("sole writer: sync has changed the user's folders");
+    } catch (error) {
+      ledger.violate(`sole writer: sync has changed the user's folders: ${error}`);
     }
   };
   return {
@@ -146,18 +138,4 @@ function mirrored(world: World, place: Place): Place {
     remove: (name) => both((one) => one.remove(name)),
     rename: (...pairs) => both((one) => one.rename(...pairs)),
   };
-}
-
-function requireSameFiles(
-  world: World,
-  { invariant, place }: { invariant: string; place: Place },
-): void {
-  const linesOf = (one: Place) =>
-    new Set([...one.contents()].filter(([name]) => !isFolder(name)).map((pair) => pair.join("=")));
-  const [local, remote] = [linesOf(place), linesOf(inPool(world))];
-  if (local.symmetricDifference(remote).size === 0) return;
-  world.violate(
-    `${invariant}: only ${place.owner} has [${[...local.difference(remote)]}], only the pool ` +
-      `[${[...remote.difference(local)]}]`,
-  );
 }

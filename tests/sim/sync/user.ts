@@ -2,10 +2,10 @@
 // that shows whether it is the shared one. Users never touch anchors, and never knowingly put a
 // secret into the shared folder, so any secret that arrives there was misplaced by sync.
 
-import { isRefusal } from "../../../shared/base/errors.ts";
-import { bare, foldersAround, isFolder, parentFolder } from "../../../shared/sync/sides.ts";
-import type { Disk } from "./disk.ts";
-import { poolFolder, type World } from "./world.ts";
+import { bare, isFolder, parentFolder } from "../../../shared/sync/sides.ts";
+import { real } from "../world/inodes.ts";
+import type { Machine } from "../world/world.ts";
+import { bytesOf, type Ledger, textOf } from "./ledger.ts";
 
 /** The files that one user sees, and the operations on them. Names are relative. */
 export interface Place {
@@ -17,6 +17,7 @@ export interface Place {
   rename(...pairs: readonly (readonly [string, string])[]): void;
 }
 
+export const [ignoreFile, pattern] = [".skyringignore", "*.env"];
 export const sharedAnchor = "anchor-shared";
 /** The user actions that sync should replicate without transferring file content. */
 export const renameActs = [
@@ -41,72 +42,59 @@ export const allActs = [
   "delete",
   "delete folder",
   "make folder",
+  "ignore",
+  "ignore",
+  "ignore",
 ] as const;
 
-export function onDisk(disk: Disk): Place {
-  const path = (name: string) => bare(`/${disk.owner}/${name}`);
-  const makeParent = (name: string) =>
-    disk.mkdirSync(path(parentFolder(name)), { recursive: true });
-  return {
-    owner: disk.owner,
-    contents: () => disk.contents(),
-    write(name, text) {
-      makeParent(`${name}.`);
-      if (!isFolder(name)) disk.writeTextFileSync(path(name), text);
-    },
-    remove: (name) => disk.removeSync(path(name), { recursive: true }),
-    rename(...pairs) {
-      for (const [from, to] of pairs) {
-        makeParent(to);
-        disk.renameSync(path(from), path(to));
-      }
-    },
-  };
+export function isIgnored(name: string): boolean {
+  return name.includes(".env");
 }
 
-export function inPool({ pool }: World): Place {
+/** The files below `root`. Like most programs, the user's never flush what they write. */
+export function onDisk(machine: Machine, root: string): Place {
+  let process = machine.spawn();
+  const run = (action: () => void) =>
+    (process = process.isAlive ? process : machine.spawn()).run(action);
+  const path = (name: string) => bare(`${root}/${name}`);
+  const makeParent = (name: string) =>
+    Deno.mkdirSync(path(parentFolder(name)), { recursive: true });
+  const walk = (folder: string): [string, string][] =>
+    [...real.readDirSync(path(folder))].flatMap(({ name: child, isDirectory }) => {
+      const name = folder + child;
+      if (child.startsWith(".skyring-")) return [];
+      if (isDirectory) return [[`${name}/`, ""], ...walk(`${name}/`)];
+      return [[name, textOf(real.readFileSync(path(name)))]];
+    });
   return {
-    owner: "pool",
-    contents() {
-      const names = pool.namesIn("").map((name) => name.slice(poolFolder.length));
-      const folders = [...foldersAround(names)].map((name) => [name, ""] as const);
-      return new Map([
-        ...folders,
-        ...names.map((name) => [name, pool.textOf(poolFolder + name)] as const),
-      ]);
-    },
-    write: (name, text) => void pool.put(poolFolder + name, text),
-    remove(name) {
-      const whole = poolFolder + name;
-      for (const one of isFolder(name) ? pool.namesIn(whole) : [whole]) pool.delete(one);
-    },
-    async rename(...pairs) {
-      try {
-        for (
-          const [from = "", to = ""] of pairs.map((pair) => pair.map((one) => poolFolder + one))
-        ) {
-          if (isFolder(from)) await pool.move({ from, to });
-          else {
-            pool.link(to, pool.get(from).cid, { ...pool.get(from), formerly: from });
-            pool.delete(from);
-          }
+    owner: machine.name,
+    contents: () => new Map(walk("").sort()),
+    write: (name, text) =>
+      run(() => {
+        makeParent(`${name}.`);
+        if (!isFolder(name)) Deno.writeFileSync(path(name), bytesOf(text));
+      }),
+    remove: (name) => run(() => Deno.removeSync(path(name), { recursive: true })),
+    rename: (...pairs) =>
+      run(() => {
+        for (const [from, to] of pairs) {
+          makeParent(to);
+          Deno.renameSync(path(from), path(to));
         }
-      } catch (error) {
-        if (!isRefusal(error)) throw error;
-      }
-    },
+      }),
   };
 }
 
 /** Performs a random user action from `acts`, unless the current files make it impossible. */
-export function act(world: World, given: Place, acts: readonly typeof allActs[number][]): void {
+export function act(ledger: Ledger, given: Place, acts: readonly typeof allActs[number][]): void {
+  const { prng } = ledger.world;
   const pick = (items: readonly string[]) => {
-    const hot = items.filter((name) => world.hotName.startsWith(name));
-    return world.prng.pick(hot.length > 0 && world.prng.chance(0.5) ? hot : items) ?? "";
+    const hot = items.filter((name) => ledger.hotName.startsWith(name));
+    return prng.pick(hot.length > 0 && prng.chance(0.5) ? hot : items) ?? "";
   };
   const contents = given.contents();
-  const place = recording(world, { place: given, contents });
-  const names = [...contents.keys()].sort();
+  const place = recording(ledger, given);
+  const names = [...contents.keys()].filter((name) => !isIgnored(name)).sort();
   const topOf = (name: string) => name.slice(0, name.indexOf("/") + 1);
   const anchors = names.filter((name) => name.includes("anchor"));
   const tops = anchors.map(topOf);
@@ -119,11 +107,12 @@ export function act(world: World, given: Place, acts: readonly typeof allActs[nu
   const canMove = (from: string, to: string) =>
     from !== "" && !contents.has(to) && !to.startsWith(from) && (isPrivate(to) || !isPrivate(from));
   const inside = names.filter((name) => name.startsWith(folder));
-  const newText = (name: string) => world.newText(isPrivate(name));
-  const spare = `t${world.clock.now % 1_000_000}-${world.counts["user operation"] ?? 0}`;
+  const newText = (name: string) =>
+    ledger.newText(isPrivate(name) ? "secret" : "public", { isLarge: prng.chance(0.12) });
+  const spare = `t${ledger.counts["user operation"] ?? 0}`;
   const [top, otherTop, newTop] = [
     pick(tops),
-    world.prng.pick(tops) ?? "",
+    prng.pick(tops) ?? "",
     pick(["a/", "b/", "c/", "d/", "e/"]),
   ];
   const [above, between] = [parentFolder(folder), `${topOf(folder)}${spare}/`];
@@ -149,36 +138,43 @@ export function act(world: World, given: Place, acts: readonly typeof allActs[nu
       if (!folder || tops.includes(above)) return;
       place.rename([folder, between], [above, `${topOf(folder)}old-${spare}/`], [between, above]);
     },
+    "ignore": () => {
+      const isActive = contents.get(ignoreFile) === pattern;
+      if (given.owner !== "pool") {
+        if (isActive) place.write(`${parent}${spare}.env`, ledger.newText("ignored"));
+      } else if (isActive && prng.chance(0.5)) place.remove(ignoreFile);
+      else place.write(ignoreFile, isActive ? "*.other" : pattern);
+    },
     "copy": () => {
       for (const name of canMove(folder, newFolder) ? inside : []) {
         place.write(newFolder + name.slice(folder.length), contents.get(name) ?? "");
       }
     },
   };
-  if (parent !== "") perform[world.prng.pick(acts) ?? "create"]();
+  if (parent !== "") perform[prng.pick(acts) ?? "create"]();
 }
 
 /**
  * Wraps a user's file operations to log each one. Contents that the user overwrites or deletes are
  * excluded from the data loss check.
  */
-function recording(
-  world: World,
-  { place, contents }: { readonly place: Place; readonly contents: ReadonlyMap<string, string> },
-): Omit<Place, "owner" | "contents"> {
+export function recording(ledger: Ledger, place: Place): Omit<Place, "owner" | "contents"> {
   const note = (line: string, discarded: readonly string[]) => {
-    world.count("user operation");
-    world.trace(`USER ${place.owner}: ${line}`);
-    for (const name of discarded) world.wanted.delete(contents.get(name) ?? "");
+    ledger.count("user operation");
+    ledger.trace(`USER ${place.owner}: ${line}`);
+    const contents = place.contents();
+    for (const name of discarded) ledger.wanted.delete(contents.get(name) ?? "");
   };
   return {
     write(name, text) {
       note(`write ${name} ${text}`, [name]);
-      world.hotName = name;
+      ledger.hotName = name;
       place.write(name, text);
     },
     remove(name) {
-      const inside = [...contents.keys()].filter((one) => isFolder(name) && one.startsWith(name));
+      const inside = [...place.contents().keys()].filter((one) =>
+        isFolder(name) && one.startsWith(name)
+      );
       note(`rm ${name}`, [name, ...inside]);
       place.remove(name);
     },

@@ -35,6 +35,10 @@ export class Disk {
   isFull = false;
   /** Called before and after each write, commit and fsync. It may kill the process. */
   onWrite: ((point: WritePoint) => void) | undefined;
+  /** Called before a directory is listed, so that a test can change files during a scan. */
+  onList: ((path: string) => void) | undefined;
+  /** Decides whether a file watcher misses an event. */
+  losesEvent: (() => boolean) | undefined;
   /** If false, every change is durable at once. */
   canLosePower = false;
   #unflushed: Change[] = [];

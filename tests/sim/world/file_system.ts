@@ -93,7 +93,8 @@ class FileSystem {
     return this.#inodes.infoOf(String(path), real.lstatSync(path));
   }
 
-  readDir(_: Process, path: string): IteratorObject<Deno.DirEntry> {
+  readDir({ machine }: Process, path: string): IteratorObject<Deno.DirEntry> {
+    machine.disk.onList?.(path);
     return [...real.readDirSync(path)].sort((one, other) => one.name < other.name ? -1 : 1)
       .values();
   }
@@ -167,6 +168,7 @@ class FileSystem {
 
   link(process: Process, from: string, to: string): void {
     this.#create(process, to, () => real.linkSync(from, to));
+    this.#inodes.of(to).ctime = new Date();
   }
 
   symlink(process: Process, target: string, path: string): void {
@@ -184,7 +186,11 @@ class FileSystem {
     this.#change(process, { kind: "remove", paths: [path] }, () => {
       const saved = join(this.#removed, `${this.#removals++}`);
       real.renameSync(path, saved);
-      return { undo: () => real.renameSync(saved, path), release: () => removeAll(saved) };
+      const release = () => {
+        if (info.isDirectory && realInfo(saved)) this.#inodes.free(this.#inodes.of(path, info));
+        removeAll(saved);
+      };
+      return { undo: () => real.renameSync(saved, path), release };
     });
   }
 
@@ -221,7 +227,7 @@ class FileSystem {
       );
     let stream: ReadableStreamDefaultController<Deno.FsEvent>;
     const watcher = ({ kind, paths }: Deno.FsEvent) => {
-      if (!paths.some(isWatched)) return;
+      if (!paths.some(isWatched) || process.machine.disk.losesEvent?.()) return;
       const event = { kind, paths: paths.filter(isWatched) };
       process.after(1, () => this.#watchers.has(watcher) && stream.enqueue(event));
     };

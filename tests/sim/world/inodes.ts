@@ -19,6 +19,7 @@ export interface Inode {
 /** The simulated identity and times of the files in one world. */
 export class Inodes {
   readonly #known = new Map<string, Inode>();
+  readonly #freeNumbers: number[] = [];
   #created = 0;
 
   constructor(readonly world: World) {}
@@ -30,12 +31,19 @@ export class Inodes {
 
   /** Registers a new file, for which the kernel may have reused a number. */
   create(path: string): Inode {
-    return this.#add(real.lstatSync(path), ++this.#created);
+    return this.#add(real.lstatSync(path), this.#freeNumbers.pop() ?? ++this.#created);
+  }
+
+  /** Gives a deleted inode's number to the next new file, as ext4 does. */
+  free({ ino }: Inode): void {
+    this.#freeNumbers.push(ino);
   }
 
   infoOf(path: string, info: Deno.FileInfo): Deno.FileInfo {
     const inode = this.of(path, info);
-    return { ...info, ...inode, atime: inode.mtime, dev: 1 };
+    // Deno reports this time in whole seconds.
+    const ctime = new Date(inode.ctime.getTime() - inode.ctime.getMilliseconds());
+    return { ...info, ...inode, ctime, atime: inode.mtime, dev: 1 };
   }
 
   /**
@@ -51,7 +59,7 @@ export class Inodes {
       if (isAt(path, lock)) removeAll(path);
       lock.close();
       this.#known.clear();
-      this.#created = 0;
+      this.#created = this.#freeNumbers.length = 0;
     });
     return path;
   }

@@ -1,0 +1,79 @@
+// The facts from which a run's invariants are checked. Every text is written only once, so a text
+// identifies one edit wherever it ends up.
+
+import { Buffer } from "node:buffer";
+import type { World } from "../world/world.ts";
+
+/** The pool folder that all computers sync. */
+export const poolFolder = "home/";
+export const allFaults = [
+  "lost event",
+  "lost request",
+  "kill",
+  "power failure",
+  "expired cursor",
+] as const;
+export type Fault = typeof allFaults[number];
+
+/** Such a file takes over two seconds at 10 Mbit/s. */
+const largeBytes = 3_000_000;
+
+export class Ledger {
+  readonly counts: Record<string, number> = {};
+  /** The texts that no user has overwritten or deleted, which sync must not lose. */
+  readonly wanted = new Set<string>();
+  /** The texts that have ever been in the pool. */
+  readonly stored = new Set<string>();
+  /** Resolves with the first violation, which ends the run. */
+  readonly violation = Promise.withResolvers<string>();
+  /** The kinds of faults that can happen now. */
+  faults: readonly Fault[] = [];
+  allowsTransfers = true;
+  /** The path last touched by a user or a transfer. Users favor it, to provoke races. */
+  hotName = "";
+  /** The virtual time of the last line in the trace. */
+  activeAt = 0;
+  #texts = 0;
+
+  constructor(readonly world: World, readonly print?: (line: string) => void) {}
+
+  trace(line: string): void {
+    this.activeAt = this.world.now;
+    this.world.note(line);
+    this.print?.(`${(this.world.now / 1_000).toFixed(3)} ${line}`);
+  }
+
+  count(event: string): void {
+    this.counts[event] = (this.counts[event] ?? 0) + 1;
+  }
+
+  violate(text: string): void {
+    this.violation.resolve(text);
+  }
+
+  /** Decides whether a fault of this kind happens now. */
+  fault(kind: Fault, probability: number): boolean {
+    const happens = this.faults.includes(kind) && this.world.prng.chance(probability);
+    if (happens) this.count(kind);
+    return happens;
+  }
+
+  /** A secret text must not reach the share, and an ignored one must not reach the pool. */
+  newText(kind: "public" | "secret" | "ignored", { isLarge = false } = {}): string {
+    const text = `${kind} ${++this.#texts}${isLarge ? " large" : ""}`;
+    this.count(`${isLarge ? "large" : kind} file`);
+    this.wanted.add(text);
+    return text;
+  }
+}
+
+/** The content of a file with this text. */
+export function bytesOf(text: string): Uint8Array {
+  return text.endsWith("large") ? Buffer.alloc(largeBytes, `${text}\n`) : Buffer.from(text);
+}
+
+/** The inverse of bytesOf(). Damaged content gives a text that nobody wrote. */
+export function textOf(bytes: Uint8Array): string {
+  const [text = ""] = new TextDecoder().decode(bytes.subarray(0, 100)).split("\n");
+  return Buffer.compare(bytesOf(text), bytes) === 0 ? text : `${text}, torn at ${bytes.length}`;
+}

@@ -1,0 +1,132 @@
+// A node, the computers that sync with it, a colleague who works in the pool, and a guest who can
+// read one shared folder. These invariants must hold:
+//
+//   convergence   all disks and the pool get the same files, and a further pass does nothing
+//   loss          every text that no user has discarded still exists
+//   audience      the guest can never read a secret
+//   ignored       a file that was ignored when it was written never reaches the pool
+//   share         the share is still on the folder that it was given to
+//   error         sync keeps running, and reports no internal error (computer.ts)
+//   transfer      renames and copies by a single user transfer no content (computer.ts)
+//   sole writer   if only one user made changes, the result is exactly that user's files (run.ts)
+
+import { join } from "node:path";
+import type { Verb } from "../../../server/command/command.ts";
+import { isFolder } from "../../../shared/sync/sides.ts";
+import { SkyringClient } from "../../../web/client/skyring_client.ts";
+import { LocalPool } from "../../pool/local_pool.ts";
+import { testToken } from "../../http/token_fetch.ts";
+import { Computer } from "./computer.ts";
+import { type Ledger, poolFolder } from "./ledger.ts";
+import { PoolUser } from "./pool_user.ts";
+import { ignoreFile, isIgnored, pattern, type Place, sharedAnchor } from "./user.ts";
+
+export interface Office {
+  readonly ledger: Ledger;
+  readonly computers: readonly Computer[];
+  readonly colleague: PoolUser;
+}
+
+const names = [`a/${sharedAnchor}`, "a/x/f", "b/anchor-1", "b/x/f", "b/x/y/g", "c/anchor-2"];
+/** Longer than sync waits before it repeats a failed pass. */
+const quietMs = 8_000;
+/** A small folder is scanned every minute. */
+const rescanMs = 70_000;
+const settleMsMax = 300_000;
+
+/** Starts a node, and syncs its first files to one computer for each of `verbs`. */
+export async function openOffice(ledger: Ledger, verbs: readonly Verb[]): Promise<Office> {
+  const pool = await LocalPool.start({ nodes: 1 });
+  const { url } = pool.node(0);
+  const headers = { "content-type": "application/json" };
+  const post = (path: string, body: object) =>
+    pool.node(0).json(path, { method: "POST", headers, body: JSON.stringify(body) });
+  const addUser = async (name: string, grant: object): Promise<string> => {
+    await post("/api/users", { name, grants: [grant] });
+    return (await post(`/api/users/${name}/keys`, { label: name })).secret;
+  };
+  const userWith = (token: string) => new PoolUser(ledger, new SkyringClient(url, { token }));
+  const colleague = userWith(testToken);
+  await colleague.change(({ write }) => {
+    for (const name of names) write(name, ledger.newText(name < "b" ? "public" : "secret"));
+    write(ignoreFile, pattern);
+  });
+  void colleague.watch((text, name) => {
+    ledger.stored.add(text);
+    if (text.startsWith("ignored")) ledger.violate(`ignored: ${text} was uploaded as ${name}`);
+  });
+  const guest = userWith(await addUser("guest", { folder: `${poolFolder}a`, access: "read" }));
+  void guest.watch((text, name) => {
+    if (text.startsWith("secret")) ledger.violate(`audience: ${text} is readable as ${name}`);
+  });
+  const token = await addUser("owner", { folder: poolFolder.slice(0, -1), access: "write" });
+  const computers = verbs.map((verb, at) => {
+    const name = "ABC".charAt(at);
+    return new Computer(ledger, { name, root: join(pool.folder, name), url, token, verb });
+  });
+  await Promise.all(computers.map((computer) => computer.sync("--once")));
+  return { ledger, computers, colleague };
+}
+
+/** Lets sync run without faults until all agree, stops it, and checks the invariants. */
+export async function settle(office: Office, writer?: Place): Promise<void> {
+  const { ledger, computers, colleague } = office;
+  ledger.trace("SETTLING");
+  ledger.faults = [];
+  await converge(office, writer);
+  for (const computer of computers) computer.kill();
+  const contents = await colleague.contents();
+  const local = computers.flatMap(({ place }) => [...place.contents()])
+    .filter(([name]) => isIgnored(name));
+  const texts = new Set([...contents, ...local].map(([, text]) => text));
+  for (const text of ledger.wanted.difference(texts)) ledger.violate(`loss: ${text} is gone`);
+  const { attached } = await colleague.client.folders.info(poolFolder);
+  const shares = attached.filter(({ text }) => text.includes("guest"))
+    .map(({ folder }) => folder.slice(poolFolder.length));
+  if (shares.length !== 1 || !contents.has(shares[0] + sharedAnchor)) {
+    ledger.violate(`share: it is on [${shares}]`);
+  }
+  for (const computer of computers) {
+    const { code, text } = await computer.sync("--once", "--json");
+    if (code === 0 && text.includes('"changes":0')) continue;
+    ledger.violate(`convergence: a further pass on ${computer.place.owner} reports ${text}`);
+  }
+}
+
+/** Describes how the synced files of a disk differ from the pool's, or returns "". */
+export function differenceOf(place: Place, pool: ReadonlyMap<string, string>): string {
+  const linesOf = (contents: ReadonlyMap<string, string>) =>
+    new Set(
+      [...contents].filter(([name]) => !isFolder(name) && !isIgnored(name))
+        .map((pair) => pair.join("=")),
+    );
+  const [local, remote] = [linesOf(place.contents()), linesOf(pool)];
+  if (local.symmetricDifference(remote).size === 0) return "";
+  return `only ${place.owner} has [${[...local.difference(remote)]}], only the pool ` +
+    `[${[...remote.difference(local)]}]`;
+}
+
+async function converge(office: Office, writer?: Place): Promise<void> {
+  const { ledger, ledger: { world }, computers, colleague } = office;
+  let difference: string | undefined;
+  for (const end = world.now + settleMsMax; world.now < end; await world.root.sleep(3_000)) {
+    for (const computer of computers) if (!computer.isRunning) void computer.sync();
+    const rescannedAt = Math.max(...computers.map(({ lostEventAt }) => lostEventAt)) + rescanMs;
+    if (world.now < Math.max(rescannedAt, ledger.activeAt + quietMs)) continue;
+    const pool = await colleague.contents();
+    difference = computers.map(({ place }) => differenceOf(place, pool)).find(Boolean);
+    if (difference === undefined) return;
+    for (const { place, takenNames } of computers) {
+      for (const name of takenNames) {
+        if (!place.contents().has(`${name}/`)) continue;
+        ledger.trace(`USER ${place.owner}: renames ${name}, whose name is taken`);
+        (writer?.owner === place.owner ? writer : place).rename([
+          name,
+          `${name}-${Math.floor(world.now)}`,
+        ]);
+      }
+      takenNames.clear();
+    }
+  }
+  ledger.violate(`convergence: ${difference ?? "sync never rests"}`);
+}

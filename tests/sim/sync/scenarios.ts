@@ -1,0 +1,105 @@
+// Races that are provoked on purpose. Each waits for an event of sync, so it happens with any seed.
+// They start from the files in office.ts, where a/ is shared, and end with the usual invariants.
+
+import type { Computer } from "./computer.ts";
+import type { Ledger } from "./ledger.ts";
+import { type Office, settle } from "./office.ts";
+import { ignoreFile, recording } from "./user.ts";
+
+type User = ReturnType<typeof recording>;
+
+interface Scene {
+  readonly ledger: Ledger;
+  readonly computer: Computer;
+  readonly user: User;
+  colleague(change: (user: User) => void): Promise<void>;
+  /** Runs `sync --once`, and calls `action` at the first event that matches. */
+  syncWith(event: RegExp, action: () => unknown): Promise<void>;
+}
+
+const isLarge = true;
+const swap = ({ rename }: User) => rename(["a/", "t/"], ["b/", "a/"], ["t/", "b/"]);
+const [downloading, uploading] = [/^GET \/api\/files\//, /^PUT \/api\/files\//];
+
+export const scenarios: Readonly<Record<string, (scene: Scene) => Promise<void> | void>> = {
+  async "edit-during-download"({ ledger, user, colleague, syncWith }) {
+    await colleague(({ write }) => write("b/x/f", ledger.newText("secret", { isLarge })));
+    await syncWith(downloading, () => user.write("b/x/f", ledger.newText("secret")));
+  },
+  async "edit-during-upload"({ ledger, user, colleague, syncWith }) {
+    user.write("b/x/f", ledger.newText("secret", { isLarge }));
+    await syncWith(uploading, async () => {
+      await ledger.world.root.sleep(500);
+      await colleague(({ write }) => write("b/x/f", ledger.newText("secret")));
+    });
+  },
+  async "swap-during-upload"({ ledger, user, colleague, syncWith }) {
+    user.write("b/new", ledger.newText("secret", { isLarge }));
+    await syncWith(uploading, () => ledger.world.root.sleep(300).then(() => colleague(swap)));
+  },
+  async "swap-while-offline"({ ledger, user, colleague }) {
+    user.write("b/new", ledger.newText("secret"));
+    await colleague(swap);
+  },
+  async "swap-with-expired-cursor"({ ledger, computer, user, colleague }) {
+    user.write("b/new", ledger.newText("secret"));
+    await colleague(swap);
+    computer.isCursorExpired = true;
+  },
+  async "power-failure-after-upload"({ ledger, computer, user }) {
+    // Each folder and file may survive by chance, but hardly all of them.
+    for (let at = 0; at < 12; at++) user.write(`b/${at}/f`, ledger.newText("secret"));
+    await computer.sync("--once");
+    computer.cutPower();
+  },
+  async "rename-during-scan"({ user, syncWith }) {
+    await syncWith(/^list a$/, () => user.rename(["a/", "d/"]));
+  },
+  async "copy-in-pool"({ ledger, computer, colleague }) {
+    ledger.allowsTransfers = false;
+    await colleague(({ write }) => write("c/f", computer.place.contents().get("b/x/f") ?? ""));
+  },
+  async "delete-old-file"({ ledger, computer, colleague }) {
+    await ledger.world.root.sleep(10_000);
+    await computer.sync("--once");
+    await colleague(({ remove }) => remove("b/x/y/g"));
+  },
+  async "pattern-removed"({ ledger, user, colleague }) {
+    user.write("b/x/1.env", ledger.newText("ignored"));
+    await colleague(({ remove }) => remove(ignoreFile));
+  },
+  async "pattern-added"({ ledger, computer, user, colleague }) {
+    user.remove(ignoreFile);
+    await computer.sync("--once");
+    await colleague(({ write }) => write("b/new/.skyringignore", "*.env"));
+    user.write("b/new/1.env", ledger.newText("ignored"));
+    await computer.sync("--once");
+  },
+  async "save-while-pattern-changes"({ ledger, user, colleague, syncWith }) {
+    await colleague(({ write }) => write(ignoreFile, "*.other"));
+    await syncWith(downloading, () => user.write("b/x/1.env", ledger.newText("ignored")));
+  },
+};
+
+export async function playScenario(office: Office, name: string): Promise<void> {
+  const [{ ledger }, computer, play] = [office, office.computers[0] as Computer, scenarios[name]];
+  if (!play) throw new Error(`Cannot play ${name}: expected one of ${Object.keys(scenarios)}`);
+  await play({
+    ledger,
+    computer,
+    user: recording(ledger, computer.place),
+    colleague: (change) => office.colleague.change((place) => change(recording(ledger, place))),
+    async syncWith(wanted, action) {
+      let done: unknown;
+      computer.onEvent = (event) => {
+        if (!wanted.test(event)) return;
+        computer.onEvent = undefined;
+        done = action();
+      };
+      await computer.sync("--once");
+      if (computer.onEvent !== undefined) throw new Error(`No event has matched ${wanted}`);
+      await done;
+    },
+  });
+  await settle(office);
+}
