@@ -2,7 +2,7 @@
 // not kept. A group without a secret admits only this machine, and everybody there could make its
 // key for tickets.
 
-import { createHmac, scrypt, timingSafeEqual } from "node:crypto";
+import nodeCrypto, { createHmac, timingSafeEqual } from "node:crypto";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { sha256Text } from "../../../shared/base/hash.ts";
 import { groupKeyBytes, secretsMax } from "../../../shared/peer/admission.ts";
@@ -71,7 +71,7 @@ export function rememberedAccessKeys(
 /** A key of 32 bytes that is expensive to guess, even for a weak secret. @throws never */
 export function stretch(secret: string, salt: string): Promise<Uint8Array> {
   const { promise, resolve, reject } = Promise.withResolvers<Uint8Array>();
-  scrypt(secret.normalize("NFC"), salt, groupKeyBytes, cost, (error, key) => {
+  nodeCrypto.scrypt(secret.normalize("NFC"), salt, groupKeyBytes, cost, (error, key) => {
     if (error) reject(error);
     else resolve(key);
   });

@@ -1,6 +1,7 @@
 // Clocks and timers in virtual time, and constant answers about the machine's load.
 
 import nodeProcess from "node:process";
+import { DatabaseSync } from "node:sqlite";
 import type { Overrides } from "./overrides.ts";
 import { currentProcess, type Process, type Timer } from "./world.ts";
 
@@ -47,6 +48,22 @@ export function simulateClock(overrides: Overrides): void {
   const { pid } = Deno;
   overrides.property(Deno, "pid", { get: () => currentProcess()?.pid ?? pid });
   overrides.methods(nodeProcess, { resourceUsage: () => ({ fsRead: NaN }) });
+  simulateSqlClock(overrides);
+}
+
+/** SQLite's own unixepoch() asks the operating system. */
+function simulateSqlClock(overrides: Overrides): void {
+  const { prepare } = DatabaseSync.prototype;
+  const replaced = new WeakSet<DatabaseSync>();
+  overrides.methods(DatabaseSync.prototype, {
+    prepare(_, sql: string, ...options) {
+      if (sql.includes("unixepoch()") && !replaced.has(this)) {
+        replaced.add(this);
+        this.function("unixepoch", () => Math.floor(Date.now() / 1_000));
+      }
+      return prepare.call(this, sql, ...options);
+    },
+  });
 }
 
 class Timeout {

@@ -16,8 +16,8 @@ import { PeerStream } from "./peer_stream.ts";
 import { currentProcess, type Process } from "./world.ts";
 
 const redialMs = 1_000;
-/** A connection closes after its peer has been unreachable for this long. */
-const silenceMsMax = 15_000;
+/** A silent connection closes after this long: the earliest that connection_monitor.ts does it. */
+const silenceMsMax = 20_000;
 
 /** This node's end of a connection. Both ends have the same `token`. */
 interface Link {

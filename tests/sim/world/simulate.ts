@@ -32,11 +32,11 @@ export async function simulate<Result>(
     const file = overrides.use(real.openSync(tracePath, { create: true, append: true }));
     world.onTrace = (line) => file.writeSync(new TextEncoder().encode(`${line}\n`));
   }
-  simulateClock(overrides);
   simulateRandomness(overrides);
   simulateThreads(overrides);
   simulateFileSystem(overrides, world);
   simulateSqlite(overrides);
+  simulateClock(overrides); // wraps the prepare() of simulateSqlite()
   simulateHttp(overrides);
   return await world.run(() => test(world));
 }
