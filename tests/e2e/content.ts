@@ -69,7 +69,7 @@ export async function digestOfBody(
 
 /** Streams `partsOf(seed, size)` into a file. @returns the answer, its body unread */
 export function pushStream(
-  node: NodeChild,
+  node: Pick<NodeChild, "request">,
   name: string,
   options: {
     readonly seed: number;
@@ -89,7 +89,7 @@ export function pushStream(
 
 /** PUTs a small body. @returns status and the answer as JSON */
 export async function put(
-  node: NodeChild,
+  node: Pick<NodeChild, "request">,
   name: string,
   options: { readonly body: BodyInit; readonly headers?: Record<string, string> },
   // deno-lint-ignore no-explicit-any
@@ -105,7 +105,7 @@ export async function put(
 
 /** GETs a whole file as text. @returns status and body */
 export async function get(
-  node: NodeChild,
+  node: Pick<NodeChild, "request">,
   name: string,
   headers: Record<string, string> = {},
 ): Promise<{ status: number; text: string; headers: Headers }> {
@@ -115,7 +115,11 @@ export async function get(
 }
 
 /** Pushes a small text and sees that it was stored. */
-export async function store(node: NodeChild, name: string, body: BodyInit): Promise<void> {
+export async function store(
+  node: Pick<NodeChild, "request">,
+  name: string,
+  body: BodyInit,
+): Promise<void> {
   const { status, answer } = await put(node, name, { body });
   assert.ok(status === 200 || status === 201, `PUT ${name}: ${status} ${JSON.stringify(answer)}`);
 }

@@ -2,7 +2,8 @@
 
 import assert from "node:assert/strict";
 import { needing } from "../gate/needs.ts";
-import { Sites } from "../lab/sites.ts";
+import { untilWhole } from "../lab/lab_pool.ts";
+import { siteRoundTripMs, Sites } from "../lab/sites.ts";
 import { until } from "./until.ts";
 
 const home = 2;
@@ -21,6 +22,20 @@ Deno.test({
         assert.equal((await sites.s3("GET", `/${name}`, { at })).text, name);
       }
     });
+
+    await t.step(
+      "a partition closes the silent connections, and they return afterwards",
+      async () => {
+        await sites.setRoundTrip(siteRoundTripMs);
+        await sites.host(home).cut();
+        const peers = async () => (await sites.node(home).json("/api/peers")).items.length;
+        await until("the connections to close", async () => await peers() === 0);
+        await sites.s3("PUT", "/apart", { body: "apart" });
+        await sites.host(home).heal();
+        await untilWhole(sites.nodes);
+        assert.equal((await sites.s3("GET", "/apart", { at: home })).text, "apart");
+      },
+    );
 
     await t.step("the home reconnects although a handshake outlasts the dial timeout", async () => {
       await sites.node(home).stop();

@@ -5,9 +5,13 @@ import assert from "node:assert/strict";
 import { healthStatuses } from "../../shared/api/health_answers.ts";
 import { type HealthReport, isFault } from "../../shared/upkeep/health/problem.ts";
 import { testToken } from "../http/token_fetch.ts";
+import type { LocalNode } from "../pool/local_pool.ts";
+import { runVerb } from "../pool/local_verbs.ts";
 import { get, store } from "./content.ts";
-import { checkout, type NodeChild } from "./node_child.ts";
+import { checkout, NodeChild } from "./node_child.ts";
 import { until } from "./until.ts";
+
+type AnyNode = NodeChild | LocalNode;
 
 /** What all places must say. */
 export interface Expected {
@@ -20,8 +24,16 @@ export interface Expected {
 
 const tones = { ok: "held", info: "off", warning: "wanted", critical: "risk" } as const;
 
-/** Runs a verb at a node. */
-export async function cli(node: NodeChild, ...args: string[]) {
+/** Runs a command at a node: as a process if the node is one, and otherwise in this process. */
+export async function cli(node: AnyNode, ...args: string[]) {
+  if (!(node instanceof NodeChild)) {
+    const { code, text } = await runVerb(args, {
+      url: node.url,
+      token: testToken,
+      folder: node.folder,
+    });
+    return { code, out: text, err: "" };
+  }
   const { folder } = node.options;
   const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
     args: ["run", "--quiet", "--no-check", "-A", "server/apps/cli/main.ts", ...args],
@@ -39,7 +51,7 @@ export async function cli(node: NodeChild, ...args: string[]) {
 }
 
 /** Waits until a node reports these problems and no others. */
-export async function reported(node: NodeChild, codes: readonly string[]): Promise<HealthReport> {
+export async function reported(node: AnyNode, codes: readonly string[]): Promise<HealthReport> {
   let last = "";
   return await until(`${node.name} to report [${codes}]`, async () => {
     const report: HealthReport = await node.json("/api/health");
@@ -61,7 +73,7 @@ export async function agreed(node: NodeChild, expected: Expected): Promise<Healt
       hasChanged ||= codesOf(await node.json("/api/health")) !== codesOf(report);
       return isLast;
     }, { everyMs: 100 });
-    const [compared] = await Promise.allSettled([compare(node, report, expected)]);
+    const [compared] = await Promise.allSettled([assertAgreement(node, report, expected)]);
     isAsking = false;
     await watching;
     if (compared.status === "fulfilled") return report;
@@ -69,7 +81,12 @@ export async function agreed(node: NodeChild, expected: Expected): Promise<Healt
   }
 }
 
-async function compare(node: NodeChild, report: HealthReport, expected: Expected): Promise<void> {
+/** Checks once that all places agree with `report`. */
+export async function assertAgreement(
+  node: AnyNode,
+  report: HealthReport,
+  expected: Expected,
+): Promise<void> {
   const { summary = /./, ready = true } = expected;
   assert.match(report.summary, summary);
   const text = async (path: string) => await (await node.request(path)).text();
@@ -107,12 +124,12 @@ async function compare(node: NodeChild, report: HealthReport, expected: Expected
  * has `copies` copies, and every node writes and reads. `files` gets the new ones.
  */
 export async function keepsPromise(
-  nodes: readonly NodeChild[],
+  nodes: readonly AnyNode[],
   { files, copies }: { readonly files: Map<string, string>; readonly copies: number },
 ): Promise<void> {
   for (const node of nodes) await reported(node, []);
   for (const [index, [name, text]] of [...files].entries()) {
-    const node = nodes[index % nodes.length] as NodeChild;
+    const node = nodes[index % nodes.length] as AnyNode;
     const { status, text: read, headers } = await get(node, name);
     assert.deepEqual([status, read, headers.get("skyring-stale")], [200, text, null], name);
     const { items } = await node.json(`/api/files/${name}?view=blocks`);
@@ -121,7 +138,7 @@ export async function keepsPromise(
   }
   for (let index = 0; index < 12; index++) {
     const [name, text] = [`file-${files.size}`, crypto.randomUUID()];
-    await store(nodes[index % nodes.length] as NodeChild, name, text);
+    await store(nodes[index % nodes.length] as AnyNode, name, text);
     files.set(name, text);
   }
 }

@@ -4,7 +4,7 @@ import * as sdk from "@aws-sdk/client-s3";
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { sdkClient } from "../e2e/s3_sdk.ts";
+import { sdkClient } from "./fetch_sdk.ts";
 import { asking } from "../http/team.ts";
 import { testToken } from "../http/token_fetch.ts";
 import type { LocalPool } from "./local_pool.ts";

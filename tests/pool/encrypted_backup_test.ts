@@ -20,6 +20,7 @@ import {
   problemsOf,
 } from "./backup_fixture.ts";
 import { inProcess, LocalPool } from "./local_pool.ts";
+import { simulatedTest } from "../sim/world/simulate.ts";
 
 const textOf = (bytes: number) => randomBytes(bytes / 2).toString("hex");
 
@@ -178,32 +179,28 @@ Deno.test({
   },
 });
 
-Deno.test({
-  ...inProcess,
-  name: "nothing is pruned while the pool holds a mass change",
-  async fn() {
-    await using pool = await LocalPool.start({ nodes: 1 });
-    const { run, send } = operate(pool);
-    const fill = (text: string) =>
-      forEachConcurrent(Array(120).keys(), 8, (at) => send(`PUT /api/files/docs/${at}`, text + at));
-    await fill("good ");
-    await run("backup --new-key --key-file key vault");
-    await fill("encrypted ");
-    await until(
-      "a hold",
-      async () => /mass_change/.test(JSON.stringify(await send("GET /api/health"))),
+simulatedTest("nothing is pruned while the pool holds a mass change", async () => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  const { run, send } = operate(pool);
+  const fill = (text: string) =>
+    forEachConcurrent(Array(120).keys(), 8, (at) => send(`PUT /api/files/docs/${at}`, text + at));
+  await fill("good ");
+  await run("backup --new-key --key-file key vault");
+  await fill("encrypted ");
+  await until(
+    "a hold",
+    async () => /mass_change/.test(JSON.stringify(await send("GET /api/health"))),
+  );
+  for (const flags of ["", "--prune --force "]) {
+    assert.match(
+      await run(`backup ${flags}--keep 1 --key-file key vault`, 1),
+      /has a hold after a mass change/,
     );
-    for (const flags of ["", "--prune --force "]) {
-      assert.match(
-        await run(`backup ${flags}--keep 1 --key-file key vault`, 1),
-        /has a hold after a mass change/,
-      );
-    }
-    assert.equal(
-      JSON.parse(await run("backup --list --json --key-file key vault")).items.length,
-      2,
-    );
-    await run("holds --accept docs");
-    assert.match(await run("backup --prune --keep 1 --key-file key vault"), /pruned 1 run/);
-  },
+  }
+  assert.equal(
+    JSON.parse(await run("backup --list --json --key-file key vault")).items.length,
+    2,
+  );
+  await run("holds --accept docs");
+  assert.match(await run("backup --prune --keep 1 --key-file key vault"), /pruned 1 run/);
 });

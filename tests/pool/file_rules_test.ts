@@ -5,7 +5,9 @@ import * as sdk from "@aws-sdk/client-s3";
 import { SkyringClient } from "../../web/client/skyring_client.ts";
 import { asking } from "../http/team.ts";
 import { testToken } from "../http/token_fetch.ts";
-import { inProcess, LocalPool } from "./local_pool.ts";
+import { sdkClient } from "./fetch_sdk.ts";
+import { LocalPool } from "./local_pool.ts";
+import { simulatedTest } from "../sim/world/simulate.ts";
 
 let made = 0;
 /** Each content is unique. */
@@ -200,14 +202,7 @@ const cases: Record<string, (team: ReturnType<typeof teamOf>) => Promise<void>> 
 
   async "an upload in parts may replace what one request may"(team) {
     const { key } = await team.member("anna8", {}, 16 * 2 ** 20);
-    const credentials = { accessKeyId: key.id, secretAccessKey: key.secret };
-    const s3 = new sdk.S3Client({
-      endpoint: team.url,
-      region: "here",
-      forcePathStyle: true,
-      credentials,
-      maxAttempts: 1,
-    });
+    const s3 = sdkClient({ ...key, endpoint: team.url });
     const upload = async (Key: string) => {
       const place = { Bucket: "anna8", Key };
       const { UploadId } = await s3.send(new sdk.CreateMultipartUploadCommand(place));
@@ -314,12 +309,8 @@ const cases: Record<string, (team: ReturnType<typeof teamOf>) => Promise<void>> 
   },
 };
 
-Deno.test({
-  ...inProcess,
-  name: "the rules of files",
-  async fn(test) {
-    await using pool = await LocalPool.start({ nodes: 1 });
-    const team = teamOf(pool.node(0).url);
-    for (const [name, run] of Object.entries(cases)) await test.step(name, () => run(team));
-  },
+simulatedTest("the rules of files", async (test) => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  const team = teamOf(pool.node(0).url);
+  for (const [name, run] of Object.entries(cases)) await test.step(name, () => run(team));
 });

@@ -7,11 +7,13 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { MiB } from "../../shared/base/limits.ts";
 import { assertSameBytes, bytesOf } from "../e2e/content.ts";
-import { sdkClient } from "../e2e/s3_sdk.ts";
+import { sdkClient } from "./fetch_sdk.ts";
 import { until } from "../e2e/until.ts";
 import { asking } from "../http/team.ts";
 import { testToken } from "../http/token_fetch.ts";
-import { inProcess, type LocalNode, LocalPool } from "./local_pool.ts";
+import { reactionMs, untilSettled, within } from "./deadlines.ts";
+import { type LocalNode, LocalPool } from "./local_pool.ts";
+import { simulatedTest } from "../sim/world/simulate.ts";
 import { runVerb } from "./local_verbs.ts";
 
 const Bucket = "vault";
@@ -37,50 +39,43 @@ interface Story {
   readonly versions: readonly Version[];
 }
 
-Deno.test({
-  ...inProcess,
-  name: "locked versions in 2+1 outlive a lost node, a leave and a restore",
-  async fn(test) {
-    await using pool = await LocalPool.start({ nodes: 5, flags });
-    const first = pool.node(0);
-    const people = await furnish(pool);
-    const story = { ...people, versions: await storeVersions(pool.node(1), people.anna) };
-    const step = async (name: string, fn: () => Promise<void>) =>
-      assert.ok(await test.step({ ...inProcess, name, fn }), pool.logs(5));
+simulatedTest("locked versions in 2+1 outlive a lost node, a leave and a restore", async (test) => {
+  await using pool = await LocalPool.start({ nodes: 5, flags });
+  await untilSettled(pool);
+  const first = pool.node(0);
+  const people = await furnish(pool);
+  const story = { ...people, versions: await storeVersions(pool.node(1), people.anna) };
 
-    await step("each leaf has three shards", () => untilWhole(pool));
-    await step("rights and locks hold", () => assertGuarded(pool.node(2), story));
-    await step("a node stops, and repair replaces its shards", async () => {
-      const lost = await holderOfShards(pool);
-      await lost.stop();
+  await test.step("each leaf has three shards", () => untilWhole(pool));
+  await test.step("rights and locks hold", () => assertGuarded(pool.node(2), story));
+  await test.step("a node stops, and repair replaces its shards", async () => {
+    const lost = await holderOfShards(pool);
+    await lost.stop();
+    await assertBytes(first, story);
+    await first.json(`/api/nodes/${lost.name}/forget`, { method: "POST" });
+    await untilWhole(pool);
+  });
+  await test.step("a node leaves, and any two of the others have everything", async () => {
+    const leaver = await holderOfShards(pool);
+    await run(pool, "leave", leaver.name);
+    assert.equal(await leaver.running.exited, 0);
+    await leaver.stop();
+    await untilWhole(pool);
+    for (const away of pool.running.slice(1)) {
+      await away.stop();
       await assertBytes(first, story);
-      await until(`to forget ${lost.name}`, async () => {
-        return (await admin(first)(`POST /api/nodes/${lost.name}/forget`)).status === 200;
-      }, { detail: () => pool.logs() });
-      await untilWhole(pool);
-    });
-    await step("a node leaves, and any two of the others have everything", async () => {
-      const leaver = await holderOfShards(pool);
-      await run(pool, "leave", leaver.name);
-      assert.equal(await leaver.running.exited, 0);
-      await leaver.stop();
-      await untilWhole(pool);
-      for (const away of pool.running.slice(1)) {
-        await away.stop();
-        await assertBytes(first, story);
-        await away.start();
-        await pool.formed();
-      }
-    });
-    await step("a backup fills a new pool", async () => {
-      await run(pool, "backup", "saved");
-      await Promise.all(pool.running.map((node) => node.stop()));
-      await using next = await LocalPool.start({ nodes: 3, flags });
-      await run(next, "backup", "--restore", join(pool.folder, "saved"));
-      await untilWhole(next);
-      await assertGuarded(next.node(1), story);
-    });
-  },
+      await away.start();
+      await pool.formed();
+    }
+  });
+  await test.step("a backup fills a new pool", async () => {
+    await run(pool, "backup", "saved");
+    await Promise.all(pool.running.map((node) => node.stop()));
+    await using next = await LocalPool.start({ nodes: 3, flags });
+    await run(next, "backup", "--restore", join(pool.folder, "saved"));
+    await untilWhole(next);
+    await assertGuarded(next.node(1), story);
+  });
 });
 
 function admin({ url }: LocalNode) {
@@ -186,8 +181,7 @@ async function holdersOfLeaves(node: LocalNode): Promise<string[][]> {
   const holders = [];
   for (const name of ["report", "film"]) {
     const path = `/api/files/${Bucket}/${name}`;
-    // On a busy machine, an upload may be stored as copies first.
-    await until(`${name} in 2+1`, async () => (await node.json(`${path}?view=info`)).need === 2);
+    assert.equal((await node.json(`${path}?view=info`)).need, 2, name);
     const { items } = await node.json(`${path}?view=blocks`);
     for (const leaf of items) holders.push(leaf.holders);
   }
@@ -205,11 +199,12 @@ async function holderOfShards(pool: LocalPool): Promise<LocalNode> {
 async function untilWhole(pool: LocalPool): Promise<void> {
   const ids = pool.running.map(({ running }) => running.id);
   let seen: unknown;
-  await until("three shards of each leaf", async () => {
+  const whole = until("three shards of each leaf", async () => {
     const leaves = await holdersOfLeaves(pool.node(0));
     const statuses = await Promise.all(pool.running.map((node) => node.json("/api/status")));
     seen = [leaves.map(({ length }) => length), statuses.map(({ phase }) => phase)];
     return leaves.every((holders) => holders.filter((id) => ids.includes(id)).length >= 3) &&
       statuses.every(({ phase, blocks }) => phase.phase === "seeding" && blocks.wanted === 0);
   }, { detail: () => JSON.stringify(seen) });
+  await within(2 * reactionMs, whole);
 }

@@ -126,6 +126,13 @@ export class LocalNode {
     process?.kill();
   }
 
+  /** Waits until the node asks for a restart, and performs it as the node's process would. */
+  async restartOnRequest(flags: readonly string[] = []): Promise<void> {
+    assert.equal(await this.running.exited, "again");
+    await this.stop();
+    await this.start(flags);
+  }
+
   /** Ends a simulated node as `kill -9` does. */
   kill(): void {
     for (const process of this.machine.processes) process.kill();
@@ -135,6 +142,9 @@ export class LocalNode {
   fetch(path: string, init?: RequestInit): Promise<Response> {
     return fetchWithToken(`${this.url}${path}`, init);
   }
+
+  /** The name that NodeChild has for fetch(), so that helpers work with both. */
+  readonly request = this.fetch;
 
   /** The JSON of a request that must succeed; undefined if the answer is empty. */
   async json(path: string, init?: RequestInit) {

@@ -3,17 +3,17 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { assertAccess, giveAccess, operate } from "./backup_fixture.ts";
-import { inProcess, LocalPool } from "./local_pool.ts";
+import { LocalPool } from "./local_pool.ts";
+import { simulatedTest } from "../sim/world/simulate.ts";
 import { until } from "../e2e/until.ts";
 import { withProvider } from "../http/fake_provider.ts";
 import { asking } from "../http/team.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { timeText } from "../../server/command/terminal.ts";
 
-Deno.test({
-  ...inProcess,
-  name: "a restore brings back an earlier run, and a lone node's users, keys and links",
-  async fn() {
+simulatedTest(
+  "a restore brings back an earlier run, and a lone node's users, keys and links",
+  async () => {
     await using pool = await LocalPool.start({ nodes: 1 });
     const first = operate(pool);
     const { send, run, read } = first;
@@ -66,47 +66,42 @@ Deno.test({
       await fresh.run(`backup ${saved = name}`);
     }
   },
-});
+);
 
-Deno.test({
-  ...inProcess,
-  name: "a folder without encryption never gets the keys of a pool with a secret",
-  async fn() {
+simulatedTest(
+  "a folder without encryption never gets the keys of a pool with a secret",
+  async () => {
     await using pool = await LocalPool.start({ nodes: 1, flags: ["--secret=a-secret-of-a-pool"] });
     await operate(pool).send("POST /api/users", { name: "anna" });
     await operate(pool).run("backup saved");
     const files = [...Deno.readDirSync(join(pool.folder, "saved/snapshots"))];
     assert.deepEqual(files.map(({ name }) => name.split(".").at(-1)).sort(), ["own", "records"]);
   },
+);
+
+simulatedTest("single sign-on knows its users again in a pool with another secret", async () => {
+  await using pool = await LocalPool.start({ nodes: 1, flags: ["--secret=the-first-secret"] });
+  await using next = await LocalPool.start({ nodes: 1, flags: ["--secret=the-second-secret"] });
+  const teamOf = (endpoint: string) => ({
+    endpoint,
+    admin: asking(endpoint, { authorization: `Bearer ${testToken}` }),
+    stranger: asking(endpoint),
+  });
+  const team = teamOf(pool.node(0).url);
+  await withProvider(team, async ({ logIn }) => {
+    const person = { sub: "1", preferred_username: "dora", groups: ["office"] };
+    await (await logIn({ person })).ask("PUT /api/files/dora/a", { body: "hers" });
+    await operate(pool).run("backup --new-key --key-file key vault");
+    await operate(next, pool.folder).run("backup --restore --key-file key vault");
+    Object.assign(team, teamOf(next.node(0).url));
+    await operate(next).send("PUT /api/sso", { url: team.endpoint });
+    const again = await logIn({ person });
+    assert.equal(again.me.name, "dora", again.text);
+    assert.equal((await again.ask("GET /api/files/dora/a")).text, "hers");
+  });
 });
 
-Deno.test({
-  ...inProcess,
-  name: "single sign-on knows its users again in a pool with another secret",
-  async fn() {
-    await using pool = await LocalPool.start({ nodes: 1, flags: ["--secret=the-first-secret"] });
-    await using next = await LocalPool.start({ nodes: 1, flags: ["--secret=the-second-secret"] });
-    const teamOf = (endpoint: string) => ({
-      endpoint,
-      admin: asking(endpoint, { authorization: `Bearer ${testToken}` }),
-      stranger: asking(endpoint),
-    });
-    const team = teamOf(pool.node(0).url);
-    await withProvider(team, async ({ logIn }) => {
-      const person = { sub: "1", preferred_username: "dora", groups: ["office"] };
-      await (await logIn({ person })).ask("PUT /api/files/dora/a", { body: "hers" });
-      await operate(pool).run("backup --new-key --key-file key vault");
-      await operate(next, pool.folder).run("backup --restore --key-file key vault");
-      Object.assign(team, teamOf(next.node(0).url));
-      await operate(next).send("PUT /api/sso", { url: team.endpoint });
-      const again = await logIn({ person });
-      assert.equal(again.me.name, "dora", again.text);
-      assert.equal((await again.ask("GET /api/files/dora/a")).text, "hers");
-    });
-  },
-});
-
-Deno.test("a replacement that a quota refuses adds no kept version", inProcess, async () => {
+simulatedTest("a replacement that a quota refuses adds no kept version", async () => {
   await using pool = await LocalPool.start({ nodes: 1 });
   const { send, run, read } = operate(pool);
   const versions = async () => (await send("GET /api/versions?prefix=docs/a")).items;

@@ -16,7 +16,6 @@ import type {
   Consensus,
   ConsensusInput,
   ConsensusMessage,
-  ConsensusSettings,
   ConsensusStatus,
   Outcome,
   Proposal,
@@ -82,7 +81,6 @@ export interface ConsensusDriverOptions {
   readonly clockIsRight: () => boolean;
   /** Seed for the random pauses. */
   readonly seed: number;
-  readonly settings?: Partial<ConsensusSettings>;
   /** While it says no, nothing is decided through this node, and it answers nobody. */
   readonly mayVote?: () => boolean;
   /** Whether enough other members can vote to do without this node. */
@@ -164,7 +162,7 @@ export class ConsensusDriver {
       placement: ringPlacement,
       paths: options.paths,
       disk: { saved: loadConsensus(database), rows: this.#rows },
-      settings: { ...consensusSettings, ...options.settings },
+      settings: consensusSettings,
     });
     this.#outbox = new Outbox({
       database,

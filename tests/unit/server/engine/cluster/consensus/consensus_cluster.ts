@@ -4,7 +4,6 @@
 
 import { join } from "node:path";
 import { asNodeId, type NodeId } from "../../../../../../shared/base/ids.ts";
-import type { ConsensusSettings } from "../../../../../../shared/cluster/consensus/consensus_port.ts";
 import { consensusMigrations } from "../../../../../../server/engine/cluster/consensus/consensus_tables.ts";
 import { catalogMigrations } from "../../../../../../server/engine/names/catalog_table.ts";
 import { type Database, openDatabase } from "../../../../../../server/platform/disk/database.ts";
@@ -17,13 +16,15 @@ import {
 } from "../../../../../../server/engine/cluster/consensus/consensus_driver.ts";
 import { registerKey } from "../../../../../../shared/cluster/consensus/register_key.ts";
 import { createOffers, type Offers } from "../../../../../../server/engine/names/offers.ts";
-import { untilMsMax } from "../../../../../e2e/until.ts";
 import { Workers } from "../../../../../../server/platform/work/workers.ts";
 import type {
   Channel,
   ChannelHandler,
   Network,
 } from "../../../../../../server/platform/net/network.ts";
+
+/** Virtual time. The longest wait is a merge: a few greetings and roster changes, a second each. */
+const untilMsMax = 8_000;
 
 export interface TestNode {
   readonly id: NodeId;
@@ -49,10 +50,7 @@ export interface TestCluster {
 type Handlers = Map<string, Map<NodeId, ChannelHandler>>;
 
 /** A cluster in `folder`. Its nodes see each other at once. */
-export function createTestCluster(
-  folder: string,
-  settings: Partial<ConsensusSettings> = {},
-): TestCluster {
+export function createTestCluster(folder: string): TestCluster {
   const nodes = new Map<NodeId, TestNode>();
   const handlers: Handlers = new Map();
   const apart = new Set<NodeId>();
@@ -72,7 +70,6 @@ export function createTestCluster(
       self: id,
       boot,
       database,
-      settings,
       seed: boot * 1_000 + name.length,
       network: networkOf(id, { nodes, handlers, apart }),
       opinions: {
@@ -200,7 +197,7 @@ function networkOf(
   };
 }
 
-/** Waits until `truth()`. Fails after a long time with the text of `show()`. */
+/** Waits until `truth()`. Fails after `untilMsMax` with the text of `show()`. */
 export async function until(
   truth: () => boolean,
   { show = () => "" }: { readonly show?: () => string } = {},

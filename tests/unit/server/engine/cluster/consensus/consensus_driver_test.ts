@@ -5,6 +5,7 @@ import type { Outcome } from "../../../../../../shared/cluster/consensus/consens
 import { allSlots, decidersOf } from "../../../../../../shared/cluster/ring/placement.ts";
 import { slotOfKey } from "../../../../../../shared/cluster/ring/slot.ts";
 import { putComparedAt } from "../../../../../../server/engine/names/catalog_table.ts";
+import { simulatedTest } from "../../../../../sim/world/simulate.ts";
 import { createTestCluster, type TestCluster, type TestNode, until } from "./consensus_cluster.ts";
 
 const key = (name: string) => ({ kind: "key", name }) as const;
@@ -30,10 +31,9 @@ const get = (node: TestNode, name: string) => node.driver.operate(key(name), { k
 
 async function withCluster(
   test: (cluster: TestCluster) => Promise<void>,
-  settings: Parameters<typeof createTestCluster>[1] = {},
 ): Promise<void> {
   const folder = await Deno.makeTempDir();
-  const cluster = createTestCluster(folder, settings);
+  const cluster = createTestCluster(folder);
   try {
     await test(cluster);
   } finally {
@@ -82,7 +82,7 @@ function at(nodes: readonly TestNode[], index: number): TestNode {
   return node;
 }
 
-Deno.test("consensus driver keeps a record of a node alone over a restart", async () => {
+simulatedTest("consensus driver keeps a record of a node alone over a restart", async () => {
   await withCluster(async (cluster) => {
     const first = await cluster.start("A", "found");
     assert.equal(text(await put(first, "name", "value")), "value");
@@ -94,42 +94,48 @@ Deno.test("consensus driver keeps a record of a node alone over a restart", asyn
   });
 });
 
-Deno.test("an outcome names the node that decided alone, until three members decide", async () => {
-  await withCluster(async (cluster) => {
-    const first = await cluster.start("A", "found");
-    const second = await cluster.start("B");
-    await whole(cluster, 2);
-    const soleOf = async (node: TestNode) => {
-      const outcome = await put(node, "name", "value");
-      assert.equal(text(outcome), "value");
-      return outcome.kind === "ok" ? outcome.sole : undefined;
-    };
-    assert.deepEqual([await soleOf(first), await soleOf(second)], [first.id, first.id]);
-    await cluster.start("C");
-    await whole(cluster, 3);
-    assert.deepEqual([await soleOf(first), await soleOf(second)], [undefined, undefined]);
-  });
-});
+simulatedTest(
+  "an outcome names the node that decided alone, until three members decide",
+  async () => {
+    await withCluster(async (cluster) => {
+      const first = await cluster.start("A", "found");
+      const second = await cluster.start("B");
+      await whole(cluster, 2);
+      const soleOf = async (node: TestNode) => {
+        const outcome = await put(node, "name", "value");
+        assert.equal(text(outcome), "value");
+        return outcome.kind === "ok" ? outcome.sole : undefined;
+      };
+      assert.deepEqual([await soleOf(first), await soleOf(second)], [first.id, first.id]);
+      await cluster.start("C");
+      await whole(cluster, 3);
+      assert.deepEqual([await soleOf(first), await soleOf(second)], [undefined, undefined]);
+    });
+  },
+);
 
-Deno.test("consensus driver reads and writes through any of five nodes that joined", async () => {
-  await withCluster(async (cluster) => {
-    const first = await cluster.start("A", "found");
-    // Written while alone. The handover must bring it to the later deciders.
-    for (let n = 0; n < 40; n++) await put(first, `early${n}`, `by A ${n}`);
-    for (const name of ["B", "C", "D", "E"]) await cluster.start(name);
-    await whole(cluster, 5);
-    const nodes = [...cluster.nodes.values()];
-    for (let n = 0; n < 40; n++) {
-      assert.equal(text(await get(at(nodes, n % 5), `early${n}`)), `by A ${n}`);
-    }
-    for (let n = 0; n < 20; n++) {
-      assert.equal((await put(at(nodes, n % 5), `late${n}`, `${n}`)).kind, "ok");
-      assert.equal(text(await get(at(nodes, (n + 1) % 5), `late${n}`)), `${n}`);
-    }
-  });
-});
+simulatedTest(
+  "consensus driver reads and writes through any of five nodes that joined",
+  async () => {
+    await withCluster(async (cluster) => {
+      const first = await cluster.start("A", "found");
+      // Written while alone. The handover must bring it to the later deciders.
+      for (let n = 0; n < 40; n++) await put(first, `early${n}`, `by A ${n}`);
+      for (const name of ["B", "C", "D", "E"]) await cluster.start(name);
+      await whole(cluster, 5);
+      const nodes = [...cluster.nodes.values()];
+      for (let n = 0; n < 40; n++) {
+        assert.equal(text(await get(at(nodes, n % 5), `early${n}`)), `by A ${n}`);
+      }
+      for (let n = 0; n < 20; n++) {
+        assert.equal((await put(at(nodes, n % 5), `late${n}`, `${n}`)).kind, "ok");
+        assert.equal(text(await get(at(nodes, (n + 1) % 5), `late${n}`)), `${n}`);
+      }
+    });
+  },
+);
 
-Deno.test("consensus driver lets exactly one of five racing creates win", async () => {
+simulatedTest("consensus driver lets exactly one of five racing creates win", async () => {
   await withCluster(async (cluster) => {
     const nodes = await five(cluster);
     for (let round = 0; round < 10; round++) {
@@ -145,25 +151,28 @@ Deno.test("consensus driver lets exactly one of five racing creates win", async 
   });
 });
 
-Deno.test("consensus driver goes on with one of five nodes killed, and takes it back", async () => {
-  await withCluster(async (cluster) => {
-    const nodes = await five(cluster);
-    for (let n = 0; n < 20; n++) await put(at(nodes, 0), `k${n}`, `${n}`);
-    await cluster.drop(at(nodes, 3));
-    // One of five: every slot still has two of its three deciders.
-    for (let n = 0; n < 20; n++) {
-      assert.equal(text(await get(at(nodes, 1), `k${n}`)), `${n}`);
-      assert.equal((await put(at(nodes, 2), `k${n}`, `${n} again`)).kind, "ok");
-    }
-    const again = await cluster.start("D");
-    await until(() => allSlots().some((slot) => again.driver.answers(slot)), {
-      show: show(cluster),
+simulatedTest(
+  "consensus driver goes on with one of five nodes killed, and takes it back",
+  async () => {
+    await withCluster(async (cluster) => {
+      const nodes = await five(cluster);
+      for (let n = 0; n < 20; n++) await put(at(nodes, 0), `k${n}`, `${n}`);
+      await cluster.drop(at(nodes, 3));
+      // One of five: every slot still has two of its three deciders.
+      for (let n = 0; n < 20; n++) {
+        assert.equal(text(await get(at(nodes, 1), `k${n}`)), `${n}`);
+        assert.equal((await put(at(nodes, 2), `k${n}`, `${n} again`)).kind, "ok");
+      }
+      const again = await cluster.start("D");
+      await until(() => allSlots().some((slot) => again.driver.answers(slot)), {
+        show: show(cluster),
+      });
+      for (let n = 0; n < 20; n++) assert.equal(text(await get(again, `k${n}`)), `${n} again`);
     });
-    for (let n = 0; n < 20; n++) assert.equal(text(await get(again, `k${n}`)), `${n} again`);
-  });
-});
+  },
+);
 
-Deno.test("consensus driver lets a leaver exit when its slots are settled", async () => {
+simulatedTest("consensus driver lets a leaver exit when its slots are settled", async () => {
   await withCluster(async (cluster) => {
     const nodes = await five(cluster);
     for (let n = 0; n < 20; n++) await put(at(nodes, n % 5), `k${n}`, `${n}`);
@@ -176,41 +185,47 @@ Deno.test("consensus driver lets a leaver exit when its slots are settled", asyn
   });
 });
 
-Deno.test("consensus driver expels a node that is dead too long, and others take its slots", async () => {
-  await withCluster(async (cluster) => {
-    const nodes = await five(cluster);
-    for (let n = 0; n < 20; n++) await put(at(nodes, n % 5), `k${n}`, `${n}`);
-    const dead = at(nodes, 4);
-    await cluster.drop(dead);
-    cluster.giveUp(dead.id);
-    await whole(cluster, 4);
-    // Another one may leave now: what the first held has three deciders again.
-    await cluster.drop(at(nodes, 3));
-    for (let n = 0; n < 20; n++) {
-      assert.equal(text(await get(at(nodes, n % 3), `k${n}`)), `${n}`);
-      assert.equal((await put(at(nodes, n % 3), `k${n}`, "again")).kind, "ok");
-    }
-  });
-});
+simulatedTest(
+  "consensus driver expels a node that is dead too long, and others take its slots",
+  async () => {
+    await withCluster(async (cluster) => {
+      const nodes = await five(cluster);
+      for (let n = 0; n < 20; n++) await put(at(nodes, n % 5), `k${n}`, `${n}`);
+      const dead = at(nodes, 4);
+      await cluster.drop(dead);
+      cluster.giveUp(dead.id);
+      await whole(cluster, 4);
+      // Another one may leave now: what the first held has three deciders again.
+      await cluster.drop(at(nodes, 3));
+      for (let n = 0; n < 20; n++) {
+        assert.equal(text(await get(at(nodes, n % 3), `k${n}`)), `${n}`);
+        assert.equal((await put(at(nodes, n % 3), `k${n}`, "again")).kind, "ok");
+      }
+    });
+  },
+);
 
-Deno.test("consensus driver refuses a write where most deciders of the key are cut off", async () => {
-  await withCluster(async (cluster) => {
-    const nodes = await five(cluster);
-    await put(at(nodes, 1), "name", "before");
-    cluster.cut(["D", "E"]);
-    const slot = slotOfKey(key("name"));
-    const roster = at(nodes, 0).driver.roster();
-    assert(roster !== undefined);
-    const here = decidersOf(roster, slot).filter((id) => /[ABC]$/.test(id)).length;
-    const [most, few] = here >= 2 ? [at(nodes, 0), at(nodes, 4)] : [at(nodes, 4), at(nodes, 0)];
-    assert.equal((await put(most, "name", "during")).kind, "ok");
-    assert.equal((await put(few, "name", "refused")).kind, "no_quorum");
-    cluster.cut([]);
-    for (const node of nodes) assert.equal(text(await get(node, "name")), "during");
-  });
-});
+simulatedTest(
+  "consensus driver refuses a write where most deciders of the key are cut off",
+  async () => {
+    await withCluster(async (cluster) => {
+      const nodes = await five(cluster);
+      await put(at(nodes, 1), "name", "before");
+      cluster.cut(["D", "E"]);
+      const slot = slotOfKey(key("name"));
+      const roster = at(nodes, 0).driver.roster();
+      assert(roster !== undefined);
+      const here = decidersOf(roster, slot).filter((id) => /[ABC]$/.test(id)).length;
+      const [most, few] = here >= 2 ? [at(nodes, 0), at(nodes, 4)] : [at(nodes, 4), at(nodes, 0)];
+      assert.equal((await put(most, "name", "during")).kind, "ok");
+      assert.equal((await put(few, "name", "refused")).kind, "no_quorum");
+      cluster.cut([]);
+      for (const node of nodes) assert.equal(text(await get(node, "name")), "during");
+    });
+  },
+);
 
-Deno.test("consensus driver makes one roster of two founded apart, without loss", async () => {
+simulatedTest("consensus driver makes one roster of two founded apart, without loss", async () => {
   await withCluster(async (cluster) => {
     const first = await cluster.start("A", "found");
     for (let n = 0; n < 20; n++) await put(first, `a${n}`, `A ${n}`);
@@ -240,76 +255,85 @@ Deno.test("consensus driver makes one roster of two founded apart, without loss"
   });
 });
 
-Deno.test("names of a pool that joined another are there before they were offered", async () => {
-  await withCluster(async (cluster) => {
-    const first = await cluster.start("A", "found");
-    await put(first, "a", "A");
-    cluster.cut(["A"]);
-    const second = await cluster.start("B", "found");
-    for (let n = 0; n < 4; n++) await put(second, `b${n}`, `B ${n}`);
-    const third = await cluster.start("C");
-    await whole({ ...cluster, nodes: new Map([second, third].map((each) => [each.id, each])) }, 2);
-    // The loops that bring records over do not run here.
-    for (const { workers } of [second, third]) await workers.stop();
-    const get = { kind: "get" } as const;
-    // This read is under way when its pool ends.
-    const reading = Promise.withResolvers<Outcome>();
-    second.driver.onRoster(({ into }) => {
-      if (into === undefined) return;
-      reading.resolve(third.offers.operate(key("b0"), get, { deadlineMs: 60_000 }));
+simulatedTest(
+  "names of a pool that joined another are there before they were offered",
+  async () => {
+    await withCluster(async (cluster) => {
+      const first = await cluster.start("A", "found");
+      await put(first, "a", "A");
+      cluster.cut(["A"]);
+      const second = await cluster.start("B", "found");
+      for (let n = 0; n < 4; n++) await put(second, `b${n}`, `B ${n}`);
+      const third = await cluster.start("C");
+      await whole(
+        { ...cluster, nodes: new Map([second, third].map((each) => [each.id, each])) },
+        2,
+      );
+      // The loops that bring records over do not run here.
+      for (const { workers } of [second, third]) await workers.stop();
+      const get = { kind: "get" } as const;
+      // This read is under way when its pool ends.
+      const reading = Promise.withResolvers<Outcome>();
+      second.driver.onRoster(({ into }) => {
+        if (into === undefined) return;
+        reading.resolve(third.offers.operate(key("b0"), get));
+      });
+      cluster.cut([]);
+      await whole(cluster, 3);
+      assert.equal(second.driver.roster()?.founder, first.id);
+      assert.equal(text(await reading.promise), "B 0");
+      const stamp = [Date.now(), 0] as const;
+      const absent = {
+        kind: "put",
+        body: bytes("new"),
+        stamp,
+        condition: { kind: "absent" },
+      } as const;
+      const created = await first.offers.operate(key("b0"), absent);
+      assert.deepEqual([created.kind, text(created)], ["failed", "B 0"]);
+      for (const [n, node] of [first, second, third].entries()) {
+        assert.equal(text(await node.offers.operate(key(`b${n + 1}`), get)), `B ${n + 1}`);
+        assert.equal(text(await node.offers.operate(key("a"), get)), "A");
+      }
+      const isOffering = () => first.driver.roster()?.members.some(({ offers }) => offers);
+      assert.deepEqual([second.offers.done(), isOffering()], [false, true]);
     });
-    cluster.cut([]);
-    await whole(cluster, 3);
-    assert.equal(second.driver.roster()?.founder, first.id);
-    assert.equal(text(await reading.promise), "B 0");
-    const stamp = [Date.now(), 0] as const;
-    const absent = {
-      kind: "put",
-      body: bytes("new"),
-      stamp,
-      condition: { kind: "absent" },
-    } as const;
-    const created = await first.offers.operate(key("b0"), absent);
-    assert.deepEqual([created.kind, text(created)], ["failed", "B 0"]);
-    for (const [n, node] of [first, second, third].entries()) {
-      assert.equal(text(await node.offers.operate(key(`b${n + 1}`), get)), `B ${n + 1}`);
-      assert.equal(text(await node.offers.operate(key("a"), get)), "A");
-    }
-    const isOffering = () => first.driver.roster()?.members.some(({ offers }) => offers);
-    assert.deepEqual([second.offers.done(), isOffering()], [false, true]);
-  });
-});
+  },
+);
 
-Deno.test("a node that was away for longer than tombstones live brings no deleted name back", async () => {
-  await withCluster(async (cluster) => {
-    const first = await cluster.start("A", "found");
-    await put(first, "a", "A");
-    cluster.cut(["A"]);
-    const second = await cluster.start("B", "found");
-    const [third, late] = [await cluster.start("C"), await cluster.start("D")];
-    const theirs = [second, third, late].map((each) => [each.id, each] as const);
-    await whole({ ...cluster, nodes: new Map(theirs) }, 3);
-    await put(second, "gone", "B");
-    await until(() => late.database.readOne("SELECT * FROM register_row") !== undefined);
-    const monthsAgo = Date.now() - 100 * 86_400_000;
-    await late.database.write([putComparedAt(monthsAgo)]);
-    await cluster.drop(late);
-    for (const { workers } of [second, third]) await workers.stop();
-    cluster.cut([]);
-    await whole(cluster, 3);
-    // The name was offered and deleted, and its tombstone has been dropped.
-    for (const { database } of [second, third]) {
-      await database.write([{ sql: "DELETE FROM offer", params: [] }]);
-    }
-    const back = await cluster.start("D");
-    await whole(cluster, 4);
-    assert.equal(back.offers.done(), true);
-    const found = await first.offers.operate(key("gone"), { kind: "get" });
-    assert.deepEqual(found, { kind: "ok", value: undefined, version: undefined });
-  });
-});
+simulatedTest(
+  "a node that was away for longer than tombstones live brings no deleted name back",
+  async () => {
+    await withCluster(async (cluster) => {
+      const first = await cluster.start("A", "found");
+      await put(first, "a", "A");
+      cluster.cut(["A"]);
+      const second = await cluster.start("B", "found");
+      const [third, late] = [await cluster.start("C"), await cluster.start("D")];
+      const theirs = [second, third, late].map((each) => [each.id, each] as const);
+      await whole({ ...cluster, nodes: new Map(theirs) }, 3);
+      await put(second, "gone", "B");
+      await until(() => late.database.readOne("SELECT * FROM register_row") !== undefined);
+      const monthsAgo = Date.now() - 100 * 86_400_000;
+      await late.database.write([putComparedAt(monthsAgo)]);
+      await cluster.drop(late);
+      for (const { workers } of [second, third]) await workers.stop();
+      cluster.cut([]);
+      await whole(cluster, 3);
+      // The name was offered and deleted, and its tombstone has been dropped.
+      for (const { database } of [second, third]) {
+        await database.write([{ sql: "DELETE FROM offer", params: [] }]);
+      }
+      const back = await cluster.start("D");
+      await whole(cluster, 4);
+      assert.equal(back.offers.done(), true);
+      const found = await first.offers.operate(key("gone"), { kind: "get" });
+      assert.deepEqual(found, { kind: "ok", value: undefined, version: undefined });
+    });
+  },
+);
 
-Deno.test("consensus driver goes on by force when the council is gone for good", async () => {
+simulatedTest("consensus driver goes on by force when the council is gone for good", async () => {
   await withCluster(async (cluster) => {
     const nodes = [await cluster.start("A", "found"), await cluster.start("B")];
     await whole(cluster, 2);
@@ -332,27 +356,32 @@ Deno.test("consensus driver goes on by force when the council is gone for good",
   });
 });
 
-Deno.test("a pool with a feature joins an elder one only when it has met all members", async () => {
-  await withCluster(async (cluster) => {
-    const elder = await cluster.start("A", "found");
-    const unseen = await cluster.start("B");
-    await whole(cluster, 2);
-    await cluster.drop(unseen);
-    cluster.cut(["A"]);
-    const younger = await cluster.start("C", "found");
-    await put(younger, "mine", "C");
-    younger.driver.propose({ kind: "feature", name: "secrets", at: 1 });
-    await until(() => younger.driver.roster()?.features !== undefined, { show: show(cluster) });
-    cluster.cut([]);
-    await until(() => younger.driver.status().toMeet.join() === unseen.id, { show: show(cluster) });
-    // A pool without the feature needs only the council, and overtakes it.
-    cluster.cut(["D"]);
-    const plain = await cluster.start("D", "found");
-    await put(plain, "other", "D");
-    cluster.cut([]);
-    await until(() => plain.driver.roster()?.founder === elder.id, { show: show(cluster) });
-    assert.equal(younger.driver.roster()?.founder, younger.id);
-    await cluster.start("B");
-    await until(() => younger.driver.roster()?.founder === elder.id, { show: show(cluster) });
-  }, { helloMs: 250 });
-});
+simulatedTest(
+  "a pool with a feature joins an elder one only when it has met all members",
+  async () => {
+    await withCluster(async (cluster) => {
+      const elder = await cluster.start("A", "found");
+      const unseen = await cluster.start("B");
+      await whole(cluster, 2);
+      await cluster.drop(unseen);
+      cluster.cut(["A"]);
+      const younger = await cluster.start("C", "found");
+      await put(younger, "mine", "C");
+      younger.driver.propose({ kind: "feature", name: "secrets", at: 1 });
+      await until(() => younger.driver.roster()?.features !== undefined, { show: show(cluster) });
+      cluster.cut([]);
+      await until(() => younger.driver.status().toMeet.join() === unseen.id, {
+        show: show(cluster),
+      });
+      // A pool without the feature needs only the council, and overtakes it.
+      cluster.cut(["D"]);
+      const plain = await cluster.start("D", "found");
+      await put(plain, "other", "D");
+      cluster.cut([]);
+      await until(() => plain.driver.roster()?.founder === elder.id, { show: show(cluster) });
+      assert.equal(younger.driver.roster()?.founder, younger.id);
+      await cluster.start("B");
+      await until(() => younger.driver.roster()?.founder === elder.id, { show: show(cluster) });
+    });
+  },
+);
