@@ -75,6 +75,8 @@ const lossesShape = v.object({
   silent: v.optional(texts),
   /** Names that may lose an earlier version or their copy in the trash, which expire anyway. */
   historiesLost: v.optional(count),
+  /** The first of those names. */
+  histories: v.optional(texts),
   /**
    * How many slots lose the majority of their registers. Names there are then read from catalogs.
    * Changes that only the dead nodes knew are lost (CONSENSUS.md H5).

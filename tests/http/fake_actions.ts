@@ -100,6 +100,7 @@ export function createFakeActions(): FakeActions {
         filesLost: 1,
         filesUnknown: 0,
         historiesLost: 0,
+        histories: [],
         silent: [],
       };
       const rest = { slotsUndecided: 0, slots: 16_384, waitsFor: [], complete: true };

@@ -75,5 +75,5 @@ async function untilWrite({ machine: { disk, world } }: LocalNode, crash: () => 
 
 /** Most faults are shorter than the failure detector's patience, and some are longer. */
 function pause({ machine: { world: { prng } } }: LocalNode): Promise<void> {
-  return waitFor(prng.between(100, prng.chance(0.15) ? 25_000 : 3_000));
+  return waitFor(prng.between(100, prng.chance(0.15) ? 35_000 : 3_000));
 }

@@ -191,7 +191,7 @@ const words: Readonly<Record<OrderKind, (name: string) => OrderWords>> = {
   }),
   forget: (name) => ({
     title: `Forget ${name}?`,
-    says: `${name} is removed from the pool immediately. The other nodes recreate its copies.`,
+    says: `This removes ${name} from the pool. The other nodes then recreate its copies.`,
     deed: "Forget it",
   }),
 };
@@ -354,14 +354,20 @@ export function NowAndThen({ now, after }: { readonly now: Side; readonly after:
 function Losses({ lost }: { readonly lost: NonNullable<OrderView["mayBeLost"]> }) {
   return (
     <>
-      {(lost.blocksLost > 0 || lost.complete && lost.filesUnknown === 0) && (
+      {(lost.blocksLost > 0 || lost.complete && lost.filesUnknown + lost.historiesLost === 0) && (
         <LostBlocks lost={lost} />
       )}
       {!lost.complete && <Refusal text="Some files could not be checked. Try again later." />}
       {lost.historiesLost > 0 && (
-        <p>
-          {counted(lost.historiesLost, "file")} may lose earlier versions or a copy in the trash.
-        </p>
+        <Notice sign="dead" tone="risk">
+          <p>
+            <b>
+              {counted(lost.historiesLost, "file")}{" "}
+              may lose earlier versions or a copy in the trash.
+            </b>{" "}
+            {firstNames(lost.histories)}
+          </p>
+        </Notice>
       )}
       {lost.filesUnknown > 0 && (
         <Notice sign="dead" tone="risk">
@@ -404,11 +410,14 @@ function LostBlocks({ lost }: { readonly lost: NonNullable<OrderView["mayBeLost"
           {counted(lost.blocksLost, "block")} of {counted(lost.filesLost, "file")}{" "}
           {agreeing(lost.blocksLost, "has")} no copy elsewhere.
         </b>{" "}
-        {lost.files.slice(0, 5).join(", ")}
-        {lost.files.length > 5 ? " and more" : ""}
+        {firstNames(lost.files)}
       </p>
     </Notice>
   );
+}
+
+function firstNames(names: readonly string[]): string {
+  return names.slice(0, 5).join(", ") + (names.length > 5 ? " and more" : "");
 }
 
 function Deed({ view, words }: { readonly view: OrderView; readonly words: OrderWords }) {
@@ -422,7 +431,10 @@ function Deed({ view, words }: { readonly view: OrderView; readonly words: Order
       <Hidden node={node.id} size={size} />
       {isPossible && (risky && kind !== "stop" || view.cutsOthers) && (
         <Checkbox name="force" value="1">
-          <span>Continue anyway: I understand the risk</span>
+          <span>
+            Continue anyway:{" "}
+            {kind === "forget" ? "I accept the loss of files" : "I understand the risk"}
+          </span>
         </Checkbox>
       )}
       <div class="sheet-foot">

@@ -92,7 +92,7 @@ function resize(command: Command): Promise<void> {
 export const forgetVerb: Verb = {
   group: "Nodes",
   usage: "forget [--dry-run] [--force] NODE",
-  help: "removes a permanently lost node",
+  help: "removes a permanently lost node; --force continues even if files would be lost",
   examples: ["forget --dry-run node-3"],
   operands: [1, 1],
   flags: { "dry-run": "switch", "force": "switch" },
@@ -107,18 +107,20 @@ async function forget(command: Command): Promise<void> {
     const isLost = typeof problem?.["blocksLost"] === "number";
     if (!isLost && typeof problem?.["filesUnknown"] !== "number") throw error;
     const advice = isLost
-      ? "; use --force to accept the data loss"
+      ? ". --dry-run lists the files, and --force accepts their loss"
       : "; use --force to continue without this check";
     throw new CliFailure(exitCodes.notEnough, `${message}${advice}`, { problem });
   });
   const { done, forced, mayBeLost: lost } = readShape(forgottenSchema, answer);
   const node = command.args.operands[0] ?? "";
+  const needsForce = forced || !lost.complete || lost.blocksLost + (lost.filesUnknown ?? 0) > 0;
   if (done) terminal.say(`${node} is forgotten${forced ? " by force" : ""}`);
-  else terminal.say(`${node} would be forgotten${forced ? ", but only with --force" : ""}`);
+  else terminal.say(`${node} would be forgotten${needsForce ? ", but only with --force" : ""}`);
   const checked = `${lost.blocksChecked}${lost.complete ? "" : " and more"}`;
   terminal.table([
     ["blocks that no node has", `${lost.blocksLost} of ${checked}`],
     ["affected files", String(lost.filesLost)],
+    ...lost.files.map((name) => ["", name]),
     ...lost.filesUnknown
       ? [[
         `files with blocks that only ${listed(lost.silent ?? [], "or")} may have`,
@@ -128,8 +130,8 @@ async function forget(command: Command): Promise<void> {
     ...lost.historiesLost
       ? [["files that may lose earlier versions or trash", String(lost.historiesLost)]]
       : [],
+    ...(lost.histories ?? []).map((name) => ["", name]),
     ["ring slots that may lose recent metadata changes", `${lost.slotsUndecided} of ${lost.slots}`],
-    ...lost.files.map((name) => ["", name]),
   ], answer);
   if (lost.waitsFor.length > 0) {
     const count = lost.waitsFor.length;

@@ -135,7 +135,9 @@ function assertForgettable(
     throw new SkyringError("conflict", `Cannot forget ${name}: a node cannot forget itself`);
   }
   if (row !== undefined && !isGone(row.state)) {
-    const advice = row.state === "alive" ? "let it leave" : "wait until it is shown as offline";
+    const advice = row.state === "alive"
+      ? "use `skyring leave`, or if it has just failed, wait a few seconds"
+      : "wait until it is shown as offline";
     throw new SkyringError(
       "conflict",
       `Cannot forget ${name}: it is ${stateWord(row.state)}; ${advice}`,
@@ -179,8 +181,10 @@ function assertNothingLost(name: string, losses: Losses): void {
   const { filesLost, blocksLost, filesUnknown, silent, complete } = losses;
   if (blocksLost > 0) {
     const files = losses.files.slice(0, filesNamed);
-    const text = `Cannot forget ${name}: ${counted(filesLost, "file")} (${files.join(", ")}) ` +
-      "would be incomplete without it; start it again";
+    const more = filesLost > files.length ? ` and ${whole(filesLost - files.length)} more` : "";
+    const text = `Cannot forget ${name}: ${counted(filesLost, "file")} ` +
+      `(${files.join(", ")}${more}) would be incomplete without it; ` +
+      "start the node, or upload the files again";
     throw new SkyringError("conflict", text, { data: { files, filesLost, blocksLost } });
   }
   if (complete && filesUnknown === 0) return;

@@ -109,6 +109,7 @@ export async function lossesOf(ports: LossesPorts, query: LossQuery): Promise<Lo
     filesLost: lost.size,
     filesUnknown,
     historiesLost: histories.size,
+    histories: histories.values().take(namesMax).toArray(),
     silent: filesUnknown === 0 ? [] : [...search.awaited].map(ports.nameOf).sort(),
     slots: slotCount,
   };

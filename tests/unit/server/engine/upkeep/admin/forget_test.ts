@@ -85,7 +85,7 @@ Deno.test("forget checks again if another node is forgotten meanwhile", async ()
 
 Deno.test("forget keeps the node if it returns, or the job is cancelled, during the check", async () => {
   const returned = setUp(() => void (returned.node.state = "alive"));
-  await assert.rejects(returned.forget(plain), /let it leave/);
+  await assert.rejects(returned.forget(plain), /skyring leave/);
   const cancelled = setUp(() => void cancelled.jobs.cancel(cancelled.jobs.list()[0]?.id ?? ""));
   await assert.rejects(cancelled.forget(plain), /interrupted/);
   assert.deepEqual([returned.roster.lost, cancelled.roster.lost], [[], []]);
