@@ -1,0 +1,212 @@
+// The last fixes of release 0.7.0 to files, folders, links, undo and sync, newest first and with
+// none left out. Each has the patches that bring its bug back into the current code.
+
+import type { Patch } from "../sim/broken_copy.ts";
+
+export interface Fix {
+  readonly commit: string;
+  readonly bug: string;
+  /** Where to search. The default is stories on one node, which are the quickest. */
+  readonly search?: "three-nodes" | "sync";
+  readonly patches: readonly Patch[];
+}
+
+const linkLocations = "server/engine/access/links/link_locations.ts";
+const attachmentChanges = "server/engine/jobs/folders/attachment_changes.ts";
+const leftoverPurge = "server/engine/jobs/folders/move_leftovers.ts";
+const spareVersions = "server/engine/files/spare_versions.ts";
+const publicAccess = "shared/files/buckets/public_access.ts";
+const syncMoves = "shared/sync/moves.ts";
+const syncSteps = "server/sync/sync_steps.ts";
+
+export const fixes: readonly Fix[] = [{
+  commit: "fc7917e6",
+  bug: "a link misses a restore on another node",
+  search: "three-nodes",
+  patches: [{
+    file: "server/engine/access/links/open_link.ts",
+    from: "ports.files.refresh()",
+    to: "ports.own.refresh()",
+  }],
+}, {
+  commit: "df97c53f",
+  bug: "restored kept versions use up the quota that their file needs",
+  patches: [{
+    file: "server/engine/upkeep/rescue/pool_records.ts",
+    from: "await writeAgain(ports, order);",
+    to: "await offer(ports, order).then(() => writeAgain(ports, order));",
+  }],
+}, {
+  commit: "b4689db5",
+  bug: "a link does not return to a restored original",
+  patches: [{
+    file: linkLocations,
+    from: "returnTo(original, found?.deletedCid)",
+    to: "undefined",
+  }],
+}, {
+  commit: "e55d6acc",
+  bug: "a change of attributes adds a kept version beyond the quota",
+  patches: [{
+    file: "server/engine/files/file_writes.ts",
+    from: "...isFree && counted",
+    to: "...file.isRenamed && counted",
+  }],
+}, {
+  commit: "bb9ca864",
+  bug: "sync trusts an inode without a creation time",
+  search: "sync",
+  patches: [
+    { file: syncMoves, from: "diskIdOf({ inode, born }", to: "diskIdOf({ inode, born, size }" },
+    { file: syncMoves, from: "return inode && born ?", to: "return inode && (born || size > 0) ?" },
+  ],
+}, {
+  commit: "b1bd1d8e",
+  bug: "the reader of a subfolder cannot open its past",
+  patches: [
+    { file: "server/api/dashboard/files/undo.ts", from: "await currentFolder(ui, old)", to: "old" },
+    {
+      file: "server/command/past_folder.ts",
+      from: 'undefinedIf("forbidden", isName())',
+      to: "isName()",
+    },
+  ],
+}, {
+  commit: "8a29e37d",
+  bug: "sync forgets a rename if the next request fails",
+  search: "sync",
+  patches: [{
+    file: syncSteps,
+    from: "await client.files.move(old.name, to, remote.condition);",
+    to: `await client.files.move(old.name, to, remote.condition);
+      remote.record({ name: old.name, file: null });
+      await client.files.info(to);`,
+  }],
+}, {
+  commit: "cd7907c8",
+  bug: "a link switches to an edited copy when its file is deleted",
+  patches: [
+    {
+      file: linkLocations,
+      from: "original?.cid !== lastServed",
+      to: "original?.cid === undefined",
+    },
+    { file: "server/engine/files/file_writes.ts", from: ", ...isFree && counted", to: "" },
+  ],
+}, {
+  commit: "163b19e7",
+  bug: "sync pairs equal renamed files in name order",
+  search: "sync",
+  patches: [
+    { file: syncMoves, from: "paired(local, byIdentity,", to: "paired(local, byContent," },
+    { file: syncMoves, from: "[...byIdentity, ...byContent]", to: "byContent" },
+    { file: syncMoves, from: "String(inode)", to: "undefined" },
+  ],
+}, {
+  commit: "d546d03d",
+  bug: "a quota rejects a rename after an interrupted one",
+  patches: [{ file: "shared/files/quota.ts", from: 'hasCode(error, "full")', to: "false" }],
+}, {
+  commit: "d24b97d8",
+  bug: "a link is reported with its file's old name, and without its new expiry",
+  patches: [
+    {
+      file: "server/engine/jobs/folders/folder_links.ts",
+      from: "value.location?.startsWith(folder)",
+      to: "false",
+    },
+    { file: "server/api/links/link_ports.ts", from: 'verb === "change" && expiresAt', to: "false" },
+  ],
+}, {
+  commit: "92d20d56",
+  bug: "a link loses its original if either name of an unfinished rename moves again",
+  patches: [
+    { file: linkLocations, from: "isUnfinished ? original.name : from", to: "locationOf(link)" },
+    {
+      file: linkLocations,
+      from: "return returnTo(await searchFrom(catalog, link.formerLocation, fileId), deletedCid);",
+      to: `const original = await searchFrom(catalog, link.formerLocation, fileId);
+      if (original?.name === link.formerLocation) return returnTo(original, deletedCid);`,
+    },
+  ],
+}, {
+  commit: "b2a2d3fa",
+  bug: "an undone move leaves a delete marker while versioning is suspended",
+  patches: [{
+    file: leftoverPurge,
+    from: "leftovers === undefined",
+    to: "!leftovers?.cids.length",
+  }],
+}, {
+  commit: "4d5a297d",
+  bug: "the trash and sharing pages ignore renames, and a reused name is marked as shared",
+  patches: [
+    {
+      file: "server/api/dashboard/files/trash.ts",
+      from: "await currentFolder(ui, old)",
+      to: "old",
+    },
+    { file: "server/api/dashboard/files/sharing.ts", from: "await currentFolder(ui, ", to: "(" },
+    { file: "server/engine/jobs/folders/folder_view.ts", from: " && !isOfOtherFile[at]", to: "" },
+  ],
+}, {
+  commit: "2957f668",
+  bug: "a link switches to any file with the same ID",
+  patches: [
+    { file: linkLocations, from: "found?.name !== name && found?.name !== from", to: "false" },
+    {
+      file: "server/engine/access/links/linked_files.ts",
+      from: "return found?.cid === undefined ? undefined : found.name;",
+      to: `if (found?.cid !== undefined) return found.name;
+      return catalog.page({ after: null, limit: 10_000 }).map(({ key }) => key.name)
+        .find((name) => entryOf(name).current && idOf(name) === link.fileId);`,
+    },
+  ],
+}, {
+  commit: "f44081b3",
+  bug: "an undone move removes the kept versions of earlier moves, and leaves a delete marker",
+  patches: [
+    {
+      file: leftoverPurge,
+      from: "if (kept !== undefined) await",
+      to: "for (const kept of read(name).objectVersions) if (cids.includes(kept.cid)) await",
+    },
+    { file: leftoverPurge, from: "older === undefined", to: "false" },
+  ],
+}, {
+  commit: "090be222",
+  bug: "an undone move leaves a kept version that has no trash entry",
+  patches: [{
+    file: "shared/files/move_leftovers.ts",
+    from: "return { cids: kept ?",
+    to: "return !cids.includes(kept?.cid) ? { cids } : { cids: kept ?",
+  }],
+}, {
+  commit: "7394750c",
+  bug: "a restore asks for needless confirmations",
+  patches: [
+    { file: attachmentChanges, from: " && await own.facts.hasCoveredTrash(move(folder))", to: "" },
+    { file: publicAccess, from: "includesPattern(old, resource)", to: "old === resource" },
+  ],
+}, {
+  commit: "4230a809",
+  bug: "a quota purges old trash last when an upload reuses its name",
+  patches: [{ file: spareVersions, from: ' && newest?.fate === "replaced"', to: "" }],
+}, {
+  commit: "32279934",
+  bug: "a restore overlooks a moved link, and takes narrowed public access for new",
+  patches: [
+    { file: attachmentChanges, from: "isReusedName && await", to: "false && await" },
+    {
+      file: publicAccess,
+      from: "const existing = grantsOf(settings, bucket);",
+      to: `const existing = grantsOf(settings, bucket).map((one) => JSON.stringify(one));
+      return grantsOf(next, bucket).some((one) => !existing.includes(JSON.stringify(one)));`,
+    },
+  ],
+}, {
+  commit: "5a70b909",
+  bug: "under clock skew, a quota purges the version that was just replaced",
+  search: "three-nodes",
+  patches: [{ file: spareVersions, from: "? clockSkewMsMax : 0", to: "? 1 : 0" }],
+}];
