@@ -38,11 +38,18 @@ Deno.test("RecentMap drops the eldest entries in any mix of uses", () => {
   }
 });
 
-Deno.test("RecentMap needs no more memory the more often its entries are used", () => {
-  const map = new RecentMap<number, number>(1_000);
-  for (let key = 0; key < 100; key++) map.set(key, key, 1);
-  const before = Deno.memoryUsage().heapUsed;
-  for (let turn = 0; turn < 1_500_000; turn++) map.get(turn % 100);
-  const grown = Deno.memoryUsage().heapUsed - before;
-  assert.ok(grown < 40 * 2 ** 20, `${grown} bytes more`);
+Deno.test("RecentMap needs no more memory the more often its entries are used", async () => {
+  // Only a process with gc() can tell retained memory from garbage.
+  const script = `
+    import { RecentMap } from "${import.meta.resolve("../../../../shared/base/recent_map.ts")}";
+    const map = globalThis.map = new RecentMap(1_000);
+    for (let key = 0; key < 100; key++) map.set(key, key, 1);
+    const retained = () => (gc(), Deno.memoryUsage().heapUsed);
+    const before = retained();
+    for (let turn = 0; turn < 1_500_000; turn++) map.get(turn % 100);
+    console.log(String(retained() - before));`;
+  const args = ["eval", "--v8-flags=--expose-gc", script];
+  const { stdout } = await new Deno.Command(Deno.execPath(), { args, stderr: "inherit" }).output();
+  const grown = parseInt(new TextDecoder().decode(stdout));
+  assert.ok(grown < 2 ** 20, `${grown} bytes more`);
 });

@@ -6,7 +6,7 @@ import { generateKeyPair } from "@libp2p/crypto/keys";
 import type { PrivateKey } from "@libp2p/interface";
 import type { SignedStart } from "../../../../../shared/peer/start_proof.ts";
 import { createStartProofs } from "../../../../../server/platform/net/start_proofs.ts";
-import { delaySockets } from "../../../../pool/socket_delay.ts";
+import { delaySockets } from "./socket_delay.ts";
 import { converse, hello, outcomeOf } from "./admission_talk.ts";
 import { addressOf, listenHttp, until, withHosts } from "./test_hosts.ts";
 
