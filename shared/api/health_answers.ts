@@ -1,10 +1,8 @@
 // The answer about the health of a pool. Later releases add codes, so a code is any text here.
 
 import * as v from "valibot";
+import { healthStatuses } from "../upkeep/health/problem.ts";
 import { answer, bytes, count, text, texts } from "./fields.ts";
-
-/** From good to bad. /metrics gives a status as its index here. */
-export const healthStatuses = ["ok", "info", "warning", "critical"] as const;
 
 const nodes = v.array(v.object({ id: text, name: text }));
 

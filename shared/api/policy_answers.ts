@@ -48,9 +48,7 @@ const outlook = v.object({
   ...form,
   cost: v.pipe(v.number(), v.description("Disk bytes used per byte of file data")),
   room: v.pipe(count, v.description("Bytes of file data that fit before the first node is full")),
-  /** That node, if the others then have much space left. */
   limitedBy: v.nullable(text),
-  /** How many nodes may be lost at once, whichever they are. */
   nodesMayFail: count,
   zones: v.pipe(
     v.array(v.object({ zone: text, lost: share })),
@@ -69,9 +67,7 @@ const plan = v.object({
       bytes,
       diskBefore: bytes,
       diskAfter: bytes,
-      /** Those that would survive fewer losses than now. */
       weakened: count,
-      /** False if there were too many names to count them all. */
       isComplete: v.boolean(),
     }),
     v.description("The files and versions that the change converts"),

@@ -2,8 +2,7 @@
 // For a green verdict it also checks what that promises.
 
 import assert from "node:assert/strict";
-import { healthStatuses } from "../../shared/api/health_answers.ts";
-import { type HealthReport, isFault } from "../../shared/upkeep/health/problem.ts";
+import { type HealthReport, healthStatuses, isFault } from "../../shared/upkeep/health/problem.ts";
 import { testToken } from "../http/token_fetch.ts";
 import type { LocalNode } from "../pool/local_pool.ts";
 import { runVerb } from "../pool/local_verbs.ts";

@@ -1,7 +1,6 @@
 // /metrics: the node's status, the netmap and HTTP answers for Prometheus, with the metrics of the
 // engines.
 
-import { healthStatuses } from "../../../shared/api/health_answers.ts";
 import type { Liveness, StatusSnapshot } from "../../../shared/cluster/membership/status.ts";
 import { type App, route } from "../app/routes.ts";
 import { type MetricFamily, metricsText } from "../app/metrics_text.ts";
@@ -9,6 +8,7 @@ import { textResponse } from "../http/responses.ts";
 import type { Services } from "../app/services.ts";
 import {
   type HealthReport,
+  healthStatuses,
   problemCodes,
   problemKinds,
 } from "../../../shared/upkeep/health/problem.ts";

@@ -10,6 +10,9 @@ export type Severity = "critical" | "warning" | "info";
 /** The verdict on a pool: the severity of its worst problem. */
 export type HealthStatus = Severity | "ok";
 
+/** From good to bad. /metrics gives a status as its index here. */
+export const healthStatuses = ["ok", "info", "warning", "critical"] as const;
+
 /** Every problem, in the order in which people should read them. */
 export const problemKinds = {
   no_quorum: { severity: "critical", title: "Read-only" },

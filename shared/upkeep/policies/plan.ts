@@ -2,8 +2,6 @@
 // from k and m alone. Each of k+m owners gets an equal part of a leaf, so small disks limit a wide
 // code. And the placement puts capacity before zones, so one zone may get more than m shards.
 
-import type { Shaped } from "../../api/fields.ts";
-import type { policyPlanShape } from "../../api/policy_answers.ts";
 import { formatSize } from "../../base/units.ts";
 import { counted, listed } from "../../base/words.ts";
 import { needPossible } from "../replication/push_rule.ts";
@@ -11,16 +9,48 @@ import { allSlots, placement } from "../../cluster/ring/placement.ts";
 import type { Member } from "../../cluster/ring/roster.ts";
 import { type Form, formWords, isForm, isThinner, nodesOfForm } from "./form.ts";
 import { whyFull } from "./room.ts";
-import { votersAdvice, type Voting, writingOf } from "./writing.ts";
+import { votersAdvice, type Voting, type Writing, writingOf } from "./writing.ts";
 
 /** A pool in which all files have one form. */
-export type Outlook = PolicyPlan["after"];
+export interface Outlook extends Form {
+  /** Bytes on disks for each byte of a file. */
+  readonly cost: number;
+  /** Bytes of files until the first node is full. */
+  readonly room: number;
+  /** That node, if the others then have much space left. */
+  readonly limitedBy: string | null;
+  /** How many nodes may be lost at once, whichever they are. */
+  readonly nodesMayFail: number;
+  /** For each zone, the part of all blocks that is lost with it: 0 if it may fail. */
+  readonly zones: readonly { readonly zone: string; readonly lost: number }[];
+  /** What may fail while every write goes on. Nodes of 0.4.3 do not tell it. */
+  readonly writing?: Writing | undefined;
+}
 
 /** The stored contents that a change would convert. */
-export type StoredFiles = PolicyPlan["stored"];
+export interface StoredFiles {
+  /** Each version counts as a file. */
+  readonly files: number;
+  readonly bytes: number;
+  readonly diskBefore: number;
+  readonly diskAfter: number;
+  /** Those that would bear fewer losses than now. */
+  readonly weakened: number;
+  /** False if there were too many names to count them all. */
+  readonly isComplete: boolean;
+}
 
 /** A change of a policy, before it is made. */
-export type PolicyPlan = Shaped<typeof policyPlanShape>["plan"];
+export interface PolicyPlan {
+  readonly folder: string;
+  readonly before: Outlook;
+  readonly after: Outlook;
+  readonly stored: StoredFiles;
+  /** What gets worse. With any of these, the change needs force. */
+  readonly warnings: readonly string[];
+  /** What else the operator should know. */
+  readonly notes: readonly string[];
+}
 
 /** The members of a roster, and what people call them. */
 export interface PlannedPool extends Voting {

@@ -1,8 +1,6 @@
 // What may fail while a pool still takes every write. A write needs most voters of its name, and
 // most of the council. Reading needs only the bytes: see plan.ts.
 
-import type { Shaped } from "../../api/fields.ts";
-import type { votersAnswer } from "../../api/policy_answers.ts";
 import type { NodeId, Slot } from "../../base/ids.ts";
 import { listed } from "../../base/words.ts";
 import { majority } from "../../cluster/consensus/roster_change.ts";
@@ -14,10 +12,32 @@ import { voterCount, whyNotFive } from "../../cluster/ring/voters.ts";
 export type Voting = Pick<Roster, "members" | "voters"> & Partial<Pick<Roster, "council">>;
 
 /** What may fail without a write being refused. */
-export type Writing = VotersState["writing"];
+export interface Writing {
+  /** How many nodes vote on each name: 1, 3 or 5. */
+  readonly voters: number;
+  /** How many nodes may be off at once, whichever they are. */
+  readonly nodesMayFail: number;
+  /** The zones that may fail, one at a time. */
+  readonly zonesMayFail: readonly string[];
+  /** The other zones: while one of them is off, some writes fail. */
+  readonly zonesNeeded: readonly string[];
+  /** The zones of which any two may fail together. */
+  readonly zonesMayFailTogether: readonly string[];
+}
 
 /** The voters of a pool as they are. */
-export type VotersState = Shaped<typeof votersAnswer>;
+export interface VotersState {
+  /** The number that the roster asks for. `writing` has the number that the pool can have. */
+  readonly count: number;
+  readonly whyNotFive: string | null;
+  readonly writing: Writing;
+  /** Members that have not yet read all names that they vote on. */
+  readonly pending: readonly string[];
+  /** The nodes without which they cannot: offline ones, and those whose disk is full. */
+  readonly waitsFor: readonly string[];
+  /** Members that have failed already. */
+  readonly offline: readonly string[];
+}
 
 /** A change of the voters, before it is made. */
 export interface VotersPlan {
