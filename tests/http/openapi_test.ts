@@ -273,6 +273,8 @@ Deno.test("/api/docs shows every operation with its fields", async () => {
   assert.match(page, /items\[\]\.replicas\.wanted/);
   assert.match(page, /<td>body<\/td><td><code>setCount<\/code>/);
   assert.match(page, /integer from 1 to 1000/);
+  assert.doesNotMatch(page, /<summary>[^\n]*?`view`/);
+  assert.match(page, /<summary>(?:(?!<\/summary>).)*<code>view<\/code>/);
   assert.match(page, /<p>Cursors survive restarts/);
   const routes = new Set<string>(app.operations.map(({ at }) => at));
   assert.deepEqual(Object.keys(routeDetails).filter((at) => !routes.has(at)), []);

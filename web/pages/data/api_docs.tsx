@@ -62,14 +62,19 @@ export function ApiDocsPage(
   );
 }
 
+/** Renders the Markdown code spans of an OpenAPI description. */
+function withCode(text: string) {
+  return text.split("`").map((part, index) => index % 2 === 0 ? part : <code>{part}</code>);
+}
+
 function Operation({ operation }: { readonly operation: DocsOperation }) {
   const { method, path, summary, paragraphs, rows } = operation;
   return (
     <details class="block-s">
       <summary>
-        <code>{method} {path}</code> {summary}
+        <code>{method} {path}</code> {withCode(summary)}
       </summary>
-      {paragraphs.map((text) => <p>{text}</p>)}
+      {paragraphs.map((text) => <p>{withCode(text)}</p>)}
       {rows.length > 0 && (
         <Table
           label={`${method} ${path}`}
