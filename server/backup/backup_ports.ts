@@ -1,4 +1,5 @@
-// What a backup needs of the program that runs it: the command line, or a node's worker thread.
+// The interface through which a backup reaches the pool and reports its progress. The command line
+// and a node's worker thread each implement it.
 
 import type { SkyringClient } from "../../web/client/skyring_client.ts";
 import type { Progress } from "../command/progress.ts";

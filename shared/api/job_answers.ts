@@ -71,11 +71,11 @@ const lossesShape = v.object({
   filesLost: count,
   /** Further files that are whole only if the `silent` members have their blocks. */
   filesUnknown: v.optional(count),
-  /** The names of those members. */
+  /** The names of the nodes that did not respond. */
   silent: v.optional(texts),
   /** Names that may lose an earlier version or their copy in the trash, which expire anyway. */
   historiesLost: v.optional(count),
-  /** The first of those names. */
+  /** The first names that `historiesLost` counts. */
   histories: v.optional(texts),
   /**
    * How many slots lose the majority of their registers. Names there are then read from catalogs.

@@ -9,7 +9,7 @@ const loopedCharactersMax = 256;
 /** No bytes at all: the content of an empty file. @throws never */
 export async function* nothing(): AsyncGenerator<Uint8Array> {}
 
-/** A content of one piece. @throws never */
+/** Wraps a byte array as an asynchronous stream with a single chunk. */
 export async function* only(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
   yield bytes;
 }

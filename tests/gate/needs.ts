@@ -165,7 +165,7 @@ export function isPresent(need: Need): boolean {
   return programPath(need) !== undefined;
 }
 
-/** Where a program is on the PATH. Chrome counts as Chromium. @throws never */
+/** Finds a program on the PATH, and accepts Chrome in place of Chromium. */
 export function programPath(program: Need): string | undefined {
   const names = program === "chromium" ? chromiumNames : [program];
   const folders = (Deno.env.get("PATH") ?? "").split(Deno.build.os === "windows" ? ";" : ":");

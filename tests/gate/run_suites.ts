@@ -1,4 +1,4 @@
-// What the gate runs. It finds all tests by their file names, except those of long_tests.ts, and
+// Runs the gate. It finds all tests by their file names, except those of long_tests.ts, and
 // puts each in exactly one half: `deno task ok` if it needs only Deno, or else the rest.
 
 import { join, relative, resolve } from "node:path";

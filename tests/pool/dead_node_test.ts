@@ -1,4 +1,4 @@
-// What a pool may and may not do while one of its nodes is dead.
+// Tests which requests a pool accepts and refuses while one of its nodes is dead.
 
 import assert from "node:assert/strict";
 import { CatalogRecovery } from "../../server/engine/names/catalog_recovery.ts";

@@ -1,4 +1,4 @@
-// What `forget` tells an operator whose nodes are 100 ms apart.
+// Tests the output of `forget` in a pool whose nodes are 100 ms apart.
 
 import assert from "node:assert/strict";
 import { until } from "../e2e/until.ts";

@@ -155,7 +155,7 @@ export function textResponse(
   });
 }
 
-/** An NDJSON body, with one value per line. If the source fails, the body breaks off. */
+/** An NDJSON body, with one value per line. If the source fails, the body is interrupted. */
 export async function* jsonLines<Line>(lines: AsyncIterable<Line>): AsyncGenerator<Uint8Array> {
   const encoder = new TextEncoder();
   for await (const line of lines) yield encoder.encode(`${JSON.stringify(line)}\n`);

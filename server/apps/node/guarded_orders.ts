@@ -1,4 +1,5 @@
-// The orders that object lock takes away from the admin token (engine/files/buckets/lock_guard.ts).
+// Refuses the administrative commands that could defeat object lock, even with the admin token
+// (engine/files/buckets/lock_guard.ts).
 
 import type { Services } from "../../api/app/services.ts";
 import type { OrderOptions } from "../../engine/upkeep/admin/node_actions.ts";

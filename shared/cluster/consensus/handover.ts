@@ -83,7 +83,7 @@ export function createHandover(
   let queue: (Slot | Walk)[] = [];
   let resting: Walk[] = [];
   const urgent = new Set<Walk>();
-  /** Witnesses for whom some walk may have a question. */
+  /** The nodes to which a slot's handover may still have a request to send. */
   const needed = new Set<Witness>();
   let wakeAt = Infinity;
   const awaited = new Map<NodeId, number>();

@@ -123,7 +123,7 @@ function createPlacement(members: readonly Member[]): Placement {
     },
     walk,
     votersOf: (slot, count) => {
-      // Zones have no say if there is only one, or if every member votes.
+      // Zones do not affect the voters if there is only one, or if every member votes.
       const isPlain = count === 3 && (table.zones.length === 1 || members.length === 3);
       if (isPlain && members.length >= 3) return ownersOf(slot, 3);
       return (voters[count] ??= keptVoters(members, { count, walk }))(slot);

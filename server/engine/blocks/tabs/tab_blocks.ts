@@ -259,7 +259,7 @@ export class TabBlocks implements TabCopies {
  * tab may drop a block at any time. The size is limited. No method throws.
  */
 export class TabWords {
-  /** By block and tab, the time of its answer. */
+  /** When each tab last answered a query for each block. */
   readonly #words = new RecentMap<Cid, Map<NodeId, number>>(tabWordsMax);
 
   get size(): number {

@@ -120,7 +120,7 @@ const loadingMessagesMax = 4_096;
 /** What deciders answer to a proposer. */
 const replies: ReadonlySet<string> = new Set(["have", "promise", "accepted", "no", "arriving"]);
 
-/** A driver with the state from the database. */
+/** Runs consensus, starting from the state saved in the database. */
 export class ConsensusDriver {
   readonly #options: ConsensusDriverOptions;
   readonly #machine: Consensus;

@@ -49,7 +49,7 @@ export interface Remarks {
   readonly detached?: readonly Attachment[];
   readonly attached?: readonly Attachment[];
   readonly hasHidden?: boolean;
-  /** Of a restore: the files that it left in the trash. */
+  /** The files that a restore left in the trash. */
   readonly skipped?: SkippedFiles;
 }
 

@@ -49,7 +49,7 @@ export interface LossQuery {
 interface Search extends LossQuery {
   /** False once a silent member has used up its waiting time, so that it delays only one batch. */
   isPatient: boolean;
-  /** The members on whose blocks some file depends. */
+  /** Unresponsive nodes that may hold the last copy of a block. */
   readonly awaited: Set<NodeId>;
 }
 
@@ -190,7 +190,7 @@ function lostRegisters(
       const left = deciders.filter((id) => !gone.has(id));
       const dead = left.filter((id) => !living.has(id) && !ring.isSilent?.(id));
       isLost ||= left.length < majority(deciders.length);
-      // Normally a majority of deciders is read. If it is gone, all the others are read.
+      // A handover reads a majority of the voters, or all remaining ones if the majority is lost.
       if (left.length - dead.length >= Math.min(left.length, majority(deciders.length))) continue;
       for (const id of dead) awaited.add(id);
     }
@@ -227,7 +227,7 @@ async function judgeBatch(
 ): Promise<Verdict[]> {
   const { gone, signal } = search;
   const asked = ids.filter((id) => id !== undefined);
-  // A shard at a foreign point gives the leaf as well as any other.
+  // A shard helps to decode its block even if it was assigned to another node.
   const query = { lease: false, anyPoint: true, signal };
   const unreadable = ({ holders }: FoundHolders, more: number): Set<Cid> =>
     new Set(asked.filter((id, index) => {
@@ -252,7 +252,7 @@ async function judgeBatch(
   return verdicts;
 }
 
-/** The members that stay, and whose blocks nobody knows: they are silent, stopped or dead. */
+/** Lists the remaining nodes that are offline or did not report which blocks they hold. */
 function unheard(
   { ring }: LossesPorts,
   { gone, silent }: Pick<Search, "gone"> & Pick<FoundHolders, "silent">,
