@@ -3,16 +3,20 @@
 
 import assert from "node:assert/strict";
 import { createPrng } from "../../shared/base/prng.ts";
+import { testSeed } from "../seed.ts";
 import { checkFolder, lastWords } from "./crash_check.ts";
+import { isRemoved } from "./crash_child.ts";
 
 const child = new URL("./crash_child.ts", import.meta.url).pathname;
 const kills = 50;
 const seriesAtOnce = 2;
 /** Kills in one folder before a fresh one: so restarts meet the leftovers of restarts. */
 const killsInFolder = 5;
+/** Successive children store 0, 1, 2, ... lasting blocks before the kill, on any machine. */
+const keptBlocksMax = 12;
 
 Deno.test(`block store keeps its word over ${kills} kills at random instants`, async () => {
-  const seed = Number(Deno.env.get("SKYRING_SEED") ?? Date.now() % 1_000_000);
+  const seed = testSeed();
   try {
     const stored = await Promise.all(
       Array.from({ length: seriesAtOnce }, (_, series) => runSeries(seed + series)),
@@ -37,7 +41,8 @@ async function runSeries(seed: number): Promise<number> {
         folder = await Deno.makeTempDir();
         said.clear();
       }
-      const words = lastWords(await runAndKill(folder, { start: kill * 10_000, prng }));
+      const options = { start: kill * 10_000, keptBlocks: kill % (keptBlocksMax + 1), prng };
+      const words = lastWords(await runAndKill(folder, options));
       for (const [block, word] of words) said.set(block, word);
       acknowledged += [...words.values()].filter((word) => word === "ok").length;
       await checkFolder(folder, said);
@@ -48,30 +53,36 @@ async function runSeries(seed: number): Promise<number> {
   return acknowledged;
 }
 
-/** Kills the child when it has acknowledged so many blocks, a few instants later. */
+/** Counts the acknowledged blocks that the child will not remove. */
+function countKept(output: string): number {
+  return [...lastWords(output)].filter(([seed, word]) => word === "ok" && !isRemoved(seed)).length;
+}
+
+/** Kills the child shortly after it has acknowledged `keptBlocks` blocks that it keeps. */
 async function runAndKill(
   folder: string,
-  options: { start: number; prng: ReturnType<typeof createPrng> },
+  options: { start: number; keptBlocks: number; prng: ReturnType<typeof createPrng> },
 ): Promise<string> {
   const command = new Deno.Command(Deno.execPath(), {
     args: ["run", "-A", "--no-check", child, folder, String(options.start), "10000", "4"],
     stdout: "piped",
-    stderr: "null",
+    stderr: "piped",
   });
   const process = command.spawn();
-  const linesBefore = options.prng.int(30);
+  const errors = new Response(process.stderr).text();
   // Instants within one batch: spins, not sleeps, as a batch takes a few milliseconds.
   const spins = options.prng.int(40);
   let output = "";
   let killed = false;
   for await (const text of process.stdout.pipeThrough(new TextDecoderStream())) {
     output += text;
-    if (killed || !output.includes("ready") || output.split("\n").length < linesBefore) continue;
+    if (killed || !output.includes("ready") || countKept(output) < options.keptBlocks) continue;
     killed = true;
     for (let spin = 0; spin < spins; spin++) await new Promise((done) => setTimeout(done, 0));
     process.kill("SIGKILL");
   }
-  await process.status;
-  assert.ok(killed, `the child ended by itself: ${output.slice(-200)}`);
+  const { signal } = await process.status;
+  const message = `the child ended by itself: ${await errors}${output.slice(-200)}`;
+  assert.ok(killed && signal === "SIGKILL", message);
   return output;
 }
