@@ -65,6 +65,7 @@ export async function recoverBlocks(recovery: Recovery): Promise<SegmentEnd> {
   }
   const indexed = readIndexed(database);
   const known = new Set(listSegments(database).map(({ id }) => id));
+  const removable = new Set(segments).difference(known);
   let last: SegmentEnd | undefined;
   for (const segment of segments) {
     const isBack = !known.has(segment) && segment <= segmentOf(indexed);
@@ -76,10 +77,14 @@ export async function recoverBlocks(recovery: Recovery): Promise<SegmentEnd> {
       // unflushed. When the whole index is rebuilt, only the newest two segments are rewritten.
       const trustsCache = isLost && !segments.slice(-2).includes(segment) ||
         await rewriteLastGroup(paths.segment(segment), from);
+      if (!trustsCache) removable.delete(segment); // a later start may read its skipped records
       last = await enterRecords(recovery, { segment, end: from, trustsCache });
-    } else if (isBack && usedOf(database, segment) === 0) {
-      await Deno.remove(paths.segment(segment));
     }
+  }
+  // Compaction never sees a segment without a row, such as one whose only record is torn.
+  const openSegment = segmentOf(readIndexed(database));
+  for (const id of removable) {
+    if (id < openSegment && usedOf(database, id) === 0) await Deno.remove(paths.segment(id));
   }
   // Nothing is appended after a torn record, or in a file that has become shorter.
   return last ?? { segment: Math.max(segmentOf(indexed), segments.at(-1) ?? 0) + 1, end: 0 };

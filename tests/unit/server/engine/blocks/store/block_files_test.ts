@@ -172,6 +172,18 @@ Deno.test("openBlockFiles() takes no torn record for a block, and appends behind
     assert.deepEqual(await names(`${folder}/blocks/segments`), ["1", "2"]);
   }));
 
+Deno.test("openBlockFiles() removes a segment that has only a torn record after two crashes", () =>
+  inFolder(async (folder) => {
+    await during(folder, async () => {});
+    await loseRows(folder, async ({ store }) => void await put(store, large(1)));
+    await Deno.truncate(`${folder}/blocks/segments/1`, 4 * KiB);
+    await loseRows(folder, async ({ store }) => void await put(store, large(2)));
+    await during(folder, async ({ store }) => {
+      assert.deepEqual(await store.get(large(2).cid), large(2).bytes);
+      assert.deepEqual(await names(`${folder}/blocks/segments`), ["2"]);
+    });
+  }));
+
 Deno.test("openBlockFiles() takes up every block again when the database is lost", () =>
   inFolder(async (folder) => {
     const blocks = Array.from({ length: 100 }, (_, seed) => testBlock(seed, 200 * KiB));
