@@ -6,11 +6,18 @@ import { summaryLine, type TestReport } from "./test_report.ts";
 /** `--no-skipped` fails a run with ignored tests; `--without-vectors` excuses those of vectors. */
 export const strictFlags: readonly string[] = ["--no-skipped", "--without-vectors"];
 
-/** Prints the failed and the ignored tests, and the counts. @returns the exit code */
+/** CI may keep only the end of a log, so all errors together must fit into it. */
+const errorsCharsMax = 8_000;
+
+/** Prints the ignored tests, the failed ones with their errors, and the counts. @returns the exit code */
 export function conclude(report: TestReport, args: readonly string[]): number {
-  for (const name of report.failed) console.log(`failed: ${name}`);
   for (const name of report.skipped) {
     console.log(`ignored: ${name}\n  needs ${remedyOf(name) ?? "no reason"}`);
+  }
+  for (const name of report.failed) {
+    console.log(`failed: ${name}`);
+    const error = report.errors[name]?.slice(0, errorsCharsMax / report.failed.length);
+    if (error) console.log(error.replace(/^/gm, "  "));
   }
   const isExcused = (name: string) =>
     args.includes("--without-vectors") && /\[needs [^\]]*\bvectors\b/.test(name);

@@ -11,7 +11,13 @@ import { nodeV8Flags } from "../../server/apps/launch/permissions.ts";
 import { lanesMax, laneVariable } from "../e2e/free_port.ts";
 import { tempFolder } from "../temp_folder.ts";
 import { denoOnlyVariable, needsMark } from "./needs.ts";
-import { emptyReport, joinReports, parseJunit, type TestReport } from "./test_report.ts";
+import {
+  emptyReport,
+  joinReports,
+  parseJunit,
+  shortenError,
+  type TestReport,
+} from "./test_report.ts";
 
 /** The checkout. */
 export const root: string = fileURLToPath(new URL("../..", import.meta.url));
@@ -56,6 +62,8 @@ const testV8Flags = knownV8Flags([
 /** A lane may run a pool of several nodes, and a browser. */
 const laneBytes = 1.5 * 2 ** 30;
 const progressEveryMs = 30_000;
+/** How much of its last output describes a run that crashed without an error message. */
+const outputTailChars = 300;
 
 /**
  * Runs all jobs, and says how long each took. Each processor has a lane that begins with the jobs
@@ -106,8 +114,9 @@ interface Place {
 
 async function runJob({ name, check = [], tests, needs }: Job, place: Place): Promise<TestReport> {
   if (tests !== undefined) return await runTests(tests, { ...place, needs });
-  const { success, cpuSeconds } = await runDeno(check, { isQuiet: true, nice: place.nice });
-  return { ...emptyReport, passed: success ? 1 : 0, failed: success ? [] : [name], cpuSeconds };
+  const { success, error, cpuSeconds } = await runDeno(check, { isQuiet: true, nice: place.nice });
+  const result = success ? { passed: 1 } : { failed: [name], errors: { [name]: error } };
+  return { ...emptyReport, ...result, cpuSeconds };
 }
 
 /**
@@ -127,7 +136,7 @@ export async function runTests(
   if (place?.needs === "only") flags.push(`--filter=${needsMark}`);
   const isDenoOnly = place?.needs === "without";
   const files = place === undefined ? paths : await joinFiles(folder.path, paths);
-  const { success, cpuSeconds } = await runDeno(["test", ...flags, ...files], {
+  const { success, error, cpuSeconds } = await runDeno(["test", ...flags, ...files], {
     isQuiet: place !== undefined,
     nice: place?.nice ?? 0,
     env: {
@@ -137,15 +146,17 @@ export async function runTests(
     },
   });
   const xml = existsSync(path) ? await Deno.readTextFile(path) : "";
-  const { passed, failed, skipped } = xml === "" ? emptyReport : parseJunit(xml);
+  const { passed, failed, errors, skipped } = xml === "" ? emptyReport : parseJunit(xml);
   // The report lists the tests of the other half as skipped.
   const isSelected = (name: string) =>
     place?.needs === undefined || name.includes(needsMark) !== isDenoOnly;
   // A module that cannot load has no test case of its own, and a crashed run leaves no report.
   const isSilent = (!success || xml === "") && failed.length === 0;
+  const runName = `run of ${paths.join(" ")}`;
   return {
     passed,
-    failed: isSilent ? [`run of ${paths.join(" ")}`] : failed,
+    failed: isSilent ? [runName] : failed,
+    errors: isSilent ? { [runName]: error } : errors,
     skipped: skipped.filter(isSelected),
     cpuSeconds,
   };
@@ -168,7 +179,7 @@ async function runDeno(
     readonly nice: number;
     readonly env?: Record<string, string>;
   },
-): Promise<{ readonly success: boolean; readonly cpuSeconds: number }> {
+): Promise<{ readonly success: boolean; readonly error: string; readonly cpuSeconds: number }> {
   await using folder = await tempFolder();
   const times = join(folder.path, "times");
   await Deno.writeTextFile(times, "");
@@ -183,19 +194,19 @@ async function runDeno(
     stdout: output,
     stderr: output,
   }).output();
+  let error = `exit code ${result.code}`;
   if (isQuiet && !result.success) {
     const text = [result.stdout, result.stderr].map((bytes) => new TextDecoder().decode(bytes))
       .join("\n");
     console.log(text);
-    // Repeat each error's first line, because long dumps can push it out of a truncated CI log.
-    for (const [line] of stripVTControlCharacters(text).matchAll(/^error: .{1,300}/gm)) {
-      console.log(line);
-    }
+    const plain = stripVTControlCharacters(text);
+    const start = plain.search(/^(?:error\b|TS\d+ |from )/m);
+    error += `: ${shortenError(plain.slice(start < 0 ? -outputTailChars : start))}`;
   }
   const cpuSeconds = (await Deno.readTextFile(times)).matchAll(/(\d+)m(\d+)[.,](\d+)s/g)
     .reduce(
       (sum, [, minutes, whole, part]) => sum + 60 * Number(minutes) + Number(`${whole}.${part}`),
       0,
     );
-  return { success: result.success, cpuSeconds };
+  return { success: result.success, error, cpuSeconds };
 }

@@ -57,4 +57,18 @@ Deno.test("runJobs() counts a file that cannot load as failed, and continues", a
   const computing = [{ name: "missing", tests: ["missing_test.ts"] }, check("next", "0")];
   const report = await runJobs({ computing, waiting: [] });
   assert.deepEqual([report.passed, report.failed.length], [1, 1]);
+  assert.match(report.errors["run of missing_test.ts"], /^exit code 1: error: .*missing_test/);
 });
+
+Deno.test("runJobs() reports the error and cause of a failed test or step", () =>
+  inFolder(async (folder) => {
+    const file = `${folder}/a_test.ts`;
+    await Deno.writeTextFile(
+      file,
+      `Deno.test("a", () => { throw new Error("x".repeat(9999), { cause: new Error("<why>") }); });
+       Deno.test("b", (test) => test.step("step", () => { throw new Error("one\\ntwo"); }));`,
+    );
+    const { errors } = await runJobs({ computing: [{ name: "a", tests: [file] }], waiting: [] });
+    assert.match(errors.a, /^Error: x{9,400} \(a_test.ts:1\)\nCaused by: Error: <why> /);
+    assert.match(errors.b, /\n> step: Error: one two \(a_test.ts:2\)$/);
+  }));

@@ -1,22 +1,29 @@
 // What a run of `deno test` did, read from its JUnit report, and the last line of the gate that
 // is made of it. Steps inside a test are not counted: the test that holds them is.
 
+import { stripVTControlCharacters } from "node:util";
+
+const errorCharsMax = 400;
+
 /** Counts and names of one or more runs. */
 export interface TestReport {
   readonly passed: number;
   readonly failed: readonly string[];
+  /** A short form of each error and its causes, by the name of the failed test. */
+  readonly errors: Readonly<Record<string, string>>;
   readonly skipped: readonly string[];
   /** User and system time, including child processes. */
   readonly cpuSeconds?: number;
 }
 
 /** A report of nothing yet. */
-export const emptyReport: TestReport = { passed: 0, failed: [], skipped: [] };
+export const emptyReport: TestReport = { passed: 0, failed: [], errors: {}, skipped: [] };
 
 /** Reads a JUnit report as Deno writes it. @throws when the text is not such a report */
 export function parseJunit(xml: string): TestReport {
   if (!/<testsuites\b/.test(xml)) throw new Error("Cannot read test report: no <testsuites>");
   const report = { passed: 0, failed: [] as string[], skipped: [] as string[] };
+  const errors: Record<string, string> = {};
   for (const suite of xml.matchAll(/<testsuite\b[\s\S]*?<\/testsuite>/g)) {
     const cases = [...suite[0].matchAll(
       /<testcase name="([^"]*)"[^>]*?(?:\/>|>([\s\S]*?)<\/testcase>)/g,
@@ -25,11 +32,32 @@ export function parseJunit(xml: string): TestReport {
     for (const { name, body } of cases) {
       if (isStep(name, names)) continue;
       if (/<skipped\b/.test(body)) report.skipped.push(name);
-      else if (/<(?:failure|error)\b/.test(body)) report.failed.push(name);
-      else report.passed++;
+      else if (/<(?:failure|error)\b/.test(body)) {
+        report.failed.push(name);
+        const steps = cases.filter((step) =>
+          step.name.startsWith(`${name} > `) && errorIn(step.body)
+        )
+          .map((step) => `${step.name.slice(name.length + 1)}: ${errorIn(step.body)}`);
+        errors[name] = [errorIn(body), ...steps].join("\n");
+      } else report.passed++;
     }
   }
-  return report;
+  return { ...report, errors };
+}
+
+function errorIn(testCase: string): string {
+  const [, attributes = "", text] = /<(?:failure|error)\b([^>]*)>([^<]*)/.exec(testCase) ?? [];
+  return shortenError(unescapeXml(text?.trim() || attributes));
+}
+
+/** Shortens Deno's error output to one line per error and cause, each with its source location. */
+export function shortenError(output: string): string {
+  return stripVTControlCharacters(output).split(/^(?=Caused by: )/m).map((error) => {
+    const [message = ""] = error.split(/(?:\n.*\n *\^)?\n +at /, 1);
+    const location = /\n +at .*file:.*\/([^/\n]+?:\d+)/.exec(error)?.[1];
+    const line = message.replace(/\s+/g, " ").trim().slice(0, errorCharsMax);
+    return location === undefined ? line : `${line} (${location})`;
+  }).join("\n");
 }
 
 function isStep(name: string, names: ReadonlySet<string>): boolean {
@@ -49,6 +77,7 @@ export function joinReports(first: TestReport, second: TestReport): TestReport {
   return {
     passed: first.passed + second.passed,
     failed: [...first.failed, ...second.failed],
+    errors: { ...first.errors, ...second.errors },
     skipped: [...first.skipped, ...second.skipped],
     cpuSeconds: (first.cpuSeconds ?? 0) + (second.cpuSeconds ?? 0),
   };

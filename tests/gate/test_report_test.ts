@@ -24,6 +24,7 @@ Deno.test("parseJunit() counts tests, not their steps", () => {
   assert.deepEqual(parseJunit(xml), {
     passed: 2,
     failed: ["c"],
+    errors: { c: "Error: boo" },
     skipped: ["a <b> [needs strace]"],
   });
 });
