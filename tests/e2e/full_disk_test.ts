@@ -2,12 +2,16 @@
 // refused with 507, nothing stored is lost, and the node goes on.
 
 import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { openDatabase } from "../../server/platform/disk/database.ts";
+import { ifExists } from "../../server/platform/disk/disk_errors.ts";
 import { freeBytes } from "../../server/platform/disk/disk_space.ts";
 import { needing } from "../gate/needs.ts";
 import { inFolder } from "../temp_folder.ts";
 import { bytesOf, digestOfBody, digestOfSeed, put } from "./content.ts";
 import { command, makeImage, takeAll, whileMounted } from "./loop_disk.ts";
-import type { NodeChild } from "./node_child.ts";
+import { freePort } from "./free_port.ts";
+import { checkout, type NodeChild } from "./node_child.ts";
 import { NodePool } from "./node_pool.ts";
 import { until } from "./until.ts";
 
@@ -15,9 +19,8 @@ const MiB = 2 ** 20;
 const fileBytes = 4 * MiB;
 
 /** Pushes files until one is refused. @returns how many went in */
-async function fill(node: NodeChild, beforeEach = async () => {}): Promise<number> {
+async function fill(node: NodeChild): Promise<number> {
   for (let index = 0; index < 100; index++) {
-    await beforeEach();
     const { status, answer } = await put(node, `fill/${index}`, {
       body: bytesOf(index, fileBytes),
     });
@@ -27,23 +30,6 @@ async function fill(node: NodeChild, beforeEach = async () => {}): Promise<numbe
     return index;
   }
   throw new Error("Cannot fill the node: all of 400 MiB went in");
-}
-
-/**
- * Waits until no SQLite write-ahead log has changed for three seconds. This avoids a documented
- * limitation: Linux kills a process that touches SQLite's memory-mapped `-shm` file while a btrfs
- * quota is exhausted.
- */
-async function databasesIdle(node: NodeChild): Promise<void> {
-  const logs = [...Deno.readDirSync(node.data)].filter(({ name }) => name.endsWith("-wal"));
-  assert.ok(logs.length > 0);
-  await until(
-    "idle databases",
-    () =>
-      logs.every(({ name }) =>
-        Date.now() - Number(Deno.statSync(`${node.data}/${name}`).mtime) > 3_000
-      ),
-  );
 }
 
 async function allThere(node: NodeChild, count: number): Promise<void> {
@@ -120,41 +106,107 @@ Deno.test({
   },
 });
 
+/** Runs `use` on a new btrfs file system with a quota of 48 MiB. */
+function withQuota(use: (folder: string) => Promise<void>): Promise<void> {
+  return inFolder(async (top) => {
+    const [image, folder] = [`${top}/image`, `${top}/disk`];
+    await makeImage(image, "btrfs");
+    await whileMounted({ image, folder, options: ["compress-force=zstd"] }, async () => {
+      await command("btrfs", ["quota", "enable", folder]);
+      await command("btrfs", ["qgroup", "limit", "48M", folder]);
+      await use(folder);
+    });
+  });
+}
+
+Deno.test({
+  ...needing(["mkfs.btrfs"], "a database over its quota serves reads and rejects writes"),
+  fn: () =>
+    withQuota(async (folder) => {
+      const migrations = [{ name: "test", steps: ["CREATE TABLE item (n INTEGER)"] }];
+      // These characters have a meaning in SQLite's URIs.
+      const database = await openDatabase({ path: `${folder}/a ?#%41é.db`, migrations });
+      const insert = () => database.write([{ sql: "INSERT INTO item VALUES (1)", params: [] }]);
+      try {
+        await insert();
+        // Changing a flushed, mapped page needs space. Even a read changes the WAL index.
+        await command("sync", ["-f", folder]);
+        await command("btrfs", ["qgroup", "limit", "4K", folder]);
+        assert.equal(database.read("SELECT n FROM item").length, 1);
+        await assert.rejects(insert(), { code: "metadata_full" });
+        await database.check();
+        await command("btrfs", ["qgroup", "limit", "48M", folder]);
+        await insert();
+        assert.equal((await database.readAsync("SELECT n FROM item")).length, 2);
+      } finally {
+        await database.stop();
+      }
+    }),
+});
+
 Deno.test({
   ...needing(["mkfs.btrfs"], "a node whose quota is full goes on, starts, and writes again"),
   fn: () =>
-    inFolder(async (top) => {
-      const [image, folder] = [`${top}/image`, `${top}/disk`];
-      await makeImage(image, "btrfs");
-      await whileMounted({ image, folder, options: ["compress-force=zstd"] }, async () => {
-        await command("btrfs", ["quota", "enable", folder]);
-        await command("btrfs", ["qgroup", "limit", "48M", folder]);
-        await NodePool.with({ nodes: 1, folder }, async (pool) => {
-          const node = pool.node(0);
-          const count = await fill(node, () => databasesIdle(node));
-          assert.ok(count >= 2 && count <= 8, `${count} files beside a reserve that takes space`);
-          await until("that the database finds no room", async () => {
-            await takeAll(`${folder}/other`);
-            const response = await node.request("/api/kv/a", { method: "PUT", body: "a" });
-            await response.body?.cancel();
-            return [503, 507].includes(response.status);
-          });
-          await reads(node, count);
-          await Deno.remove(`${folder}/other`);
-          await command("btrfs", ["qgroup", "limit", "96M", folder]);
-          await until("that it writes again", async () => {
-            return (await put(node, "again", { body: bytesOf(99, fileBytes) })).status === 201;
-          });
-          // The quota fills while the node is down. Only its reserve lets it start.
-          await node.kill();
+    withQuota(async (folder) => {
+      // A sandboxed node can still get SIGBUS here: see database_worker.ts.
+      const place = () => ({ hasAllPermissions: true });
+      await NodePool.with({ nodes: 1, folder, place }, async (pool) => {
+        const node = pool.node(0);
+        const count = await fill(node);
+        const mappings = Deno.readTextFileSync(`/proc/${node.pid}/maps`).split("\n");
+        assert.deepEqual(mappings.filter((line) => line.includes(folder)), []);
+        assert.ok(count >= 2 && count <= 8, `${count} files beside a reserve that takes space`);
+        await until("that the database finds no room", async () => {
           await takeAll(`${folder}/other`);
-          await node.start();
-          await pool.formed();
-          await reads(node, count);
+          const response = await node.request("/api/kv/a", { method: "PUT", body: "a" });
+          await response.body?.cancel();
+          return [503, 507].includes(response.status);
         });
+        await reads(node, count);
+        await Deno.remove(`${folder}/other`);
+        await command("btrfs", ["qgroup", "limit", "96M", folder]);
+        await until("that it writes again", async () => {
+          return (await put(node, "again", { body: bytesOf(99, fileBytes) })).status === 201;
+        });
+        // The quota fills while the node is down. Only its reserve lets it start.
+        await node.kill();
+        await takeAll(`${folder}/other`);
+        await node.start();
+        await pool.formed();
+        await reads(node, count);
       });
     }),
 });
+
+Deno.test("skyring node explains a SIGBUS of its node", () =>
+  inFolder(async (folder) => {
+    const flags = [
+      `--data=${folder}/node`,
+      `--port=${freePort()}`,
+      `--p2p-port=${freePort()}`,
+      "--no-mdns",
+      "--group=sigbus",
+    ];
+    const main = `${checkout}/server/skyring_main.ts`;
+    await using launcher = new Deno.Command(Deno.execPath(), {
+      args: ["run", "-q", "--no-check", "-A", main, "node", ...flags],
+      cwd: folder,
+      env: { SKYRING_HOME: folder },
+      stdin: "null",
+      stdout: "null",
+      stderr: "piped",
+    }).spawn();
+    const errors = new Response(launcher.stderr).text();
+    await until("the node's start", () => existsSync(`${folder}/node/node.json`));
+    const { pid } = JSON.parse(Deno.readTextFileSync(`${folder}/node/node.json`));
+    // Deno survives the first signal. A real fault repeats it, too.
+    await until("the node's exit", () => {
+      ifExists(() => Deno.kill(pid, "SIGBUS"));
+      return !existsSync(`/proc/${pid}`);
+    });
+    assert.equal((await launcher.status).code, 135);
+    assert.match(await errors, /SIGBUS, usually because its disk or btrfs quota is full/);
+  }));
 
 /** All files but the first. */
 async function reads(node: NodeChild, count: number): Promise<void> {

@@ -26,6 +26,8 @@ export interface NodeChildOptions {
   readonly entry?: string;
   /** Program and arguments before `deno`, such as `ip netns exec NAME`. */
   readonly wrapper?: readonly string[];
+  /** Runs it without Deno's sandbox, as the single executable runs. */
+  readonly hasAllPermissions?: boolean;
   /** Address where it listens; loopback when not given. */
   readonly host?: string;
   /** Address where the test reaches it, if that is not `host`. */
@@ -79,7 +81,7 @@ export class NodeChild {
     const { folder, port, p2pPort, flags, wrapper = [], host } = this.options;
     const { checkout, entry } = this.program;
     const script = quickestOf(resolve(checkout, entry));
-    const rights = nodeRights({
+    const rights = this.options.hasAllPermissions ? ["--allow-all"] : nodeRights({
       read: [checkout, folder],
       write: [join(checkout, "data"), folder],
     });

@@ -3,6 +3,7 @@
 // file, too.
 
 import { existsSync } from "node:fs";
+import { constants } from "node:os";
 import { join } from "node:path";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { readTextFile } from "../../platform/disk/text_file.ts";
@@ -23,6 +24,9 @@ const lookMs = 100;
 const startMsMax = 30_000;
 const restartMs = 10_000;
 const mountLookMs = 1_000;
+/** A node cannot report this signal itself. See connect() in database_worker.ts. */
+const busErrorMessage = "the node was stopped by SIGBUS, usually because its disk or btrfs quota " +
+  "is full. Free some space; if there is enough, check the system log for disk errors";
 
 /** What a new node needs to join one that runs. */
 interface Sibling {
@@ -84,7 +88,12 @@ function startNode(
     [memoryVariable]: String(Math.floor(nodeMemory() / Math.max(1, config.disks.length))),
   };
   const program = partArguments(programFile("node"), rightsOfNode(args));
-  return startDeno([...program, ...args], { isSupervised: true, environment });
+  const child = startDeno([...program, ...args], { isSupervised: true, environment });
+  const ended = child.ended.then((code) => {
+    if (code === 128 + constants.signals.SIGBUS) say(busErrorMessage, config);
+    return code;
+  });
+  return { ...child, ended };
 }
 
 function startDisk(

@@ -7,6 +7,8 @@
 // failed commit or sync there is no other try: all later writes reject, and `onFailed` tells the
 // node to stop. Modules bring their tables as `Migrations`.
 
+import { dirname } from "node:path";
+import { pathToFileURL } from "node:url";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { checkBytesMax, commitMemoryBytes } from "../../../shared/base/disk_limits.ts";
 import { knownFeatures } from "../../../shared/base/version.ts";
@@ -21,6 +23,7 @@ import type {
 } from "./database_messages.ts";
 import { DatabaseReader } from "./database_reader.ts";
 import { explainDiskError } from "./disk_failure.ts";
+import { isOnBtrfs } from "./disk_space.ts";
 import { ReadAhead } from "./read_ahead.ts";
 import { damageAdvice } from "./renewal.ts";
 import { failureOf } from "./sqlite_failure.ts";
@@ -154,7 +157,9 @@ function openInWorker(
     const { checkAll = false, checksLarge = "after a crash", isDerived = false } = options;
     const checks = { checkAll, checksLarge, checking, isDerived };
     const features = knownFeatures;
-    worker.postMessage({ path, migrations, features, memory, ...checks } satisfies Opening);
+    const exclusiveUrl = isOnBtrfs(dirname(path)) ? pathToFileURL(path).href : undefined;
+    const opening: Opening = { path, exclusiveUrl, migrations, features, memory, ...checks };
+    worker.postMessage(opening);
   });
 }
 

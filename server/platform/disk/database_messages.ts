@@ -31,6 +31,8 @@ export interface Migrations {
 /** The first message to the worker. */
 export interface Opening {
   readonly path: string;
+  /** The file's URL, given only if its file system makes memory-mapped writes unsafe. */
+  readonly exclusiveUrl: string | undefined;
   readonly migrations: readonly Migrations[];
   /** The features that this program knows (feature_marks.ts). */
   readonly features: readonly string[];

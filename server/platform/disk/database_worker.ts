@@ -72,7 +72,7 @@ class Writer {
     this.#path = message.path;
     // A clean stop removes the log, so a log with content means a crash.
     const wasUnclean = fileBytes(`${this.#path}-wal`) > 0;
-    const opened = new DatabaseSync(this.#path);
+    const opened = connect(message);
     this.#database = opened;
     // On macOS, a plain fsync() leaves the data in the disk's own cache.
     opened.exec("PRAGMA fullfsync = ON; PRAGMA checkpoint_fullfsync = ON");
@@ -245,6 +245,21 @@ export function serve(scope: ThreadScope): void {
   scope.onmessage = ({ data }: MessageEvent<Opening>) => new Writer().serve(scope, data);
 }
 threadMain(serve);
+
+/**
+ * Opens the writing connection. SQLite normally maps its WAL index from the `-shm` file. On btrfs,
+ * changing a mapped page needs free space, and Linux sends SIGBUS if there is none. The `unix-excl`
+ * VFS keeps the index on the heap instead, where later connections of this process share it, and
+ * locks out other processes.
+ */
+function connect({ path, exclusiveUrl }: Opening): DatabaseSync {
+  try {
+    if (exclusiveUrl !== undefined) return new DatabaseSync(`${exclusiveUrl}?vfs=unix-excl`);
+  } catch {
+    // Deno accepts a URI only with --allow-all. Any other error recurs below.
+  }
+  return new DatabaseSync(path);
+}
 
 /** A reason why the database must not be opened. */
 class Refusal extends Error {

@@ -10,6 +10,9 @@ import { hasRoomBeside, isDiskFull, probeBytes } from "./disk_errors.ts";
 import { removeIfThere, statIfThere } from "./durable_file.ts";
 import { randomBytes } from "../work/random.ts";
 
+/** Source: BTRFS_SUPER_MAGIC in Linux */
+const btrfsType = 0x9123683e;
+
 /**
  * Bytes that this user may still write on the file system of `path`.
  * Needs `--allow-sys=statfs`. @throws when the path does not exist or the permission is missing
@@ -18,6 +21,15 @@ export function freeBytes(path: string): number {
   // `bsize` is the best size of a write: 1 MiB on shared folders of virtual machines.
   const { bavail, bsize, frsize = 0 }: DiskFacts = fs.statfsSync(path);
   return bavail * (frsize > 0 ? frsize : bsize);
+}
+
+/** Whether a folder is on btrfs; false if that cannot be determined. */
+export function isOnBtrfs(folder: string): boolean {
+  try {
+    return fs.statfsSync(folder).type === btrfsType;
+  } catch {
+    return false; // whoever uses the folder reports what is wrong with it
+  }
 }
 
 interface DiskFacts {
