@@ -240,7 +240,7 @@ Deno.test("createEventHub() keeps a bounded past and bounds a listener that neve
 
 Deno.test("eventStream() beats when nothing happens and ends when the hub stops", async () => {
   const hub = createEventHub({ boot: "b", now: () => 1 });
-  const reader = eventStream(hub, undefined, 20).getReader();
+  const reader = eventStream(hub, undefined, { heartbeatMs: 20 }).getReader();
   await readText(reader, /heartbeat/);
   const ended = reader.read();
   hub.stop();

@@ -13,7 +13,7 @@ import { changePassword } from "../../engine/access/people/invitations.ts";
 import { changeUser } from "../../engine/access/people/users.ts";
 import { readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
-import { type App, route } from "./routes.ts";
+import { type App, route, routeAction } from "./routes.ts";
 import type { Services } from "./services.ts";
 import { codeField, revokeKeysField } from "../../../shared/api/login_answers.ts";
 import { addressOf } from "./gateway_word.ts";
@@ -36,11 +36,10 @@ export function routeCallers(app: App, services: Services): void {
     gives: callerAnswer,
     handle: () => jsonResponse(caller),
   });
-  route(app, "PATCH /api/me", {
+  routeAction(app, "PATCH /api/me", {
     summary: "Changes the caller's display name",
     access: "member",
     body: nameBody,
-    statuses: [204],
     handle: async ({ req }) => {
       const change = await readJson(req.raw, nameBody);
       if (caller.name === undefined) {
@@ -50,18 +49,15 @@ export function routeCallers(app: App, services: Services): void {
         );
       }
       await changeUser(services, { ...change, name: caller.name });
-      return new Response(null, { status: 204 });
     },
   });
-  route(app, "PUT /api/me/password", {
+  routeAction(app, "PUT /api/me/password", {
     summary: "Changes the caller's password, and logs out their sessions",
     access: "member",
     body: passwordBody,
-    statuses: [204],
     handle: async ({ req, env: connection }) => {
       const address = addressOf(req.raw, { ...services, connection });
       await changePassword(services, { ...await readJson(req.raw, passwordBody), address });
-      return new Response(null, { status: 204 });
     },
   });
   route(app, "POST /api/callers", {

@@ -4,7 +4,7 @@ import { Buffer } from "node:buffer";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { httpJsonBytesMax } from "../../../shared/base/limits.ts";
 import { allowed, checkName, checkOldName } from "../../../shared/base/name.ts";
-import { readSmall } from "../http/requests.ts";
+import { readSmall, typeOf } from "../http/requests.ts";
 import { decodeText } from "../../platform/disk/text_file.ts";
 
 /** Fields of a form. @throws {SkyringError} bad_request, too_large */
@@ -12,8 +12,7 @@ export async function readForm(
   request: Request,
   bytesMax: number = httpJsonBytesMax,
 ): Promise<URLSearchParams> {
-  const type = (request.headers.get("content-type") ?? "").split(";", 1)[0]?.trim().toLowerCase();
-  if (type !== "application/x-www-form-urlencoded") {
+  if (typeOf(request) !== "application/x-www-form-urlencoded") {
     throw new SkyringError("bad_request", "Cannot read form: expected URL-encoded fields");
   }
   return new URLSearchParams(new TextDecoder().decode(await readSmall(request, bytesMax)));

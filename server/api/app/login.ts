@@ -5,7 +5,7 @@
 import * as v from "valibot";
 import { browserText } from "../../../shared/words/people_words.ts";
 import { isSame } from "../../engine/access/auth/signing.ts";
-import { isRefusal, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
+import { isRefusal, undefinedIf } from "../../../shared/base/errors.ts";
 import { networkOf } from "../../../shared/base/places.ts";
 import { LoginPage, type LoginRefusal } from "../../../web/pages/access/login.tsx";
 import { UnsavedPage } from "../../../web/pages/files/edit.tsx";
@@ -15,7 +15,7 @@ import { loginAnswer } from "../../../shared/api/node_answers.ts";
 import type { Shaped } from "../../../shared/api/fields.ts";
 import { adminTokens, isSecure, placeOf } from "../http/auth.ts";
 import type { LoginCodes } from "../http/login_codes.ts";
-import { readSmall } from "../http/requests.ts";
+import { parseBody, readSmall } from "../http/requests.ts";
 import { type JsonResponse, jsonResponse, textResponse } from "../http/responses.ts";
 import { type App, route } from "./routes.ts";
 import type { HttpConfig } from "../http/auth.ts";
@@ -347,7 +347,7 @@ async function readLogin(
 ): Promise<Record<"token" | "name" | "password" | "challenge" | "code" | "next", string>> {
   const body = new TextDecoder().decode(await readSmall(request, loginBytesMax));
   const isJson = (request.headers.get("content-type") ?? "").startsWith("application/json");
-  const fields: unknown = isJson ? parseJson(body) : Object.fromEntries(new URLSearchParams(body));
+  const fields: unknown = isJson ? parseBody(body) : Object.fromEntries(new URLSearchParams(body));
   const text = (name: string): string => {
     const value: unknown = Reflect.get(Object(fields), name);
     return typeof value === "string" ? value : "";
@@ -361,12 +361,4 @@ async function readLogin(
     code: text("code"),
     next: ownPath(text("next")),
   };
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch (cause) {
-    throw new SkyringError("bad_request", "Cannot read body: it is not JSON", { cause });
-  }
 }

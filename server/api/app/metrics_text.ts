@@ -44,6 +44,18 @@ export function metricsText(families: readonly MetricFamily[]): string {
   return families.map(familyText).join("");
 }
 
+type Samples = readonly MetricSample[] | number;
+
+/** A metric that can rise and fall. Without a value, it has no sample. */
+export function gauge(name: string, help: string, value: Samples = []): MetricFamily {
+  return { name, help, type: "gauge", samples: typeof value === "number" ? [{ value }] : value };
+}
+
+/** A metric that only rises. */
+export function counter(name: string, help: string, value: Samples): MetricFamily {
+  return { name, help, type: "counter", samples: typeof value === "number" ? [{ value }] : value };
+}
+
 function familyText(family: MetricFamily): string {
   const head = `# HELP ${family.name} ${escapeHelp(family.help)}\n` +
     `# TYPE ${family.name} ${family.type}\n`;

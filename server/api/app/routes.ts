@@ -100,3 +100,21 @@ export function route<Path extends `/${string}`, Shape extends AnswerShape | und
   app.access.set(at, operation.access ?? "admin");
   app.on(method, path, handle as Handler);
 }
+
+/** Adds a route of the API that responds with 204 once its handler has finished. */
+export function routeAction<Path extends `/${string}`>(
+  app: App,
+  at: `${Method} ${Path}`,
+  operation: Omit<Operation, "at" | "gives" | "answers" | "statuses"> & {
+    readonly handle: (context: Context<{ Bindings: Connection }, Path>) => Promise<unknown>;
+  },
+): void {
+  route<Path>(app, at, {
+    ...operation,
+    statuses: [204],
+    async handle(context) {
+      await operation.handle(context);
+      return new Response(null, { status: 204 });
+    },
+  });
+}

@@ -12,53 +12,20 @@ const pageStreamsMax = 4;
 
 /** Adds the route. @throws never */
 export function routeUiEvents(app: App, services: Services): void {
-  const open = new Map<string, number>();
+  const open = new Set<{ readonly address: string }>();
   openTo(app, "member").get("/ui/events", (context) => {
     // Behind a gateway, all visitors have the gateway's address, so its header names the real one.
     // Tests call the app without a socket.
     const visitor = readWord(context.req.raw.headers, services.config)?.client;
     const address = visitor ?? context.env?.remoteAddress ?? "";
-    const streams = open.get(address) ?? 0;
+    const streams = [...open].filter((stream) => stream.address === address).length;
     if (streams >= pageStreamsMax) {
       return new Response(null, { status: 204, headers: { "cache-control": "no-store" } });
     }
-    const body = eventStream(services.events, context.req.header("last-event-id"));
-    open.set(address, streams + 1);
-    return eventResponse(whenOver(body, () => {
-      const left = (open.get(address) ?? 1) - 1;
-      if (left > 0) open.set(address, left);
-      else open.delete(address);
-    }));
+    const stream = { address };
+    const onEnd = () => open.delete(stream);
+    const body = eventStream(services.events, context.req.header("last-event-id"), { onEnd });
+    open.add(stream);
+    return eventResponse(body);
   });
-}
-
-/** The same stream; calls `over` once, when the stream ends, fails or is cancelled. */
-function whenOver(
-  source: ReadableStream<Uint8Array>,
-  over: () => void,
-): ReadableStream<Uint8Array> {
-  const reader = source.getReader();
-  let done = false;
-  const end = () => {
-    if (!done) over();
-    done = true;
-  };
-  return new ReadableStream<Uint8Array>({
-    async pull(controller) {
-      try {
-        const chunk = await reader.read();
-        if (chunk.done) {
-          end();
-          controller.close();
-        } else controller.enqueue(chunk.value);
-      } catch (error) {
-        end();
-        throw error;
-      }
-    },
-    async cancel(reason) {
-      end();
-      await reader.cancel(reason);
-    },
-  }, { highWaterMark: 0 });
 }

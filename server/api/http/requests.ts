@@ -13,7 +13,7 @@ import { checkMark, checkName, checkOldName } from "../../../shared/base/name.ts
 import { jsonBytesPerValue, jsonValuesMin } from "../../../shared/base/request_limits.ts";
 import type { ChangeCaller } from "../../engine/files/pool.ts";
 import { assertJsonFits } from "./json_size.ts";
-import { chunksOf } from "./plain_request.ts";
+import { chunksOf, urlOf } from "./plain_request.ts";
 
 /** Identifies a change, so that a repeated request counts once. */
 export const requestKeyHeader = "idempotency-key";
@@ -164,23 +164,29 @@ export function encodeCursor(key: string | null): string | null {
 }
 
 function decodeCursor(cursor: string): string {
-  const malformed = (cause?: unknown) =>
-    new SkyringError(
-      "bad_request",
-      "Cannot read cursor: it is not valid for this listing; start again without it",
-      {
-        cause,
-      },
-    );
-  if (cursor.length > 2 * nameBytesMax || !/^[A-Za-z0-9_-]+$/.test(cursor)) throw malformed();
+  if (cursor.length > 2 * nameBytesMax || !/^[A-Za-z0-9_-]+$/.test(cursor)) throw invalidCursor();
   let text: string;
   try {
     text = toString(fromString(cursor, "base64url"), "utf8");
   } catch (cause) {
-    throw malformed(cause);
+    throw invalidCursor(cause);
   }
-  if (!text.startsWith("1:")) throw malformed();
+  if (!text.startsWith("1:")) throw invalidCursor();
   return text.slice(2);
+}
+
+/** The error for a cursor that is malformed or belongs to another listing. */
+export function invalidCursor(cause?: unknown): SkyringError {
+  const text = "Cannot read cursor: it is not valid for this listing; start again without it";
+  return new SkyringError("bad_request", text, { cause });
+}
+
+/** The `prefix` parameter of a listing. @throws SkyringError `bad_name` if it is too long */
+export function prefixIn(request: Request, bytesMax: number): string {
+  const prefix = urlOf(request).searchParams.get("prefix") ?? "";
+  if (new TextEncoder().encode(prefix).length <= bytesMax) return prefix;
+  const data = { limit: bytesMax };
+  throw new SkyringError("bad_name", `Cannot use prefix: it exceeds ${bytesMax} bytes`, { data });
 }
 
 /** The media type of a request's body, in lower case and without parameters. @throws never */
@@ -207,13 +213,7 @@ export function parsedJson<Schema extends v.GenericSchema>(
   bytesMax: number,
 ): v.InferOutput<Schema> {
   assertJsonFits(bytes, Math.max(jsonValuesMin, Math.floor(bytesMax / jsonBytesPerValue)));
-  const text = new TextDecoder().decode(bytes);
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch (cause) {
-    throw new SkyringError("bad_request", "Cannot read body: it is not JSON", { cause });
-  }
+  const value = parseBody(new TextDecoder().decode(bytes));
   // Otherwise each wrong item of a list gets an issue of its own, of half a kilobyte.
   const result = v.safeParse(schema, value, { abortEarly: true });
   if (result.success) return result.output;
@@ -221,6 +221,15 @@ export function parsedJson<Schema extends v.GenericSchema>(
   const where = issue.path?.map((item) => String(item.key)).join(".");
   const place = where === undefined ? "" : `${where}: `;
   throw new SkyringError("bad_setting", `Cannot use body: ${shortened(place + issue.message)}`);
+}
+
+/** Parses a JSON body without validating it. @throws SkyringError `bad_request` */
+export function parseBody(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch (cause) {
+    throw new SkyringError("bad_request", "Cannot read body: it is not JSON", { cause });
+  }
 }
 
 /** An issue quotes the value that it is about, however long that is. */

@@ -3,6 +3,7 @@
 // On loopback it asks for no token, so that netcat works. Only /proc/net/tcp tells which user owns
 // a socket, and a node may not read it.
 
+import { once } from "node:events";
 import { type AddressInfo, createServer, type Server } from "node:net";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { lineConnectionsMax } from "../../../shared/base/limits.ts";
@@ -71,18 +72,11 @@ export function createLineServer(options: LineServerOptions): LineServer {
   };
 }
 
-function listen(server: Server, options: LineServerOptions): Promise<number> {
-  const { host, port } = options;
-  return new Promise((resolve, reject) => {
-    const failed = (cause: Error) => {
-      const message = `Cannot listen on ${host}:${port} for the line protocol: ${cause.message}`;
-      reject(new SkyringError("conflict", message, { data: { host, port }, cause }));
-    };
-    server.once("error", failed);
-    server.listen(port, host, () => {
-      server.off("error", failed);
-      server.on("error", (error) => options.log.error("line_server_error", { error }));
-      resolve((server.address() as AddressInfo).port);
-    });
+async function listen(server: Server, { host, port, log }: LineServerOptions): Promise<number> {
+  await once(server.listen(port, host), "listening").catch((cause) => {
+    const message = `Cannot listen on ${host}:${port} for the line protocol: ${cause.message}`;
+    throw new SkyringError("conflict", message, { data: { host, port }, cause });
   });
+  server.on("error", (error) => log.error("line_server_error", { error }));
+  return (server.address() as AddressInfo).port;
 }

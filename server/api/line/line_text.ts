@@ -23,7 +23,7 @@ export function netmapText(view: LineView): string {
   const rows = view.members
     .map(({ line, state }) => ({ place: placeOf(line), state }))
     .sort((left, right) => order(left.place, right.place));
-  const lines = rows.map(({ place, state }) => `${label(place, own)}=${stateWord(state)}\n`);
+  const lines = rows.map(({ place, state }) => `${label(place, own)}=${stateWords[state]}\n`);
   return `${lines.join("")}OK\n`;
 }
 
@@ -69,18 +69,12 @@ export function errorText(reason: string): string {
   return `ERR ${reason.replace(/\p{Cc}+/gu, " ").trim()}\n`;
 }
 
-function stateWord(state: Liveness): "Alive" | "Dead" {
-  switch (state) {
-    case "alive":
-    case "suspect": // it may still answer
-      return "Alive";
-    case "dead":
-    case "left":
-      return "Dead";
-    default:
-      return state satisfies never;
-  }
-}
+const stateWords: Readonly<Record<Liveness, "Alive" | "Dead">> = {
+  alive: "Alive",
+  suspect: "Alive", // it may still answer
+  dead: "Dead",
+  left: "Dead",
+};
 
 /**
  * A field of CSV. A spreadsheet would run one that begins like a formula, unless an apostrophe

@@ -10,7 +10,7 @@ import {
 } from "../../../shared/api/part_answers.ts";
 import type { LinkUploads } from "../../engine/access/links/link_uploads.ts";
 import type { OpenLink } from "../../engine/access/links/open_link.ts";
-import { type App, bytesType, route } from "../app/routes.ts";
+import { type App, bytesType, route, routeAction } from "../app/routes.ts";
 import type { Connection } from "../http/http_sockets.ts";
 import { readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
@@ -70,13 +70,9 @@ export function routeLinkParts(
       return jsonResponse(await uploads.complete(link, asked), { status: 201 });
     },
   });
-  route(app, "DELETE /s/parts/:grant/:id", {
+  routeAction(app, "DELETE /s/parts/:grant/:id", {
     summary: "Cancels an upload through an upload link",
     access: "public",
-    statuses: [204],
-    handle: async (context) => {
-      await uploads.abort(await open(context), context.req.param("id"));
-      return new Response(null, { status: 204 });
-    },
+    handle: async (context) => uploads.abort(await open(context), context.req.param("id")),
   });
 }

@@ -19,7 +19,7 @@ import { shareableUrl } from "../app/gateway_word.ts";
 import { encodeCursor, pageOf, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import { staleHeader } from "../rest/file_pull.ts";
-import { type App, pageQuery, route } from "../app/routes.ts";
+import { type App, pageQuery, route, routeAction } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import { linkMakerOf, linkPortsOf, ownerOf } from "./link_ports.ts";
 
@@ -127,14 +127,12 @@ function routeExistingLinks(app: App, services: Services): void {
       return jsonResponse(answerOf(link, req.raw, services));
     },
   });
-  route(app, "DELETE /api/links/:id", {
+  routeAction(app, "DELETE /api/links/:id", {
     summary: "Revokes a link. The part of its URL after /s/ also works as its ID",
     access: "member",
-    statuses: [204],
     handle: async ({ req }) => {
       const link = req.param("id");
       await endLink(ports, { link, signal: req.raw.signal, ...ownerOf(services) });
-      return new Response(null, { status: 204 });
     },
   });
 }

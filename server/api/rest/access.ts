@@ -16,7 +16,7 @@ import {
 } from "../../engine/access/auth/access_keys.ts";
 import { staleHeader } from "./file_pull.ts";
 import { visitedOrigin } from "../app/gateway_word.ts";
-import { type App, pageQuery, route } from "../app/routes.ts";
+import { type App, pageQuery, route, routeAction } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import { withKeyAudit } from "../../engine/access/people/access_key_audit.ts";
 
@@ -90,13 +90,9 @@ export function routeAccess(app: App, services: Services): void {
       });
     },
   });
-  route(app, "DELETE /api/access/:id", {
+  routeAction(app, "DELETE /api/access/:id", {
     summary: "Revokes an access key",
-    statuses: [204],
-    handle: async ({ req }) => {
-      await revokeKey(ports, req.param("id"));
-      return new Response(null, { status: 204 });
-    },
+    handle: ({ req }) => revokeKey(ports, req.param("id")),
   });
 }
 

@@ -11,13 +11,13 @@ import {
   savedRecordsAnswer,
 } from "../../../shared/api/backup_answers.ts";
 import { checkedCid, isOn } from "../../../shared/api/fields.ts";
-import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
+import { isRefusal } from "../../../shared/base/errors.ts";
 import { recordKeyOf, registerKey } from "../../../shared/cluster/consensus/register_key.ts";
 import { recordJsonSchema, restoredAtOnceMax } from "../../../shared/names/record_json.ts";
 import { audit } from "../../engine/access/people/audit.ts";
 import { jsonOfRecord, recordOfJson } from "../../engine/upkeep/rescue/saved_record.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
-import { encodeCursor, pageOf, parseCid, readJson } from "../http/requests.ts";
+import { encodeCursor, invalidCursor, pageOf, parseCid, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import { type App, pageQuery, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
@@ -77,12 +77,7 @@ function routeRecords(app: App, { poolRecords }: Services): void {
     handle: async ({ req }) => {
       const { limit, after: text } = pageOf(req.url);
       const after = text === undefined ? null : recordKeyOf(text);
-      if (after === undefined) {
-        throw new SkyringError(
-          "bad_request",
-          "Cannot read cursor: it is not valid for this listing; start again without it",
-        );
-      }
+      if (after === undefined) throw invalidCursor();
       const { items, next } = await poolRecords.page({ after, limit });
       const cursor = encodeCursor(next && registerKey(next));
       return jsonResponse({ items: items.map(jsonOfRecord), next: cursor });

@@ -7,7 +7,7 @@ import {
   noteBackup,
   removeBackupReport,
 } from "../../engine/files/own/backup_reports.ts";
-import { type App, route } from "../app/routes.ts";
+import { type App, route, routeAction } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import { readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
@@ -24,22 +24,16 @@ export function routeBackupReports(app: App, { own, now }: Services): void {
       return jsonResponse({ items });
     },
   });
-  route(app, "POST /api/backups", {
+  routeAction(app, "POST /api/backups", {
     summary: "Records a backup's schedule, or the start or end of a backup run",
     body: backupNewsShape,
-    statuses: [204],
     handle: async ({ req }) => {
       const news = await readJson(req.raw, backupNewsShape);
       await noteBackup(own, { news, now: Math.floor(now()) });
-      return new Response(null, { status: 204 });
     },
   });
-  route(app, "DELETE /api/backups/:id", {
+  routeAction(app, "DELETE /api/backups/:id", {
     summary: "Stops monitoring a backup, so that it no longer causes health warnings",
-    statuses: [204],
-    handle: async ({ req }) => {
-      await removeBackupReport(own, req.param("id"));
-      return new Response(null, { status: 204 });
-    },
+    handle: ({ req }) => removeBackupReport(own, req.param("id")),
   });
 }

@@ -19,7 +19,7 @@ import {
 } from "../../engine/jobs/folders/reused_names.ts";
 import { readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
-import { type App, route } from "../app/routes.ts";
+import { type App, route, routeAction } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 
 /** The longest policy fits, also with escapes. */
@@ -66,15 +66,12 @@ export function routeBuckets(app: App, services: Services): void {
     gives: bucketAnswer,
     handle: ({ req }) => change(req.raw, req.param("bucket").normalize("NFC")),
   });
-  route(app, "DELETE /api/buckets/:bucket", {
+  routeAction(app, "DELETE /api/buckets/:bucket", {
     summary: "Deletes an empty bucket and its settings, and revokes its permissions and links",
-    statuses: [204],
     handle: async ({ req }) => {
       const { name } = await bucketView(services, req.param("bucket").normalize("NFC"));
       const release = () => releaseBucket(services, name);
-      if (await deleteEmptyBucket(services, { bucket: name, release })) {
-        return new Response(null, { status: 204 });
-      }
+      if (await deleteEmptyBucket(services, { bucket: name, release })) return;
       throw new SkyringError(
         "conflict",
         `Cannot delete bucket ${name}: it still contains files or versions`,

@@ -36,7 +36,7 @@ export function eventResponse(stream: ReadableStream<Uint8Array>): Response {
 export function eventStream(
   hub: EventHub,
   lastId: string | undefined,
-  heartbeatMs: number = eventHeartbeatMs,
+  { heartbeatMs = eventHeartbeatMs, onEnd }: { heartbeatMs?: number; onEnd?: () => void } = {},
 ): ReadableStream<Uint8Array> {
   let wakeUp: () => void = () => undefined;
   const subscription: Subscription = hub.subscribe(lastId, () => wakeUp());
@@ -58,6 +58,7 @@ export function eventStream(
       }
       if (hub.stopped) {
         subscription.stop();
+        onEnd?.();
         controller.close();
         return;
       }
@@ -66,6 +67,7 @@ export function eventStream(
     },
     cancel() {
       subscription.stop();
+      onEnd?.();
       wakeUp();
     },
   }, { highWaterMark: 0 });

@@ -8,7 +8,7 @@ import type { Shaped } from "../../../shared/api/fields.ts";
 import type { FileInfo, Pool } from "../../engine/files/pool.ts";
 import { etagOf } from "../http/conditions.ts";
 import { staleHeader } from "./file_pull.ts";
-import { encodeCursor, pageOf } from "../http/requests.ts";
+import { encodeCursor, pageOf, prefixIn } from "../http/requests.ts";
 import { type JsonResponse, jsonResponse } from "../http/responses.ts";
 import { versionsResponse } from "./trash.ts";
 import type { PastPool } from "../../engine/jobs/undo/undo.ts";
@@ -23,13 +23,7 @@ export async function listFiles(
   { pool, known }: { readonly pool: Pool; readonly known: boolean },
 ): Promise<JsonResponse<Shaped<typeof fileListAnswer>>> {
   const { limit, after } = pageOf(request.url);
-  const prefix = new URL(request.url).searchParams.get("prefix") ?? "";
-  if (new TextEncoder().encode(prefix).length > nameBytesMax) {
-    const data = { limit: nameBytesMax };
-    throw new SkyringError("bad_name", `Cannot use prefix: it exceeds ${nameBytesMax} bytes`, {
-      data,
-    });
-  }
+  const prefix = prefixIn(request, nameBytesMax);
   const words = wordsOf(request.url);
   // Only the first page waits for other nodes; later pages continue the same list.
   const counted = new URL(request.url).searchParams.get("copies") !== "0";

@@ -8,7 +8,7 @@ import { nameBytesMax, namesAtOnceMax, replicasMax } from "../../../shared/base/
 import { allowed, checkOldName } from "../../../shared/base/name.ts";
 import { fileAnswer, fileListAnswer, foundFilesAnswer } from "../../../shared/api/file_answers.ts";
 import { isOn, text, time, whole } from "../../../shared/api/fields.ts";
-import { type App, bytesType, pageQuery, route } from "../app/routes.ts";
+import { type App, bytesType, pageQuery, route, routeAction } from "../app/routes.ts";
 import { etagOf, writeCondition } from "../http/conditions.ts";
 import { pullFile, staleHeader } from "./file_pull.ts";
 import { formQuery, pushFile } from "./file_push.ts";
@@ -112,11 +112,10 @@ export function routeFiles(app: App, services: Services): void {
         : viewFile(name, { request, pool, view, known: copiesKnown() });
     },
   });
-  route(app, "DELETE /api/files/*", {
+  routeAction(app, "DELETE /api/files/*", {
     summary: "Moves a file to the trash; `moved` skips the trash if `to` names an identical file",
     access: "member",
     query: { moved: isOn, to: text, operation: text },
-    statuses: [204],
     handle: async (context) => {
       const name = nameFromPath(context.req.url, filePathSkip);
       const condition = writeCondition(context.req.raw.headers);
@@ -127,7 +126,6 @@ export function routeFiles(app: App, services: Services): void {
       const operation = operationIn(context.req.raw);
       await renameCondition(context.req.raw, services)?.(name);
       await pool.remove(name, { ...callerOf(context.req.raw), operation, condition, ...reason });
-      return new Response(null, { status: 204 });
     },
   });
   route(app, "PATCH /api/files/*", {

@@ -11,15 +11,14 @@ import { sumHeader } from "../../../shared/files/file_labels.ts";
 import { folderMode } from "../../engine/files/folder_marks.ts";
 import { chunksOf } from "../http/plain_request.ts";
 import { callerOf, contentLength } from "../http/requests.ts";
-import { type App, bytesType, route } from "../app/routes.ts";
+import { type App, bytesType, routeAction } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 
 /** Adds the route. */
 export function routeImports(app: App, { pool }: Services): void {
-  route(app, "PUT /api/imports", {
+  routeAction(app, "PUT /api/imports", {
     summary: "Imports an S3 object version, with its metadata in the Skyring-Imported header",
     takes: bytesType,
-    statuses: [204],
     handle: async ({ req: { raw } }) => {
       const { versionId, writtenAt, isMarker, etag, headers, retention, legalHold, ...given } =
         importedIn(raw);
@@ -44,7 +43,6 @@ export function routeImports(app: App, { pool }: Services): void {
           lock: (retention ?? legalHold) === undefined ? undefined : { retention, legalHold },
         });
       }
-      return new Response(null, { status: 204 });
     },
   });
 }

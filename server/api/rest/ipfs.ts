@@ -8,11 +8,10 @@ import { encodeCarProbe } from "../../../shared/blocks/car.ts";
 import type { FolderNode } from "../../../shared/blocks/folder_node.ts";
 import { FolderPage } from "../../../web/pages/files/ipfs_folder.tsx";
 import { text } from "../../../shared/api/fields.ts";
-import type { FileInfo, OpenFile } from "../../engine/files/pool.ts";
 import { type App, bytesType, route } from "../app/routes.ts";
 import { rawBlockType } from "./blocks.ts";
 import { lasting } from "../http/caching.ts";
-import { sendFile } from "./file_pull.ts";
+import { sendFile, type SentFile } from "./file_pull.ts";
 import { carType, sendCar } from "./ipfs_car.ts";
 import { indexOf, itemsOf, nodeAt, resolvePath } from "./ipfs_path.ts";
 import { contentHeaders, dispositionOf } from "../http/media_types.ts";
@@ -258,18 +257,8 @@ function fileNameOf(request: Request): string | undefined {
 }
 
 /** A block in memory as an opened file, so that the same code answers its ranges. */
-function blockAsFile(cid: Cid, bytes: Uint8Array): OpenFile {
-  const info: FileInfo = {
-    name: cid,
-    cid,
-    size: bytes.length,
-    blocks: 1,
-    chunkBytes: bytes.length,
-    replicas: { wanted: 1, least: 1, zones: 1 },
-    modifiedAt: 0,
-    writer: "",
-    stale: false,
-  };
+function blockAsFile(cid: Cid, bytes: Uint8Array): SentFile {
+  const info = { name: cid, cid, size: bytes.length, stale: false };
   async function* read(range: { readonly start: number; readonly end: number }) {
     yield bytes.subarray(range.start, range.end);
   }

@@ -12,10 +12,10 @@ import { allowed, checkOldName } from "../../../shared/base/name.ts";
 import { nullVersion } from "../../../shared/files/file_history.ts";
 import type { Pool, VersionInfo, VersionQuery } from "../../engine/files/pool.ts";
 import { withAudit } from "../../engine/access/people/pending_commands.ts";
-import { callerOf, encodeCursor, pageOf, readJson } from "../http/requests.ts";
+import { callerOf, encodeCursor, invalidCursor, pageOf, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import { staleHeader } from "./file_pull.ts";
-import { type App, pageQuery, route } from "../app/routes.ts";
+import { type App, pageQuery, route, routeAction } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 
 const oneVersion = { name: text, id: text };
@@ -54,11 +54,10 @@ export function routeKeptVersions(app: App, services: Services): void {
       return jsonResponse((await pool.restore(name, { versionId }, { request, signal })).info);
     },
   });
-  route(app, "DELETE /api/versions", {
+  routeAction(app, "DELETE /api/versions", {
     summary: "Removes a version or a delete marker; `bypass` overrides governance mode",
     access: "member",
     query: { ...oneVersion, bypass: isOn },
-    statuses: [204],
     handle: async ({ req }) => {
       const order = orderOf(req.raw);
       const deed = { action: "version.delete", subject: order.name, detail: order.versionId };
@@ -67,15 +66,13 @@ export function routeKeptVersions(app: App, services: Services): void {
         { ...deed, isLogged: ({ file }) => file !== undefined },
         () => pool.kept.remove(order.name, order),
       );
-      return new Response(null, { status: 204 });
     },
   });
-  route(app, "PATCH /api/versions", {
+  routeAction(app, "PATCH /api/versions", {
     summary: "Changes the retention or the legal hold of a version",
     access: "member",
     query: { ...oneVersion, bypass: isOn },
     body: lockChangeShape,
-    statuses: [204],
     handle: async ({ req }) => {
       const order = orderOf(req.raw);
       const { retention, legalHold } = await readJson(req.raw, lockChangeShape);
@@ -84,7 +81,6 @@ export function routeKeptVersions(app: App, services: Services): void {
         ...(legalHold !== undefined && { legalHold }),
       };
       await pool.kept.setLock(order.name, { ...order, lock });
-      return new Response(null, { status: 204 });
     },
   });
 }
@@ -97,12 +93,7 @@ export async function keptPage(
   },
 ): Promise<{ readonly items: KeptRow[]; readonly next: string | null; readonly stale: boolean }> {
   const [, versionId, name] = /^(\S*) (.*)$/s.exec(cursor ?? "") ?? [];
-  if (cursor !== undefined && name === undefined) {
-    throw new SkyringError(
-      "bad_request",
-      "Cannot read cursor: it is not valid for this listing; start again without it",
-    );
-  }
+  if (cursor !== undefined && name === undefined) throw invalidCursor();
   const after = name === undefined ? undefined : { name, ...(versionId && { versionId }) };
   const { items, next, stale } = await pool.kept.list({ ...query, after, fresh: !after });
   const versions = items.flatMap((item) => item.kind === "version" ? item.version : []);

@@ -9,12 +9,12 @@ import { isOn, type Shaped, text } from "../../../shared/api/fields.ts";
 import type { KeyInfo, Keys } from "../../engine/files/keys/keys.ts";
 import { etagOf, judgeRead, keyCondition } from "../http/conditions.ts";
 import { contentHeaders } from "../http/media_types.ts";
-import { callerOf, encodeCursor, pageOf, readJson, readSmall } from "../http/requests.ts";
+import { callerOf, encodeCursor, pageOf, prefixIn, readJson, readSmall } from "../http/requests.ts";
 import { refuseServiceWorker } from "../http/requests.ts";
 import { bytesResponse, type JsonResponse, jsonResponse } from "../http/responses.ts";
 import { urlOf } from "../http/plain_request.ts";
 import { staleHeader } from "./file_pull.ts";
-import { type App, bytesType, pageQuery, route } from "../app/routes.ts";
+import { type App, bytesType, pageQuery, route, routeAction } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 
 type ShownKey = Shaped<typeof keyAnswer>;
@@ -71,15 +71,13 @@ export function routeKeys(app: App, { keys }: Pick<Services, "keys">): void {
       return written(info, created ? 201 : 200);
     },
   });
-  route(app, "DELETE /api/kv/*", {
+  routeAction(app, "DELETE /api/kv/*", {
     summary: "Deletes a key",
     path: "/api/kv/{key}",
-    statuses: [204],
     handle: async (context) => {
       const request = context.req.raw;
       const condition = keyCondition(request.headers);
       await keys.remove(keyFromPath(request), { ...callerOf(request), condition });
-      return new Response(null, { status: 204 });
     },
   });
 }
@@ -89,13 +87,7 @@ async function listKeys(
   keys: Keys,
 ): Promise<JsonResponse<Shaped<typeof keyListAnswer>>> {
   const { limit, after } = pageOf(request.url);
-  const prefix = urlOf(request).searchParams.get("prefix") ?? "";
-  if (new TextEncoder().encode(prefix).length > keyBytesMax) {
-    const data = { limit: keyBytesMax };
-    throw new SkyringError("bad_name", `Cannot use prefix: it exceeds ${keyBytesMax} bytes`, {
-      data,
-    });
-  }
+  const prefix = prefixIn(request, keyBytesMax);
   const page = await keys.list({ prefix, after, limit });
   const items = page.items.map(shown);
   return jsonResponse({ items, next: encodeCursor(page.next) }, { headers: staleHeader(page) });

@@ -21,7 +21,7 @@ import {
   resetSecondFactor,
 } from "../../engine/access/people/second_factor.ts";
 import { addressOf, shareableUrl } from "../app/gateway_word.ts";
-import { type App, route } from "../app/routes.ts";
+import { type App, route, routeAction } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import type { Connection } from "../http/http_sockets.ts";
 import { readJson } from "../http/requests.ts";
@@ -44,13 +44,9 @@ export function routeLoginSecurity(app: App, services: Services): void {
       return jsonResponse(await changeLoginPolicy(services, change));
     },
   });
-  route(app, "DELETE /api/users/:name/second-factor", {
+  routeAction(app, "DELETE /api/users/:name/second-factor", {
     summary: "Removes a user's lost second factor, and revokes their sessions",
-    statuses: [204],
-    handle: async ({ req }) => {
-      await resetSecondFactor(services, req.param("name"));
-      return new Response(null, { status: 204 });
-    },
+    handle: ({ req }) => resetSecondFactor(services, req.param("name")),
   });
   // A password reset has its own route instead of being an option of the invitation route. Older
   // nodes would silently ignore such an option, and leave the user's sessions and keys valid.
@@ -91,15 +87,11 @@ function routeOwnFactor(app: App, services: Services): void {
       return jsonResponse({ recoveryCodes: await finishSetup(services, proof) });
     },
   });
-  route(app, "POST /api/me/second-factor/disable", {
+  routeAction(app, "POST /api/me/second-factor/disable", {
     summary: "Removes the caller's second factor, and revokes their sessions",
     access: "member",
     body: confirmationShape,
-    statuses: [204],
-    handle: async ({ req, env }) => {
-      await disableSecondFactor(services, await read(req.raw, env));
-      return new Response(null, { status: 204 });
-    },
+    handle: async ({ req, env }) => disableSecondFactor(services, await read(req.raw, env)),
   });
   route(app, "POST /api/me/second-factor/recovery-codes", {
     summary: "Replaces the caller's recovery codes",

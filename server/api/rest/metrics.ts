@@ -3,7 +3,7 @@
 
 import type { Liveness, StatusSnapshot } from "../../../shared/cluster/membership/status.ts";
 import { type App, route } from "../app/routes.ts";
-import { type MetricFamily, metricsText } from "../app/metrics_text.ts";
+import { counter, gauge, type MetricFamily, metricsText } from "../app/metrics_text.ts";
 import { textResponse } from "../http/responses.ts";
 import type { Services } from "../app/services.ts";
 import {
@@ -31,12 +31,11 @@ export function routeMetrics(app: App, services: Services): void {
         ...healthFamilies(services.health.report()),
         ...connectionFamilies(services),
         ...crowdFamilies(services),
-        {
-          name: "skyring_http_requests_total",
-          help: "HTTP responses by method and status",
-          type: "counter",
-          samples: services.requests(),
-        },
+        counter(
+          "skyring_http_requests_total",
+          "HTTP responses by method and status",
+          services.requests(),
+        ),
         ...services.metrics(),
       ];
       return textResponse(metricsText(families), { type: "text/plain; version=0.0.4" });
@@ -49,24 +48,20 @@ function statusFamilies(status: StatusSnapshot): readonly MetricFamily[] {
     gauge("skyring_capacity_bytes", "Capacity for blocks, in bytes", status.capacity),
     gauge("skyring_used_bytes", "Size of the stored blocks, in bytes", status.used),
     gauge("skyring_metadata_bytes", "Size of this node's metadata, in bytes", status.metadata),
-    {
-      name: "skyring_blocks",
-      help: "Blocks by state",
-      type: "gauge",
-      samples: (["held", "wanted", "surplus"] as const)
+    gauge(
+      "skyring_blocks",
+      "Blocks by state",
+      (["held", "wanted", "surplus"] as const)
         .map((state) => ({ labels: { state }, value: status.blocks[state] })),
-    },
+    ),
     ...(status.copies === undefined ? [] : [gauge(
       "skyring_short_blocks",
       "Blocks with too few copies; sum over all nodes for the pool's total",
       status.copies.short,
     )]),
-    {
-      name: "skyring_phase",
-      help: "1 for the current phase",
-      type: "gauge",
-      samples: [{ labels: { phase: status.phase.phase }, value: 1 }],
-    },
+    gauge("skyring_phase", "1 for the current phase", [
+      { labels: { phase: status.phase.phase }, value: 1 },
+    ]),
     gauge("skyring_roster_epoch", "Version number of the roster", status.roster.epoch),
     gauge("skyring_roster_members", "Nodes in the roster", status.roster.members),
     gauge(
@@ -79,15 +74,14 @@ function statusFamilies(status: StatusSnapshot): readonly MetricFamily[] {
       "Unix time at which this node started",
       status.startedAt / 1_000,
     ),
-    {
-      name: "skyring_worker_running",
-      help: "1 if a background worker is running or waiting, 0 if it is paused or has failed",
-      type: "gauge",
-      samples: status.workers.map((worker) => ({
+    gauge(
+      "skyring_worker_running",
+      "1 if a background worker is running or waiting, 0 if it is paused or has failed",
+      status.workers.map((worker) => ({
         labels: { worker: worker.name },
         value: worker.state === "running" || worker.state === "idle" ? 1 : 0,
       })),
-    },
+    ),
   ];
 }
 
@@ -97,7 +91,7 @@ function nodesFamily(services: Services): MetricFamily {
     labels: { state },
     value: nodes.filter((node) => node.state === state).length,
   }));
-  return { name: "skyring_nodes", help: "Known nodes by state", type: "gauge", samples };
+  return gauge("skyring_nodes", "Known nodes by state", samples);
 }
 
 function infoFamily({ nodes }: Services): MetricFamily {
@@ -106,7 +100,7 @@ function infoFamily({ nodes }: Services): MetricFamily {
     value: 1,
   }));
   const help = "Always 1; the labels give each node's version and whether it is incompatible";
-  return { name: "skyring_node_info", help, type: "gauge", samples };
+  return gauge("skyring_node_info", help, samples);
 }
 
 function roundTripFamily({ nodes, status }: Services): MetricFamily {
@@ -117,7 +111,7 @@ function roundTripFamily({ nodes, status }: Services): MetricFamily {
       : [{ labels: { node: name, id: idEnding(id) }, value: roundTripMs / 1_000 }]
   );
   const help = "Round-trip time from this node to each other online node";
-  return { name: "skyring_peer_round_trip_seconds", help, type: "gauge", samples };
+  return gauge("skyring_peer_round_trip_seconds", help, samples);
 }
 
 /** Connections by role. Tabs are also counted, since one tab may have two connections. */
@@ -130,13 +124,12 @@ function connectionFamilies({ peers, tabs, relayedBytes }: Services): readonly M
   const help = "Open connections by peer role";
   const here = new Set(open.filter(({ role }) => role === "tab").map(({ id }) => id)).size;
   return [
-    { name: "skyring_connections", help, type: "gauge", samples },
-    {
-      name: "skyring_relayed_bytes_total",
-      help: "Bytes that this node has relayed between other nodes",
-      type: "counter",
-      samples: [{ labels: {}, value: relayedBytes() }],
-    },
+    gauge("skyring_connections", help, samples),
+    counter(
+      "skyring_relayed_bytes_total",
+      "Bytes that this node has relayed between other nodes",
+      relayedBytes(),
+    ),
     gauge("skyring_tabs", "Tabs connected to this node", here),
     gauge("skyring_tabs_max", "Maximum number of browser peers that this node accepts", tabs.max),
   ];
@@ -146,21 +139,19 @@ function crowdFamilies({ crowds }: Services): readonly MetricFamily[] {
   const { visitors, finished, savedBytes, nodeBytes } = crowds.totals();
   return [
     gauge("skyring_crowd_visitors", "Visitors of crowd links connected to this node", visitors),
-    {
-      name: "skyring_crowd_downloads_total",
-      help: "Downloads that visitors of crowd links have completed",
-      type: "counter",
-      samples: [{ labels: {}, value: finished }],
-    },
-    {
-      name: "skyring_crowd_bytes_total",
-      help: "Bytes that visitors of crowd links report receiving, by source",
-      type: "counter",
-      samples: [
+    counter(
+      "skyring_crowd_downloads_total",
+      "Downloads that visitors of crowd links have completed",
+      finished,
+    ),
+    counter(
+      "skyring_crowd_bytes_total",
+      "Bytes that visitors of crowd links report receiving, by source",
+      [
         { labels: { source: "neighbour" }, value: savedBytes },
         { labels: { source: "node" }, value: nodeBytes },
       ],
-    },
+    ),
   ];
 }
 
@@ -186,7 +177,7 @@ function healthFamilies(
   const verdict = "The health of the pool: 0 ok, 1 info, 2 warning, 3 critical";
   return [
     gauge("skyring_health_status", verdict, healthStatuses.indexOf(status)),
-    { name: "skyring_problems", help: "Problems of the pool by code", type: "gauge", samples },
+    gauge("skyring_problems", "Problems of the pool by code", samples),
     gauge("skyring_room_bytes", "Free space for new files, in bytes", room.free),
     gauge(
       "skyring_zone_backlog_bytes",
@@ -199,8 +190,4 @@ function healthFamilies(
       zoneBacklog?.catchUpSeconds ?? undefined,
     ),
   ];
-}
-
-function gauge(name: string, help: string, value: number | undefined): MetricFamily {
-  return { name, help, type: "gauge", samples: value === undefined ? [] : [{ value }] };
 }

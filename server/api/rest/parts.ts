@@ -18,7 +18,7 @@ import {
   PartUploads,
   type SentPart,
 } from "../../engine/files/buckets/part_uploads.ts";
-import { type App, bytesType, route } from "../app/routes.ts";
+import { type App, bytesType, route, routeAction } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import { writeCondition } from "../http/conditions.ts";
 import { requestDigests } from "../http/digests.ts";
@@ -85,14 +85,10 @@ export function routeParts(app: App, services: Services): void {
       );
     },
   });
-  route(app, "DELETE /api/parts/:id", {
+  routeAction(app, "DELETE /api/parts/:id", {
     summary: "Cancels an upload, and deletes its parts",
     access: "member",
-    statuses: [204],
-    handle: async ({ req }) => {
-      await uploads.abort(req.param("id"));
-      return new Response(null, { status: 204 });
-    },
+    handle: ({ req }) => uploads.abort(req.param("id")),
   });
 }
 

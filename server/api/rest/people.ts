@@ -45,7 +45,7 @@ import { shareableUrl } from "../app/gateway_word.ts";
 import { encodeCursor, pageOf, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import { visitedOrigin } from "../app/gateway_word.ts";
-import { type App, pageQuery, route } from "../app/routes.ts";
+import { type App, pageQuery, route, routeAction } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 
 const sharingBody = v.strictObject({ isOn: v.boolean() });
@@ -101,10 +101,9 @@ function routeUsers(app: App, services: Services): void {
       return jsonResponse(await changeUser(services, { ...change, name }));
     },
   });
-  route(app, "DELETE /api/users/:name", {
+  routeAction(app, "DELETE /api/users/:name", {
     summary: "Removes a user and revokes their keys and links; `heir` inherits a kept home folder",
     query: { folder: userRemovalShape.entries.folder, heir: text },
-    statuses: [204],
     handle: async ({ req }) => {
       const removal = v.safeParse(userRemovalShape, req.query());
       if (!removal.success) {
@@ -114,7 +113,6 @@ function routeUsers(app: App, services: Services): void {
         throw new SkyringError("bad_setting", text);
       }
       await removeUser(services, { ...removal.output, name: req.param("name") });
-      return new Response(null, { status: 204 });
     },
   });
   route(app, "POST /api/users/:name/invitation", {
@@ -150,14 +148,10 @@ function routeUserKeys(app: App, services: Services): void {
       return jsonResponse({ ...key, endpoint }, { status: 201 });
     },
   });
-  route(app, "DELETE /api/users/:name/keys/:id", {
+  routeAction(app, "DELETE /api/users/:name/keys/:id", {
     summary: "Revokes a user's key, and all links and keys that were created with it",
     access: "member",
-    statuses: [204],
-    handle: async ({ req }) => {
-      await revokeUserKey(services, req.param());
-      return new Response(null, { status: 204 });
-    },
+    handle: ({ req }) => revokeUserKey(services, req.param()),
   });
 }
 
@@ -169,35 +163,25 @@ function routeLogins(app: App, services: Services): void {
     handle: async ({ req }) =>
       jsonResponse({ items: await listLogins(services, req.param("name")), next: null }),
   });
-  route(app, "DELETE /api/logins", {
+  routeAction(app, "DELETE /api/logins", {
     summary: "Logs out the sessions of all users; requires `all=1`",
     query: { all: isOn },
-    statuses: [204],
     handle: async ({ req }) => {
       if (req.query("all") !== "1") {
         throw new SkyringError("bad_setting", "Cannot log out all users: confirm with all=1");
       }
       await logOutEveryone(services);
-      return new Response(null, { status: 204 });
     },
   });
-  route(app, "DELETE /api/users/:name/logins", {
+  routeAction(app, "DELETE /api/users/:name/logins", {
     summary: "Logs out all of a user's sessions",
     access: "member",
-    statuses: [204],
-    handle: async ({ req }) => {
-      await endAllLogins(services, req.param("name"));
-      return new Response(null, { status: 204 });
-    },
+    handle: ({ req }) => endAllLogins(services, req.param("name")),
   });
-  route(app, "DELETE /api/users/:name/logins/:id", {
+  routeAction(app, "DELETE /api/users/:name/logins/:id", {
     summary: "Logs out a user's session",
     access: "member",
-    statuses: [204],
-    handle: async ({ req }) => {
-      await endLogin(services, req.param());
-      return new Response(null, { status: 204 });
-    },
+    handle: ({ req }) => endLogin(services, req.param()),
   });
 }
 
@@ -220,26 +204,18 @@ function routeGroups(app: App, services: Services): void {
       return jsonResponse(await changeGroup(services, { ...change, name }));
     },
   });
-  route(app, "DELETE /api/groups/:name", {
+  routeAction(app, "DELETE /api/groups/:name", {
     summary: "Removes a group",
-    statuses: [204],
-    handle: async ({ req }) => {
-      await removeGroup(services, req.param("name"));
-      return new Response(null, { status: 204 });
-    },
+    handle: ({ req }) => removeGroup(services, req.param("name")),
   });
 }
 
 function routeSharing(app: App, services: Services): void {
-  route(app, "PUT /api/rights", {
+  routeAction(app, "PUT /api/rights", {
     summary: "Shares a folder with a user or a group, or revokes that access",
     access: "member",
     body: rightShape,
-    statuses: [204],
-    handle: async ({ req }) => {
-      await changeRight(services, await readJson(req.raw, rightShape));
-      return new Response(null, { status: 204 });
-    },
+    handle: async ({ req }) => changeRight(services, await readJson(req.raw, rightShape)),
   });
   route(app, "GET /api/sharing", {
     summary: "Whether members may share, and whom the caller can share with",
@@ -247,13 +223,9 @@ function routeSharing(app: App, services: Services): void {
     gives: sharingAnswer,
     handle: async () => jsonResponse(await viewSharing(services)),
   });
-  route(app, "PUT /api/sharing", {
+  routeAction(app, "PUT /api/sharing", {
     summary: "Allows or forbids new shares by members",
     body: sharingBody,
-    statuses: [204],
-    handle: async ({ req }) => {
-      await switchSharing(services, (await readJson(req.raw, sharingBody)).isOn);
-      return new Response(null, { status: 204 });
-    },
+    handle: async ({ req }) => switchSharing(services, (await readJson(req.raw, sharingBody)).isOn),
   });
 }

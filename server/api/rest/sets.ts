@@ -14,7 +14,7 @@ import { hexOf } from "../http/hex.ts";
 import { callerOf, decodeSegments, encodeCursor, pageOf } from "../http/requests.ts";
 import { inOtherForm, jsonResponse } from "../http/responses.ts";
 import { staleHeader } from "./file_pull.ts";
-import { type App, bytesType, pageQuery, route } from "../app/routes.ts";
+import { type App, bytesType, pageQuery, route, routeAction } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import { pullMember } from "./set_pull.ts";
 import { batchBody, memberBody, pushBatch, pushHex, pushMember } from "./set_push.ts";
@@ -43,13 +43,9 @@ export function routeSets(app: App, { sets }: Services): void {
       return jsonResponse(shownState(state), { headers: staleHeader(state) });
     },
   });
-  route(app, "DELETE /api/sets/:id", {
+  routeAction(app, "DELETE /api/sets/:id", {
     summary: "Deletes a set",
-    statuses: [204],
-    handle: async ({ req: { url, raw } }) => {
-      await sets.remove(setIdIn(url), callerOf(raw));
-      return new Response(null, { status: 204 });
-    },
+    handle: ({ req: { url, raw } }) => sets.remove(setIdIn(url), callerOf(raw)),
   });
   route(app, "POST /api/sets/:id", {
     summary: "Adds files to a set, from a JSON array or from form parts named by index",

@@ -3,7 +3,7 @@
 import { ssoAnswer, ssoChangeShape, ssoLinkShape } from "../../../shared/api/sso_answers.ts";
 import { changeSso, removeSso, requireSso, ssoView } from "../../engine/team/sso/sso_setting.ts";
 import { linkUser } from "../../engine/team/sso/sso_users.ts";
-import { type App, route } from "../app/routes.ts";
+import { type App, route, routeAction } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import { readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
@@ -20,7 +20,6 @@ export async function linkBySubject(
 
 /** Adds the routes. */
 export function routeSso(app: App, services: Services): void {
-  const done = () => new Response(null, { status: 204 });
   route(app, "GET /api/sso", {
     summary: "The single sign-on configuration",
     gives: ssoAnswer,
@@ -33,27 +32,20 @@ export function routeSso(app: App, services: Services): void {
     handle: async ({ req }) =>
       jsonResponse(await changeSso(services, await readJson(req.raw, ssoChangeShape))),
   });
-  route(app, "DELETE /api/sso", {
+  routeAction(app, "DELETE /api/sso", {
     summary: "Turns off single sign-on; users and their folders are kept",
-    statuses: [204],
-    handle: () => removeSso(services).then(done),
+    handle: () => removeSso(services),
   });
-  route(app, "PUT /api/users/:name/sso", {
+  routeAction(app, "PUT /api/users/:name/sso", {
     summary: "Links a user to an account at the provider",
     body: ssoLinkShape,
-    statuses: [204],
     handle: async ({ req }) => {
-      await linkBySubject(
-        services,
-        req.param("name"),
-        (await readJson(req.raw, ssoLinkShape)).subject,
-      );
-      return done();
+      const { subject } = await readJson(req.raw, ssoLinkShape);
+      await linkBySubject(services, req.param("name"), subject);
     },
   });
-  route(app, "DELETE /api/users/:name/sso", {
+  routeAction(app, "DELETE /api/users/:name/sso", {
     summary: "Unlinks a user from the provider, and logs out their sessions",
-    statuses: [204],
-    handle: ({ req }) => linkBySubject(services, req.param("name")).then(done),
+    handle: ({ req }) => linkBySubject(services, req.param("name")),
   });
 }

@@ -5,7 +5,7 @@ import { isOn, text, whole } from "../../../shared/api/fields.ts";
 import { syncUpdateAnswer } from "../../../shared/api/sync_answers.ts";
 import { syncReportShape } from "../../../shared/team/computers/sync_report.ts";
 import { pollUpdate, receiveReport } from "../../engine/team/computers/computer_requests.ts";
-import { type App, route } from "../app/routes.ts";
+import { type App, route, routeAction } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import { queryInteger, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
@@ -13,11 +13,10 @@ import { waitedHeader } from "./changes.ts";
 
 /** Adds the routes through which `sync` sends reports and polls for instructions. */
 export function routeSyncReports(app: App, services: Services): void {
-  route(app, "POST /api/syncs", {
+  routeAction(app, "POST /api/syncs", {
     summary: "Reports the state of a sync, for the user's list of computers",
     access: "member",
     body: syncReportShape,
-    statuses: [204],
     handle: async ({ req }) => {
       const report = await readJson(req.raw, syncReportShape);
       await receiveReport(services, report);
@@ -25,7 +24,6 @@ export function routeSyncReports(app: App, services: Services): void {
         if (!files || folder === "") continue;
         await services.undoFor(services.caller).reportWithheld({ id, folder, files });
       }
-      return new Response(null, { status: 204 });
     },
   });
   route(app, "GET /api/syncs/:id", {

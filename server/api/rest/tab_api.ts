@@ -14,7 +14,7 @@ import type { PeerInfo } from "../../platform/net/network.ts";
 import { listOf } from "./nodes.ts";
 import { queryInteger, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
-import { type App, pageQuery, route } from "../app/routes.ts";
+import { type App, pageQuery, route, routeAction } from "../app/routes.ts";
 import type { Services, TabService } from "../app/services.ts";
 
 /** Whom a ticket admits. */
@@ -46,16 +46,14 @@ export function routeTabs(app: App, services: Services): void {
       });
     },
   });
-  route(app, "POST /api/tab/blocks", {
+  routeAction(app, "POST /api/tab/blocks", {
     summary: "Reports how many blocks a browser peer stores, for the ring diagram",
     access: "seeder",
     body: newsBody,
-    statuses: [204],
     handle: async ({ req }) => {
       const { peer, blocks } = await readJson(req.raw, newsBody);
       const userAgent = req.header("user-agent") ?? "";
       tabs.note({ peer: peerId(peer), blocks, user: services.caller.name, userAgent });
-      return new Response(null, { status: 204 });
     },
   });
   route(app, "GET /api/tab/rare", {

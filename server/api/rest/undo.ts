@@ -13,7 +13,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { mtimeMax } from "../../../shared/files/file_attributes.ts";
 import { culpritOf, keyIdsOf } from "../../../shared/jobs/undo/hold.ts";
 import type { Pool } from "../../engine/files/pool.ts";
-import { type App, route } from "../app/routes.ts";
+import { type App, route, routeAction } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import { urlOf } from "../http/plain_request.ts";
 import { readJson } from "../http/requests.ts";
@@ -40,16 +40,14 @@ export function routeUndo(app: App, services: Services): void {
       return jsonResponse({ items, next: null });
     },
   });
-  route(app, "DELETE /api/holds", {
+  routeAction(app, "DELETE /api/holds", {
     summary: "Accepts mass changes in a top-level folder; `always` also accepts future ones",
     access: "member",
     query: { folder: text, change: text, always: isOn },
-    statuses: [204],
     handle: async ({ req }) => {
       const always = req.query("always") === "1";
       const [folder, id] = [req.query("folder") ?? "", req.query("change")];
       await undo.accept(folder, { id, always });
-      return new Response(null, { status: 204 });
     },
   });
   route(app, "GET /api/undo", {

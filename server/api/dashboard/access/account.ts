@@ -53,7 +53,7 @@ const dayMs = 86_400_000;
 export function routeAccountPage(app: App, ui: Ui): void {
   const { services } = ui;
   const { caller, config, now } = services;
-  const ownName = () => userNameOf(services);
+  const ownName = () => accountNameOf(services.caller);
   const { form, show } = formPage<NewUserKey>(app, {
     ui,
     path: "/ui/account",
@@ -121,7 +121,7 @@ function addLoginForms(form: FormPage<never>["form"], services: Services): void 
     address: addressOf(request, { ...services, connection }),
   });
   form("/ui/account/password", async (asked) => {
-    const password = await newPasswordIn(asked, { services, name: userNameOf(services) });
+    const password = await newPasswordIn(asked, { services, name: accountNameOf(services.caller) });
     const [given, revokeKeys] = [confirmationIn(asked), asked.fields.has("revokeKeys")];
     const change = { ...given, old: given.password, password, revokeKeys };
     const user = await changePassword(services, change);
@@ -143,11 +143,6 @@ function addLoginForms(form: FormPage<never>["form"], services: Services): void 
     const next = "/ui/account?done=disabled";
     return await logInAs(user, { ...asked, services, next, isConfirmed: true });
   });
-}
-
-/** The name of the calling user. @throws {SkyringError} for the admin token or a restricted key */
-export function userNameOf({ caller }: Services): string {
-  return accountNameOf(caller);
 }
 
 /**

@@ -11,7 +11,7 @@ import type { Services } from "../../app/services.ts";
 import { linkTo, poolCaAt } from "../base/address.ts";
 import { fieldOf, formPage } from "../base/form_page.ts";
 import type { Ui } from "../base/page_routes.ts";
-import { userNameOf } from "./account.ts";
+import { accountNameOf } from "../../../engine/access/people/user_changes.ts";
 
 /** Adds the page and its forms. */
 export function routeDevicesPage(app: App, ui: Ui): void {
@@ -20,12 +20,11 @@ export function routeDevicesPage(app: App, ui: Ui): void {
     ui,
     path: "/ui/devices",
     access: "member",
-    done: {},
     async render({ frame, outcome, request, secret: made }) {
       const view = {
         ...outcome,
         ...deviceAddress(request, ui),
-        name: userNameOf(services),
+        name: accountNameOf(services.caller),
         made,
         packagePath: packagePath(services),
         userAgent: request.headers.get("user-agent") ?? "",
@@ -36,7 +35,7 @@ export function routeDevicesPage(app: App, ui: Ui): void {
     },
   });
   form("/ui/devices", async (asked) => {
-    const wish = { name: userNameOf(services), label: fieldOf(asked, "label") };
+    const wish = { name: accountNameOf(services.caller), label: fieldOf(asked, "label") };
     return await show(asked, await makeUserKey(services, wish));
   });
   form("/ui/devices/remove", async (asked) => {

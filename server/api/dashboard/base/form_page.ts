@@ -23,11 +23,11 @@ interface PageOptions<Secret> {
   /** Who may use the page and its forms; by default admins. */
   readonly access?: RouteAccess;
   /** What the page says for each value of `done` in its query. */
-  readonly done: Readonly<Record<string, string>>;
+  readonly done?: Readonly<Record<string, string>>;
   /** `secret` is what a form has just created, and what no address may hold. */
   readonly render: (
     asked: Asked & { frame: FrameView; outcome: FormOutcome; secret: Secret | null },
-  ) => Promise<unknown>;
+  ) => unknown;
 }
 
 export interface FormPage<Secret> {
@@ -39,7 +39,7 @@ export interface FormPage<Secret> {
 /** Adds the page. */
 export function formPage<Secret = never>(
   app: App,
-  { ui, path, access = "admin", done, render }: PageOptions<Secret> & { readonly ui: Ui },
+  { ui, path, access = "admin", done = {}, render }: PageOptions<Secret> & { readonly ui: Ui },
 ): FormPage<Secret> {
   const show: FormPage<Secret>["show"] = async (asked, secret) => {
     const { request, fields, error } = asked;

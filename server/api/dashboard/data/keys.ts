@@ -2,9 +2,8 @@
 // form changes only the version that its page showed.
 
 import { KeyPage } from "../../../../web/pages/data/key.tsx";
-import { keyHref, type KeyView } from "../../../../web/pages/data/key_view.ts";
+import { keyHref } from "../../../../web/pages/data/key_view.ts";
 import { KeysPage } from "../../../../web/pages/data/keys.tsx";
-import type { Keys } from "../../../engine/files/keys/keys.ts";
 import { encodeCursor, pageOf } from "../../http/requests.ts";
 import type { App } from "../../app/routes.ts";
 import { seeOther } from "../../app/page_answer.ts";
@@ -29,7 +28,10 @@ export function routeKeyPages(app: App, ui: Ui): void {
   app.get("/ui/key", ({ req }) =>
     page(ui, req.raw, async (frame) => {
       const key = new URL(req.url).searchParams.get("key") ?? "";
-      const view = await keyView(keys, { key, now: now(), signal: req.raw.signal });
+      const { signal } = req.raw;
+      // In an outage, the known value is shown after a second. Programs get an error after five.
+      const { bytes, version, stale, ...row } = await keys.get(key, { stale: true, signal });
+      const view = { now: now(), row: { ...row, key }, version, stale, text: textOf(bytes) };
       return KeyPage({ view, frame });
     }));
   /** Runs a form's action, and then shows another page. */
@@ -60,19 +62,6 @@ interface KeyForm {
   readonly fields: URLSearchParams;
   /** Aborts when the visitor has gone. */
   readonly signal: AbortSignal;
-}
-
-async function keyView(
-  keys: Keys,
-  { key, now, signal }: {
-    readonly key: string;
-    readonly now: number;
-    readonly signal: AbortSignal;
-  },
-): Promise<KeyView> {
-  // In an outage, the value that is known comes after a second. Programs get an error after five.
-  const { bytes, version, stale, ...row } = await keys.get(key, { stale: true, signal });
-  return { now, row: { ...row, key }, version, stale, text: textOf(bytes) };
 }
 
 /** The bytes as text that a form gives back unchanged; null if there is none. */

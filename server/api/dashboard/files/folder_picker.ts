@@ -1,6 +1,5 @@
 // One step of the folder picker: opens or creates a folder, and lists where the visitor may write.
 
-import { isRefusal } from "../../../../shared/base/errors.ts";
 import { allowed, checkName } from "../../../../shared/base/name.ts";
 import { parentOf } from "../../../../shared/jobs/folders/attachment.ts";
 import { isShare, sharesOfRows } from "../../../../shared/jobs/folders/row_shares.ts";
@@ -13,6 +12,7 @@ import type { Services } from "../../app/services.ts";
 import { visitorOf } from "../views/file_views.ts";
 import { queryInteger } from "../../http/requests.ts";
 import { requireNoSlash } from "../../app/form_fields.ts";
+import { refusalText } from "../base/page_routes.ts";
 
 const pageFolders = 200;
 
@@ -37,8 +37,7 @@ export async function pickerView(
       await keepFolder(made, pool);
       open = `${made}/`;
     } catch (error) {
-      if (!isRefusal(error)) throw error;
-      refusal = `${error.message}.`;
+      refusal = refusalText(error);
     }
   }
   const home = homeOf(caller);

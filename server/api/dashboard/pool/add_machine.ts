@@ -22,13 +22,11 @@ export function routeAddMachine(app: App, ui: Ui): void {
   const { form, show } = formPage<Invitation>(app, {
     ui,
     path: "/ui/node/add",
-    done: {},
     render({ frame, outcome, fields, secret: invitation }) {
       const [system = "", name = "", data = "", capacity = ""] = fieldNames
         .map((field) => fieldOf({ fields }, field));
-      return Promise.resolve(
-        AddMachinePage({ frame, view: { ...outcome, system, name, data, capacity, invitation } }),
-      );
+      const view = { ...outcome, system, name, data, capacity, invitation };
+      return AddMachinePage({ frame, view });
     },
   });
   form("/ui/invite", async (asked) => {

@@ -94,7 +94,6 @@ function routeSetup(app: App, ui: Ui): void {
   const { form, show } = formPage<CallOutput<"backup.draft">>(app, {
     ui,
     path: `${path}/new`,
-    done: {},
     async render({ frame, outcome, fields, request, secret }) {
       // Accept field values only from a POST, so that a crafted link cannot set the backup target.
       const entered = request.method === "POST" ? Object.fromEntries(fields) : {};
@@ -142,7 +141,6 @@ function routeEdit(app: App, ui: Ui): void {
   formPage(app, {
     ui,
     path: `${path}/edit`,
-    done: {},
     async render({ frame, outcome, fields, request }) {
       const { id, node } = await locate(services, { fields });
       const plan = (await services.callNode(node, "backup.status", {})).plans.find((one) =>
@@ -181,7 +179,6 @@ function routeRestore(app: App, ui: Ui): void {
   formPage(app, {
     ui,
     path: `${path}/restore`,
-    done: {},
     async render({ frame, outcome, fields }) {
       const { id } = await locate(services, { fields });
       return RestorePage({ frame, view: { ...outcome, ...placeIn({ fields }), id } });

@@ -15,7 +15,6 @@ export function routeMaintenancePage(app: App, ui: Ui): void {
   const page = formPage(app, {
     ui,
     path,
-    done: {},
     async render({ frame, outcome }) {
       const findings = await examinePool(health.report(), { members: nodes(), self: status().id });
       return MaintenancePage({ view: { findings, outcome }, frame });

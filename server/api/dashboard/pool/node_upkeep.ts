@@ -50,11 +50,10 @@ export function routeNodeUpkeep(app: App, ui: Ui): void {
   formPage(app, {
     ui,
     path: "/ui/node/restart",
-    done: {},
     render({ frame, outcome, fields }) {
       const [node, nodes, health] = [chosenIn(fields), services.nodes(), services.health.report()];
       const relay = (node ? [node] : nodes).find(({ id }) => isOnlyRelay(health, id))?.name;
-      return Promise.resolve(RestartPage({ frame, view: { ...outcome, node, nodes, relay } }));
+      return RestartPage({ frame, view: { ...outcome, node, nodes, relay } });
     },
   }).form("/ui/node/restart", async ({ fields }) => {
     const node = chosenIn(fields);

@@ -10,7 +10,7 @@ import { NodesPage, NodesPart } from "../../../../web/pages/pool/nodes.tsx";
 import type { PoolView } from "../../../../web/pages/base/pool_view.ts";
 import type { App } from "../../app/routes.ts";
 import { createSharedAnswers } from "../views/shared_answers.ts";
-import { page, part, type Ui } from "../base/page_routes.ts";
+import { page, part, type Ui, unlessRefused } from "../base/page_routes.ts";
 
 /** Adds the routes. @throws never */
 export function routeNodePages(app: App, ui: Ui): void {
@@ -27,10 +27,11 @@ export function routeNodePages(app: App, ui: Ui): void {
   const lookAt = ({ id, state }: NodeSnapshot): Promise<NodeLook | null> =>
     looks(id, async () => {
       if (state !== "alive") return null;
-      return await services.nodeActions.look(asNodeId(id)).catch(nullIfRefused);
+      // Without a response, the page shows only what this node knows.
+      return await unlessRefused(services.nodeActions.look(asNodeId(id))) ?? null;
     });
   const settingsOf = ({ id, state }: NodeSnapshot) =>
-    state === "alive" ? services.nodeActions.settings(asNodeId(id)).catch(nullIfRefused) : null;
+    state === "alive" ? unlessRefused(services.nodeActions.settings(asNodeId(id))) : null;
   app.get("/ui/nodes/:name", ({ req }) =>
     page(ui, req.raw, async (frame) => {
       const view = views.pool(req.raw);
@@ -38,7 +39,7 @@ export function routeNodePages(app: App, ui: Ui): void {
       if (node === undefined) {
         throw new SkyringError("not_found", `Cannot find ${req.param("name")} in this pool`);
       }
-      const [look, settings] = await Promise.all([lookAt(node), settingsOf(node)]);
+      const [look, settings = null] = await Promise.all([lookAt(node), settingsOf(node)]);
       return NodePage({ node, view, frame, look, settings });
     }));
   app.get("/ui/part/nodes/:name", async ({ req }) => {
@@ -48,12 +49,6 @@ export function routeNodePages(app: App, ui: Ui): void {
     if (node === undefined) return part(req.raw, NodeGone({ name }));
     return part(req.raw, NodePart({ node, view, look: await lookAt(node) }));
   });
-}
-
-/** The page then shows only what this node knows. */
-function nullIfRefused(error: unknown): null {
-  if (error instanceof SkyringError) return null;
-  throw error;
 }
 
 /** By id first: a name may be another node's id. */

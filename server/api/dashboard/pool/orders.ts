@@ -1,7 +1,7 @@
 // Orders to nodes from the dashboard, and the page of jobs. Each order shows its plan first (a dry
 // run). The user confirms it with a form, and it runs as a job.
 
-import { isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
+import { SkyringError } from "../../../../shared/base/errors.ts";
 import { asNodeId } from "../../../../shared/base/ids.ts";
 import { replicasDefault } from "../../../../shared/base/limits.ts";
 import type { MovePlan } from "../../../../shared/upkeep/admin/job.ts";
@@ -25,7 +25,7 @@ import { within } from "../../../platform/work/until_aborted.ts";
 import type { App } from "../../app/routes.ts";
 import { seeOther, uiResponse } from "../../app/page_answer.ts";
 import { readForm } from "../../app/form_fields.ts";
-import { page, routeLive, type Ui } from "../base/page_routes.ts";
+import { page, refusalText, routeLive, type Ui } from "../base/page_routes.ts";
 import { bytesOf, placementOf, possibleSizes } from "./sizes.ts";
 import { netmapRow } from "../../../../shared/cluster/membership/netmap.ts";
 
@@ -58,9 +58,11 @@ export function routeOrders(app: App, ui: Ui): void {
       try {
         return seeOther(await carryOut(ui, { kind, id, size, given }));
       } catch (error) {
-        if (!isRefusal(error)) throw error;
-        const refusal = `${error.message}.`;
-        return await refused(ui, { request: req.raw, actions, kind, id, size, refusal });
+        const refusal = refusalText(error);
+        const frame = { ...ui.views.frame(req.raw), here: "/ui/nodes" };
+        const view = await preview(ui, { actions, kind, node: nodeOf(ui, id), size });
+        const html = OrderPage({ view: { ...view, refusal }, frame });
+        return uiResponse(String(await html), { request: req.raw, status: 409 });
       }
     });
   }
@@ -150,8 +152,7 @@ async function preview(ui: Ui, asked: Asked): Promise<OrderView> {
     const after = sharesAfter(nodes, { kind, id: node.id, bytes });
     return { ...view, plan, after, bytes, ...kind === "stop" ? {} : verdictOn(plan, bytes) };
   } catch (error) {
-    if (!isRefusal(error)) throw error;
-    return { ...view, refusal: `${error.message}.` };
+    return { ...view, refusal: refusalText(error) };
   }
 }
 
@@ -165,8 +166,7 @@ function verdictOn(plan: MovePlan, bytes: number): Pick<OrderView, "refusal" | "
     assertPlan(plan, { force: false });
     return { refusal: null, canForce };
   } catch (error) {
-    if (!isRefusal(error)) throw error;
-    return { refusal: `${error.message}.`, canForce };
+    return { refusal: refusalText(error), canForce };
   }
 }
 
@@ -201,19 +201,4 @@ async function carryOut(
     ? await actions.resize(id, bytesOf(size, nodeOf(ui, id)), given)
     : await actions[kind](id, given);
   return ordered.kind === "job" ? "/ui/jobs" : "/ui/nodes";
-}
-
-async function refused(
-  ui: Ui,
-  options: Omit<Asked, "node"> & {
-    readonly request: Request;
-    readonly id: string;
-    readonly refusal: string;
-  },
-): Promise<Response> {
-  const { request, id, refusal } = options;
-  const frame = { ...ui.views.frame(request), here: "/ui/nodes" };
-  const view = await preview(ui, { ...options, node: nodeOf(ui, id) });
-  const html = OrderPage({ view: { ...view, refusal }, frame });
-  return uiResponse(String(await html), { request, status: 409 });
 }

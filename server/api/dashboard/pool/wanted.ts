@@ -2,7 +2,6 @@
 
 import { asNodeId, type Cid } from "../../../../shared/base/ids.ts";
 import { lookRowsMax } from "../../../../shared/upkeep/admin/control_message.ts";
-import { SkyringError } from "../../../../shared/base/errors.ts";
 import { repairRetryMs } from "../../../../shared/base/limits.ts";
 import { codecOf, isCid } from "../../../../shared/blocks/cid.ts";
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
@@ -15,7 +14,7 @@ import {
 } from "../../../../web/pages/pool/wanted.tsx";
 import type { App } from "../../app/routes.ts";
 import { createSharedAnswers } from "../views/shared_answers.ts";
-import { routeLive, type Ui } from "../base/page_routes.ts";
+import { routeLive, type Ui, unlessRefused } from "../base/page_routes.ts";
 
 /** Each list costs a message. The other nodes are one click away. */
 const listsMax = 6;
@@ -81,15 +80,11 @@ async function blocksOf(
   { id }: NodeSnapshot,
   { nodeActions }: Ui["services"],
 ): Promise<Wanted[] | null> {
-  try {
-    const { wanted } = await nodeActions.look(asNodeId(id));
-    return wanted.flatMap(({ cid, file }) => {
-      if (!isCid(cid)) return [];
-      const kind = codecOf(cid) === "raw" ? "leaf" : "inner";
-      return [{ cid, file, kind, replicas: null, lost: true, againAt: null }];
-    });
-  } catch (error) {
-    if (error instanceof SkyringError) return null;
-    throw error;
-  }
+  const look = await unlessRefused(nodeActions.look(asNodeId(id)));
+  if (look === undefined) return null;
+  return look.wanted.flatMap(({ cid, file }) => {
+    if (!isCid(cid)) return [];
+    const kind = codecOf(cid) === "raw" ? "leaf" : "inner";
+    return [{ cid, file, kind, replicas: null, lost: true, againAt: null }];
+  });
 }

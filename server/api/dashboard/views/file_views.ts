@@ -36,6 +36,7 @@ import { keptRowsMax } from "../../../../web/pages/files/kept_versions.tsx";
 import { previewKind } from "../../http/previews.ts";
 import { rowOf } from "../../rest/kept_versions.ts";
 import { attachedRowsMax } from "../../../../web/pages/files/attachments.tsx";
+import { RecentMap } from "../../../../shared/base/recent_map.ts";
 
 /** Blocks in one part of the map: 512 MiB in leaves of 256 KiB. */
 const windowBlocks = 2_000;
@@ -73,7 +74,7 @@ export function createFileViews(services: Services, views: Views): FileViews {
     return windows(key, () => readWindow(pool, info.name, from));
   }
 
-  const wholes = new Map<string, { readonly at: number; readonly sections: readonly number[] }>();
+  const wholes = new RecentMap<string, { at: number; sections: readonly number[] }>(keptMax);
 
   /** The last count of a large file. A new one runs meanwhile, and nobody waits for it. */
   function wholeOf(file: FileInfo): readonly number[] {
@@ -81,11 +82,7 @@ export function createFileViews(services: Services, views: Views): FileViews {
     const known = wholes.get(file.cid);
     const now = services.now();
     if (known !== undefined && now - known.at < wholeKeptMs) return known.sections;
-    const keep = (sections: readonly number[]) => {
-      wholes.delete(file.cid);
-      wholes.set(file.cid, { at: now, sections });
-      for (const old of [...wholes.keys()].slice(0, -keptMax)) wholes.delete(old);
-    };
+    const keep = (sections: readonly number[]) => wholes.set(file.cid, { at: now, sections });
     keep(known?.sections ?? []);
     pool.list({ prefix: "", names: [file.name], after: undefined, limit: 1, pieces: true })
       .then(({ pieces }) => keep(pieces?.[0] ?? []), () => wholes.delete(file.cid));
