@@ -8,23 +8,9 @@ import type { Phase } from "../../shared/cluster/membership/phase.ts";
 export type Tone = "held" | "wanted" | "risk" | "surplus" | "tab" | "off";
 
 /** The meaning of a glyph. */
-export type Sign =
-  | "seeding"
-  | "fetching"
-  | "picking"
-  | "metadata"
-  | "joining"
-  | "looking"
-  | "full"
-  | "leaving"
-  | "readonly"
-  | "stopped"
-  | "paused"
-  | "suspect"
-  | "dead"
-  | "tab";
+export type Sign = keyof typeof shapes;
 
-const shapes: Readonly<Record<Sign, string>> = {
+const shapes = {
   seeding: `<circle r="5.2" class="gs"/>`,
   fetching: `<circle r="4.6" class="gl"/><path class="gs" d="M-4.6 0a4.6 4.6 0 0 0 9.2 0z"/>`,
   picking: `<circle r="4.6" class="gl"/><path class="gs" d="M0 0V-4.6A4.6 4.6 0 0 1 4.6 0z"/>`,

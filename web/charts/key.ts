@@ -1,23 +1,9 @@
 // Small samples of the fills for legends, drawn like the pictures.
 
 /** What a sample stands for. */
-export type Key =
-  | "held"
-  | "wanted"
-  | "surplus"
-  | "tab"
-  | "off"
-  | "whole"
-  | "coming"
-  | "risk"
-  | "lost"
-  | "extra"
-  | "tick-whole"
-  | "tick-short"
-  | "tick-last"
-  | "tick-none";
+export type Key = keyof typeof samples;
 
-const samples: Readonly<Record<Key, string>> = {
+const samples = {
   held: `<path class="p-held" d="M0 0h14v12h-14z"/>`,
   wanted: `<path class="p-track" d="M0 0h14v12h-14z"/>` +
     `<path class="p-wanted" d="M0 1h14v2h-14zM0 5h14v2h-14zM0 9h14v2h-14z"/>`,

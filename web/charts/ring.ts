@@ -24,7 +24,7 @@ import {
   type RingLabel,
   uprightLabelsMax,
 } from "./ring_layout.ts";
-import { escapeMarkup, polar, short } from "./svg.ts";
+import { clipped, escapeMarkup, polar, short } from "./svg.ts";
 import { type RingTab, tabStars } from "./tab_stars.ts";
 
 export interface RingOptions {
@@ -117,12 +117,6 @@ function label(arc: PlacedArc, place: RingLabel | null, lengthMax: number): stri
   const note = arc.note === "" ? `${Math.round(arc.full * 100)} % full` : arc.note;
   return `${leader}${name}<text class="ring-note is-${tone}" ${place.note}>` +
     `${escapeMarkup(note)}</text>`;
-}
-
-/** Shortens a long name, which would leave the picture. The title has all of it. */
-function clipped(name: string, lengthMax: number): string {
-  const characters = [...name];
-  return characters.length <= lengthMax ? name : `${characters.slice(0, lengthMax - 1).join("")}…`;
 }
 
 function centre(lines: readonly string[]): string {

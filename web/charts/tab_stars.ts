@@ -2,7 +2,7 @@
 // and their blocks. Their places leave the middle and the circle of the nodes free.
 
 import { counted } from "../../shared/base/words.ts";
-import { escapeMarkup, polar, short } from "./svg.ts";
+import { clipped, escapeMarkup, polar, short } from "./svg.ts";
 
 /** A tab that seeds, or a crowd. `blocks` is undefined if a tab has not reported them. */
 export interface RingTab {
@@ -33,10 +33,7 @@ export function tabStars(tabs: readonly RingTab[]): string {
       return `<g>${title}${star(smallPlace(index - namedPlaces.length), 5)}</g>`;
     }
     const [x, y] = place;
-    const characters = [...name];
-    const shown = characters.length > nameCharactersMax
-      ? `${characters.slice(0, nameCharactersMax - 1).join("")}…`
-      : name;
+    const shown = clipped(name, nameCharactersMax);
     // From 8 for an empty tab to 12 for 10,000 blocks.
     const tip = 8 + Math.min(4, Math.log10(1 + (visitors ?? blocks ?? 0)));
     return `<g>${title}${star(place, tip)}` +

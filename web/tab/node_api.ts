@@ -10,7 +10,7 @@ import { parseCid } from "../../shared/blocks/cid.ts";
 import type { Ticket } from "../../shared/peer/admission.ts";
 import { decodeTicket } from "../../shared/peer/ticket_text.ts";
 import { rareBlocksAnswer, ticketAnswer } from "../../shared/api/tab_answers.ts";
-import { fieldsOf } from "../../shared/api/fields.ts";
+import { fieldsOf, type Shaped } from "../../shared/api/fields.ts";
 import { fileAnswer } from "../../shared/api/file_answers.ts";
 import { readShape } from "../client/answer_shape.ts";
 import { type Ask, connect } from "../client/connection.ts";
@@ -44,11 +44,7 @@ const infoShape = v.object({ cid: cidText, size: fileAnswer.entries.size });
 export interface Permit {
   readonly ticket: Ticket;
   readonly group: string;
-  readonly nodes: readonly {
-    readonly id: string;
-    readonly name: string;
-    readonly addresses: readonly string[];
-  }[];
+  readonly nodes: Shaped<typeof ticketAnswer>["nodes"];
 }
 
 /** The node's HTTP API. All methods throw SkyringError, or the reason of an abort. */

@@ -305,14 +305,9 @@ export class Tab {
     this.#options.onChange();
     if (!this.#settings.help) return;
     run.help = new AbortController();
-    void helpPool({
-      api: this.#api,
-      store: this.#store,
-      taker: this.#taker,
-      seed: crypto.getRandomValues(new Uint32Array(1))[0] as number >>> 1,
-      word: this.#help,
-      onChange: this.#options.onChange,
-    }, AbortSignal.any([run.over.signal, run.help.signal]));
+    const seed = crypto.getRandomValues(new Uint32Array(1))[0] as number >>> 1;
+    const signal = AbortSignal.any([run.over.signal, run.help.signal]);
+    void helpPool({ ...this.#ports(), seed, word: this.#help }, signal);
   }
 
   #keep(name: string): void {

@@ -33,7 +33,7 @@ export async function whileLocked(
     return;
   }
   for (;;) {
-    await leaseTaken(values, id);
+    while (!await hold(values, id)) await waitFor(renewMs);
     const lost = new AbortController();
     const renewing = renew(values, { id, lost });
     try {
@@ -43,11 +43,6 @@ export async function whileLocked(
       await renewing;
     }
   }
-}
-
-async function leaseTaken(values: KeyValues, id: string): Promise<void> {
-  const never = new AbortController().signal;
-  while (!await hold(values, id)) await waitFor(renewMs, never);
 }
 
 async function renew(

@@ -27,7 +27,7 @@ import {
   userCookies,
   userSessionsIn,
 } from "../http/session.ts";
-import { styleSheet } from "./static_files.ts";
+import { styleHash } from "./static_files.ts";
 import type { Login, LoginWish, Sessions, Visitors } from "../../engine/access/people/accounts.ts";
 import { statusOf } from "../http/problems.ts";
 import { addressOf, visitedOrigin } from "./gateway_word.ts";
@@ -151,7 +151,7 @@ export async function loginPage(
   const onward = isKnown ? pathname.replace(/^\/+/, "/") + search : null;
   const next = request.method === "GET" && status === 401 ? ownPath(pathname + search) : target;
   const ways = await undefinedIf("not_ready", accounts.waysIn());
-  return lonePage(LoginPage({ style: styleSheet.text, refused, onward, next, ...ways }), status);
+  return lonePage(LoginPage({ refused, onward, next, ...ways }), status);
 }
 
 /** Gives an edited text back to its author, whose login has ended; undefined for a bad form. */
@@ -160,7 +160,7 @@ async function unsavedPage(request: Request): Promise<unknown> {
   const [name = "", cid = "", text = ""] = ["name", "cid", "text"].map((one) =>
     fields?.get(one) ?? ""
   );
-  return fields && UnsavedPage({ style: styleSheet.text, name, cid, text });
+  return fields && UnsavedPage({ name, cid, text });
 }
 
 /** A page of the login, which contains its style and loads nothing. */
@@ -169,7 +169,7 @@ export function lonePage(html: unknown, status: number): Response {
     type: "text/html; charset=utf-8",
     status,
     headers: {
-      "content-security-policy": `default-src 'none'; style-src '${styleSheet.source}'; ` +
+      "content-security-policy": `default-src 'none'; style-src '${styleHash}'; ` +
         "form-action 'self'; base-uri 'none'; frame-ancestors 'none'; object-src 'none'",
       "x-frame-options": "DENY",
       "cache-control": "no-store",
@@ -240,7 +240,7 @@ export function loggedIn(
 
 /** The page that shows new recovery codes, with a link to `next`. */
 export function recoveryCodesPage(codes: readonly string[], next: string): Response {
-  return lonePage(RecoveryCodesPage({ style: styleSheet.text, codes, next }), 200);
+  return lonePage(RecoveryCodesPage({ codes, next }), 200);
 }
 
 /** The page for the second step of a login. */
@@ -251,7 +251,7 @@ export function challengePage(
   const refusal = isRetry
     ? "The code is wrong or has already been used. Wait for the next one, and check your phone's clock."
     : null;
-  const html = ChallengePage({ ...challenge, style: styleSheet.text, next, refusal });
+  const html = ChallengePage({ ...challenge, next, refusal });
   return lonePage(html, isRetry ? 401 : 200);
 }
 

@@ -40,7 +40,6 @@ import {
   hasLoggedOut,
   logoutCookie,
 } from "./sso_state.ts";
-import { styleSheet } from "./static_files.ts";
 import { logLogin } from "../../engine/access/auth/login_log.ts";
 
 /** Adds the routes. */
@@ -174,10 +173,7 @@ async function logIn(
   logLogin(services.log, { address, method: "sso", user: user.name });
   // After a redirect from another site, a browser would not send the new `Strict` cookie. So a page
   // of this site goes on.
-  const page = lonePage(
-    SsoOnward({ style: styleSheet.text, name: user.name, next: begun.next }),
-    200,
-  );
+  const page = lonePage(SsoOnward({ name: user.name, next: begun.next }), 200);
   const options = {
     headers: request.headers,
     port: config.port,
@@ -213,7 +209,7 @@ async function report(person: Person, { services, sso }: Return): Promise<Respon
     newName: namesFor({ ...person.userInfo, ...person.idToken })[0],
     poolGroups: [...poolGroupsOf(verdict, directory.groups).keys()],
   };
-  return lonePage(SsoTest({ style: styleSheet.text, view }), 200);
+  return lonePage(SsoTest({ view }), 200);
 }
 
 async function orFailure(
@@ -227,7 +223,7 @@ async function orFailure(
     onRefusal?.(error);
     // A gateway would repeat a 503 or 504 at the next node, but a code works only once.
     const status = error.code === "unavailable" ? 502 : statusOf(error.code);
-    return lonePage(SsoFailure({ style: styleSheet.text, reason: `${error.message}.` }), status);
+    return lonePage(SsoFailure({ reason: `${error.message}.` }), status);
   }
 }
 

@@ -49,11 +49,8 @@ const assets: ReadonlyMap<string, Asset> = new Map([
   ["icon.svg", asset(icon, "image/svg+xml")],
 ]);
 
-/** The style sheet as text, and its name in the policy of a page that contains it. */
-export const styleSheet = {
-  text: style,
-  source: `sha256-${createHash("sha256").update(style).digest("base64")}`,
-} as const;
+/** Allows the inlined style sheet in a Content-Security-Policy. */
+export const styleHash = `sha256-${createHash("sha256").update(style).digest("base64")}`;
 
 /** The script of the grid of pictures, for a page that contains it. */
 export const viewerScript: string = photos;

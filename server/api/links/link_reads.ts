@@ -27,7 +27,7 @@ import { sendFile } from "../rest/file_pull.ts";
 import { isFinderFile } from "../../../shared/files/file_kind.ts";
 import { thumbnailResponse } from "../rest/thumbnail.ts";
 import { type LinkVisit, usesPlainHttp, visitorPage } from "./link_visit.ts";
-import { styleSheet, viewerScript } from "../app/static_files.ts";
+import { viewerScript } from "../app/static_files.ts";
 import { canSeed } from "../app/tab_bundle.ts";
 
 /** Rows on each page of a large folder. */
@@ -80,7 +80,7 @@ async function answerFile(visit: LinkVisit, file: OpenFile): Promise<Response> {
   };
   const script = crowdScript(visit, file.info);
   const isPlainHttp = usesPlainHttp(visit);
-  const html = SharePage({ style: styleSheet.text, view, crowdScript: script, isPlainHttp });
+  const html = SharePage({ view, crowdScript: script, isPlainHttp });
   return visitorPage(html, { request, ...(script && { script, usesWasm: true }) });
 }
 
@@ -169,7 +169,6 @@ function listPage(
     links: links.toSorted((one, other) =>
       isFile(one) - isFile(other) || compareNames(one.name, other.name)
     ),
-    style: styleSheet.text,
     expiresAt: link.expiresAt,
     download: `${new URL(request.url).pathname}?download=1`,
   });

@@ -10,7 +10,6 @@ import { typeOf } from "../http/requests.ts";
 import { wantsPage } from "./link_request.ts";
 import { visitedOrigin } from "../app/gateway_word.ts";
 import { type LinkVisit, visitorPage } from "./link_visit.ts";
-import { styleSheet } from "../app/static_files.ts";
 import { seeOther } from "../app/page_answer.ts";
 import { readForm } from "../app/form_fields.ts";
 import { logLogin } from "../../engine/access/auth/login_log.ts";
@@ -34,9 +33,7 @@ export async function answerLocked(
     return false;
   };
   const form = (refused: "wrong" | "busy" | null) =>
-    visitorPage(LinkPasswordPage({ style: styleSheet.text, refused }), {
-      status: refused === "busy" ? 429 : 401,
-    });
+    visitorPage(LinkPasswordPage({ refused }), { status: refused === "busy" ? 429 : 401 });
   if (request.method === "POST" && typeOf(request) === "application/x-www-form-urlencoded") {
     try {
       if (!await isRight((await readForm(request)).get("password") ?? "")) return form("wrong");

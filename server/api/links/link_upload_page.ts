@@ -13,7 +13,6 @@ import { contentLength } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import { wantsPage } from "./link_request.ts";
 import { type LinkVisit, visitorPage } from "./link_visit.ts";
-import { styleSheet } from "../app/static_files.ts";
 import { senderScript } from "../app/tab_bundle.ts";
 
 /** Answers any request for an upload link. @throws {SkyringError} as LinkUploads.store() */
@@ -61,6 +60,6 @@ async function uploadPage(
     refusal: error === undefined ? null : `${error.message}.`,
   };
   const script = `${senderScript()}\n${page}`;
-  const html = LinkUploadPage({ style: styleSheet.text, script, view });
+  const html = LinkUploadPage({ script, view });
   return visitorPage(html, { script, status: error === undefined ? 200 : statusOf(error.code) });
 }

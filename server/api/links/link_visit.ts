@@ -5,7 +5,7 @@ import type { LinkPorts } from "../../engine/access/links/link_records.ts";
 import type { OpenLink } from "../../engine/access/links/open_link.ts";
 import { bytesResponse } from "../http/responses.ts";
 import type { Services } from "../app/services.ts";
-import { styleSheet, timesScript } from "../app/static_files.ts";
+import { styleHash, timesScript } from "../app/static_files.ts";
 import { compressed } from "../app/page_answer.ts";
 import { visitedOrigin } from "../app/gateway_word.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
@@ -52,7 +52,7 @@ export function visitorPage(
     status,
     headers: {
       "content-type": "text/html; charset=utf-8",
-      "content-security-policy": `default-src 'none'; style-src '${styleSheet.source}'; ` +
+      "content-security-policy": `default-src 'none'; style-src '${styleHash}'; ` +
         (hashes.length > 0 ? `script-src ${hashes.join(" ")}; ` : "") +
         (script ? "connect-src 'self'; " : "") +
         "img-src 'self' data:; media-src 'self'; base-uri 'none'; form-action 'self'; " +

@@ -25,7 +25,6 @@ import { answerRead } from "./link_reads.ts";
 import { answerLocked } from "./link_unlock.ts";
 import { answerUpload } from "./link_upload_page.ts";
 import { type LinkVisit, visitorPage } from "./link_visit.ts";
-import { styleSheet } from "../app/static_files.ts";
 
 const path = "/s/{grant}/{name}";
 
@@ -123,7 +122,7 @@ function failurePage(error: SkyringError, request: Request): Response {
   // The script deletes what a crowd has left in the browser. An expired link has no record that
   // could tell whether it had a crowd.
   const script = ["expired", "ended", "deleted"].includes(fault) ? readCrowdScript() : undefined;
-  const html = LinkFailurePage({ style: styleSheet.text, fault, script });
+  const html = LinkFailurePage({ fault, script });
   return visitorPage(html, { status: statusOf(error.code), ...(script && { script, request }) });
 }
 

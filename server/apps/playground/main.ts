@@ -2,7 +2,6 @@
 
 import { parseArgs } from "node:util";
 import * as v from "valibot";
-import style from "../../../web/static/style.css" with { type: "text" };
 import { PlaygroundPage } from "../../../web/pages/pool/playground_page.tsx";
 import { bitsRange, Lesson, type LessonOrder, successorsRange } from "./lesson.ts";
 
@@ -42,7 +41,7 @@ Deno.serve({
     const location = selected === null ? "/" : `/?at=${selected}`;
     return new Response(null, { status: 303, headers: { location } });
   }
-  const page = PlaygroundPage({ view: lesson.view(selected), style });
+  const page = PlaygroundPage({ view: lesson.view(selected) });
   return new Response(String(await page), {
     headers: {
       "content-type": "text/html; charset=utf-8",

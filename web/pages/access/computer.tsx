@@ -10,7 +10,7 @@ import {
 import { Checkbox, Hidden } from "../base/fields.tsx";
 import { Head, Live, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
-import { Ago, Notice, Section } from "../base/picture.tsx";
+import { Ago, Notice, Section, TextNotice } from "../base/picture.tsx";
 import { capital, changesHref, counted, fileHref, sizeOf, whole } from "../base/words.ts";
 import { type ShownComputer, stateLooks, syncedFolderText } from "./computers.tsx";
 
@@ -74,27 +74,21 @@ export function ComputerStatus({ computer, now }: StatusView) {
         }
       />
       {state === "unauthorized" && (
-        <Notice {...stateLooks[state]}>
-          <p>
-            Its key is revoked, expired or suspended. To resume syncing, create a key under Connect
-            a device, and run <code>skyring login</code> on the computer.
-          </p>
-        </Notice>
+        <TextNotice {...stateLooks[state]}>
+          Its key is revoked, expired or suspended. To resume syncing, create a key under Connect a
+          device, and run <code>skyring login</code> on the computer.
+        </TextNotice>
       )}
       {["silent", "offline", "stalled"].includes(state) && (
-        <Notice {...stateLooks[state]}>
-          <p>
-            If the computer is on and online, run <code>skyring service status</code> on it.
-          </p>
-        </Notice>
+        <TextNotice {...stateLooks[state]}>
+          If the computer is on and online, run <code>skyring service status</code> on it.
+        </TextNotice>
       )}
       {details === undefined && (
-        <Notice sign="looking">
-          <p>
-            This computer runs an older release. To see errors and answer questions, run{" "}
-            <code>skyring sync --once</code> on it, with the same folders.
-          </p>
-        </Notice>
+        <TextNotice sign="looking">
+          This computer runs an older release. To see errors and answer questions, run{" "}
+          <code>skyring sync --once</code> on it, with the same folders.
+        </TextNotice>
       )}
       {details?.questions.map((question) => <Question computer={computer} question={question} />)}
       {!isAway && details?.progress && <Progress {...details.progress} />}

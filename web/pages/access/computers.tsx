@@ -7,7 +7,7 @@ import {
   type SyncReport,
 } from "../../../shared/team/computers/sync_report.ts";
 import type { Sign, Tone } from "../../charts/glyph.ts";
-import { computerHref, Head, LivePage, type PageProps } from "../base/frame.tsx";
+import { computerHref, Head } from "../base/frame.tsx";
 import { Ago, Glyph } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
 import { agreeing, counted } from "../base/words.ts";
@@ -49,15 +49,6 @@ export const stateLooks: Readonly<
   syncing: { text: "is syncing", sign: "looking", tone: "held" },
   synced: { text: "is up to date", sign: "seeding", tone: "held" },
 };
-
-/** The page that lists the syncing computers. */
-export function ComputersPage({ view, frame }: PageProps<ComputersView>) {
-  return (
-    <LivePage view={frame} title="Computers" page="computers" part="/ui/part/computers" seconds={5}>
-      <ComputersPart view={view} />
-    </LivePage>
-  );
-}
 
 /** Shows the list of computers. This part of the Computers page refreshes automatically. */
 export function ComputersPart({ view }: { readonly view: ComputersView }) {

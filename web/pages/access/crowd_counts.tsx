@@ -4,6 +4,7 @@ import { formatSize } from "../../../shared/base/units.ts";
 import { percent } from "../../../shared/base/words.ts";
 import type { CrowdCounts } from "../../../shared/cluster/membership/node_report.ts";
 import { whole } from "../base/words.ts";
+import { Term } from "../base/picture.tsx";
 
 /** The part that a poll replaces. `counts` is undefined until a visitor has come. */
 export function CrowdCountsPart({ counts }: { readonly counts: CrowdCounts | undefined }) {
@@ -12,14 +13,10 @@ export function CrowdCountsPart({ counts }: { readonly counts: CrowdCounts | und
   return (
     <>
       <dl class="kv">
-        <dt>Visitors now</dt>
-        <dd>{whole(visitors)}</dd>
-        <dt>Completed downloads</dt>
-        <dd>{whole(finished)}</dd>
-        <dt>Traffic saved</dt>
-        <dd>{formatSize(savedBytes)}{share}</dd>
-        <dt>Sent by nodes</dt>
-        <dd>{formatSize(nodeBytes)}</dd>
+        <Term name="Visitors now">{whole(visitors)}</Term>
+        <Term name="Completed downloads">{whole(finished)}</Term>
+        <Term name="Traffic saved">{formatSize(savedBytes)}{share}</Term>
+        <Term name="Sent by nodes">{formatSize(nodeBytes)}</Term>
       </dl>
       <p>
         As reported by the visitors' browsers since the nodes started. Direct downloads are not

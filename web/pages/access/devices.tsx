@@ -6,7 +6,7 @@ import { InputField } from "../base/fields.tsx";
 import type { ShareLink } from "../base/file_view.ts";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
-import { CopyField, Notice, Picture, Section } from "../base/picture.tsx";
+import { CopyField, Picture, Section, TextNotice } from "../base/picture.tsx";
 import { Computers, SyncSteps, type SyncView } from "./sync_setup.tsx";
 import { type PoolCaView, TrustSteps } from "./trust_steps.tsx";
 
@@ -27,11 +27,9 @@ export function DevicesPage({ view, frame }: PageProps<DevicesView>) {
       />
       <Outcome {...view} />
       {view.isLocal && (
-        <Notice sign="looking" tone="wanted">
-          <p>
-            <b>This pool is reachable only from this computer.</b> An admin can open it to others.
-          </p>
-        </Notice>
+        <TextNotice sign="looking" tone="wanted">
+          <b>This pool is reachable only from this computer.</b> An admin can open it to others.
+        </TextNotice>
       )}
       {made === null && <Computers {...view} />}
       {view.ca && made === null && <TrustSteps {...view} ca={view.ca} />}

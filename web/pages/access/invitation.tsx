@@ -10,14 +10,13 @@ import { Outcome } from "../base/outcome.tsx";
 import { TrustSteps } from "./trust_steps.tsx";
 
 /** The whole document. `name` is null if the invitation does not work. */
-export function InvitationPage({ style, name, displayName, refusal, trust }: {
+export function InvitationPage({ name, displayName, refusal, trust }: {
   /**
    * The data for the instructions on trusting the pool CA. Set only if the page is served over
    * plain HTTP by a server that also has a certificate from that CA.
    */
   readonly trust: Parameters<typeof TrustSteps>[0] | undefined;
   readonly displayName: string;
-  readonly style: string;
   readonly name: string | null;
   readonly refusal: string | null;
 }) {
@@ -26,7 +25,6 @@ export function InvitationPage({ style, name, displayName, refusal, trust }: {
       <LoneBox
         title="Invitation"
         heading="This invitation has already been used or has expired."
-        style={style}
       >
         <p class="soft">
           If you have chosen your password,{" "}
@@ -36,7 +34,7 @@ export function InvitationPage({ style, name, displayName, refusal, trust }: {
     );
   }
   return (
-    <LoneBox title="Invitation" heading={`Welcome, ${name}. Choose a password.`} style={style}>
+    <LoneBox title="Invitation" heading={`Welcome, ${name}. Choose a password.`}>
       <Outcome told={null} refusal={refusal} />
       {trust && (
         <details>

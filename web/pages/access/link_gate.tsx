@@ -35,15 +35,14 @@ const refusals = {
 
 /** The page of a link that opens nothing. */
 export function LinkFailurePage(
-  { style, fault, script }: {
-    readonly style: string;
+  { fault, script }: {
     readonly fault: LinkFailure;
     readonly script?: string | undefined;
   },
 ) {
   const [title, advice] = failures[fault];
   return (
-    <LoneBox title="Link" heading={title} style={style}>
+    <LoneBox title="Link" heading={title}>
       <p class="soft">{advice}</p>
       {script && <script>{raw(script)}</script>}
     </LoneBox>
@@ -51,11 +50,9 @@ export function LinkFailurePage(
 }
 
 /** The form for the password. It does not tell what the link opens. */
-export function LinkPasswordPage(
-  { style, refused }: { readonly style: string; readonly refused: keyof typeof refusals | null },
-) {
+export function LinkPasswordPage({ refused }: { readonly refused: keyof typeof refusals | null }) {
   return (
-    <LoneBox title="Link" heading="This link needs a password." style={style}>
+    <LoneBox title="Link" heading="This link needs a password.">
       <Refusal text={refused && refusals[refused]} />
       <form method="post">
         <InputField

@@ -20,14 +20,13 @@ interface UploadView {
 }
 
 /** The whole document. */
-export function LinkUploadPage({ style, script, view }: {
-  readonly style: string;
+export function LinkUploadPage({ script, view }: {
   readonly script: string;
   readonly view: UploadView;
 }) {
   const { folder, maker, bytesLeft, stored } = view;
   return (
-    <LonePage title={`Upload to ${folder}`} style={style} isHidden>
+    <LonePage title={`Upload to ${folder}`} isHidden>
       <main class="main on-page shared link-upload">
         <Head
           title={`Upload files to ${folder}.`}

@@ -14,10 +14,9 @@ export type LoginRefusal = keyof typeof refusals;
  * the one that the visitor gets after the login.
  */
 export function LoginPage(
-  { style, refused, onward, next, hasUsers = false, sso }: {
+  { refused, onward, next, hasUsers = false, sso }: {
     readonly sso?: { readonly label: string; readonly passwords: boolean } | undefined;
     readonly hasUsers?: boolean;
-    readonly style: string;
     readonly refused: LoginRefusal | null;
     readonly onward: string | null;
     readonly next: string;
@@ -25,7 +24,7 @@ export function LoginPage(
 ) {
   if (onward !== null) {
     return (
-      <LoneBox title="Open this page" heading="Open this page?" style={style}>
+      <LoneBox title="Open this page" heading="Open this page?">
         <p>
           You are logged in. This address was opened from outside the dashboard, so please confirm.
         </p>
@@ -38,7 +37,6 @@ export function LoginPage(
     <LoneBox
       title="Log in"
       heading={hasPeople ? "Log in." : "Log in with the pool's token."}
-      style={style}
     >
       {refused !== null && (
         <Notice sign="dead" tone="risk">

@@ -17,14 +17,13 @@ import { Sheet } from "../base/sheet.tsx";
  * The page that asks for a second factor code. During setup, the page also shows how to add the new
  * secret to an authenticator app.
  */
-export function ChallengePage({ style, challenge, secret, uri, next, refusal }: Challenge & {
-  readonly style: string;
+export function ChallengePage({ challenge, secret, uri, next, refusal }: Challenge & {
   readonly next: string;
   readonly refusal: string | null;
 }) {
   const heading = uri ? "Set up your second factor." : "Enter your code.";
   return (
-    <LoneBox title="Second factor" heading={heading} style={style}>
+    <LoneBox title="Second factor" heading={heading}>
       <Outcome told={null} refusal={refusal} />
       {uri && (
         <>
@@ -58,14 +57,13 @@ export function ChallengePage({ style, challenge, secret, uri, next, refusal }: 
 }
 
 /** Shows new recovery codes, once. */
-export function RecoveryCodesPage({ style, codes, next }: {
-  readonly style: string;
+export function RecoveryCodesPage({ codes, next }: {
   readonly codes: readonly string[];
   readonly next: string;
 }) {
   const text = `${codes.join("\n")}\n`;
   return (
-    <LoneBox title="Recovery codes" heading="Save your recovery codes." style={style}>
+    <LoneBox title="Recovery codes" heading="Save your recovery codes.">
       <p>
         Your second factor is on. If you lose your phone, each of these codes replaces it for one
         login. Keep them somewhere else: they will not be shown again.

@@ -5,20 +5,18 @@ import { LoneBox } from "../base/lone_page.tsx";
 import { Outcome } from "../base/outcome.tsx";
 
 /** After a login. It goes on by itself. */
-export function SsoOnward(
-  { style, name, next }: Readonly<Record<"style" | "name" | "next", string>>,
-) {
+export function SsoOnward({ name, next }: Readonly<Record<"name" | "next", string>>) {
   return (
-    <LoneBox title="Logged in" heading={`Welcome, ${name}.`} style={style} goesTo={next}>
+    <LoneBox title="Logged in" heading={`Welcome, ${name}.`} goesTo={next}>
       <a class="btn btn-main" href={next}>Continue</a>
     </LoneBox>
   );
 }
 
 /** After a login that has failed. */
-export function SsoFailure({ style, reason }: Readonly<Record<"style" | "reason", string>>) {
+export function SsoFailure({ reason }: { readonly reason: string }) {
   return (
-    <LoneBox title="Log in" heading="Login failed." style={style}>
+    <LoneBox title="Log in" heading="Login failed.">
       <Outcome told={null} refusal={reason} />
       <a class="btn btn-main" href="/login">Try again</a>
       <p class="caption">If it fails again, show this page to an admin.</p>
@@ -40,7 +38,7 @@ interface TestView {
 }
 
 /** What an admin's test has brought back, and what a login would do with it. */
-export function SsoTest({ style, view }: { readonly style: string; readonly view: TestView }) {
+export function SsoTest({ view }: { readonly view: TestView }) {
   const { subject, idToken, userInfo, verdict: { isAdmitted, role, groups }, user, newName } = view;
   const who = user === undefined
     ? `a new user, named ${newName} if that name is available`
@@ -51,7 +49,6 @@ export function SsoTest({ style, view }: { readonly style: string; readonly view
     <LoneBox
       title="Test of single sign-on"
       heading={isAdmitted ? "The test passed." : "This person would be refused."}
-      style={style}
     >
       <Outcome told={isAdmitted ? told : null} refusal={isAdmitted ? null : whyRefused(view)} />
       <p class="said">

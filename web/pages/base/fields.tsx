@@ -35,6 +35,16 @@ export function TextField(props: FieldProps) {
   return <InputField {...verbatim} {...props} />;
 }
 
+/** A search input whose label only screen readers announce. */
+export function SearchField({ label, ...input }: InputAttributes & { readonly label: string }) {
+  return (
+    <label class="grow">
+      <span class="sr">{label}</span>
+      <input class="input" type="search" {...input} />
+    </label>
+  );
+}
+
 /** A checkbox, labelled by its children. */
 export function Checkbox({ children, ...input }: InputAttributes & { readonly children?: Child }) {
   return (

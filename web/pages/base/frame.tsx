@@ -340,7 +340,7 @@ export function Page({ look = "", children, ...frame }: FrameProps & { readonly 
 export function LivePage(
   { part, seconds = 2, children, ...frame }: FrameProps & {
     readonly part: string;
-    readonly seconds?: number;
+    readonly seconds?: number | undefined;
   },
 ) {
   return (

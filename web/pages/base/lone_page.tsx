@@ -3,12 +3,13 @@
 
 import { raw } from "hono/html";
 import type { Child } from "hono/jsx";
+import styleSheet from "../../static/style.css" with { type: "text" };
 
 /** The whole document around `children`. With `isHidden`, search engines do not list it. */
 export function LonePage(
-  { title, style, isHidden = false, goesTo, children }: {
+  { title, style = styleSheet, isHidden = false, goesTo, children }: {
     readonly title: string;
-    readonly style: string;
+    readonly style?: string;
     readonly isHidden?: boolean;
     /** The browser goes on to this address at once. */
     readonly goesTo?: string;
@@ -39,7 +40,6 @@ export function LoneBox({ heading, children, ...page }: {
   readonly title: string;
   readonly heading: string;
   readonly goesTo?: string;
-  readonly style: string;
   readonly children?: Child;
 }) {
   return (

@@ -1,7 +1,7 @@
 // What became of the form that was just sent.
 
 import type { Child } from "hono/jsx";
-import { Notice, Refusal } from "./picture.tsx";
+import { Refusal, TextNotice } from "./picture.tsx";
 
 /** Both are null on a page that no form led to. */
 export interface FormOutcome {
@@ -15,11 +15,7 @@ export function Outcome({ told, refusal }: FormOutcome) {
   return (
     <div class="outcome" role={refusal === null ? "status" : "alert"}>
       <Refusal text={refusal} />
-      {told !== null && (
-        <Notice sign="seeding">
-          <p>{told}</p>
-        </Notice>
-      )}
+      {told !== null && <TextNotice sign="seeding">{told}</TextNotice>}
     </div>
   );
 }

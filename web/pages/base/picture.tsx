@@ -2,7 +2,7 @@
 // whose values are already escaped; all else is JSX.
 
 import { raw } from "hono/html";
-import type { Child } from "hono/jsx";
+import type { Child, PropsWithChildren } from "hono/jsx";
 import { glyph, type Sign, type Tone, toneOf } from "../../charts/glyph.ts";
 import { type Key, keySample } from "../../charts/key.ts";
 import type { PreviewKind } from "./file_view.ts";
@@ -142,19 +142,48 @@ export function Section({ id, title, small, look = "block", children }: {
   );
 }
 
-/** A notice: what happened, and what to do. */
-export function Notice(
-  { sign, tone, children }: {
-    readonly sign: Sign;
-    readonly tone?: Tone;
-    readonly children?: Child;
-  },
+/** A short titled section among others, with its main figure beside the title. */
+export function Fact(
+  { title, value, children }: PropsWithChildren<{ title: string; value?: string }>,
 ) {
+  return (
+    <section class="fact">
+      <h2>{title}{value && " "}{value && <span>{value}</span>}</h2>
+      {children}
+    </section>
+  );
+}
+
+/** One entry of a description list. The other attributes belong to its value. */
+export function Term(
+  { name, children, ...value }: PropsWithChildren<{ name: string; id?: string; class?: string }>,
+) {
+  return (
+    <>
+      <dt>{name}</dt>
+      <dd {...value}>{children}</dd>
+    </>
+  );
+}
+
+type NoticeProps = PropsWithChildren<{ readonly sign: Sign; readonly tone?: Tone }>;
+
+/** A notice: what happened, and what to do. */
+export function Notice({ sign, tone, children }: NoticeProps) {
   return (
     <div class={`notice${tone === undefined ? "" : ` is-${tone}`}`}>
       <Glyph sign={sign} tone={tone ?? "off"} />
       {children}
     </div>
+  );
+}
+
+/** A notice that consists of one paragraph. */
+export function TextNotice({ children, ...look }: NoticeProps) {
+  return (
+    <Notice {...look}>
+      <p>{children}</p>
+    </Notice>
   );
 }
 
@@ -164,11 +193,9 @@ export function Refusal(
 ) {
   if (text === null) return null;
   return (
-    <Notice sign="dead" tone="risk">
-      <p>
-        <b>{text}</b> {advice}
-      </p>
-    </Notice>
+    <TextNotice sign="dead" tone="risk">
+      <b>{text}</b> {advice}
+    </TextNotice>
   );
 }
 
@@ -177,11 +204,9 @@ export function MaybeOld(
   { what, of }: { readonly what: "version" | "value"; readonly of: "name" | "key" },
 ) {
   return (
-    <Notice sign="looking">
-      <p>
-        <b>This may be an older {what}.</b> Too few voters for this {of} are responding.
-      </p>
-    </Notice>
+    <TextNotice sign="looking">
+      <b>This may be an older {what}.</b> Too few voters for this {of} are responding.
+    </TextNotice>
   );
 }
 

@@ -7,6 +7,9 @@ import type { Incident, PoolMinute } from "../../../shared/cluster/membership/po
 import type { BlocksByCopies } from "../../../shared/upkeep/replication/copy_count.ts";
 import type { NodeSnapshot, StatusSnapshot } from "../../../shared/cluster/membership/status.ts";
 import type { HealthReport } from "../../../shared/upkeep/health/problem.ts";
+import type { fileAnswer } from "../../../shared/api/file_answers.ts";
+import type { Shaped } from "../../../shared/api/fields.ts";
+import type { peerListAnswer } from "../../../shared/api/node_answers.ts";
 
 /** A page of a list, whose names begin with `prefix`. */
 export interface ListView<Row> {
@@ -92,24 +95,11 @@ export interface Traffic {
   readonly peers: ReadonlyMap<string, { readonly taken: number; readonly given: number }>;
 }
 
-/** One name, as the pool lists it. */
-export interface FileRow {
-  readonly name: string;
-  readonly cid: string;
-  readonly size: number;
-  readonly blocks: number;
-  readonly chunkBytes: number;
-  readonly replicas: { readonly wanted: number; readonly least: number; readonly zones: number };
-  /** The k of its erasure code. `replicas` counts in copies also then. */
-  readonly need?: number | undefined;
-  readonly modifiedAt: number;
-  /** When it last changed on the disk that it came from; absent when the push did not say. */
-  readonly mtime?: number | undefined;
-  readonly writer: string;
-  /** The user who stored it, if a user did. */
-  readonly by?: string | undefined;
-  readonly stale: boolean;
-}
+/**
+ * One listed file. `replicas` counts in copies, even if it has an erasure code (`need`). `mtime` is
+ * the time on the disk that it came from, if the upload had one.
+ */
+export type FileRow = Shaped<typeof fileAnswer>;
 
 /** A version that was replaced or deleted, and can be restored until `keptUntil`. */
 export interface VersionRow {
@@ -140,15 +130,6 @@ export interface PieceRow {
 }
 
 /** One connection of this node. */
-export interface PeerRow {
-  readonly id: string;
-  readonly role: string;
-  readonly address: string;
-  /** The member that relays it. */
-  readonly via?: string;
-  readonly direction: "inbound" | "outbound";
-  readonly since: number;
-  readonly bytesIn: number;
-  readonly bytesOut: number;
+export type PeerRow = Omit<Shaped<typeof peerListAnswer>["items"][number], "protocol" | "rates"> & {
   readonly roundTripMs?: number;
-}
+};

@@ -1,6 +1,7 @@
 // A form in a dialog. With script it opens over the page; without it, its own address shows it.
 
 import type { Child } from "hono/jsx";
+import { Hidden } from "./fields.tsx";
 
 interface SheetProps {
   /** Also the end of the link that opens it. */
@@ -26,9 +27,7 @@ export function Sheet(
           <h2 class="sheet-title" id={`${id}-h`}>{title}</h2>
           {says !== undefined && <p>{says}</p>}
         </div>
-        {Object.entries(given).map(([name, value]) => (
-          <input type="hidden" name={name} value={value} />
-        ))}
+        <Hidden {...given} />
         {children !== undefined && <div class="sheet-body">{children}</div>}
         <div class="sheet-foot">
           <a class="btn" href="#main" data-close>Cancel</a>

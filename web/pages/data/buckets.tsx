@@ -213,32 +213,21 @@ interface FieldProps<Value> {
 }
 
 /** What a field showed goes along with it, so that "Save" changes only what was edited. */
-function Shown({ field, value }: Omit<FieldProps<string | number>, "label">) {
+function Shown({ field, value }: Omit<FieldProps<string>, "label">) {
   return <input type="hidden" name={`shown-${field}`} value={value} />;
 }
 
-function Days({ label, field, value }: FieldProps<number | null>) {
-  return (
-    <label class="field">
-      <span>{label}</span>
-      <input
-        class="input"
-        type="number"
-        min="0"
-        name={field}
-        value={value ?? ""}
-        placeholder="not set"
-      />
-      <Shown field={field} value={value ?? ""} />
-    </label>
-  );
+function Days({ value, ...field }: FieldProps<number | null>) {
+  return <Text {...field} value={String(value ?? "")} type="number" min="0" />;
 }
 
-function Text({ label, field, value }: FieldProps<string>) {
+function Text(
+  { label, field, value, ...kind }: FieldProps<string> & { type?: "number"; min?: string },
+) {
   return (
     <label class="field">
       <span>{label}</span>
-      <input class="input" name={field} value={value} placeholder="not set" />
+      <input class="input" {...kind} name={field} value={value} placeholder="not set" />
       <Shown field={field} value={value} />
     </label>
   );

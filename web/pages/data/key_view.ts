@@ -1,15 +1,11 @@
 // The data that the pages of keys show.
 
 import type { ListView } from "../base/pool_view.ts";
+import type { keyAnswer } from "../../../shared/api/key_answers.ts";
+import type { Shaped } from "../../../shared/api/fields.ts";
 
 /** A key in the list. */
-export interface KeyRow {
-  readonly key: string;
-  readonly type: string;
-  /** Bytes of the value. */
-  readonly size: number;
-  readonly modifiedAt: number;
-}
+export type KeyRow = Omit<Shaped<typeof keyAnswer>, "etag">;
 
 export interface KeysView extends ListView<KeyRow> {
   /** Some nodes did not answer, so keys may be missing. */

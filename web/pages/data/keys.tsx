@@ -6,6 +6,7 @@ import { keyHref, type KeysView } from "./key_view.ts";
 import { Ago, Command } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
 import { counted } from "../base/words.ts";
+import { SearchField } from "../base/fields.tsx";
 
 /** The whole page. */
 export function KeysPage({ view, frame }: PageProps<KeysView>) {
@@ -22,17 +23,13 @@ export function KeysPage({ view, frame }: PageProps<KeysView>) {
       />
       <search>
         <form class="tools block-s" action="/ui/keys">
-          <label class="grow">
-            <span class="sr">Key prefix</span>
-            <input
-              class="input"
-              type="search"
-              name="prefix"
-              value={prefix}
-              placeholder="Key prefix …"
-              maxlength={1024}
-            />
-          </label>
+          <SearchField
+            label="Key prefix"
+            name="prefix"
+            value={prefix}
+            placeholder="Key prefix …"
+            maxlength={1024}
+          />
           <button type="submit" class="btn">Search</button>
           {prefix !== "" && <a class="btn btn-bare" href="/ui/keys">All keys</a>}
         </form>

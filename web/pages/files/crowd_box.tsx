@@ -2,6 +2,7 @@
 // (web/crowd/crowd.ts) has found that the browser can take part.
 
 import { MiB } from "../../../shared/base/limits.ts";
+import { Term } from "../base/picture.tsx";
 
 /** A private window may have too little storage for a file of this size. */
 const warnedBytesMin = 100 * MiB;
@@ -40,14 +41,10 @@ export function CrowdBox(
       <h2 id="crowd-status" aria-live="polite"></h2>
       <progress id="crowd-bar" value="0" aria-label="Progress" hidden></progress>
       <dl class="kv" id="crowd-figures" hidden>
-        <dt>Verified</dt>
-        <dd id="crowd-done"></dd>
-        <dt>From neighbours</dt>
-        <dd id="crowd-neighbours"></dd>
-        <dt>From the server</dt>
-        <dd id="crowd-node"></dd>
-        <dt>Passed on to</dt>
-        <dd id="crowd-served"></dd>
+        <Term name="Verified" id="crowd-done" />
+        <Term name="From neighbours" id="crowd-neighbours" />
+        <Term name="From the server" id="crowd-node" />
+        <Term name="Passed on to" id="crowd-served" />
       </dl>
       <p id="crowd-terms">
         When you click “Download”, people in your network who have this link connect to this device,

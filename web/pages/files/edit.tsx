@@ -61,9 +61,9 @@ export function EditPage({ view, frame }: PageProps<EditView>) {
 }
 
 /** The answer to a text that comes after its login has ended. It tells nothing about the pool. */
-export function UnsavedPage({ style, ...edit }: Edited & { readonly style: string }) {
+export function UnsavedPage(edit: Edited) {
   return (
-    <LoneBox title="Not saved yet" heading="Your text is not saved yet." style={style}>
+    <LoneBox title="Not saved yet" heading="Your text is not saved yet.">
       <p>
         Your session has expired.{" "}
         <a href="/login" target="_blank" rel="noopener">Log in in a new tab</a>, then come back and

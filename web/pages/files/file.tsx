@@ -13,12 +13,14 @@ import { bytesHref, downloadHref, Folders } from "./file_list.tsx";
 import {
   Ago,
   Command,
+  Fact,
   MaybeOld,
   MediaPreview,
-  Notice,
   Picture,
   Refusal,
   Section,
+  Term,
+  TextNotice,
   When,
 } from "../base/picture.tsx";
 import { BlockList, Pieces } from "./pieces_part.tsx";
@@ -78,17 +80,11 @@ export function FilePage({ view, frame }: PageProps<FileView>) {
           )}
         </div>
       </div>
-      <KeptVersions mayRestore={view.mayWrite} kept={view.kept} now={view.now} />
-      <Versions
-        mayRestore={view.mayWrite}
-        name={file.name}
-        versions={view.versions}
-        now={view.now}
-        people={view.people}
-      />
+      <KeptVersions {...view} />
+      <Versions {...view} />
       {!isMember && file.blocks > 1 && <DagPart view={view} />}
       {!isMember && <BlockList view={view} />}
-      <FileSheets file={file} nodes={view.nodes.size} isMember={isMember} />
+      <FileSheets {...view} />
     </Page>
   );
 }
@@ -101,13 +97,12 @@ function isShownFirst({ file, preview, copiesKnown }: FileView): boolean {
 
 function KeepInTab({ name }: { readonly name: string }) {
   return (
-    <section class="fact">
-      <h2>In this browser</h2>
+    <Fact title="In this browser">
       <p>A tab can store all its blocks, and upload them to nodes.</p>
       <p>
         <a class="btn" href={`/ui/tab?keep=${encodeURIComponent(name)}`}>Seed it from this tab</a>
       </p>
-    </section>
+    </Fact>
   );
 }
 
@@ -172,11 +167,9 @@ export function FilePart({ view }: { readonly view: FileView }) {
       {home === undefined
         ? <Pieces view={view} />
         : view.copiesKnown && file.replicas.least === 0 && (
-          <Notice sign="dead" tone="risk">
-            <p>
-              <b>{fileSentence(view)}</b> Try again later, or tell an admin.
-            </p>
-          </Notice>
+          <TextNotice sign="dead" tone="risk">
+            <b>{fileSentence(view)}</b> Try again later, or tell an admin.
+          </TextNotice>
         )}
     </>
   );
@@ -289,40 +282,27 @@ function About({ view }: { readonly view: FileView }) {
   return (
     <Section id="about" title="About" look="">
       <dl class="kv">
-        <dt>Size</dt>
-        <dd>
+        <Term name="Size">
           {formatSize(file.size)} ({counted(file.size, "byte")})
-        </dd>
+        </Term>
         {code !== undefined && (
-          <>
-            <dt>Code</dt>
-            <dd>{code}: any {need} shards can rebuild a block</dd>
-          </>
+          <Term name="Code">{code}: any {need} shards can rebuild a block</Term>
         )}
-        <dt>{code === undefined ? "Copies" : "Shards"}</dt>
-        <dd>
+        <Term name={code === undefined ? "Copies" : "Shards"}>
           {wanted} wanted; {view.copiesKnown ? existWords(file) : "the number is not known yet"}
-        </dd>
-        {file.mtime !== undefined && (
-          <>
-            <dt>Changed</dt>
-            <dd>{exactTime(file.mtime)}</dd>
-          </>
-        )}
-        <dt>Stored</dt>
-        <dd>
+        </Term>
+        {file.mtime !== undefined && <Term name="Changed">{exactTime(file.mtime)}</Term>}
+        <Term name="Stored">
           <Ago at={file.modifiedAt} now={view.now} />
           {file.by && ` by ${authorText(file.by, view.people)}`} through{" "}
           {nodes.get(file.writer)?.name ?? file.writer}
-        </dd>
-        <dt>Root</dt>
-        <dd>
+        </Term>
+        <Term name="Root">
           <code>
             <a href={`/ipfs/${file.cid}`}>{file.cid}</a>
           </code>
-        </dd>
-        <dt>Tree</dt>
-        <dd>{treeWords(file.blocks, view.links)}</dd>
+        </Term>
+        <Term name="Tree">{treeWords(file.blocks, view.links)}</Term>
       </dl>
       <Command text={cliCommand("download", [file.name])} />
     </Section>

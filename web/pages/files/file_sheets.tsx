@@ -4,18 +4,13 @@
 import { formatSize } from "../../../shared/base/units.ts";
 import { formText } from "../../../shared/upkeep/policies/form.ts";
 import { InputField } from "../base/fields.tsx";
-import type { FileRow } from "../base/pool_view.ts";
 import { Sheet } from "../base/sheet.tsx";
 import { baseOf, counted } from "../base/words.ts";
+import type { FileView } from "../base/file_view.ts";
 
 /** All sheets of a file. */
-export function FileSheets(
-  { file, nodes, isMember }: {
-    readonly file: FileRow;
-    readonly nodes: number;
-    readonly isMember: boolean;
-  },
-) {
+export function FileSheets({ file, nodes, home }: FileView) {
+  const isMember = home !== undefined;
   const given = { name: file.name, cid: file.cid };
   const form = formText({ need: file.need, replicas: file.replicas.wanted });
   return (
@@ -46,7 +41,7 @@ export function FileSheets(
           action="/ui/file/copies"
           title="How many copies?"
           says={"Each copy or shard is on a different node, in a different zone if possible. The " +
-            `pool has ${counted(nodes, "node")}.`}
+            `pool has ${counted(nodes.size, "node")}.`}
           given={given}
           deed="Change"
         >

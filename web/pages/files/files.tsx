@@ -3,7 +3,7 @@
 
 import { agreeing } from "../../../shared/base/plurals.ts";
 import { formatSize } from "../../../shared/base/units.ts";
-import { InputField } from "../base/fields.tsx";
+import { InputField, SearchField } from "../base/fields.tsx";
 import {
   FileGrid,
   filesHref,
@@ -196,17 +196,13 @@ export function Search({ prefix, query }: Pick<FilesView, "prefix" | "query">) {
   return (
     <search>
       <form class="tools" action="/ui/files">
-        <label class="grow">
-          <span class="sr">Words in the name</span>
-          <input
-            class="input"
-            type="search"
-            name="q"
-            value={query}
-            placeholder={prefix === "" ? "Search all files …" : "Search in this folder …"}
-            maxlength={256}
-          />
-        </label>
+        <SearchField
+          label="Words in the name"
+          name="q"
+          value={query}
+          placeholder={prefix === "" ? "Search all files …" : "Search in this folder …"}
+          maxlength={256}
+        />
         {prefix !== "" && <input type="hidden" name="prefix" value={prefix} />}
         <button type="submit" class="btn">Search</button>
         <a class="btn btn-bare" href="/ui/trash">Trash</a>

@@ -8,6 +8,7 @@ import { bytesHref } from "./file_list.tsx";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { Table } from "../base/table.tsx";
 import { exactTime } from "../base/words.ts";
+import type { FileView } from "../base/file_view.ts";
 
 /** The page shows the newest so many. */
 export const keptRowsMax = 50;
@@ -61,13 +62,7 @@ export function KeptVersionsPage({ view, frame }: PageProps<KeptView>) {
 }
 
 /** The section of the file's page; nothing when its bucket has never kept a version of it. */
-export function KeptVersions(
-  { kept, now, mayRestore }: {
-    readonly mayRestore: boolean;
-    readonly kept: readonly KeptRow[];
-    readonly now: number;
-  },
-) {
+export function KeptVersions({ kept, now, mayWrite: mayRestore }: FileView) {
   if (kept.every(({ id }) => id === "null")) return null;
   return (
     <section class="block" id="kept" aria-labelledby="kept-h">

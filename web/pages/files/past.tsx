@@ -4,11 +4,11 @@ import { formatSize } from "../../../shared/base/units.ts";
 import type { LevelPage } from "../../../shared/names/folder_level.ts";
 import type { PreviewKind } from "../base/file_view.ts";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
-import { Command, Notice } from "../base/picture.tsx";
+import { Command, TextNotice } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
-import { cliCommand, counted, exactTime, whole } from "../base/words.ts";
+import { cliCommand, counted, exactTime } from "../base/words.ts";
 import { Preview } from "./file.tsx";
-import { bytesHref, filesHref } from "./file_list.tsx";
+import { bytesHref, filesHref, Pager } from "./file_list.tsx";
 import { pageRows } from "./files_view.ts";
 import { Icon } from "./photo_grid.tsx";
 import { pastHref, TimeControl, type TimesView, undoHref } from "./times.tsx";
@@ -27,7 +27,8 @@ export interface PastView extends TimesView {
 
 /** The whole page. */
 export function PastPage({ view, frame }: PageProps<PastView>) {
-  const { prefix, at, level, file } = view;
+  const { prefix, at, level, row, file } = view;
+  const hrefOf = (first: number) => pastHref(prefix, at, { row: String(first) });
   const rows = level.folderCount + level.fileCount;
   const many = `${level.isWhole ? "" : "more than "}${counted(level.total.files, "file")}`;
   const place = `${prefix}@${new Date(at).toISOString()}`;
@@ -51,12 +52,10 @@ export function PastPage({ view, frame }: PageProps<PastView>) {
         <TimeControl view={view} />
       </section>
       {level.unknown > 0 && (
-        <Notice sign="looking" tone="wanted">
-          <p>
-            <b>The history of {counted(level.unknown, "file")} has a gap at this time.</b>{" "}
-            Their versions from that time are no longer kept, so they may be missing from this list.
-          </p>
-        </Notice>
+        <TextNotice sign="looking" tone="wanted">
+          <b>The history of {counted(level.unknown, "file")} has a gap at this time.</b>{" "}
+          Their versions from that time are no longer kept, so they may be missing from this list.
+        </TextNotice>
       )}
       {file !== null && (
         <section id="preview" class="block-s" aria-label="Preview">
@@ -68,7 +67,11 @@ export function PastPage({ view, frame }: PageProps<PastView>) {
       )}
       {rows > 0 && <PastTable view={view} />}
       <div class="tools block-s">
-        <Rows view={view} rows={rows} />
+        {rows > pageRows && (
+          <div class="acts">
+            <Pager from={row} to={Math.min(rows, row + pageRows)} total={rows} hrefOf={hrefOf} />
+          </div>
+        )}
         {prefix !== "" && !frame.user?.isMember && (
           <Command text={cliCommand("download -r", [place])} />
         )}
@@ -124,20 +127,5 @@ function PastTable({ view: { prefix, at, level, row } }: { readonly view: PastVi
         </tr>
       ))}
     </Table>
-  );
-}
-
-function Rows(
-  { view: { prefix, at, row }, rows }: { readonly view: PastView; readonly rows: number },
-) {
-  if (rows <= pageRows) return null;
-  const to = Math.min(rows, row + pageRows);
-  const href = (first: number) => pastHref(prefix, at, { row: String(Math.max(0, first)) });
-  return (
-    <div class="acts">
-      {row > 0 && <a class="btn" rel="prev" href={href(row - pageRows)}>Previous</a>}
-      <span>{whole(row + 1)} to {whole(to)} of {whole(rows)}</span>
-      {to < rows && <a class="btn" rel="next" href={href(to)}>Next</a>}
-    </div>
   );
 }

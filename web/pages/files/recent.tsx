@@ -3,7 +3,7 @@
 import { parentOf } from "../../../shared/jobs/folders/attachment.ts";
 import type { RecentChange, RecentRename } from "../../../shared/names/recent_changes.ts";
 import { visitorName } from "../../../shared/access/people/account_forms.ts";
-import { Head, LivePage, type PageProps } from "../base/frame.tsx";
+import { Head } from "../base/frame.tsx";
 import { When } from "../base/picture.tsx";
 import {
   authorText,
@@ -28,15 +28,6 @@ export interface RecentView {
   readonly user: string | undefined;
   readonly home: string | undefined;
   readonly people: People;
-}
-
-/** The whole page. */
-export function RecentPage({ view, frame }: PageProps<RecentView>) {
-  return (
-    <LivePage view={frame} title="Recent" page="recent" part="/ui/part/recent" seconds={30}>
-      <RecentPart view={view} />
-    </LivePage>
-  );
 }
 
 /** The part that a poll replaces. */

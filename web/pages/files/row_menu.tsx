@@ -5,6 +5,7 @@ import { Page, pageOfName, type PageProps } from "../base/frame.tsx";
 import { baseOf, fileHref, folderOf } from "../base/words.ts";
 import { sharingHref } from "./share_mark.tsx";
 import { downloadHref, filesHref } from "./file_list.tsx";
+import { Hidden } from "../base/fields.tsx";
 
 interface RowMenuView {
   /** A file, or a folder with its slash. */
@@ -22,7 +23,7 @@ export function RowMenuPage({ view, frame }: PageProps<RowMenuView>) {
     <Page view={frame} title={baseOf(name)} page={pageOfName(name, frame)} look="stack transfer">
       <h1>{baseOf(name)}</h1>
       <form id="row-menu" class="row-menu" method="post" action="/ui/files/move">
-        {hiddenFields({ pick: name, folder })}
+        <Hidden pick={name} folder={folder} />
         <p class="clip">{baseOf(name)}</p>
         {isFolder
           ? <button type="submit" formaction="/ui/files/archive">Download as ZIP</button>
@@ -54,7 +55,7 @@ export function RenameForm({ id, name, folder, as }: Omit<RowMenuView, "mayChang
   const into = folderOf(name.slice(0, -1));
   return (
     <form id={id} class="url" method="post" action="/ui/files/move">
-      {hiddenFields({ pick: name, folder, into, stay: "1", rename: "1" })}
+      <Hidden pick={name} folder={folder} into={into} stay="1" rename="1" />
       <input
         class="input"
         name="as"
@@ -67,9 +68,4 @@ export function RenameForm({ id, name, folder, as }: Omit<RowMenuView, "mayChang
       <button type="submit" class="btn btn-main">Rename</button>
     </form>
   );
-}
-
-function hiddenFields(fields: Readonly<Record<string, string>>) {
-  return Object.entries(fields)
-    .map(([name, value]) => <input type="hidden" name={name} value={value} />);
 }

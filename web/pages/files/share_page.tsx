@@ -39,8 +39,7 @@ export interface SharePageView {
 
 /** The whole document. */
 export function SharePage(
-  { style, view, crowdScript, isPlainHttp }: {
-    readonly style: string;
+  { view, crowdScript, isPlainHttp }: {
     readonly isPlainHttp: boolean;
     readonly view: SharePageView;
     /** With it, visitors can download the file from each other. */
@@ -51,7 +50,7 @@ export function SharePage(
   // Otherwise each visitor of a crowd would fetch the start of a video over the slow connection.
   const preload = crowdScript ? "none" : "metadata";
   return (
-    <LonePage title={name} style={style} isHidden>
+    <LonePage title={name} isHidden>
       <main class="main on-page shared">
         <Head
           above={<Way above={view.above} />}
@@ -91,8 +90,7 @@ export function SharePage(
 }
 
 /** The same for a link to several files, or to a folder. */
-export function SharedListPage({ style, title, links, expiresAt, download, ...place }: {
-  readonly style: string;
+export function SharedListPage({ title, links, expiresAt, download, ...place }: {
   readonly isPlainHttp: boolean;
   readonly title: string;
   readonly links: readonly SharedRow[];
@@ -110,7 +108,7 @@ export function SharedListPage({ style, title, links, expiresAt, download, ...pl
   const hasPictures = links.some(({ name }) => iconOf(name) === "image");
   const sum = place.isWhole ? `${sumOf(links, title)}. ` : "";
   return (
-    <LonePage title={title} style={style} isHidden>
+    <LonePage title={title} isHidden>
       <main class={`main on-page ${viewer === null ? "shared" : ""}`}>
         <Head
           above={<Way above={place.above} />}

@@ -3,14 +3,14 @@
 
 import type { Child } from "hono/jsx";
 import type { RowShares } from "../../../shared/jobs/folders/row_shares.ts";
-import { Lines } from "./attachments.tsx";
 import { filesHref, folderTitle } from "./file_list.tsx";
 import type { FilesView } from "./files_view.ts";
 import { audienceOf, ShareMark } from "./share_mark.tsx";
 import { Icon } from "./photo_grid.tsx";
 import { Page, pageOfName, type PageProps } from "../base/frame.tsx";
-import { Notice, Refusal } from "../base/picture.tsx";
+import { Refusal } from "../base/picture.tsx";
 import { baseOf, capital, counted, indexingWords, listed } from "../base/words.ts";
+import { ConfirmationPage } from "./confirmation.tsx";
 
 /** A selection. A pick that ends with a slash is a folder. */
 interface Selection {
@@ -40,13 +40,6 @@ export interface PickerView extends Selection, Pick<FilesView, "shares" | "peopl
   /** Whether the visitor can create a folder in it. */
   readonly mayCreate: boolean;
   readonly refusal: string | null;
-}
-
-/** The target of a move that needs a confirmation, and why it does. */
-interface Asked {
-  readonly into: string;
-  readonly as: string | null;
-  readonly obstacles: readonly string[];
 }
 
 const namesShownMax = 12;
@@ -171,37 +164,21 @@ function PickedNames({ picks }: { readonly picks: readonly string[] }) {
   );
 }
 
-/** The target cannot be edited here, so the confirmation is for exactly these obstacles. */
-export function ConfirmMovePage({ view, frame }: PageProps<Selection & Asked>) {
-  return (
-    <Page view={frame} title="Move" page="files">
-      <Confirmation {...view} />
-    </Page>
-  );
+interface Move extends Selection {
+  readonly into: string;
+  /** The new name, if only one item moves. */
+  readonly as: string | null;
+  readonly obstacles: readonly string[];
 }
 
-function Confirmation({ picks, folder, into, as, obstacles }: Selection & Asked) {
+/** The target cannot be edited here, so the confirmation is for exactly these obstacles. */
+export function ConfirmMovePage({ view, frame }: PageProps<Move>) {
+  const { picks, folder, into, as, obstacles } = view;
   const what = picks.length === 1 ? picks[0] : counted(picks.length, "item");
   const target = [into, as ?? ""].filter((part) => part !== "").join("/");
-  return (
-    <form method="post" action="/ui/files/move" class="order stack">
-      <h1>Move {what} to {target === "" ? "the top" : `${target}/`}?</h1>
-      {picks.map((pick) => <input type="hidden" name="pick" value={pick} />)}
-      <input type="hidden" name="into" value={into} />
-      {as !== null && <input type="hidden" name="as" value={as} />}
-      <input type="hidden" name="confirm" value="1" />
-      <Notice sign="leaving" tone="wanted">
-        <div role="alert">
-          <p>
-            <b>Nothing has been moved yet.</b> If you continue:
-          </p>
-          <Lines lines={obstacles} />
-        </div>
-      </Notice>
-      <div class="acts">
-        <a class="btn" href={filesHref({ prefix: folder })}>Cancel</a>
-        <button type="submit" class="btn btn-risk">Move anyway</button>
-      </div>
-    </form>
-  );
+  const question = `Move ${what} to ${target === "" ? "the top" : `${target}/`}?`;
+  const fields = new URLSearchParams([...picks.map((pick) => ["pick", pick]), ["into", into]]);
+  if (as !== null) fields.set("as", as);
+  const form = { action: "/ui/files/move", fields, back: filesHref({ prefix: folder }) };
+  return <ConfirmationPage frame={frame} view={{ ...form, verb: "Move", question, obstacles }} />;
 }

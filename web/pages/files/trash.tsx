@@ -4,7 +4,7 @@ import { formatSize } from "../../../shared/base/units.ts";
 import type { TrashRow } from "../../../shared/files/trash_level.ts";
 import { foreignWords } from "../../../shared/files/purge_rights.ts";
 import { purgeHoldWords } from "../../../shared/jobs/undo/hold.ts";
-import { Hidden } from "../base/fields.tsx";
+import { Hidden, SearchField } from "../base/fields.tsx";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { FormResult } from "../base/outcome.tsx";
 import { Notice, When } from "../base/picture.tsx";
@@ -19,7 +19,6 @@ import {
   indexingWords,
   sinceText,
 } from "../base/words.ts";
-import { Lines } from "./attachments.tsx";
 import { Box, filesHref, folderTitle, Pager, pickForm } from "./file_list.tsx";
 import type { FilesView } from "./files_view.ts";
 import { Icon } from "./photo_grid.tsx";
@@ -105,44 +104,6 @@ export function TrashPage({ view, frame }: PageProps<TrashView>) {
   );
 }
 
-interface Confirmation {
-  /** The form to send again, and where "Cancel" leads. */
-  readonly action: string;
-  readonly fields: readonly (readonly [name: string, value: string])[];
-  readonly back: string;
-  readonly obstacles: readonly string[];
-  /** True if the form undoes a move. */
-  readonly isMove?: boolean;
-}
-
-/** Asks before a restore or an undo changes who can read files. */
-export function ConfirmRestorePage({ view, frame }: PageProps<Confirmation>) {
-  const [verb, done, question] = view.isMove
-    ? ["Undo", "moved back", "Move other people's work too?"]
-    : ["Restore", "restored", "Restore and give more people access?"];
-  return (
-    <Page view={frame} title={verb} page="files">
-      <form method="post" action={view.action} class="order stack">
-        <h1>{question}</h1>
-        {view.fields.map(([name, value]) => <input type="hidden" name={name} value={value} />)}
-        <input type="hidden" name="confirm" value="1" />
-        <Notice sign="leaving" tone="wanted">
-          <div role="alert">
-            <p>
-              <b>Nothing has been {done} yet.</b>
-            </p>
-            <Lines lines={view.obstacles} />
-          </div>
-        </Notice>
-        <div class="acts">
-          <a class="btn" href={view.back}>Cancel</a>
-          <button type="submit" class="btn btn-risk">{verb} anyway</button>
-        </div>
-      </form>
-    </Page>
-  );
-}
-
 function purgeNotes({ held, foreign: { files } }: TrashView): string {
   return (held > 0 ? ` ${purgeHoldWords(held)}` : "") +
     (files > 0 ? ` ${counted(files, "other file")} will be kept: ${foreignWords}.` : "");
@@ -172,16 +133,12 @@ function Contents({ view }: { readonly view: TrashView }) {
       <search>
         <form class="tools" action="/ui/trash">
           <input type="hidden" name="prefix" value={prefix} />
-          <label class="grow">
-            <span class="sr">Words in the name</span>
-            <input
-              class="input"
-              type="search"
-              name="q"
-              value={q}
-              placeholder="Search the trash …"
-            />
-          </label>
+          <SearchField
+            label="Words in the name"
+            name="q"
+            value={q}
+            placeholder="Search the trash …"
+          />
           <button type="submit" class="btn">Search</button>
         </form>
       </search>

@@ -13,7 +13,7 @@ import {
 } from "../../../shared/words/restore_words.ts";
 import { Checkbox, Hidden } from "../base/fields.tsx";
 import { Head, Live, Page, pageOfName, type PageProps } from "../base/frame.tsx";
-import { Notice, Section } from "../base/picture.tsx";
+import { Section, TextNotice } from "../base/picture.tsx";
 import { capital, counted, exactTime, whole } from "../base/words.ts";
 import { filesHref, Folders } from "./file_list.tsx";
 import { pastHref, undoHref } from "./times.tsx";
@@ -118,9 +118,9 @@ export function PlanGroups({ plan }: { readonly plan: UndoPlan }) {
       {plan.keptFolders?.map((folder) => <p>{keptFolderWords(folder)}.</p>)}
       <Warnings plan={plan} />
       {plan.mayLackNames && (
-        <Notice sign="looking" tone="wanted">
-          <p>Some files deleted since then may have expired, and cannot be restored.</p>
-        </Notice>
+        <TextNotice sign="looking" tone="wanted">
+          Some files deleted since then may have expired, and cannot be restored.
+        </TextNotice>
       )}
     </>
   );
@@ -179,9 +179,7 @@ function Warnings(
   return (
     <>
       {[...refusal === undefined ? [] : [refusal], ...obstacles, ...warnings].map((text) => (
-        <Notice sign="looking" tone="wanted">
-          <p>{capital(text)}.</p>
-        </Notice>
+        <TextNotice sign="looking" tone="wanted">{capital(text)}.</TextNotice>
       ))}
     </>
   );

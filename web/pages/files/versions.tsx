@@ -4,20 +4,12 @@ import { formatSize } from "../../../shared/base/units.ts";
 import { Hidden } from "../base/fields.tsx";
 import { bytesHref } from "./file_list.tsx";
 import { Ago } from "../base/picture.tsx";
-import type { VersionRow } from "../base/pool_view.ts";
 import { Table } from "../base/table.tsx";
-import { authorText, counted, exactTime, type People, sinceText } from "../base/words.ts";
+import { authorText, counted, exactTime, sinceText } from "../base/words.ts";
+import type { FileView } from "../base/file_view.ts";
 
 /** The section of the file's page; nothing when the file has no earlier version. */
-export function Versions(
-  { name, versions, now, people, mayRestore }: {
-    readonly mayRestore: boolean;
-    readonly people: People;
-    readonly name: string;
-    readonly versions: readonly VersionRow[];
-    readonly now: number;
-  },
-) {
+export function Versions({ file: { name }, versions, now, people, mayWrite }: FileView) {
   if (versions.length === 0) return null;
   return (
     <section class="block" id="versions" aria-labelledby="versions-h">
@@ -47,7 +39,7 @@ export function Versions(
             <td class="num">{formatSize(version.size)}</td>
             <td class="num hide-s">{sinceText(version.keptUntil - now)}</td>
             <td class="num">
-              {mayRestore && (
+              {mayWrite && (
                 <form method="post" action="/ui/file/restore">
                   <Hidden name={name} cid={version.cid} replicas={String(version.replicas)} />
                   <button

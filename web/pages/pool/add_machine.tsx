@@ -6,7 +6,7 @@ import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts"
 import { SelectField, TextField } from "../base/fields.tsx";
 import { Crumbs, Head, Live, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
-import { Command, Notice, OnlyHere } from "../base/picture.tsx";
+import { Command, OnlyHere, TextNotice } from "../base/picture.tsx";
 import type { PoolView } from "../base/pool_view.ts";
 import { NodeCard } from "./node_card.tsx";
 import { caDownloadCommand, type PoolCaView } from "../access/trust_steps.tsx";
@@ -161,12 +161,10 @@ export function Arrivals(
 
 function Waiting() {
   return (
-    <Notice sign="looking">
-      <p>
-        <b>Waiting for the new machine.</b> If it does not appear within a minute of starting, run
-        {" "}
-        <code>skyring doctor</code> on it.
-      </p>
-    </Notice>
+    <TextNotice sign="looking">
+      <b>Waiting for the new machine.</b> If it does not appear within a minute of starting, run
+      {" "}
+      <code>skyring doctor</code> on it.
+    </TextNotice>
   );
 }

@@ -13,7 +13,7 @@ import { recoveryFileName } from "../../../shared/backup/recovery_key.ts";
 import { formatDuration, formatSize } from "../../../shared/base/units.ts";
 import type { Sign, Tone } from "../../charts/glyph.ts";
 import { Head, Live, Page, type PageProps } from "../base/frame.tsx";
-import { Ago, Glyph, Notice, Refusal, Section } from "../base/picture.tsx";
+import { Ago, Glyph, Notice, Refusal, Section, TextNotice } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
 import { asInstalled, sinceText, whole } from "../base/words.ts";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
@@ -113,12 +113,10 @@ export function BackupPart({ view: { items, now, notifies } }: { readonly view: 
         says="Copies protect against a failed disk. Only a backup in another place protects against fire, theft or a stolen admin token."
       />
       {!notifies && items.length > 0 && (
-        <Notice sign="looking">
-          <p>
-            To be alerted when a backup fails or is changed,{" "}
-            <a href="/ui/settings#notifications">set up notifications</a>.
-          </p>
-        </Notice>
+        <TextNotice sign="looking">
+          To be alerted when a backup fails or is changed,{" "}
+          <a href="/ui/settings#notifications">set up notifications</a>.
+        </TextNotice>
       )}
       {items.map((report) => <Backup report={report} now={now} />)}
     </>
@@ -161,11 +159,9 @@ function Backup({ report, now }: { report: ListedBackup; now: number }) {
         </p>
       )}
       {!node && conditionOf(report, now) === "overdue" && (
-        <Notice sign="suspect" tone="risk">
-          <p>
-            It is overdue. Check <code>skyring service status</code> on the computer that runs it.
-          </p>
-        </Notice>
+        <TextNotice sign="suspect" tone="risk">
+          It is overdue. Check <code>skyring service status</code> on the computer that runs it.
+        </TextNotice>
       )}
       {runs.length > 0 && (
         <Table

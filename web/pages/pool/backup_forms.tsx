@@ -6,7 +6,7 @@ import { recoveryFileName } from "../../../shared/backup/recovery_key.ts";
 import { Hidden, PasteOrUpload, SelectField, TextField } from "../base/fields.tsx";
 import { Crumbs, Head, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
-import { Command, Notice, Section } from "../base/picture.tsx";
+import { Command, Section, TextNotice } from "../base/picture.tsx";
 import { Confirm } from "../base/sheet.tsx";
 import type { PlanStatus } from "./backup_status.tsx";
 
@@ -181,11 +181,7 @@ export function RecoveryKeyPage(
       <Outcome {...view} />
       <form method="post" action="/ui/backup/create" class="stack">
         <Hidden draft={draft} node={node} />
-        {notes.map((note) => (
-          <Notice sign="looking">
-            <p>{note}</p>
-          </Notice>
-        ))}
+        {notes.map((note) => <TextNotice sign="looking">{note}</TextNotice>)}
         <pre class="recovery-key">{recoveryFile}</pre>
         <div class="acts">
           <a

@@ -4,7 +4,7 @@ import type { CallOutput } from "../../../shared/upkeep/admin/node_calls.ts";
 import { type BackupTask, describeKeep, intervals } from "../../../shared/backup/backup_plan.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { Hidden } from "../base/fields.tsx";
-import { Ago, Notice, Until } from "../base/picture.tsx";
+import { Ago, Notice, TextNotice, Until } from "../base/picture.tsx";
 import { capital, sizeOf } from "../base/words.ts";
 
 /** The schedule and status of a backup, as reported by the node that runs it. */
@@ -35,13 +35,11 @@ export function PlanPanel(
         )}
       </p>
       {pending && (
-        <Notice sign="suspect" tone="wanted">
-          <p>
-            The retention drops to {describeKeep(pending.keep)}{" "}
-            <Until at={pending.from} now={now} />. To prevent that, change it back in the backup's
-            settings.
-          </p>
-        </Notice>
+        <TextNotice sign="suspect" tone="wanted">
+          The retention drops to {describeKeep(pending.keep)}{" "}
+          <Until at={pending.from} now={now} />. To prevent that, change it back in the backup's
+          settings.
+        </TextNotice>
       )}
       {task
         ? <TaskProgress task={task} progress={plan.progress} />

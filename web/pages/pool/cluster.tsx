@@ -5,10 +5,10 @@
 import type { Sign } from "../../charts/glyph.ts";
 import type { MovePlan } from "../../../shared/upkeep/admin/job.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
-import type { FrameView } from "../base/frame.tsx";
+import type { PageProps } from "../base/frame.tsx";
 import { processOf } from "./node_sign.ts";
 import { NowAndThen, OrderFrame, orderHref, type OrderWords, Plan } from "./order.tsx";
-import { Glyph, Notice, Section } from "../base/picture.tsx";
+import { Glyph, Section, TextNotice } from "../base/picture.tsx";
 import type { ClusterProcess, PoolView } from "../base/pool_view.ts";
 import { capital } from "../base/words.ts";
 
@@ -30,20 +30,12 @@ export interface ClusterOrderView {
 }
 
 /** The possible orders for a process in its state. @throws never */
-export function ordersOf({ state }: ClusterProcess): readonly ClusterOrder[] {
-  switch (state) {
-    case "running":
-      return ["pause", "stop", "remove"];
-    case "paused":
-      return ["resume", "stop", "remove"];
-    case "waiting":
-      return ["stop", "remove"];
-    case "ended":
-      return ["start", "remove"];
-    default:
-      return state satisfies never;
-  }
-}
+export const ordersByState: Readonly<Record<ClusterProcess["state"], readonly ClusterOrder[]>> = {
+  running: ["pause", "stop", "remove"],
+  paused: ["resume", "stop", "remove"],
+  waiting: ["stop", "remove"],
+  ended: ["start", "remove"],
+};
 
 /** The page that shows the order before it runs. @throws never */
 export function clusterHref(order: ClusterOrder, name: string): string {
@@ -52,7 +44,7 @@ export function clusterHref(order: ClusterOrder, name: string): string {
 
 /** What the link to that page says. @throws never */
 export function orderLabel(order: ClusterOrder): string {
-  return order === "stop" ? "Stop…" : `${capital(order)}…`;
+  return `${capital(order)}…`;
 }
 
 /** A link to that page. */
@@ -129,7 +121,9 @@ export function Processes({ view }: { readonly view: PoolView }) {
             <b>{process.name}</b>
             <span class="soft">{stateWords(process)}</span>
             <span class="acts acts-tight">
-              {ordersOf(process).map((order) => <ClusterLink order={order} name={process.name} />)}
+              {ordersByState[process.state].map((order) => (
+                <ClusterLink order={order} name={process.name} />
+              ))}
             </span>
           </li>
         ))}
@@ -139,24 +133,16 @@ export function Processes({ view }: { readonly view: PoolView }) {
 }
 
 function stateWords({ state, port }: ClusterProcess): string {
-  switch (state) {
-    case "running":
-      return `runs on port ${port} and has not joined yet`;
-    case "paused":
-      return "is paused and was removed from the pool; it joins again when you resume it";
-    case "waiting":
-      return "exited, and will restart shortly";
-    case "ended":
-      return "is stopped; its data is kept";
-    default:
-      return state satisfies never;
-  }
+  return {
+    running: `runs on port ${port} and has not joined yet`,
+    paused: "is paused and was removed from the pool; it joins again when you resume it",
+    waiting: "exited, and will restart shortly",
+    ended: "is stopped; its data is kept",
+  }[state];
 }
 
 /** The whole page of one order. */
-export function ClusterOrderPage(
-  { view, frame }: { readonly view: ClusterOrderView; readonly frame: FrameView },
-) {
+export function ClusterOrderPage({ view, frame }: PageProps<ClusterOrderView>) {
   const { order, process, pool, plan, node } = view;
   const name = process?.name ?? "";
   const said = words[order](name);
@@ -172,11 +158,9 @@ export function ClusterOrderPage(
     >
       {order === "add" && <OneMore pool={pool} />}
       {view.unknown !== null && (
-        <Notice sign="fetching" tone="wanted">
-          <p>
-            <b>The plan is unavailable:</b> {view.unknown}. <a href="">Retry</a>
-          </p>
-        </Notice>
+        <TextNotice sign="fetching" tone="wanted">
+          <b>The plan is unavailable:</b> {view.unknown}. <a href="">Retry</a>
+        </TextNotice>
       )}
       {plan !== null && node !== null && (
         <Plan

@@ -6,7 +6,7 @@ import { isFileJob } from "../../../shared/upkeep/admin/pool_job.ts";
 import type { Sign, Tone } from "../../charts/glyph.ts";
 import { Advice } from "./advice.tsx";
 import { IncidentList } from "./incident_list.tsx";
-import { Head, LivePage, type PageProps } from "../base/frame.tsx";
+import { Head } from "../base/frame.tsx";
 import { Ago, Glyph, Section } from "../base/picture.tsx";
 import type { PoolView } from "../base/pool_view.ts";
 import { counted, whole } from "../base/words.ts";
@@ -21,15 +21,6 @@ const marks: Readonly<Record<JobSnapshot["state"], readonly [Sign, Tone]>> = {
   failed: ["dead", "risk"],
   cancelled: ["readonly", "off"],
 };
-
-/** The whole page. */
-export function JobsPage({ view, frame }: PageProps<JobsView>) {
-  return (
-    <LivePage view={frame} title="Activity" page="jobs" part="/ui/part/jobs">
-      <JobsPart view={view} />
-    </LivePage>
-  );
-}
 
 /** The part that a poll replaces. */
 export function JobsPart({ view }: { readonly view: JobsView }) {

@@ -7,7 +7,7 @@ import { keySample } from "../../charts/key.ts";
 import { spark } from "../../charts/spark.ts";
 import { formatRate } from "../../../shared/base/units.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
-import { clusterHref, type ClusterOrder, orderLabel, ordersOf } from "./cluster.tsx";
+import { clusterHref, type ClusterOrder, orderLabel, ordersByState } from "./cluster.tsx";
 import { takesChanges } from "./health.ts";
 import {
   isAwaited,
@@ -22,7 +22,8 @@ import { Ago, Glyph, Picture } from "../base/picture.tsx";
 import type { PoolView } from "../base/pool_view.ts";
 import { counted, percent, roundTrip, sizeOf, whole } from "../base/words.ts";
 
-interface NodeView {
+/** A node, and the pool that it belongs to. */
+export interface NodeView {
   readonly node: NodeSnapshot;
   readonly view: PoolView;
 }
@@ -85,7 +86,7 @@ function ordersFor({ node, view }: NodeView): readonly [OrderLink[], OrderLink[]
   });
   const process = processOf(node, view);
   const isGone = node.state === "dead" || node.state === "left";
-  const ofProcess = process === undefined ? [] : ordersOf(process).map((name) => ({
+  const ofProcess = process === undefined ? [] : ordersByState[process.state].map((name) => ({
     name,
     label: orderLabel(name),
     href: clusterHref(name, process.name),

@@ -11,9 +11,9 @@ import { Crumbs, type FrameView, Live, Page } from "../base/frame.tsx";
 import { doingWords } from "./health.ts";
 import { IncidentList } from "./incident_list.tsx";
 import { Job } from "./jobs.tsx";
-import { barOf, Figures, Moves, OrderLinks, PhaseWords } from "./node_card.tsx";
+import { barOf, Figures, Moves, type NodeView, OrderLinks, PhaseWords } from "./node_card.tsx";
 import { answers, isPaused, needsStart, nodeHref, signIn } from "./node_sign.ts";
-import { Ago, Glyph, Picture, Section } from "../base/picture.tsx";
+import { Ago, Fact, Glyph, Picture, Section, Term } from "../base/picture.tsx";
 import type { PoolView } from "../base/pool_view.ts";
 import { NodeSettings } from "./node_settings.tsx";
 import { StartHelp } from "./start_help.tsx";
@@ -29,11 +29,6 @@ import {
   whole,
   withTimes,
 } from "../base/words.ts";
-
-interface NodeView {
-  readonly node: NodeSnapshot;
-  readonly view: PoolView;
-}
 
 /** What the node itself has told. */
 interface LookedAt extends NodeView {
@@ -85,10 +80,9 @@ export function NodePart({ node, view, look }: LookedAt) {
         <div class="facts">
           <Disk node={node} />
           <Blocks node={node} view={view} />
-          <section class="fact">
-            <h2>Traffic</h2>
+          <Fact title="Traffic">
             <Moves node={node} view={view} />
-          </section>
+          </Fact>
         </div>
         <About node={node} view={view} />
       </div>
@@ -133,13 +127,10 @@ function Inside({ look, view }: { readonly look: NodeLook; readonly view: PoolVi
       >
         <dl class="kv">
           {workers.map(({ name, state, progress, lastError }) => (
-            <>
-              <dt>{name}</dt>
-              <dd class={state === "failed" ? "is-risk tone" : ""}>
-                {state === "idle" ? "" : `${state}: `}
-                {lastError !== null && state === "failed" ? lastError : withTimes(progress)}
-              </dd>
-            </>
+            <Term name={name} class={state === "failed" ? "is-risk tone" : ""}>
+              {state === "idle" ? "" : `${state}: `}
+              {lastError !== null && state === "failed" ? lastError : withTimes(progress)}
+            </Term>
           ))}
         </dl>
       </Section>
@@ -184,30 +175,26 @@ function nodeSentence({ node, view }: NodeView): string {
 function Disk({ node }: { readonly node: NodeSnapshot }) {
   const used = sizeOf(node.used, node.capacity);
   return (
-    <section class="fact">
-      <h2>
-        Space <span>{used}</span>
-      </h2>
+    <Fact title="Space" value={used}>
       <Picture svg={bar(barOf(node), { label: `${used} used, full at 90 %`, mark: 900 })} />
       <p>
         It accepts new blocks until 90 % of this space is used. Its database uses another{" "}
         {formatSize(node.metadata)}.
       </p>
-    </section>
+    </Fact>
   );
 }
 
 function Blocks({ node, view }: NodeView) {
   return (
-    <section class="fact">
-      <h2>Blocks</h2>
+    <Fact title="Blocks">
       <Figures node={node} />
       {answers(node, view) && node.blocks.wanted > 0 && (
         <p>
           <a href={wantedHref(node.id)}>Blocks that it still needs</a>
         </p>
       )}
-    </section>
+    </Fact>
   );
 }
 
@@ -216,63 +203,51 @@ function About({ node, view }: NodeView) {
   const dashboard = isHere ? undefined : dashboardOf(node.http);
   const isKnown = node.lastSeenAt > 0;
   return (
-    <section class="fact">
-      <h2>About</h2>
+    <Fact title="About">
       <dl class="kv">
-        <dt>Zone</dt>
-        <dd>{node.zone}</dd>
-        <dt>Version</dt>
-        <dd>{node.version === "" ? "unknown" : node.version}</dd>
-        <dt>Ring</dt>
-        <dd>
+        <Term name="Zone">{node.zone}</Term>
+        <Term name="Version">{node.version === "" ? "unknown" : node.version}</Term>
+        <Term name="Ring">
           {percent(node.share)} of all copies are assigned to it (<a
             href={`/ui/ring?${new URLSearchParams({ node: node.id })}`}
           >
             ring position
           </a>)
-        </dd>
+        </Term>
         {!isHere && (
-          <>
-            <dt>Answers</dt>
-            <dd>
-              {node.state === "alive"
-                ? node.roundTripMs === null ? "yes" : `in ${roundTrip(node.roundTripMs)}`
-                : isKnown
-                ? (
-                  <>
-                    last seen <Ago at={node.lastSeenAt} now={view.now} />
-                  </>
-                )
-                : "never seen"}
-            </dd>
-          </>
+          <Term name="Answers">
+            {node.state === "alive"
+              ? node.roundTripMs === null ? "yes" : `in ${roundTrip(node.roundTripMs)}`
+              : isKnown
+              ? (
+                <>
+                  last seen <Ago at={node.lastSeenAt} now={view.now} />
+                </>
+              )
+              : "never seen"}
+          </Term>
         )}
         {node.state === "alive" && node.tabs !== undefined && node.tabs.count > 0 && (
-          <>
-            <dt>Browsers</dt>
-            <dd>
-              <Glyph sign="tab" tone="tab" /> {counted(node.tabs.count, "tab")} connected
-            </dd>
-          </>
+          <Term name="Browsers">
+            <Glyph sign="tab" tone="tab" /> {counted(node.tabs.count, "tab")} connected
+          </Term>
         )}
-        <dt>Address</dt>
-        <dd>
+        <Term name="Address">
           {isHere
             ? "it serves this page"
             : dashboard === undefined
             ? "unknown"
             : <a href={dashboard}>{dashboard}</a>}
-        </dd>
-        <dt>Identity</dt>
-        <dd>
+        </Term>
+        <Term name="Identity">
           <code>{node.id}</code>
-        </dd>
+        </Term>
       </dl>
       {isHere && (
         <p>
           <a href="/ui/peers">Its connections</a> and <a href="/ui/workers">its background work</a>
         </p>
       )}
-    </section>
+    </Fact>
   );
 }

@@ -10,7 +10,7 @@ import type { MovePlan } from "../../../shared/upkeep/admin/job.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import { Checkbox, Hidden } from "../base/fields.tsx";
 import { Crumbs, type FrameView, Head, Page, type PageProps } from "../base/frame.tsx";
-import { Notice, Picture, Refusal } from "../base/picture.tsx";
+import { Picture, Refusal, Term, TextNotice } from "../base/picture.tsx";
 import type { RingSummary } from "../base/pool_view.ts";
 import { SizeForm } from "./size_form.tsx";
 import { agreeing, counted, listed, percent } from "../base/words.ts";
@@ -142,12 +142,10 @@ export function OrderPage({ view, frame }: PageProps<OrderView>) {
         : ""}
     >
       {view.cutsOthers && refusal === null && (
-        <Notice sign="dead" tone="risk">
-          <p>
-            <b>{node.name} is the only relay between other nodes.</b>{" "}
-            Without it they cannot reach each other, and saving may fail.
-          </p>
-        </Notice>
+        <TextNotice sign="dead" tone="risk">
+          <b>{node.name} is the only relay between other nodes.</b>{" "}
+          Without it they cannot reach each other, and saving may fail.
+        </TextNotice>
       )}
       {view.plan !== null && <Plan view={view} plan={view.plan} />}
       {view.checking !== undefined && (
@@ -225,32 +223,31 @@ export function Plan(
     <>
       {shape !== null && kind !== "stop" && <BeforeAfter view={view} shape={shape} />}
       <dl class="kv plan">
-        <dt>Stores now</dt>
-        <dd>
+        <Term name="Stores now">
           {counted(plan.held, "block")}, {formatSize(plan.heldBytes)}
-        </dd>
-        <dt>{kind === "stop" ? "Copies to recreate if it stays offline" : "What moves"}</dt>
-        <dd>
+        </Term>
+        <Term name={kind === "stop" ? "Copies to recreate if it stays offline" : "What moves"}>
           {gained > 0
             ? `about ${formatSize(Math.round(gained))} from the others to ${node.name}`
             : `${stops ? counted(plan.below, "copy") : counted(plan.blocks, "block")}, ${
               formatSize(moved)
             }`}
-        </dd>
-        <dt>Free space on the others</dt>
-        <dd class={needed > plan.freeBytes ? "is-risk tone" : ""}>
+        </Term>
+        <Term name="Free space on the others" class={needed > plan.freeBytes ? "is-risk tone" : ""}>
           {formatSize(plan.freeBytes)} free, {formatSize(needed)} needed
-        </dd>
+        </Term>
         <dt>At risk until then</dt>
         <Risk kind={kind} plan={plan} bytes={bytes} />
-        <dt>Afterwards</dt>
-        <dd class={kind === "resize" && plan.keptBytes > bytes ? "is-risk tone" : ""}>
+        <Term
+          name="Afterwards"
+          class={kind === "resize" && plan.keptBytes > bytes ? "is-risk tone" : ""}
+        >
           {kind === "resize"
             ? `${node.name} uses ${formatSize(Math.round(plan.keptBytes + gained))} of ${
               formatSize(bytes)
             }`
             : `${counted(plan.remaining, "node")}, ${due} of ${view.replicas} copies${shards}`}
-        </dd>
+        </Term>
         <RoomChange plan={plan} />
       </dl>
     </>
@@ -260,12 +257,12 @@ export function Plan(
 function RoomChange({ plan: { roomBytes, roomAfterBytes } }: { readonly plan: MovePlan }) {
   if (roomBytes === undefined || roomAfterBytes === undefined) return null;
   return (
-    <>
-      <dt>Free space for files</dt>
-      <dd class={roomAfterBytes < roomBytes / 2 ? "is-wanted tone" : ""}>
-        {formatSize(roomBytes)} now, {formatSize(roomAfterBytes)} afterwards
-      </dd>
-    </>
+    <Term
+      name="Free space for files"
+      class={roomAfterBytes < roomBytes / 2 ? "is-wanted tone" : ""}
+    >
+      {formatSize(roomBytes)} now, {formatSize(roomAfterBytes)} afterwards
+    </Term>
   );
 }
 
@@ -359,24 +356,18 @@ function Losses({ lost }: { readonly lost: NonNullable<OrderView["mayBeLost"]> }
       )}
       {!lost.complete && <Refusal text="Some files could not be checked. Try again later." />}
       {lost.historiesLost > 0 && (
-        <Notice sign="dead" tone="risk">
-          <p>
-            <b>
-              {counted(lost.historiesLost, "file")}{" "}
-              may lose earlier versions or a copy in the trash.
-            </b>{" "}
-            {firstNames(lost.histories)}
-          </p>
-        </Notice>
+        <TextNotice sign="dead" tone="risk">
+          <b>
+            {counted(lost.historiesLost, "file")} may lose earlier versions or a copy in the trash.
+          </b>{" "}
+          {firstNames(lost.histories)}
+        </TextNotice>
       )}
       {lost.filesUnknown > 0 && (
-        <Notice sign="dead" tone="risk">
-          <p>
-            <b>{counted(lost.filesUnknown, "file")} cannot be checked</b> without a response from
-            {" "}
-            {listed(lost.silent)}.
-          </p>
-        </Notice>
+        <TextNotice sign="dead" tone="risk">
+          <b>{counted(lost.filesUnknown, "file")} cannot be checked</b> without a response from{" "}
+          {listed(lost.silent)}.
+        </TextNotice>
       )}
       {lost.slotsUndecided > 0 && (
         <p>
@@ -396,23 +387,19 @@ function Losses({ lost }: { readonly lost: NonNullable<OrderView["mayBeLost"]> }
 function LostBlocks({ lost }: { readonly lost: NonNullable<OrderView["mayBeLost"]> }) {
   if (lost.blocksLost === 0) {
     return (
-      <Notice sign="seeding" tone="held">
-        <p>
-          <b>No block is lost:</b> every current file is complete on the online nodes.
-        </p>
-      </Notice>
+      <TextNotice sign="seeding" tone="held">
+        <b>No block is lost:</b> every current file is complete on the online nodes.
+      </TextNotice>
     );
   }
   return (
-    <Notice sign="dead" tone="risk">
-      <p>
-        <b>
-          {counted(lost.blocksLost, "block")} of {counted(lost.filesLost, "file")}{" "}
-          {agreeing(lost.blocksLost, "has")} no copy elsewhere.
-        </b>{" "}
-        {firstNames(lost.files)}
-      </p>
-    </Notice>
+    <TextNotice sign="dead" tone="risk">
+      <b>
+        {counted(lost.blocksLost, "block")} of {counted(lost.filesLost, "file")}{" "}
+        {agreeing(lost.blocksLost, "has")} no copy elsewhere.
+      </b>{" "}
+      {firstNames(lost.files)}
+    </TextNotice>
   );
 }
 

@@ -20,7 +20,7 @@ import { freshMs, type Headline, tabsOf, takesChanges, wantedOf } from "./health
 import { centreOf, LastHour, PastRing } from "./last_hour.tsx";
 import { answers, nodeHref } from "./node_sign.ts";
 import { CodeHint } from "./policies.tsx";
-import { Command, Glyph, Legend, Picture, Section } from "../base/picture.tsx";
+import { Command, Fact, Glyph, Legend, Picture, Section } from "../base/picture.tsx";
 import type { CopiesView, PoolView, RingSummary } from "../base/pool_view.ts";
 import { agreeing, counted, sinceText, sizeOf, whole } from "../base/words.ts";
 import { Advice } from "./advice.tsx";
@@ -227,10 +227,7 @@ function CapacityFact({ view, gain }: Pick<Overview, "view" | "gain">) {
   const away = silent.reduce((sum, node) => sum + node.used, 0);
   const share = (bytes: number) => total === 0 ? 0 : bytes / total * 1_000;
   return (
-    <section class="fact">
-      <h2>
-        Capacity <span>{sizeOf(used, total)}</span>
-      </h2>
+    <Fact title="Capacity" value={sizeOf(used, total)}>
       <Picture
         svg={bar(
           { held: share(used - away), away: share(away) },
@@ -246,7 +243,7 @@ function CapacityFact({ view, gain }: Pick<Overview, "view" | "gain">) {
           : "Nothing can be stored now."}
       </p>
       {gain !== undefined && <CodeHint gain={gain} />}
-    </section>
+    </Fact>
   );
 }
 
@@ -257,22 +254,16 @@ function CopiesFact({ view, copies }: {
 }) {
   if (copies === null) {
     return (
-      <section class="fact">
-        <h2>
-          Copies <span>counting…</span>
-        </h2>
+      <Fact title="Copies" value="counting…">
         <Tabs count={tabsOf(view.nodes)} />
-      </section>
+      </Fact>
     );
   }
   const all = copies.blocks.reduce((sum, blocks) => sum + blocks, 0);
   const due = Math.min(3, view.nodes.length);
   const isFew = view.health.problems.some(({ code }) => code === "few_copies");
   return (
-    <section class="fact">
-      <h2>
-        Copies <span>{counted(all, "block")}{ageOf(copies, view)}</span>
-      </h2>
+    <Fact title="Copies" value={`${counted(all, "block")}${ageOf(copies, view)}`}>
       <dl class="tally">
         {([3, 2, 1, 0] as const).map((row) => {
           const blocks = copies.blocks[row];
@@ -305,7 +296,7 @@ function CopiesFact({ view, copies }: {
         </p>
       )}
       <Tabs count={tabsOf(view.nodes)} />
-    </section>
+    </Fact>
   );
 }
 
@@ -344,10 +335,7 @@ function RepairFact({ view }: { readonly view: PoolView }) {
     : "nothing to do";
   const now = `download ${formatRate(taken.at(-1) ?? 0)}, upload ${formatRate(given.at(-1) ?? 0)}`;
   return (
-    <section class="fact">
-      <h2>
-        Repair <span>{left}</span>
-      </h2>
+    <Fact title="Repair" value={left}>
       {wanted > 0 && (
         <Picture
           svg={bar({
@@ -371,7 +359,7 @@ function RepairFact({ view }: { readonly view: PoolView }) {
       {taken.length > 1 && (
         <Picture svg={spark([taken, given], { label: `Traffic of this node: ${now}` })} />
       )}
-    </section>
+    </Fact>
   );
 }
 

@@ -1,7 +1,7 @@
 // The connections of this node: the peers, how and since when they are connected, and the traffic.
 
 import { formatRate, formatSize } from "../../../shared/base/units.ts";
-import { Head, LivePage, type PageProps } from "../base/frame.tsx";
+import { Head } from "../base/frame.tsx";
 import { Ago, Glyph } from "../base/picture.tsx";
 import type { PeerRow, PoolView } from "../base/pool_view.ts";
 import { Table } from "../base/table.tsx";
@@ -14,15 +14,6 @@ export interface PeersView {
 
 /** Most rows shown; the page gives only the number of others. */
 const rowsMax = 200;
-
-/** The whole page. */
-export function PeersPage({ view, frame }: PageProps<PeersView>) {
-  return (
-    <LivePage view={frame} title="Peers" page="peers" part="/ui/part/peers">
-      <PeersPart view={view} />
-    </LivePage>
-  );
-}
 
 /** The part that a poll replaces. */
 export function PeersPart({ view }: { readonly view: PeersView }) {

@@ -41,12 +41,10 @@ export interface LessonView {
 }
 
 /** The whole document. */
-export function PlaygroundPage(
-  { view, style }: { readonly view: LessonView; readonly style: string },
-) {
+export function PlaygroundPage({ view }: { readonly view: LessonView }) {
   const node = view.nodes.find(({ at }) => at === view.selected);
   return (
-    <LonePage title="Chord ring tutorial" style={style}>
+    <LonePage title="Chord ring tutorial">
       <main class="lesson">
         <section>
           <h1>{view.isRight ? "Every pointer is right." : "The ring is stabilizing."}</h1>

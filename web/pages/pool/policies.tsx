@@ -11,7 +11,7 @@ import { Crumbs, Head, Live, Page, type PageProps } from "../base/frame.tsx";
 import type { VotersState } from "../../../shared/upkeep/policies/writing.ts";
 import { VotersSection } from "./voters.tsx";
 import { Job } from "./jobs.tsx";
-import { Notice, Section } from "../base/picture.tsx";
+import { Section, TextNotice } from "../base/picture.tsx";
 import {
   failWords,
   gainWords,
@@ -189,17 +189,11 @@ export function PlanPage({ view: { plan, form }, frame }: PageProps<PlanView>) {
         says={`${storedWords(plan)} Files can be read and written meanwhile.`}
       />
       {warnings.map((text) => (
-        <Notice sign="dead" tone="risk">
-          <p>
-            <b>{text}.</b>
-          </p>
-        </Notice>
+        <TextNotice sign="dead" tone="risk">
+          <b>{text}.</b>
+        </TextNotice>
       ))}
-      {notes.map((text) => (
-        <Notice sign="fetching" tone="wanted">
-          <p>{text}.</p>
-        </Notice>
-      ))}
+      {notes.map((text) => <TextNotice sign="fetching" tone="wanted">{text}.</TextNotice>)}
       <div class="block-s">
         <Table label="The plan" columns={[["Fact", "sr"], "Now", "Afterwards"]}>
           {planRows(plan).map(([label = "", now, then]) => (

@@ -3,7 +3,7 @@
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import { Crumbs, Head, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
-import { Notice } from "../base/picture.tsx";
+import { TextNotice } from "../base/picture.tsx";
 import { agreeing, listed } from "../base/words.ts";
 
 interface RestartView extends FormOutcome {
@@ -30,12 +30,10 @@ export function RestartPage({ view, frame }: PageProps<RestartView>) {
       />
       <Outcome {...view} />
       <form method="post" action="/ui/node/restart" class="stack">
-        <Notice sign={warning ? "suspect" : "seeding"} tone={warning ? "wanted" : "held"}>
-          <p>
-            <b>{warning ?? "The pool stays writable."}</b>{" "}
-            Transfers through a node are interrupted while it restarts.
-          </p>
-        </Notice>
+        <TextNotice sign={warning ? "suspect" : "seeding"} tone={warning ? "wanted" : "held"}>
+          <b>{warning ?? "The pool stays writable."}</b>{" "}
+          Transfers through a node are interrupted while it restarts.
+        </TextNotice>
         <p>
           A restart applies the settings saved in the dashboard. To load a new version of Skyring or
           an edited skyring.json, restart the service on the node's machine instead.

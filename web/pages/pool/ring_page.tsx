@@ -6,10 +6,12 @@ import { ring } from "../../charts/ring.ts";
 import { IncidentList } from "./incident_list.tsx";
 import { Frame, Live, type PageProps } from "../base/frame.tsx";
 import { nodeHref, signIn } from "./node_sign.ts";
-import { Glyph, Picture, Section } from "../base/picture.tsx";
+import { Fact, Glyph, Picture, Section, Term } from "../base/picture.tsx";
 import type { PoolView, RingSummary } from "../base/pool_view.ts";
 import { Table } from "../base/table.tsx";
 import { agreeing, counted, percent, whole } from "../base/words.ts";
+import type { lookupAnswer } from "../../../shared/api/ring_answers.ts";
+import type { Shaped } from "../../../shared/api/fields.ts";
 
 /** One node of the table, in ring order. */
 export interface RingRow {
@@ -51,11 +53,7 @@ export interface RingPageView {
   readonly lookup: RingLookup | null;
   readonly key: string;
   /** The nodes that the lookup asked, one after the other. */
-  readonly path: readonly {
-    readonly node: string;
-    readonly ms: number;
-    readonly answered: boolean;
-  }[];
+  readonly path: Shaped<typeof lookupAnswer>["path"];
   /** The selected node and the nodes in its finger table; null if it is not responding. */
   readonly selected: { readonly node: string; readonly fingers: readonly string[] | null } | null;
 }
@@ -95,14 +93,13 @@ export function RingPart({ view }: { readonly view: RingPageView }) {
             <Lookup view={view} />
             <Fingers view={view} />
             <Council pool={pool} />
-            <section class="fact">
-              <h2>Download the ring</h2>
+            <Fact title="Download the ring">
               <p class="acts">
                 <a class="btn" href="/api/ring.svg" download="ring.svg">SVG</a>
                 <a class="btn" href="/api/ring.dot?walk=1" download="ring.dot">Graphviz</a>
                 <a class="btn" href="/api/ring" download="ring.json">JSON</a>
               </p>
-            </section>
+            </Fact>
           </div>
         </div>
       </section>
@@ -186,31 +183,25 @@ function Lookup({ view }: { readonly view: RingPageView }) {
       </search>
       {lookup !== null && (
         <dl class="kv kv-after" aria-live="polite">
-          <dt>{lookup.answer.what === "name" ? "The name" : "The block"}</dt>
-          <dd>
+          <Term name={lookup.answer.what === "name" ? "The name" : "The block"}>
             slot {whole(lookup.answer.slot)}, owned by {ownersWords(lookup.answer.owners, nameOf)}
-          </dd>
+          </Term>
           {lookup.first !== null && (
             <>
-              <dt>Its first block</dt>
-              <dd>
+              <Term name="Its first block">
                 slot {whole(lookup.first.answer.slot)}, owned by{" "}
                 {ownersWords(lookup.first.answer.owners, nameOf)}
-              </dd>
-              <dt>Stored on</dt>
-              <dd>
+              </Term>
+              <Term name="Stored on">
                 {lookup.first.holders.length === 0
                   ? "no online node"
                   : lookup.first.holders.map(nameOf).join(", ")}
-              </dd>
+              </Term>
             </>
           )}
           <Path path={view.path} nameOf={nameOf} />
           {lookup.missing && (
-            <>
-              <dt>Stored</dt>
-              <dd>no file has this name; its record would be there</dd>
-            </>
+            <Term name="Stored">no file has this name; its record would be there</Term>
           )}
         </dl>
       )}
@@ -227,18 +218,15 @@ function Path({ path, nameOf }: {
   const time = (hop: RingPageView["path"][number]) =>
     hop.answered ? formatDuration(hop.ms) : "no answer";
   return (
-    <>
-      <dt>Route</dt>
-      <dd>
-        <ol class="hops">
-          {path.map((hop, index) => (
-            <li>
-              {nameOf(hop.node)} {index > 0 && <small>{time(hop)}</small>}
-            </li>
-          ))}
-        </ol>
-      </dd>
-    </>
+    <Term name="Route">
+      <ol class="hops">
+        {path.map((hop, index) => (
+          <li>
+            {nameOf(hop.node)} {index > 0 && <small>{time(hop)}</small>}
+          </li>
+        ))}
+      </ol>
+    </Term>
   );
 }
 
@@ -277,10 +265,10 @@ function Council({ pool }: { readonly pool: PoolView }) {
   const members = council.map((id) => pool.nodes.find((node) => node.id === id));
   const answering = members.filter((node) => node?.state === "alive").length;
   return (
-    <section class="fact">
-      <h2>
-        Voting nodes <span>{council.length} of {pool.nodes.length}, a majority is {majority}</span>
-      </h2>
+    <Fact
+      title="Voting nodes"
+      value={`${council.length} of ${pool.nodes.length}, a majority is ${majority}`}
+    >
       <ul class="council">
         {members.map((node, index) => (
           <li>
@@ -293,7 +281,7 @@ function Council({ pool }: { readonly pool: PoolView }) {
         {answering} {agreeing(answering, "responds")}, so the pool{" "}
         {answering >= majority ? "accepts changes." : "is read-only."}
       </p>
-    </section>
+    </Fact>
   );
 }
 

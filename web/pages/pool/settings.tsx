@@ -71,17 +71,15 @@ function Notifications({ pool, own, node }: SettingsView["notify"] & { readonly 
         </p>
       )}
       <form method="post" action="/ui/settings/notify" class="tools">
-        <label class="field grow">
-          <span>{pool === undefined ? "Address" : `New address to replace ${pool}`}</span>
-          <input
-            class="input"
-            type="url"
-            name="url"
-            placeholder="https://ntfy.sh/my-topic"
-            autocomplete="off"
-            required
-          />
-        </label>
+        <InputField
+          label={pool === undefined ? "Address" : `New address to replace ${pool}`}
+          type="url"
+          name="url"
+          placeholder="https://ntfy.sh/my-topic"
+          autocomplete="off"
+          required
+          grows
+        />
         <button type="submit" class="btn btn-main">Save</button>
       </form>
       {(pool ?? own) !== undefined && (

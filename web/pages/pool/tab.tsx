@@ -4,7 +4,7 @@
 import { keySample } from "../../charts/key.ts";
 import { Checkbox } from "../base/fields.tsx";
 import { Frame, type FrameView } from "../base/frame.tsx";
-import { Picture } from "../base/picture.tsx";
+import { Fact, Picture } from "../base/picture.tsx";
 
 export interface TabView {
   /** The address of the page's script. */
@@ -125,10 +125,9 @@ function Side({ names }: { readonly names: readonly string[] }) {
         <p>While it seeds, this tab can look up owners by querying nodes along the ring.</p>
         <dl class="kv" id="tab-found" aria-live="polite"></dl>
       </form>
-      <section class="fact">
-        <h2>This browser</h2>
+      <Fact title="This browser">
         <dl class="kv" id="tab-browser"></dl>
-      </section>
+      </Fact>
     </div>
   );
 }

@@ -4,7 +4,7 @@ import type { VotersPlan, VotersState } from "../../../shared/upkeep/policies/wr
 import type { VoterCount } from "../../../shared/cluster/ring/roster.ts";
 import { votersRemarks, writingRows } from "../../../shared/words/policy_words.ts";
 import { Crumbs, Head, Page, type PageProps } from "../base/frame.tsx";
-import { Notice, Section } from "../base/picture.tsx";
+import { Section, TextNotice } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
 import { capital } from "../base/words.ts";
 
@@ -53,11 +53,7 @@ export function VotersPlanPage({ view: { count, plan }, frame }: PageProps<Voter
         title={`Use ${voters} for each file name?`}
         says="Voters are spread across the pool's zones. No file is moved, and files can be read and written meanwhile."
       />
-      {plan.notes.map((text) => (
-        <Notice sign="fetching" tone="wanted">
-          <p>{text}.</p>
-        </Notice>
-      ))}
+      {plan.notes.map((text) => <TextNotice sign="fetching" tone="wanted">{text}.</TextNotice>)}
       <div class="block-s">
         <Table label="The plan" columns={[["Fact", "sr"], "Now", "Afterwards"]}>
           {writingRows([plan.before, plan.after]).map(([label = "", now, then]) => (

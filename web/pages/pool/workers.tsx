@@ -3,7 +3,7 @@
 
 import type { WorkerSnapshot } from "../../../shared/cluster/membership/status.ts";
 import type { Sign, Tone } from "../../charts/glyph.ts";
-import { Head, LivePage, type PageProps } from "../base/frame.tsx";
+import { Head } from "../base/frame.tsx";
 import { Ago, Glyph } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
 import { capital, counted, withTimes } from "../base/words.ts";
@@ -20,15 +20,6 @@ const marks: Readonly<Record<WorkerSnapshot["state"], readonly [Sign, Tone]>> = 
   paused: ["readonly", "wanted"],
   failed: ["dead", "risk"],
 };
-
-/** The whole page. */
-export function WorkersPage({ view, frame }: PageProps<WorkersView>) {
-  return (
-    <LivePage view={frame} title="Workers" page="workers" part="/ui/part/workers">
-      <WorkersPart view={view} />
-    </LivePage>
-  );
-}
 
 /** The part that a poll replaces. */
 export function WorkersPart({ view }: { readonly view: WorkersView }) {

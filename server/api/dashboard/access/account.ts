@@ -31,7 +31,6 @@ import { poolCaAt } from "../base/address.ts";
 import { type Asked, fieldOf, type FormPage, formPage } from "../base/form_page.ts";
 import { visitorPage } from "../../links/link_visit.ts";
 import { challengePage, loggedIn, recoveryCodesPage } from "../../app/login.ts";
-import { styleSheet } from "../../app/static_files.ts";
 import { readForm } from "../../app/form_fields.ts";
 import type { Ui } from "../base/page_routes.ts";
 import { assertPasswordFits } from "../../../../shared/access/people/account_forms.ts";
@@ -172,7 +171,7 @@ async function logInAs(
   } catch (error) {
     if (!isRefusal(error)) throw error;
     // The account change is already stored, so the user must not be told that it failed.
-    const html = LogInAgainPage({ style: styleSheet.text, reason: error.message });
+    const html = LogInAgainPage({ reason: error.message });
     return visitorPage(html, { status: statusOf(error.code) });
   }
 }
@@ -196,7 +195,7 @@ export function routeInvitation(app: App, services: Services): void {
       : undefined;
     const userAgent = request.headers.get("user-agent") ?? "";
     const trust = secure && { ...secure, userAgent, path: `invitation/${code}` };
-    const html = InvitationPage({ style: styleSheet.text, name, displayName, refusal, trust });
+    const html = InvitationPage({ name, displayName, refusal, trust });
     return visitorPage(html, { status });
   };
   openTo(app, "public").get(

@@ -4,7 +4,7 @@ import { SkyringError } from "../../../../shared/base/errors.ts";
 import { shareKey, sharesOf } from "../../../../shared/team/computers/shares.ts";
 import { may } from "../../../../shared/access/people/rights.ts";
 import { ComputerPage, ComputerStatus } from "../../../../web/pages/access/computer.tsx";
-import { ComputersPage, ComputersPart } from "../../../../web/pages/access/computers.tsx";
+import { ComputersPart } from "../../../../web/pages/access/computers.tsx";
 import { computerHref } from "../../../../web/pages/base/frame.tsx";
 import {
   answerQuestion,
@@ -15,18 +15,19 @@ import {
 import { type App, openTo } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { type Asked, fieldOf, formPage } from "../base/form_page.ts";
-import { failure, part, routeLive, type Ui } from "../base/page_routes.ts";
+import { failure, part, routeLivePart, type Ui } from "../base/page_routes.ts";
 
 /** Adds the routes that show and control the computers that run `sync`. */
 export function routeComputerPages(app: App, ui: Ui): void {
   const { services } = ui;
   const { caller, now } = services;
   const showsUsers = caller.role === "admin";
-  routeLive(app, ui, {
+  routeLivePart(app, ui, {
     path: "computers",
+    title: "Computers",
+    seconds: 5,
     access: "member",
     read: async () => ({ computers: await listComputers(services), now: now(), showsUsers }),
-    Page: ComputersPage,
     Part: ComputersPart,
   });
   const read = async (id = "") => ({ computer: await findComputer(services, id), now: now() });

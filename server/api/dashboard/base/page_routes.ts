@@ -2,7 +2,12 @@
 
 import { isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
 import { FailurePage } from "../../../../web/pages/base/failure.tsx";
-import type { FrameView, PageProps } from "../../../../web/pages/base/frame.tsx";
+import {
+  type FrameView,
+  LivePage,
+  type PageName,
+  type PageProps,
+} from "../../../../web/pages/base/frame.tsx";
 import { countUnseenUploads, unseenShares } from "../../../engine/access/people/user_activity.ts";
 import { within } from "../../../platform/work/until_aborted.ts";
 import { statusOf } from "../../http/problems.ts";
@@ -25,14 +30,20 @@ export interface Ui {
 /** The result of JSX: text, now or later. */
 type Markup = { toString(): string } | Promise<{ toString(): string }>;
 
-/** Adds a page and its part, for which open pages ask again. */
-export function routeLive<View>(app: App, ui: Ui, { path, access = "admin", read, Page, Part }: {
+interface LiveRoute<View> {
   readonly path: string;
   readonly access?: RouteAccess;
   readonly read: (request: Request) => View | Promise<View>;
   readonly Page: (props: PageProps<View>) => Markup;
-  readonly Part: (props: { readonly view: View }) => Markup;
-}): void {
+  readonly Part: (props: { readonly view: View }) => ReturnType<typeof LivePage>;
+}
+
+/** Adds a page and its part, for which open pages ask again. */
+export function routeLive<View>(
+  app: App,
+  ui: Ui,
+  { path, access = "admin", read, Page, Part }: LiveRoute<View>,
+): void {
   openTo(app, access).get(`/ui/${path}`, async ({ req }) => {
     const view = await read(req.raw);
     return page(ui, req.raw, (frame) => Page({ view, frame }));
@@ -40,6 +51,23 @@ export function routeLive<View>(app: App, ui: Ui, { path, access = "admin", read
   openTo(app, access).get(`/ui/part/${path}`, async ({ req }) => {
     return part(req.raw, Part({ view: await read(req.raw) }));
   });
+}
+
+/** Adds a page of the menu that consists only of its live part. */
+export function routeLivePart<View>(
+  app: App,
+  ui: Ui,
+  options: Omit<LiveRoute<View>, "Page"> & {
+    readonly path: PageName;
+    readonly title: string;
+    readonly seconds?: number;
+  },
+): void {
+  const { path, title, seconds, Part } = options;
+  const live = { title, page: path, part: `/ui/part/${path}`, seconds };
+  const Page = ({ view, frame }: PageProps<View>) =>
+    LivePage({ ...live, view: frame, children: Part({ view }) });
+  routeLive(app, ui, { ...options, Page });
 }
 
 /** A whole page. */

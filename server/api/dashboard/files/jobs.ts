@@ -8,7 +8,6 @@ import {
   FileJobPart,
   type FileJobView,
 } from "../../../../web/pages/files/job.tsx";
-import { ConfirmRestorePage } from "../../../../web/pages/files/trash.tsx";
 import { folderAbove } from "../../../engine/jobs/folders/move_leftovers.ts";
 import type { Operation, Outcome } from "../../../engine/jobs/folders/operations.ts";
 import { readForm } from "../../app/form_fields.ts";
@@ -16,6 +15,7 @@ import { seeOther, uiResponse } from "../../app/page_answer.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import { routeLive, type Ui } from "../base/page_routes.ts";
 import { undoForm } from "./undo_offers.ts";
+import { ConfirmationPage } from "../../../../web/pages/files/confirmation.tsx";
 
 /** By this time a job is listed, so its page can show it. */
 const firstWaitMs = 1_500;
@@ -92,13 +92,10 @@ export function askToConfirm(
 ): Response {
   const obstacles = hasCode(error, "conflict") ? error.data["obstacles"] : undefined;
   if (!Array.isArray(obstacles)) throw error;
-  const view = {
-    action: new URL(request.url).pathname,
-    fields: [...fields],
-    obstacles,
-    back,
-    isMove,
-  };
+  const [verb, question] = isMove
+    ? ["Undo", "Move other people's work too?"] as const
+    : ["Restore", "Restore and give more people access?"] as const;
+  const view = { verb, question, action: new URL(request.url).pathname, fields, obstacles, back };
   const frame = { ...ui.views.frame(request), here: back };
-  return uiResponse(String(ConfirmRestorePage({ view, frame })), { request, status: 409 });
+  return uiResponse(String(ConfirmationPage({ view, frame })), { request, status: 409 });
 }

@@ -2,21 +2,22 @@
 // needs no log of its own.
 
 import { newestFirst } from "../../../../shared/names/recent_changes.ts";
-import { RecentPage, RecentPart, type RecentView } from "../../../../web/pages/files/recent.tsx";
+import { RecentPart, type RecentView } from "../../../../web/pages/files/recent.tsx";
 import { markUploadsSeen } from "../../../engine/access/people/user_activity.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
-import { routeLive, type Ui, unlessRefused } from "../base/page_routes.ts";
+import { routeLivePart, type Ui, unlessRefused } from "../base/page_routes.ts";
 import { visitorOf } from "../views/file_views.ts";
 
 /** Adds the page, and its live part. */
 export function routeRecentPage(app: App, ui: Ui): void {
   const read = () => recentView(ui.services);
-  routeLive(app, ui, {
+  routeLivePart(app, ui, {
     path: "recent",
+    title: "Recent",
+    seconds: 30,
     access: "member",
     read,
-    Page: RecentPage,
     Part: RecentPart,
   });
 }

@@ -10,7 +10,7 @@ import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.
 import { clusterHref } from "../../../../web/pages/pool/cluster.tsx";
 import { processOf } from "../../../../web/pages/pool/node_sign.ts";
 import type { ClusterProcess } from "../../../../web/pages/base/pool_view.ts";
-import { JobsPage, JobsPart, type JobsView } from "../../../../web/pages/pool/jobs.tsx";
+import { JobsPart, type JobsView } from "../../../../web/pages/pool/jobs.tsx";
 import {
   orderHref,
   type OrderKind,
@@ -25,7 +25,7 @@ import { within } from "../../../platform/work/until_aborted.ts";
 import type { App } from "../../app/routes.ts";
 import { seeOther, uiResponse } from "../../app/page_answer.ts";
 import { readForm } from "../../app/form_fields.ts";
-import { page, refusalText, routeLive, type Ui } from "../base/page_routes.ts";
+import { page, refusalText, routeLivePart, type Ui } from "../base/page_routes.ts";
 import { bytesOf, placementOf, possibleSizes } from "./sizes.ts";
 import { netmapRow } from "../../../../shared/cluster/membership/netmap.ts";
 
@@ -73,7 +73,7 @@ export function routeOrders(app: App, ui: Ui): void {
     });
   }
   const jobs = (): JobsView => ({ ...ui.views.pool(), jobs: actions.jobs().toReversed() });
-  routeLive(app, ui, { path: "jobs", read: jobs, Page: JobsPage, Part: JobsPart });
+  routeLivePart(app, ui, { path: "jobs", title: "Activity", read: jobs, Part: JobsPart });
   app.post("/ui/jobs/cancel", async ({ req }) => {
     await actions.cancel((await readForm(req.raw)).get("id") ?? "");
     return seeOther("/ui/jobs");

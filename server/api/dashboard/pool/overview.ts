@@ -7,13 +7,13 @@ import { createSteadyHeadline, headlineOf } from "../../../../web/pages/pool/hea
 import { lastMinute } from "../../../../web/pages/pool/last_hour.tsx";
 import { nodeHref } from "../../../../web/pages/pool/node_sign.ts";
 import { OverviewPage, OverviewPart } from "../../../../web/pages/pool/overview.tsx";
-import { PeersPage, PeersPart } from "../../../../web/pages/pool/peers.tsx";
-import { WorkersPage, WorkersPart } from "../../../../web/pages/pool/workers.tsx";
+import { PeersPart } from "../../../../web/pages/pool/peers.tsx";
+import { WorkersPart } from "../../../../web/pages/pool/workers.tsx";
 import { queryInteger } from "../../http/requests.ts";
 import { type App, openTo, route } from "../../app/routes.ts";
 import { wordsOf } from "../../rest/file_views.ts";
 import { text } from "../../../../shared/api/fields.ts";
-import { page, part, routeLive, type Ui } from "../base/page_routes.ts";
+import { page, part, routeLivePart, type Ui } from "../base/page_routes.ts";
 import { filesHref } from "../../../../web/pages/files/file_list.tsx";
 import { needsBackupReminder } from "../../../engine/files/own/backup_reports.ts";
 
@@ -96,16 +96,16 @@ async function found({ services, views }: Ui, request: Request): Promise<FoundVi
 function routeListPages(app: App, ui: Ui): void {
   const { services, views } = ui;
   const { peers, workers, now, status } = services;
-  routeLive(app, ui, {
+  routeLivePart(app, ui, {
     path: "peers",
+    title: "Peers",
     read: () => ({ pool: views.pool(), peers: peers() }),
-    Page: PeersPage,
     Part: PeersPart,
   });
-  routeLive(app, ui, {
+  routeLivePart(app, ui, {
     path: "workers",
+    title: "Workers",
     read: () => ({ now: now(), node: status().name, workers: workers.list() }),
-    Page: WorkersPage,
     Part: WorkersPart,
   });
 }

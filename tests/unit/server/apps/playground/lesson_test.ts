@@ -19,7 +19,7 @@ Deno.test("a lesson lets nodes join and fail, and rounds make the ring right aga
   assert.deepEqual(first?.fingers.map(({ at }) => at), [9, 9, 9, 20, 20]);
   lesson.act({ kind: "lookup", at: 4, key: 21 });
   assert.equal(lesson.view(4).lookup?.owner, 22);
-  const page = String(await PlaygroundPage({ view: lesson.view(4), style: "" }));
+  const page = String(await PlaygroundPage({ view: lesson.view(4) }));
   assert.match(page, /<h2>Node 4<\/h2>/);
   assert.match(page, /The lookup of 21 asks 4, .*22 owns the key\./);
 });
