@@ -1,9 +1,9 @@
 // Recognizes what people did to a file while a job was working on its folder. During a move, a file
 // has both names for a time, and a deletion or rename under either one must hold for both.
 
+import { isFromWrongClock } from "../cluster/consensus/clock.ts";
 import type { Cid } from "../base/ids.ts";
 import type { FileEntry } from "./file_entry.ts";
-import { isFromWrongClock } from "./history_time.ts";
 import { shortCid } from "./renames.ts";
 import { type NameState, noFile, unknownFile } from "./timeline.ts";
 import { lastStateTime, timelineOf } from "./timeline_changes.ts";

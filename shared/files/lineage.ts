@@ -11,7 +11,7 @@ import { assert } from "../base/assert.ts";
 export interface FolderMove {
   readonly from: string;
   readonly to: string;
-  /** The logical time (history_time.ts) by which all files had moved to the new folder name. */
+  /** The hybrid time by which all files had moved to the new folder name. */
   readonly movedAt: number;
   /** Who renamed the folder. Not recorded for the admin token, or by releases before 0.7.0. */
   readonly by?: string | undefined;

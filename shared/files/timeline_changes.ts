@@ -4,7 +4,6 @@ import { tombstoneAgeMs } from "../base/limits.ts";
 import type { FileEntry } from "./file_entry.ts";
 import { isImplied, isPlaceholder } from "./file_labels.ts";
 import type { FileRecord } from "./file_record.ts";
-import { timeAfter } from "./history_time.ts";
 import { shortCid, staysInFolder } from "./renames.ts";
 import {
   type Cause,
@@ -24,19 +23,14 @@ import { type FileEnd, recordFates } from "./version_fates.ts";
 export interface TimedChange {
   readonly name: string;
   readonly cause: Cause;
+  /** The time of the change's stamp. */
   readonly now: number;
-  /** Timestamps from other files' histories that this change must be dated after. */
-  readonly follows: readonly number[];
-  /** When each ancestor folder of the file was last the source or the target of a rename. */
-  readonly moveTimes: readonly number[];
   /**
    * The commit time of the folder rename that is moving this file, if any. Versions that stay under
    * the old path are marked as removed no later than this time. A new folder that reuses the old
    * path then does not show those versions, even if the rename never finishes.
    */
   readonly folderMovedAt: number | undefined;
-  /** The time that the record gets, if it is known. It may be ahead of `now`. */
-  readonly stampMs?: number | undefined;
   /** Whether the record keeps the time of its last change. */
   readonly keepsTime: boolean;
   /** The state just before this time must stay known. */
@@ -69,13 +63,9 @@ export function withTimeline(before: FileEntry, after: FileEntry, change: TimedC
   const states = [...timelineOf({ ...before, timeline: after.timeline ?? before.timeline })];
   const [last] = states;
   const replaced = after.expiring.find(({ cid }) => cid === before.current?.cid);
-  const wallTime = Math.min(replaced?.replacedAt ?? now, now);
-  // Let this change have the same timestamp as the previous one. If each change had to be later, a
-  // burst of changes would get timestamps in the future.
-  const ahead = [last?.from ?? 0, ...change.follows].filter((time) => time > wallTime);
-  const logicalTime = timeAfter([...ahead, ...change.moveTimes], wallTime);
-  const from = Math.max(logicalTime, last?.from ?? 0);
-  const changedAt = keepsTime ? before.changedAt : Math.max(from, change.stampMs ?? 0);
+  // The last state is in the future if a wrong clock dated it.
+  const from = Math.max(now, last?.from ?? 0);
+  const changedAt = keepsTime ? before.changedAt : from;
   const present = presentOf(after, changedAt);
   const isSame = last !== undefined && last.content === present.content &&
     last.mtime === present.mtime && last.mode === present.mode;
@@ -89,7 +79,7 @@ export function withTimeline(before: FileEntry, after: FileEntry, change: TimedC
   const writtenAt = after.current?.writtenAt ?? changedAt;
   const isPlain = earlier.length + after.expiring.length === 0 && first?.other === undefined &&
     (first?.keyId ?? first?.operation ?? first?.keptAt) === undefined &&
-    first?.from === writtenAt && from === wallTime;
+    first?.from === writtenAt && from === now;
   if (first === undefined || isPlain) return { ...after, timeline: undefined };
   const timeline = [{ ...first, mtime: undefined, mode: undefined, fileId: undefined }, ...earlier];
   // A hold protects from purging all versions that were replaced at or after its start time, which
@@ -100,7 +90,7 @@ export function withTimeline(before: FileEntry, after: FileEntry, change: TimedC
   );
   const end: FileEnd | undefined = hasFile(first) ? undefined : {
     fate: isDeletion(first) ? "deleted" : "moved",
-    at: Math.min(first.from, logicalTime, change.folderMovedAt ?? Infinity),
+    at: Math.min(first.from, now, change.folderMovedAt ?? Infinity),
   };
   const hadFile = last !== undefined && hasFile(last);
   return { ...after, timeline, expiring: recordFates(versions, { end, hadFile }) };

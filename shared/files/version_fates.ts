@@ -9,7 +9,7 @@ import type { FileEntry } from "./file_entry.ts";
 import { endHeader, labelsOfContent } from "./file_labels.ts";
 import type { ExpiringVersion, Fate } from "./file_record.ts";
 
-/** Whether a file was deleted or moved away, and at which logical time (history_time.ts). */
+/** Whether a file was deleted or moved away, and when. */
 export interface FileEnd {
   readonly fate: Exclude<Fate, "replaced">;
   readonly at: number;

@@ -50,7 +50,6 @@ Deno.test("a link to a fixed version survives a rename on a node with a slow clo
   using clock = new MovedClock();
   await withOffice(async ({ bob, link }) => {
     await put(bob, { "bob/a/x": "first" });
-    // The fixture's record stamps follow its clock backwards only if it jumps by over 30 seconds.
     clock.aheadMs = 50_000;
     const { id, url } = await link(bob, { kind: "files", names: ["bob/a/x"] });
     clock.aheadMs = 0;

@@ -139,7 +139,7 @@ const controlRequests = [
   { kind: "resize", bytes: 9, dryRun: false, force: true },
   ...["jobs", "cancel"].map((kind) => ({ kind, id })),
   { kind: "told", job },
-  ...["time", "look", "collect", "release", "settings"].map((kind) => ({ kind })),
+  ...["time", "look", "collect", "release", "settings", "stamp"].map((kind) => ({ kind })),
 ];
 // deno-fmt-ignore
 const plan = {

@@ -14,7 +14,6 @@ export interface Fix {
 const linkLocations = "server/engine/access/links/link_locations.ts";
 const attachmentChanges = "server/engine/jobs/folders/attachment_changes.ts";
 const leftoverPurge = "server/engine/jobs/folders/move_leftovers.ts";
-const spareVersions = "server/engine/files/spare_versions.ts";
 const publicAccess = "shared/files/buckets/public_access.ts";
 const syncMoves = "shared/sync/moves.ts";
 const syncSteps = "server/sync/sync_steps.ts";
@@ -189,10 +188,6 @@ export const fixes: readonly Fix[] = [{
     { file: publicAccess, from: "includesPattern(old, resource)", to: "old === resource" },
   ],
 }, {
-  commit: "4230a809",
-  bug: "a quota purges old trash last when an upload reuses its name",
-  patches: [{ file: spareVersions, from: ' && newest?.fate === "replaced"', to: "" }],
-}, {
   commit: "32279934",
   bug: "a restore overlooks a moved link, and takes narrowed public access for new",
   patches: [
@@ -204,9 +199,4 @@ export const fixes: readonly Fix[] = [{
       return grantsOf(next, bucket).some((one) => !existing.includes(JSON.stringify(one)));`,
     },
   ],
-}, {
-  commit: "5a70b909",
-  bug: "under clock skew, a quota purges the version that was just replaced",
-  search: "three-nodes",
-  patches: [{ file: spareVersions, from: "? clockSkewMsMax : 0", to: "? 1 : 0" }],
 }];

@@ -27,6 +27,7 @@ export interface EngineParts extends CommonParts {
   readonly assertWritable: () => void;
   /** Throws clock_off while this node's clock is too wrong for timestamps. */
   readonly assertClock: () => void;
+  readonly clockCatchUp: () => Promise<unknown> | undefined;
   /** Whether this node's clock agrees with those of the others. */
   readonly clockIsRight: () => boolean;
   /** Whether blocks may be moved and deleted. */

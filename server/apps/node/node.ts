@@ -212,6 +212,7 @@ async function makeParts(
     prng,
     assertWritable: () => assertWritable({ view, network, control, restored }),
     assertClock: () => control.clock.assertRight(),
+    clockCatchUp: () => control.clock.caughtUp(),
     clockIsRight,
     writable: () => view.maintains() && !control.handingOff() && disk.check.hasPassed(),
     quietMs: () => sweeping.records?.quietMs(),
@@ -423,7 +424,6 @@ function connect(parts: NodeParts): void {
     if (event.kind === "restored_disk") parts.restored.shownBy(event.id);
     if (event.kind === "admitted") consensus.wake();
     if (event.kind === "admitted") engines.sync.wake();
-    if (event.kind === "admitted") parts.control.clock.wake();
   });
   netmap.onEvent((event) => {
     if (event.kind === "profile") {

@@ -61,18 +61,18 @@ export interface NodeCatalog {
 
 /** Opens the catalog and connects it. @throws as Catalog.open() */
 export async function makeCatalog(options: EngineParts): Promise<NodeCatalog> {
-  const { disk: { database }, network: { host, votes, netmap, reach }, log } = options;
+  const { disk: { database }, network: { host, votes, netmap, reach, clock }, log } = options;
   const summaryFile = new SummaryFile({ folder: options.seat.lock.folder, ...options.disk.runs });
   const indexFile: IndexFile = {
     path: `${options.seat.lock.folder}/${indexFileName}`,
-    cutoffs: () => cutoffsOf({ now: Date.now, keepVersionsMs: options.config.keepVersionsMs }),
+    cutoffs: () => cutoffsOf({ now: clock.now, keepVersionsMs: options.config.keepVersionsMs }),
     onError: (error) => log.warn("file_index_failed", { error }),
   };
   // The brake must count before it takes the lower number of names for the usual one.
   const saved = { summaryFile, indexFile, onRowsDiffer: options.disk.brake.countNames };
   // Expire tombstones once a day, on all nodes at once, so that idle disks can sleep.
   const now = () => dailyMaintenanceBefore(Date.now());
-  const catalog = await Catalog.open({ database, tombstoneAgeMs, now, ...saved });
+  const catalog = await Catalog.open({ database, tombstoneAgeMs, now, clock, ...saved });
   const channel = host.channel("catalog", catalogChannel);
   const read = async (key: RecordKey) => {
     const { stale } = await records.read(key, { settle: true });
@@ -216,7 +216,8 @@ function makeRecords(
   return new Records({
     ...given,
     database,
-    now: Date.now,
+    clock: options.network.clock,
+    clockCatchUp: options.clockCatchUp,
     sleptMs,
     assertClock: options.assertClock,
     awaitedFor: (key) => netmap.awaitedFor(key).map(netmap.nameOf),

@@ -79,6 +79,8 @@ const answerFirstMs = 150;
 /** A mass change is noticed so soon. */
 const holdsMs = 2_000;
 const bulkSweepMs = 5_000;
+/** The longest that changes of files wait for the newest stamp of a member that has returned. */
+const stampAskMs = 1_000;
 
 /** The control of a node, not started. @throws {SkyringError} corrupt */
 export function makeControl(options: NodeControlOptions): NodeControl {
@@ -100,6 +102,7 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     channel,
     open: config.control === "any",
     now: Date.now,
+    lastStampMs: () => options.network.clock.lastStampMs,
     obey: (order) => local.obey(order),
     jobs: () => jobs.list(),
     collect: () => engines.repair.collect(),
@@ -359,21 +362,37 @@ function portsOf(
 }
 
 function makeClock(options: NodeControlOptions, control: Control): ClockWatch {
-  return new ClockWatch({
-    peers: () => options.network.netmap.aliveOthers(),
-    ask: async (peer, signal) => {
-      try {
-        const reply = await control.ask(peer, { kind: "time" }, { timeoutMs: askMs, signal });
-        return reply.kind === "time" ? reply.at : undefined;
-      } catch (error) {
-        if (error instanceof SkyringError) return undefined;
-        throw error;
-      }
-    },
+  const { host, netmap, clock } = options.network;
+  const askTime = async (...request: Parameters<Control["ask"]>): Promise<number | undefined> => {
+    try {
+      const reply = await control.ask(...request);
+      return reply.kind === "time" ? reply.at : undefined;
+    } catch (error) {
+      if (error instanceof SkyringError) return undefined;
+      throw error;
+    }
+  };
+  const watch = new ClockWatch({
+    clock,
+    peers: () => netmap.aliveOthers(),
+    ask: (peer, signal) => askTime(peer, { kind: "time" }, { timeoutMs: askMs, signal }),
+    askLastStamp: (peer) => askTime(peer, { kind: "stamp" }, { timeoutMs: stampAskMs }),
     workers: options.workers,
     now: Date.now,
     monotonic: () => performance.now(),
   });
+  host.onPeer((event) => {
+    if (event.kind !== "admitted" || event.role !== "member") return;
+    watch.catchUpWith(event.id);
+    watch.wake();
+  });
+  netmap.onEvent((event) => {
+    if (event.kind !== "state" && event.kind !== "resumed") return;
+    const peers = netmap.aliveOthers().filter((id) => event.kind === "resumed" || id === event.id);
+    for (const id of peers) if (host.connected().includes(id)) watch.catchUpWith(id);
+    watch.wake();
+  });
+  return watch;
 }
 
 /** Living members, and connected peers that are not members. */

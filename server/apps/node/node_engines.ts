@@ -1,8 +1,7 @@
 // Makes the engines of a node over its disk and network, and the pool that the API uses.
 
-import { jobStartTimes } from "../../engine/jobs/bulk/job_records.ts";
+import { fileKey } from "../../../shared/files/file_record.ts";
 import { createLinkedFiles, linkHooksOf } from "../../engine/access/links/linked_files.ts";
-import { watchMissedRenames } from "../../engine/jobs/folders/missed_renames.ts";
 import { dialAddressesOf } from "../../platform/net/http_address.ts";
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import type { BlockStore } from "../../../shared/blocks/block_store.ts";
@@ -133,13 +132,11 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     holds: makeHolds(options, { ...named, ports, engines: () => ({ own, accounts }) }),
     buckets: createBucketRules({ catalog: named.catalog, own: () => own, useFeature, lockMsMax }),
     ...linkHooksOf(() => own),
-    jobStartTimes: () => jobStartTimes(own),
-    fetchMissedRenames: watchMissedRenames({ ...named, ...network, streams: network.host.streams }),
-    renames: new KnownRenames({ ...named, own: () => own, now: Date.now, keepVersionsMs }),
+    renames: new KnownRenames({ ...named, own: () => own, now: network.clock.now, keepVersionsMs }),
     nodeName: options.seat.name,
     sleptMs: network.sleptMs,
     keepVersionsMs,
-    now: Date.now,
+    now: network.clock.now,
     timings: options.timings,
   };
   const wholePool = createPool({ ...files, isOwn: true });
@@ -178,10 +175,16 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
 
 async function makeChangeFeed(
   { disk, network: { self, host, netmap, shareKey } }: EngineParts,
-  names: Pick<ChangeFeedPorts, "catalog" | "freshCatalog" | "assertReadable">,
+  names: NodeCatalog & Pick<ChangeFeedPorts, "assertReadable">,
 ): Promise<ChangeFeed> {
+  const { catalog } = names;
   const source = { ...names, changeLog: new ChangeLog(disk.database, disk.runs) };
   await source.changeLog.start();
+  // The wall clock may have been set back while the node was stopped.
+  for (const name of await source.changeLog.lastNames()) {
+    const entry = await catalog.whenCached(() => catalog.getAny(fileKey(name)));
+    if (entry !== undefined) catalog.clock.observe(entry.value.stamp);
+  }
   const readPeer = connectChangeChannel(host.channel("changes", changeChannelLimits), source);
   const startedAt = Date.now();
   const offlineSince = (node: NodeId): number | undefined => {
@@ -223,7 +226,7 @@ function makeLinks(
 }
 
 function makeHolds(
-  { config, network: { netmap, accessKeys: poolKeys } }: EngineParts,
+  { config, network: { netmap, clock, accessKeys: poolKeys } }: EngineParts,
   { ports, catalog, engines }: Pick<HoldsPorts, "catalog"> & Pick<NodeBlocks, "ports"> & {
     readonly engines: () => Pick<NodeEngines, "own" | "accounts">;
   },
@@ -237,7 +240,7 @@ function makeHolds(
     catalog,
     capacity,
     clock: systemClock,
-    now: Date.now,
+    now: clock.now,
     own: () => engines().own,
     sample: (file) => sampleFile(ports, file),
     callerOf: async (author) =>

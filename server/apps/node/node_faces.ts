@@ -75,7 +75,7 @@ export function makeApp(
     portsOf,
     names: files,
     wholePool,
-    unlocksWith: (tokens) => unlocksWith(tokens, files.now),
+    unlocksWith: (tokens) => unlocksWith(tokens, Date.now),
     pageSize: config.bulkPageSize,
   });
   const undoFor = createUndo({

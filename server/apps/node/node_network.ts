@@ -1,6 +1,7 @@
 // Makes the network of a node without starting it: the HTTP port, libp2p over that port and TCP,
 // liveness, the netmap and consensus.
 
+import { HybridClock } from "../../../shared/cluster/consensus/clock.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
 import { version } from "../../../shared/base/version.ts";
@@ -83,6 +84,7 @@ export interface NodeNetwork {
   readonly features: Features;
   readonly voters: ReturnType<typeof createVoters>;
   readonly votes: VotedChanges;
+  readonly clock: HybridClock;
   /** How long this process has slept since its start, in milliseconds. */
   readonly sleptMs: () => number;
   /** Signs share links. @throws {SkyringError} not_ready */
@@ -103,7 +105,8 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
   });
   const netmap: Netmap = membership.netmap;
   const votes = new VotedChanges(() => performance.now(), (id) => host.timing.distanceMs(id) > 0);
-  const steady = createSteadyClock({ wall: Date.now, monotonic: () => performance.now() });
+  const time = { wall: Date.now, monotonic: () => performance.now() };
+  const [steady, clock] = [createSteadyClock(time), new HybridClock(time)];
   const consensus = new ConsensusDriver({
     self,
     boot: identity.boot,
@@ -125,6 +128,7 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
       now: awake.now,
     }),
     onBadMessage: (from, reason) => log.warn("consensus_bad_message", { from, reason }),
+    onStamp: (stamp) => clock.observe(stamp),
     onVote: (register, vote) => votes.note(register, vote),
     othersVote: () => othersVote(netmap),
     onNoRoom: () => {
@@ -136,14 +140,7 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
       options.disk.blocks.noteDiskFull().catch(fail);
     },
   });
-  const keys = await deriveGroupKeys(options.config.group, options.seat.secrets ?? []);
-  const lineage = () => {
-    const known = consensus.roster()?.lineage;
-    if (known !== undefined) return known;
-    throw new SkyringError("not_ready", "Cannot use the pool's keys: the node has not joined yet");
-  };
-  const shareKey = () => shareKeyOf(keys, lineage());
-  const accessKeys = rememberedAccessKeys(keys, lineage);
+  const keys = await makeKeys(options, consensus);
   const features = new Features({
     consensus,
     placing: netmap.roster,
@@ -158,8 +155,22 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
   report.add(() => ({ refused: refused.among(netmap.roster()?.members ?? []) }));
   const { sleptMs } = steady; // consensus reads this clock all the time
   const voters = createVoters({ consensus, features, netmap, clock: systemClock });
-  const parts = { http, host, ...membership, consensus, features, voters, votes };
-  return { self, serve, sleptMs, shareKey, accessKeys, report, ...parts };
+  const parts = { http, host, ...membership, consensus, features, voters, votes, clock };
+  return { self, serve, sleptMs, report, ...keys, ...parts };
+}
+
+async function makeKeys(
+  { config, seat }: NodeNetworkOptions,
+  consensus: ConsensusDriver,
+): Promise<Pick<NodeNetwork, "shareKey" | "accessKeys">> {
+  const keys = await deriveGroupKeys(config.group, seat.secrets ?? []);
+  const lineage = () => {
+    const known = consensus.roster()?.lineage;
+    if (known !== undefined) return known;
+    throw new SkyringError("not_ready", "Cannot use the pool's keys: the node has not joined yet");
+  };
+  const shareKey = () => shareKeyOf(keys, lineage());
+  return { shareKey, accessKeys: rememberedAccessKeys(keys, lineage) };
 }
 
 /** Who belongs to the pool and who answers. */

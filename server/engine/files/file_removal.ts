@@ -118,10 +118,7 @@ export function createFileRemoval(
         const { keyId, operation, isRoutine, movesWithFolder } = options;
         return { by, keyId, operation, other, isRoutine, movesWithFolder, takesVersions };
       };
-      const newName = movedTo ?? options.otherName;
-      const target = newName === undefined ? undefined : ports.catalog.getAny(fileKey(newName));
-      const follows = [lastStateTime(decodeEntry(target?.value))];
-      const change = { edit, cause, follows, ...changeOf(options, "delete") };
+      const change = { edit, cause, ...changeOf(options, "delete") };
       const written = await ports.histories.change(name, change);
       if (!written.ok) {
         throw written.value === undefined ? notFound(name) : conditionFailed(name, written.value);

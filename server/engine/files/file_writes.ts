@@ -28,7 +28,6 @@ import {
   type FileRecord,
 } from "../../../shared/files/file_record.ts";
 import { moveAfter } from "../../../shared/files/past/moved_trash.ts";
-import { lastStateTime } from "../../../shared/files/timeline_changes.ts";
 import { arrivingVersions } from "../../../shared/files/version_fates.ts";
 import { parentOf } from "../../../shared/jobs/folders/attachment.ts";
 import { topFolderOf } from "../../../shared/files/quota.ts";
@@ -75,7 +74,7 @@ export interface WritePorts
     Omit<RemovalPorts, "records" | "clock" | "catalog">,
     Pick<ChangePorts, "assertRoom"> {
   readonly records: Pick<Records, "read" | "change" | "assertDecidable">;
-  readonly catalog: RemovalPorts["catalog"] & Pick<Catalog, "namesOnly">;
+  readonly catalog: RemovalPorts["catalog"] & Pick<Catalog, "namesOnly" | "clock">;
   /** The name of this node, which becomes the writer of files pushed here. */
   readonly nodeName: string;
   /** How long this process has slept since its start, in milliseconds. */
@@ -96,8 +95,6 @@ interface Stored {
   readonly brought?: readonly ExpiringVersion[] | undefined;
   /** Whether the file is new (the default), renamed or restored. This determines its ID. */
   readonly provenance?: Provenance | undefined;
-  /** The timestamp of the last change under a renamed file's old name. */
-  readonly follows?: readonly number[] | undefined;
   /** Whether content that the name had before gets its ETag and headers back. */
   readonly restoresLabels?: boolean;
   /** The name that it is renamed or copied from. */
@@ -105,8 +102,7 @@ interface Stored {
 }
 
 /** Content that the pool has already, and what comes along to its new name. */
-interface Source
-  extends Pick<Stored, "brought" | "provenance" | "follows" | "restoresLabels" | "origin"> {
+interface Source extends Pick<Stored, "brought" | "provenance" | "restoresLabels" | "origin"> {
   readonly cid: Cid;
   /** The options of the write replace these fields. */
   readonly fields?: Pick<
@@ -309,20 +305,16 @@ function pastSource(
   return endsNewName ? { ...source, ...identityOf(other, entry) } : source;
 }
 
-/**
- * Returns the ID that a renamed file keeps, and the time of the last change under its old name. The
- * write of the new name must get a later timestamp.
- */
+/** Returns the ID that a renamed file keeps. */
 function identityOf(
   from: string,
   entry: FileEntry,
   move: Pick<PushOptions, "movesWithFolder"> = {},
-): Pick<Stored, "provenance" | "follows"> {
+): Pick<Stored, "provenance"> {
   const { current, changedAt } = entry;
   return {
     provenance: current &&
       { ...move, kind: "renamed", from, fileId: fileIdOf(from, current, changedAt) },
-    follows: [lastStateTime(entry)],
   };
 }
 
@@ -405,8 +397,7 @@ function noteClaim({ claims, catalog }: WritePorts, cid: Cid, claim: Claim): boo
 }
 
 function link(ports: WritePorts, source: Source, options: NameOptions): Promise<PushResult> {
-  const { cid, fields, like, entry, brought, provenance, follows, isCounted, origin, author } =
-    source;
+  const { cid, fields, like, entry, brought, provenance, isCounted, origin, author } = source;
   const knownSize = entry?.current?.cid === cid ? entry.current.size : undefined;
   // Jobs choose their names from a list, and an early refusal would spare them no upload.
   const checksLate = options.condition?.kind === "judged";
@@ -435,7 +426,7 @@ function link(ports: WritePorts, source: Source, options: NameOptions): Promise<
       ...knownAttributes(options),
     };
     const restoresLabels = source.restoresLabels === true;
-    return { file, copies, brought, predecessors, provenance, follows, origin, restoresLabels };
+    return { file, copies, brought, predecessors, provenance, origin, restoresLabels };
   });
 }
 
@@ -487,7 +478,9 @@ async function assertMayWrite(ports: WritePorts, options: CheckedWrite): Promise
     if (!holds) throw conditionFailed(name, value);
   }
   const settings = await ports.buckets.settingsFor(name, signal);
-  if (lock !== undefined) assertLockAllowed(ports, { name, lock, settings });
+  if (lock !== undefined) {
+    assertLockAllowed({ ...ports, now: ports.catalog.clock.wall }, { name, lock, settings });
+  }
 }
 
 async function decideName(
@@ -498,7 +491,6 @@ async function decideName(
     brought = [],
     predecessors: prefetched,
     provenance = { kind: "new" },
-    follows,
     restoresLabels,
     origin,
   }: Stored,
@@ -514,7 +506,7 @@ async function decideName(
   const what = `put ${content.cid}`;
   const file: FileRecord = {
     ...content,
-    ...newLock(settings, { ...options, now }),
+    ...newLock(settings, { ...options, now: ports.catalog.clock.wall() }),
     versionId: newVersionId(settings, { ...options, what: `${what} ${name}` }),
     writtenAt: imported?.writtenAt,
     by,
@@ -530,7 +522,7 @@ async function decideName(
   };
   const { keyId, operation, isRoutine } = options;
   const cause = () => ({ ...origin, by, keyId, operation, isRoutine });
-  const change = { edit, cause, provenance, follows, wasChecked: true, ...changeOf(options, what) };
+  const change = { edit, cause, provenance, wasChecked: true, ...changeOf(options, what) };
   const written = await ports.histories.change(name, change);
   if (!written.ok) throw conditionFailed(name, written.value);
   const { fileId } = decodeEntry(written.value).current ?? {};

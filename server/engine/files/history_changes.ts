@@ -73,13 +73,7 @@ export interface HistoryPorts extends PullPorts, FileRecordsPorts {
     catalog: Pick<Catalog, "getAny" | "whenCached">,
     relocation: Relocation,
   ) => Promise<void>;
-  /** Fetches any renames of `name`'s parent folders that happened while this node was offline. */
-  readonly fetchMissedRenames?: (name: string) => Promise<void>;
-  /** When the running jobs started. A job would override a change that is dated before that. */
-  readonly jobStartTimes?: () => readonly number[];
   readonly renames: { lineage(): Promise<Lineage>; intactLineage(): Lineage };
-  /** In ms since the epoch. */
-  readonly now: () => number;
   readonly catalog: Pick<Catalog, "getAny">;
   readonly activity: Pick<Activity, "countPush">;
   /** The fewest copies of a page. */
@@ -98,8 +92,6 @@ interface HistoryChange extends Omit<ChangeOptions, "lock"> {
   readonly edit: EntryEdit;
   /** Whether the file is new, renamed or restored (the default). This determines its file ID. */
   readonly provenance?: Provenance | undefined;
-  /** Timestamps that this change must come after, such as that of a renamed file's old name. */
-  readonly follows?: readonly number[] | undefined;
   /** For an admin who explicitly purges versions. */
   readonly overridesHold?: boolean | undefined;
   readonly lock?: Omit<LockRights, "open"> | undefined;
@@ -158,42 +150,37 @@ export class Histories {
       lock,
       cause,
       provenance = { kind: "restored" },
-      follows = [],
       overridesHold,
       ...options
     }: HistoryChange,
   ): Promise<RecordWrite> {
     const opened: Opened = new Map();
     const open = openerOf(opened);
-    if (!isOwnName(name)) await this.#ports.fetchMissedRenames?.(name);
     // Skip a corrupt rename record, rather than block every write.
     const lineage = isOwnName(name)
       ? undefined
       : await undefinedIf("corrupt", this.#ports.renames.lineage()) ??
         this.#ports.renames.intactLineage();
     const newId = randomBytes(fileIdBytes).toString("hex");
-    const finish = (before: FileEntry, after: FileEntry, stampMs?: number): FileEntry => {
+    const finish = (before: FileEntry, after: FileEntry, now: number): FileEntry => {
       if (lineage === undefined) return after;
       const { takesVersions, movesWithFolder, ...why } = cause?.() ?? {};
-      const time = { now: this.#ports.now(), heldSince: this.#ports.holds.since(name) };
+      const time = { now, heldSince: this.#ports.holds.since(name) };
       const kept = takesVersions || overridesHold ? after : keepHeld(before, after, time);
       const identified = withFileId(before, kept, {
         name,
         provenance,
         movedTo: why.other,
         newId,
-        now: time.now,
+        now,
       });
       const dated = withTimeline(before, identified, {
         ...time,
         name,
-        follows: [...follows, ...this.#ports.jobStartTimes?.() ?? []],
-        moveTimes: lineage.lastMoveTimes(name),
         folderMovedAt: movesWithFolder
           ? lineage.timeOfMove({ from: name, to: why.other })
           : undefined,
         cause: why,
-        stampMs,
         keepsTime: options.keepsTime === true,
       });
       const own = visibleVersions(dated, { name, lineage, mayRead: () => false });

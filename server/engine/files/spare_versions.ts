@@ -9,7 +9,6 @@ import { expireVersions } from "../../../shared/files/entry_changes.ts";
 import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts";
 import type { ExpiringVersion } from "../../../shared/files/file_record.ts";
 import { spareVersions } from "../../../shared/files/file_versions.ts";
-import { clockSkewMsMax } from "../../../shared/files/history_time.ts";
 import { topFolderOf } from "../../../shared/files/quota.ts";
 import { VersionAges } from "../../../shared/files/version_ages.ts";
 import { isHeld } from "../../../shared/files/held_versions.ts";
@@ -27,8 +26,6 @@ interface Trim {
   readonly allowed: number;
   readonly giveUp: Pool["giveUp"];
   readonly now: number;
-  /** The file whose upload caused this trim. */
-  readonly written?: string;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -55,7 +52,6 @@ export async function trimToQuota(
       allowed,
       giveUp,
       now: ports.now(),
-      written: name,
       bytesOf: ({ size }) => size,
     });
   }).catch((error) => {
@@ -124,7 +120,7 @@ interface NamedVersions {
 /** During a rename, two names list the same versions. Those have their bytes only at the first. */
 async function* versionsIn(
   ports: ScanPorts,
-  { folder, signal, bytesOf, written }: Trim,
+  { folder, signal, bytesOf }: Trim,
 ): AsyncGenerator<readonly NamedVersions[]> {
   const prefix = folder === undefined ? "" : `${folder}/`;
   const ofRenamed = new Set<Cid>();
@@ -134,14 +130,10 @@ async function* versionsIn(
       ({ key, value }) => {
         const entry = decodeEntry(value);
         const isRenamed = entry.current?.isRenamed === true;
-        // The version that the upload has just replaced must be purged last, even if a node with a
-        // faster clock gave older versions a later time.
-        const [newest] = entry.expiring;
-        const justReplaced = key.name === written && newest?.fate === "replaced" && newest;
         const versions = spareVersions(entry).map((version) => ({
           cid: version.cid,
           replacedAt: version.replacedAt,
-          neededAt: retainedFrom(version) + (version === justReplaced ? clockSkewMsMax : 0),
+          neededAt: retainedFrom(version),
           bytes: isRenamed && isCounted(version.cid) ? 0 : bytesOf(version),
         }));
         return { name: key.name, isRenamed, versions };

@@ -9,6 +9,7 @@
 // registers still have them, and comparisons bring them back. The same holds for entries that wait
 // in memory because the disk is full (catalog_rows.ts).
 
+import { HybridClock } from "../../../shared/cluster/consensus/clock.ts";
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import {
   type CatalogEntry,
@@ -82,6 +83,8 @@ export interface CatalogOptions {
   readonly tombstoneAgeMs: number;
   /** The time against which the age of tombstones is measured. */
   readonly now: () => number;
+  /** The node's clock. By default, the catalog creates one from `now`. */
+  readonly clock?: HybridClock;
   /** Without it, each start reads all rows. */
   readonly summaryFile?: SummaryFile;
   /** Where the file index is stored. By default, it is built in memory on first use. */
@@ -100,6 +103,8 @@ const cachedBytesMax = 16 * 2 ** 20;
 export class Catalog implements CatalogView {
   /** The index for folder totals, search and other queries that a sorted name list cannot serve. */
   readonly index: FileIndex;
+  /** Dates history. It has observed every entry, including those that are still being merged. */
+  readonly clock: HybridClock;
   readonly #options: CatalogOptions;
   readonly #rows: CatalogRows;
   #summary = new CatalogSummary();
@@ -124,6 +129,7 @@ export class Catalog implements CatalogView {
   /** Only for a database without entries. Any other needs open(). */
   constructor(options: CatalogOptions) {
     this.#options = options;
+    this.clock = options.clock ?? new HybridClock({ wall: options.now });
     this.#rows = new CatalogRows(options.database);
     this.#known = new TableFilter(keyPages(options.database));
     const source = indexSourceOf({
@@ -196,11 +202,13 @@ export class Catalog implements CatalogView {
     entries: readonly CatalogEntry[],
     era: number = this.#era,
   ): Promise<readonly CatalogChange[]> {
+    for (const { value } of entries) this.clock.observe(value.stamp);
     return this.#queue.add({ entries, era }, true);
   }
 
   /** The same for entries that no client waits for. They wait up to 40 ms for others. */
   mergeSoon(entries: readonly CatalogEntry[], era: number): Promise<readonly CatalogChange[]> {
+    for (const { value } of entries) this.clock.observe(value.stamp);
     return this.#queue.add({ entries, era }, false);
   }
 

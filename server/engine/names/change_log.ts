@@ -18,6 +18,8 @@ export const changesKept = 250_000;
 /** The batch size for trimming the log, so that most commits need not rewrite its oldest page. */
 const droppedAtOnce = 1_000;
 const epochsKept = 1_000;
+/** Concurrent changes are not logged in the order of their stamps. */
+const lastNamesMax = 8;
 
 /**
  * Builds SQL for how many sequence numbers a log entry consumes: one per 128 bytes. Limiting the
@@ -121,6 +123,12 @@ export class ChangeLog {
         params: [randomBytes(9).toString("base64url"), run, this.#start],
       }]);
     }
+  }
+
+  /** The names that changed last before this process started. */
+  async lastNames(): Promise<string[]> {
+    const changes = await this.read({ after: this.#start - lastNamesMax, through: this.#start });
+    return changes.map(({ name }) => name);
   }
 
   /** Whether the log has every change after a position. Call head() first. */

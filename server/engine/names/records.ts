@@ -2,8 +2,8 @@
 // the catalog and is named to the other nodes. Without a quorum, a read answers from the catalog
 // and says that it is stale.
 //
-// This file owns the node's hybrid clock. It reserves stamps on disk before it uses them, so they
-// grow over restarts. The mark on disk goes down when the clock was set far back.
+// Each change is stamped by the node's hybrid clock. Its time is saved periodically, for a machine
+// that starts without a date.
 
 import { BusyMap } from "../../../shared/base/busy_map.ts";
 import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
@@ -13,13 +13,7 @@ import type { Change, Edit, Outcome } from "../../../shared/cluster/consensus/co
 import { compareBallots, sameBallot } from "../../../shared/cluster/consensus/ballot.ts";
 import { registerKey } from "../../../shared/cluster/consensus/register_key.ts";
 import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
-import {
-  type ClockState,
-  createClock,
-  isFarAhead,
-  nextStamp,
-  observeStamp,
-} from "../../../shared/cluster/consensus/clock.ts";
+import type { HybridClock } from "../../../shared/cluster/consensus/clock.ts";
 import type {
   Ballot,
   RecordKey,
@@ -32,7 +26,7 @@ import type { Database, Migrations } from "../../platform/disk/database.ts";
 import type { Catalog } from "./catalog.ts";
 import type { CatalogSync } from "./catalog_sync.ts";
 
-/** The table of the last reserved stamp, for openDatabase(). */
+/** The table of the clock's saved time, for openDatabase(). */
 export const clockMigrations: Migrations = {
   name: "clock",
   steps: ["CREATE TABLE clock_mark (one INTEGER PRIMARY KEY CHECK (one = 1), ms INTEGER NOT NULL)"],
@@ -55,7 +49,9 @@ export interface RecordsOptions {
    */
   readonly second: (entry: CatalogEntry, sole: NodeId) => Promise<unknown>;
   readonly database: Database;
-  readonly now: () => number;
+  readonly clock: HybridClock;
+  /** Returns a promise while the clock may lack stamps that were issued during an outage. */
+  readonly clockCatchUp?: () => Promise<unknown> | undefined;
   /** How long this process has slept since its start, in milliseconds. */
   readonly sleptMs: () => number;
   /** Names of a key's dead or stopped deciders, if they are most of them; else none. */
@@ -94,8 +90,8 @@ export interface ChangeOptions {
 export type RecordEdit = (
   current: Value | undefined,
   last: Value | undefined,
-  /** The time of the change's stamp. After a restart it is some seconds ahead of the clock. */
-  stampMs?: number,
+  /** The time of the change's stamp. */
+  stampMs: number,
 ) => Omit<Written, "stamp"> | undefined;
 
 export type RecordWrite =
@@ -118,15 +114,13 @@ export const staleReadMs = 1_000;
  * answers in this time.
  */
 const awaitedMs = 100;
-/** Stamps are reserved this far ahead, so that few changes wait for the disk. */
-const reserveMs = 10_000;
+/** The interval for saving the clock. The stored value is the time of the next save. */
+const saveEveryMs = 10_000;
 
 /** Reads and changes records through this node. */
 export class Records {
   readonly #options: RecordsOptions;
-  #clock: ClockState;
-  #reserved: number;
-  #reserving: Promise<void> | undefined;
+  #savedAt: number;
   /** Values on their way into the catalog: each is told here twice. */
   readonly #merging = new BusyMap<
     string,
@@ -136,8 +130,8 @@ export class Records {
   constructor(options: RecordsOptions) {
     this.#options = options;
     const row = options.database.readOne<{ ms: number }>("SELECT ms FROM clock_mark");
-    this.#reserved = row?.ms ?? 0;
-    this.#clock = createClock(this.#reserved);
+    this.#savedAt = (row?.ms ?? 0) - saveEveryMs;
+    options.clock.advanceTo(this.#savedAt);
   }
 
   /**
@@ -197,17 +191,21 @@ export class Records {
   ): Promise<RecordWrite> {
     this.#options.assertClock?.();
     if (this.#awaitedFor(key).length > 0) await this.assertDecidable(key);
-    const stamp = await this.#stamp();
+    const { clock, clockCatchUp } = this.#options;
+    if (key.kind === "file") await clockCatchUp?.();
+    await this.#saveClock();
     let before: Value | undefined;
     let wasProposed = false;
     const apply: Edit = (current) => {
       // A write that was already sent to the voters can take effect even if its request is aborted.
       // Keep calling `edit` in that case, so that the caller learns which value was replaced.
       if (signal?.aborted && !wasProposed) return undefined;
+      if (current !== undefined) clock.observe(current.stamp);
+      const stamp = clock.stamp();
       const next = edit(live(current), current, stamp[0]);
       if (next === undefined) return undefined;
       if (key.kind === "file") {
-        const now = this.#options.now();
+        const now = clock.wall();
         assertLocksKept({ ...lock, name: key.name, before: current, after: next, now });
       }
       before = live(current);
@@ -262,7 +260,7 @@ export class Records {
     era: number = this.#options.catalog.era,
   ): Promise<void> | undefined {
     if (value === undefined) return undefined;
-    this.#clock = observeStamp(this.#clock, value.stamp, this.#options.now());
+    this.#options.clock.observe(value.stamp);
     const register = registerKey(key);
     const merging = this.#merging.get(register);
     if (merging !== undefined && sameBallot(merging.version, value.version)) return merging.done;
@@ -297,30 +295,15 @@ export class Records {
     }
   }
 
-  async #stamp(): Promise<Stamp> {
-    const { stamp, clock } = nextStamp(this.#clock, this.#options.now());
-    this.#clock = clock;
-    // A mark of a clock that was far ahead would bring that time back at the next start.
-    if (isFarAhead(this.#reserved, stamp[0])) this.#reserved = stamp[0];
-    while (stamp[0] >= this.#reserved) {
-      this.#reserving ??= this.#reserve(stamp[0] + reserveMs);
-      await this.#reserving;
-    }
-    return stamp;
-  }
-
-  async #reserve(ms: number): Promise<void> {
-    try {
-      const sql = "INSERT OR REPLACE INTO clock_mark (one, ms) VALUES (1, ?)";
-      // Save the clock value without an fsync; this node's next vote makes it durable. The value
-      // matters only in a rare case: it keeps timestamps increasing across a restart if the system
-      // clock was set back.
-      const written = this.#options.database.write([{ sql, params: [ms] }], { synced: false });
-      await undefinedIf("metadata_full", written);
-      this.#reserved = ms;
-    } finally {
-      this.#reserving = undefined;
-    }
+  async #saveClock(): Promise<void> {
+    const { clock, database } = this.#options;
+    const now = clock.now();
+    if (Math.abs(now - this.#savedAt) < saveEveryMs) return;
+    this.#savedAt = now;
+    const sql = "INSERT OR REPLACE INTO clock_mark (one, ms) VALUES (1, ?)";
+    // No fsync is needed: this node's next vote makes the value durable.
+    const written = database.write([{ sql, params: [now + saveEveryMs] }], { synced: false });
+    await undefinedIf("metadata_full", written);
   }
 }
 

@@ -1,40 +1,115 @@
-// Hybrid logical clock. Its stamps follow the wall clock and grow, so that people see changes in
-// order. Safety never depends on it: ballots give that.
+// The hybrid logical clock that dates records and file history. A change is never dated before an
+// event that its node knows of. Consensus does not depend on it: ballots give that safety.
 //
-// Three rules limit the harm of a wrong clock. A node refuses a stamp that is more than
-// `stampAheadMsMax` ahead of its own clock. It reserves stamps on disk before it uses them, so they
-// grow over restarts even if its clock went back a little. And after a clock was set far back, the
-// stamps go back with it, since all other nodes would refuse them. Source: Kulkarni, Demirbas,
-// Madappa, Avva, Leone, "Logical Physical Clocks" (2014), figure 5.
+// Its time is the latest of three: the wall clock, the fastest wall clock among the other nodes,
+// and the newest stamp, which keeps advancing at half speed. So a clock that is ahead does not give
+// successive changes the same time, and a lead that no wall clock supports wears off.
+//
+// Source: Kulkarni, Demirbas, Madappa, Avva, Leone, "Logical Physical Clocks" (2014), figure 5.
 
 import { stampAheadMsMax } from "../../base/limits.ts";
 import type { Stamp } from "./value.ts";
 
 /** 2020-01-01. A machine without a battery shows an earlier time until it has asked a server. */
 const setClockMsMin = 1_577_836_800_000;
+/** How far the clock may lead the wall clock. The margin keeps voters from refusing its stamps. */
+const leadMsMax = stampAheadMsMax - 5_000;
 
-/** The last stamp given or seen. */
-export interface ClockState {
-  readonly last: Stamp;
+/** A time since the epoch, and the monotonic time at which it applied. Both are in ms. */
+export interface ClockReading {
+  readonly ms: number;
+  readonly at: number;
+}
+
+const noReading: ClockReading = { ms: -Infinity, at: 0 };
+
+/** The clock of one node. Times are whole milliseconds since the epoch. */
+export class HybridClock {
+  /** The machine's own time, for deadlines that other nodes must not bring forward. */
+  readonly wall: () => number;
+  readonly #monotonic: () => number;
+  #last: Stamp = [0, 0];
+  #floor = noReading;
+  #fastestPeer = noReading;
+
+  /** Without `monotonic`, only the wall clock and events advance the time. */
+  constructor({ wall, monotonic = () => 0 }: { wall: () => number; monotonic?: () => number }) {
+    this.wall = wall;
+    this.#monotonic = monotonic;
+  }
+
+  /** The time of the newest stamp that this clock has issued or observed. */
+  get lastStampMs(): number {
+    return this.#last[0];
+  }
+
+  /** Returns the current time. Changes just before and after the call may have the same time. */
+  readonly now = (): number => {
+    const wall = this.wall();
+    // Follow a clock that was set far back, but not to 1970: files that were deleted with such a
+    // date would leave the trash as soon as the clock is set.
+    if (isFromWrongClock(this.#floorMs(), wall) && isClockSet(wall)) {
+      [this.#floor, this.#last] = [noReading, [0, 0]];
+    }
+    if (isFromWrongClock(this.#peerMs(), wall)) this.#fastestPeer = noReading;
+    return Math.max(wall, this.#floorMs(), this.#peerMs());
+  };
+
+  /** Issues the stamp of a local change. */
+  stamp(): Stamp {
+    const now = this.advanceTo(this.now());
+    return this.#last = [now, now === this.#last[0] ? this.#last[1] + 1 : 0];
+  }
+
+  /** Returns a time `t` such that known changes are dated `<= t`, and all further ones `> t`. */
+  cutoff(): number {
+    return this.advanceTo(this.now() + 1) - 1;
+  }
+
+  /** Returns a time `t` such that known changes are dated `< t`, and all further ones `>= t`. */
+  tick(): number {
+    return this.advanceTo(Math.max(this.now(), this.#last[0] + 1));
+  }
+
+  /** Orders all further changes after `stamp`, unless it comes from a wrong clock. */
+  observe(stamp: Stamp): void {
+    if (compareStamps(stamp, this.#last) <= 0 || isFromWrongClock(stamp[0], this.wall())) return;
+    this.#last = stamp;
+    this.advanceTo(stamp[0]);
+  }
+
+  /**
+   * Keeps up with another node's wall clock until the next call. It must not be a hybrid time, or
+   * nodes would sustain each other's lead forever.
+   */
+  follow(peer: ClockReading = noReading): void {
+    if (!isFromWrongClock(this.#peerMs(), this.wall())) this.advanceTo(this.#peerMs());
+    this.#fastestPeer = peer;
+  }
+
+  /** Ensures that the time is at least `ms`, and returns `ms`. */
+  advanceTo(ms: number): number {
+    if (ms > this.#floorMs()) this.#floor = { ms, at: this.#monotonic() };
+    return ms;
+  }
+
+  #floorMs(): number {
+    return this.#floor.ms + Math.floor((this.#monotonic() - this.#floor.at) / 2);
+  }
+
+  #peerMs(): number {
+    return this.#fastestPeer.ms + Math.floor(this.#monotonic() - this.#fastestPeer.at);
+  }
+}
+
+/** Whether a time is so far in the future that the hybrid clock ignores it. */
+export function isFromWrongClock(time: number, now: number): boolean {
+  return time > now + leadMsMax;
 }
 
 /** Order of two stamps: negative when `left` is earlier. @throws never */
 export function compareStamps(left: Stamp, right: Stamp): number {
   return left[0] - right[0] || left[1] - right[1];
-}
-
-/** A clock whose stamps are all above `highWaterMs`, the mark of the start before. */
-export function createClock(highWaterMs: number): ClockState {
-  return { last: [highWaterMs, 0] };
-}
-
-/** The next stamp for a local change at wall time `now` (ms), and the clock after it. */
-export function nextStamp(clock: ClockState, now: number): { stamp: Stamp; clock: ClockState } {
-  const [wall, counter] = clock.last;
-  // With stamps of 1970, deleted files would leave the trash as soon as the clock is set.
-  const wasSetBack = isFarAhead(wall, now) && isClockSet(now);
-  const stamp: Stamp = now > wall || wasSetBack ? [now, 0] : [wall, counter + 1];
-  return { stamp, clock: { last: stamp } };
 }
 
 /** Whether a time is so far after `now` that a member with a slightly late clock may refuse it. */
@@ -50,10 +125,4 @@ export function isClockSet(now: number): boolean {
 /** Whether this node accepts another node's stamp at wall time `now` (ms). */
 export function stampIsPlausible(stamp: Stamp, now: number): boolean {
   return stamp[0] <= now + stampAheadMsMax;
-}
-
-/** The clock after seeing `stamp`; unchanged when the stamp is implausible or older. */
-export function observeStamp(clock: ClockState, stamp: Stamp, now: number): ClockState {
-  if (!stampIsPlausible(stamp, now)) return clock;
-  return compareStamps(stamp, clock.last) > 0 ? { last: stamp } : clock;
 }

@@ -4,11 +4,11 @@
 //   traces          stay. They are what a move leaves in the trash during a hold, or for readers
 //                   who lose access. A later folder of that name must not show them.
 
+import { isFromWrongClock } from "../../cluster/consensus/clock.ts";
 import { assert } from "../../base/assert.ts";
 import { type FileEntry, pinDates } from "../file_entry.ts";
 import type { ExpiringVersion } from "../file_record.ts";
 import { mergeVersions } from "../file_versions.ts";
-import { isFromWrongClock } from "../history_time.ts";
 import { type Place, withLegacyFates } from "../../formats/v0_6/version_fates.ts";
 import { type FolderMove, type MayRead, movedName } from "../lineage.ts";
 import { noFile } from "../timeline.ts";

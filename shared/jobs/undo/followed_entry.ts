@@ -3,7 +3,6 @@
 // of past_state.ts need not know about them. Such an entry is for reading, and is never stored.
 
 import { type FileEntry, noEntry } from "../../files/file_entry.ts";
-import { clockSkewMsMax } from "../../files/history_time.ts";
 import type { FolderMove, Lineage, MayRead } from "../../files/lineage.ts";
 import { visibleVersions } from "../../files/past/moved_trash.ts";
 import { shortCid } from "../../files/renames.ts";
@@ -40,7 +39,7 @@ export function followedEntry(name: string, following: Following): FileEntry {
     const states = timelineOf(entry);
     const then = belongs(at) ? states[placeAt(states, at)] : undefined;
     const later = states.filter(({ from }) => from > at && belongs(from));
-    const rename = (state: NameState) => withCurrentNames(state, { ...following, name: former });
+    const rename = (state: NameState) => withCurrentNames(state, following);
     return { former, entry, then: then && rename(then), later: later.map(rename) };
   });
   // After a merge, the file that was there before comes first.
@@ -88,22 +87,12 @@ function versionsLeftBehind(
  */
 function withCurrentNames(
   state: NameState,
-  { name, followed, recordOf }: Following & { readonly name: string },
+  { followed }: Following,
 ): NameState {
   const { from, other } = state;
   const keptAt = state.keptAt && followed.currentName(state.keptAt, from);
   if (other === undefined) return { ...state, keptAt };
-  // Suppose that `x` was moved to `a/x`, and `a/` was renamed just afterwards. With clock skew, the
-  // record of `x` can show these events in the wrong order. If they are within the maximum skew,
-  // take the move's time from the record of `a/x`, which always has the correct order.
-  const isAmbiguous = !hasFile(state) &&
-    followed.departureTimes(other).some((time) => time < from && from - time < clockSkewMsMax);
-  const arrival = isAmbiguous
-    ? timelineOf(recordOf(other)).find((one) =>
-      hasFile(one) && one.other === name && one.from <= from && from - one.from < clockSkewMsMax
-    )
-    : undefined;
-  return { ...state, keptAt, other: followed.currentName(other, arrival?.from ?? from) };
+  return { ...state, keptAt, other: followed.currentName(other, from) };
 }
 
 /** Removes the entries of a file's history that record only a rename of the file's folder. */

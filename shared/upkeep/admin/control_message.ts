@@ -94,6 +94,8 @@ const request = v.variant("kind", [
   /** News about a job of the asker. */
   v.strictObject({ kind: v.literal("told"), job: jobShape }),
   v.strictObject({ kind: v.literal("time") }),
+  /** The time of the newest stamp that the asked node knows. Nodes of 0.7.0 reject it. */
+  v.strictObject({ kind: v.literal("stamp") }),
   /** What the asked node does now. */
   v.strictObject({ kind: v.literal("look") }),
   /** How the asked node was started. */

@@ -3,7 +3,7 @@
 import type { LocalPool } from "../local_pool.ts";
 
 /** How far the fastest clock is ahead of the clients'. The pool allows 30 seconds. */
-export const skewMsMax = 25_000;
+const skewMsMax = 25_000;
 
 /**
  * Draws the conditions from the world's seed. With `delayMs`, the first node is that far away and

@@ -56,8 +56,8 @@ export function addPoint(model: Model, who: Credential): void {
 }
 
 /**
- * Whether the story pauses after this step for longer than the clock skew. Only such a pause gives
- * a timestamp that separates the step from the next one on every node's clock.
+ * Whether the story reads the pool's time after this step. That also lets the nodes catch up, which
+ * would hide races if it followed every step.
  */
 export function hasExactTime({ nodes }: Model, step: number): boolean {
   return nodes === 1 || step % 5 === 0;

@@ -22,7 +22,7 @@ export interface Venue extends Readonly<Record<"admin" | "bob" | "carl", Ask>> {
     pair: Pair,
     options: { dice: Dice; files: number; say(text: string): void },
   ): Promise<void>;
-  /** Waits out the clock skew. @returns a time after all earlier changes, and before later ones */
+  /** Returns a time after all earlier changes, and before later ones */
   pause(): Promise<number>;
 }
 

@@ -15,7 +15,6 @@ import {
 import { type Credential, may, type Model, type Pair, parentOf, token, topOf } from "./model.ts";
 import { deleteFile, entryOf, filesBelow, moveFile, putFile } from "./model_files.ts";
 import { isShared } from "./model_folders.ts";
-import { readersIn } from "./model_past.ts";
 import type { Dice } from "./dice.ts";
 import {
   type Actor,
@@ -43,8 +42,6 @@ const undoDeletion: Step = {
     const files = [...filesBelow(model)].filter(([name]) => isPicked(name));
     const rewritten = dice.chance("rewrite", 0.4) ? files[0]?.[0] : undefined;
     const content = newContent(model, dice);
-    const isExposed = model.buckets.get(topOf(pick))?.isPublic ||
-      readersIn(model).some(({ who }) => who.kind === "link");
     return {
       ...actor,
       says: `deletes ${pick}${
@@ -59,8 +56,6 @@ const undoDeletion: Step = {
         ),
       },
       async perform(visitor) {
-        // Undo may ask for confirmation if a link or public access is newer than the clock skew.
-        if (isExposed) await visitor.stage.pause();
         const page = await visitor.form("/ui/files/delete", { pick, folder: parentOf(pick) });
         const admin = new Visitor(visitor.stage, { ...visitor, who: token });
         if (rewritten) await admin.api("PUT", filePath(rewritten), { body: content });

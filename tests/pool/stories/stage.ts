@@ -2,16 +2,19 @@
 // that they have sent. Each story begins with a copy of the same data folders. That costs a
 // fraction of a new pool with new users, and lets every story use the same plain names.
 
+import { waitFor } from "../../../shared/peer/wait.ts";
 import { join } from "node:path";
 import { until } from "../../e2e/until.ts";
 import { testToken } from "../../http/token_fetch.ts";
 import { LocalPool } from "../local_pool.ts";
 import { readFolder, type SavedFolder, writeFolder } from "../../sim/world/saved_folder.ts";
 import { currentProcess, type World } from "../../sim/world/world.ts";
-import { applyConditions, skewMsMax } from "./conditions.ts";
+import { applyConditions } from "./conditions.ts";
 
 /** So small that 1 MiB of replaced files is a mass change. */
 export const capacityBytes = 100 * 2 ** 20;
+/** The nodes' hybrid clocks differ by less than the delay of a message. */
+const deliveryMsMax = 100;
 const capacity = `${capacityBytes / 2 ** 20}MiB`;
 const flags = [`--capacity=${capacity}`];
 
@@ -28,8 +31,6 @@ export class Stage {
   #values = new Map([["TOKEN", testToken]]);
   /** The time after each step. A story overwrites those of the story before it. */
   readonly #times = new Map<number, number>();
-  /** The largest difference between two nodes' clocks. Zero until reset() first skews them. */
-  #skewMs = 0;
   readonly #home = Deno.env.get("SKYRING_HOME");
   #saved = { script: this.script, values: this.#values, at: 0, folders: [] as SavedFolder[] };
 
@@ -73,12 +74,17 @@ export class Stage {
     this.script.push(`${variable}=$(${source})`);
   }
 
-  /** Waits out the clock skew. @returns a time after all earlier changes, and before later ones */
+  /** Returns a time after all earlier changes, and before later ones. */
   async pause(): Promise<number> {
-    if (this.#skewMs > 0) {
-      this.script.push(`sleep ${this.#skewMs / 1_000 + 1}`);
-      this.world.epochMs += this.#skewMs + 1_000;
+    if (this.pool.nodes.length > 1) {
+      // The client's clock may be behind the pool's, so read the time from a change.
       await this.settled();
+      const probe = await this.pool.running.at(-1)?.json("/api/kv/probe", {
+        method: "PUT",
+        body: "",
+      });
+      await waitFor(deliveryMsMax);
+      return probe.modifiedAt;
     }
     const at = Date.now();
     await until("the clock to move", () => Date.now() > at, { everyMs: 1 });
@@ -87,7 +93,7 @@ export class Stage {
 
   /**
    * Records the time at which `step` ended. Changes by later steps always have later timestamps.
-   * With `isExact`, first waits out the clock skew, so that no earlier change has a later one.
+   * With `isExact`, no earlier change has a later one either.
    */
   async markTime(step: number, { isExact }: { readonly isExact: boolean }): Promise<void> {
     this.#times.set(step, isExact ? await this.pause() : Date.now() - 1);
@@ -149,7 +155,6 @@ export class Stage {
     this.script = [...script, ...applyConditions(this.pool, { delayMs: this.delayMs })];
     this.#values = new Map(values);
     this.contents.clear();
-    this.#skewMs = folders.length > 1 ? skewMsMax : 0;
     await Promise.all(this.pool.nodes.map((node) => node.start()));
     await this.settled();
   }

@@ -50,7 +50,7 @@ export function routeUndoPages(app: App, ui: Ui): void {
     const view = {
       ...await undo.marks(prefix, req.raw.signal),
       prefix,
-      now: services.now(),
+      now: services.own.clock.now(),
       at: null,
     };
     return await part(req.raw, TimeControl({ view }));
@@ -101,7 +101,11 @@ function placeOf(fields: URLSearchParams): { readonly folder: string; readonly a
 
 async function pastView(services: Services, { url, signal }: Request): Promise<PastView> {
   const { caller } = services;
-  const [query, undo, now] = [new URL(url).searchParams, services.undoFor(caller), services.now()];
+  const [query, undo, now] = [
+    new URL(url).searchParams,
+    services.undoFor(caller),
+    services.own.clock.now(),
+  ];
   const [prefix, utc, name] = [folderOf(query.get("prefix")), query.get("utc"), query.get("name")];
   const at = readAt(utc === null ? query.get("at") ?? String(now) : `${utc}Z`);
   const past = undo.at(at);
@@ -125,7 +129,7 @@ async function undoView(services: Services, { url, signal }: Request): Promise<U
   const undo = services.undoFor(caller);
   const query = new URL(url).searchParams;
   const folder = query.get("folder") ?? "";
-  const at = readAt(query.get("at") ?? String(services.now()));
+  const at = readAt(query.get("at") ?? String(services.own.clock.now()));
   const plan = await planForForm(undo, { folder, at, by: query.get("by") || undefined }, signal);
   return { plan, mayRestore: may(caller, "write", plan.folder) };
 }

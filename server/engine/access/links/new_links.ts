@@ -81,9 +81,7 @@ export async function createLink(
   if (crowd) await ports.useFeature(crowdsFeature, maker.signal);
   if (!isPlain) await ports.useFeature(linksFeature, maker.signal);
   if (kind === "upload") await keepFolder(target.folder.slice(0, -1), maker.pool);
-  const showsSince = kind === "folder"
-    ? await ports.own.facts.exposureTime(target.folder, createdAt)
-    : createdAt;
+  const showsSince = kind === "folder" ? ports.own.clock.tick() : createdAt;
   const record: LinkRecord = {
     kind,
     ...target,

@@ -65,6 +65,8 @@ const shape = v.object({
      */
     namedAt: v.number(),
   })),
+  /** The hybrid time at which the command began. Absent up to 0.7.0. */
+  begunAt: v.optional(v.number()),
   /** When a node last worked on it, in ms since the epoch. */
   claimedAt: v.number(),
   /** Set if the pool tried to finish it and was refused. It does not try again. */
@@ -88,7 +90,8 @@ export async function beginCommand(
   const { own, now } = ports.accounts.options;
   const prepared = newAuditEntry(ports, deed);
   const intent = { key: [...key], cleanup: [...cleanup], ...bequest && { bequest } };
-  const pending = { ...intent, ...grant && { grant }, ...prepared, claimedAt: now() };
+  const times = { begunAt: own.clock.now(), claimedAt: now() };
+  const pending = { ...intent, ...grant && { grant }, ...prepared, ...times };
   await logRefusal(ports, own.change(pendingRecords, { id: idOf(key), edit: () => pending }));
   return pending;
 }

@@ -2,7 +2,11 @@
 // the clocks that answer, this node changes nothing. Other nodes would refuse its stamps, or place
 // them before older ones. A jump of the clock is noticed before the next change. When two nodes
 // differ, both refuse, since nobody can tell which one is wrong.
+//
+// It also keeps the hybrid clock in step with the pool, so that requests on different nodes are
+// dated in order before any news of them has arrived.
 
+import type { ClockReading, HybridClock } from "../../../../shared/cluster/consensus/clock.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import type { NodeId } from "../../../../shared/base/ids.ts";
@@ -15,6 +19,9 @@ export interface ClockWatchOptions {
   readonly peers: () => readonly NodeId[];
   /** A member's time in ms since the epoch; undefined when it did not answer. */
   readonly ask: (peer: NodeId, signal: AbortSignal) => Promise<number | undefined>;
+  /** The time of the newest stamp that a member knows; undefined when it did not answer. */
+  readonly askLastStamp: (peer: NodeId) => Promise<number | undefined>;
+  readonly clock: Pick<HybridClock, "follow" | "observe">;
   readonly workers: Pick<Workers, "start">;
   /** Milliseconds since the epoch, and milliseconds that never go back. */
   readonly now: () => number;
@@ -28,6 +35,8 @@ const everyMs = 5_000;
  */
 const agreedRestMs = 60_000;
 const askedMax = 7;
+/** After a jump or a suspension of this length, the other nodes' clocks are read again. */
+const jumpMsMin = 1_000;
 /** Half of the difference that others refuse, so this node notices first. */
 const offMsMin = stampAheadMsMax / 2;
 
@@ -39,6 +48,7 @@ export class ClockWatch {
   #base: number | undefined;
   /** How far this clock is ahead of the others, if that is too far. */
   #aheadMs: number | undefined;
+  readonly #catchUps = new Set<Promise<unknown>>();
 
   constructor(options: ClockWatchOptions) {
     this.#options = options;
@@ -49,9 +59,22 @@ export class ClockWatch {
     this.#wake = this.#options.workers.start({ name: "clock watch", everyMs, step }).wake;
   }
 
-  /** Compares soon, since a member came. @throws never */
+  /** Compares soon, since a member came or went. @throws never */
   wake(): void {
     this.#wake();
+  }
+
+  /** Fetches a member's newest stamp, since it may have made changes while it was unreachable. */
+  catchUpWith(peer: NodeId): void {
+    const { askLastStamp, clock } = this.#options;
+    const request = askLastStamp(peer).then((ms = 0) => clock.observe([ms, 0]))
+      .finally(() => this.#catchUps.delete(request));
+    this.#catchUps.add(request);
+  }
+
+  /** Waits for the requests of catchUpWith(); undefined if none is in progress. */
+  caughtUp(): Promise<unknown> | undefined {
+    return this.#catchUps.size === 0 ? undefined : Promise.all(this.#catchUps);
   }
 
   /** What is wrong with the clock, in plain words; undefined when it seems right. */
@@ -68,8 +91,8 @@ export class ClockWatch {
       return "this node's clock is still being compared with the other nodes' clocks";
     }
     const jump = this.#drift() - this.#base;
+    if (Math.abs(jump) >= jumpMsMin) this.#wake();
     if (Math.abs(jump) < offMsMin) return undefined;
-    this.#wake();
     return `clock off: it jumped by ${formatDuration(Math.abs(jump))} and is being checked ` +
       "against the other nodes";
   }
@@ -101,13 +124,16 @@ export class ClockWatch {
   async #step(signal: AbortSignal): Promise<StepReport> {
     const { peers, ask, now, monotonic } = this.#options;
     const asked = peers().slice(0, askedMax);
+    const readings: ClockReading[] = [];
     const ahead = (await Promise.all(asked.map(async (peer) => {
       const from = monotonic();
       const at = await ask(peer, signal);
       // Nobody knows at which moment of a long wait the member read its clock.
       if (at === undefined || monotonic() - from > offMsMin) return undefined;
+      readings.push({ ms: at, at: monotonic() });
       return now() - at - (monotonic() - from) / 2;
     }))).filter((one) => one !== undefined).sort((one, other) => one - other);
+    this.#options.clock.follow(fastestOf(readings, { ms: now(), at: monotonic() }));
     if (ahead.length === 0) {
       if (asked.length === 0) this.#base = this.#drift();
       return { more: false, progress: "no other node is responding" };
@@ -121,4 +147,13 @@ export class ClockWatch {
     const isAgreed = off.length === 0 && ahead.length === asked.length;
     return { more: false, progress, restMs: isAgreed ? agreedRestMs : everyMs };
   }
+}
+
+/** The fastest clock that agrees with the majority; undefined if that is this node's own. */
+function fastestOf(peers: readonly ClockReading[], own: ClockReading): ClockReading | undefined {
+  const lead = (one: ClockReading, other: ClockReading) => one.ms - one.at - (other.ms - other.at);
+  const sorted = [...peers, own].sort(lead);
+  const median = sorted[Math.floor(peers.length / 2)] ?? own;
+  const fastest = sorted.findLast((one) => lead(one, median) <= offMsMin);
+  return fastest === own ? undefined : fastest;
 }

@@ -27,7 +27,12 @@ import { isOf } from "../../../../shared/cluster/consensus/chain.ts";
 import { stampIsPlausible } from "../../../../shared/cluster/consensus/clock.ts";
 import { membersToCome } from "../../../../shared/cluster/consensus/offer.ts";
 import { recordKeyOf, registerKey } from "../../../../shared/cluster/consensus/register_key.ts";
-import type { Ballot, RecordKey, Value } from "../../../../shared/cluster/consensus/value.ts";
+import type {
+  Ballot,
+  RecordKey,
+  Stamp,
+  Value,
+} from "../../../../shared/cluster/consensus/value.ts";
 import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
 import { toBeat } from "../../../platform/work/clock.ts";
 import type { Database } from "../../../platform/disk/database.ts";
@@ -91,6 +96,8 @@ export interface ConsensusDriverOptions {
   readonly onFailed: (error: unknown) => void;
   /** A peer sent bytes that are no message. */
   readonly onBadMessage?: (from: NodeId, reason: string) => void;
+  /** Another member proposed a change with this stamp. */
+  readonly onStamp?: (stamp: Stamp) => void;
   /** This node accepted another member's change. */
   readonly onVote?: (key: string, vote: { proposer: NodeId; version: Ballot }) => void;
 }
@@ -371,6 +378,7 @@ export class ConsensusDriver {
       this.#options.onBadMessage?.(from, `clock off: its timestamp ${made.stamp[0]} is far ahead`);
       return;
     }
+    if (made !== undefined) this.#options.onStamp?.(made.stamp);
     const { body } = message;
     const needsRow = "key" in body && !replies.has(body.kind);
     const readsDisk = needsRow || body.kind === "slot-read";

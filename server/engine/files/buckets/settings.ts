@@ -5,7 +5,6 @@ import {
   type BucketSettings,
 } from "../../../../shared/files/buckets/bucket_settings.ts";
 import { addsGrant, checkOpening } from "../../../../shared/files/buckets/public_access.ts";
-import { timeAfter } from "../../../../shared/files/history_time.ts";
 import type { OwnRecords } from "../own/own_records.ts";
 
 /**
@@ -31,7 +30,7 @@ export async function changeSettings(
 ): Promise<void> {
   const first = { createdAt: now() };
   const lastAt = (await own.files.peek(bucketRecords.folder + bucket))?.modifiedAt;
-  const store = (exposedAt?: number): Promise<void> =>
+  const store = ({ isFresh }: { readonly isFresh: boolean }): Promise<void> =>
     own.change(bucketRecords, {
       id: bucket,
       edit(settings = first) {
@@ -42,21 +41,21 @@ export async function changeSettings(
         if (!addsGrant(next, { bucket, settings })) {
           return { ...next, accessChangedAt: settings.accessChangedAt ?? lastAt };
         }
-        if (exposedAt === undefined) throw new NeedsExposureTime();
-        return { ...next, accessChangedAt: timeAfter([next.accessChangedAt ?? 0], exposedAt) };
+        if (!isFresh) throw new NeedsRefresh();
+        return { ...next, accessChangedAt: own.clock.tick() };
       },
     });
   try {
-    await store();
+    await store({ isFresh: false });
   } catch (error) {
-    if (!(error instanceof NeedsExposureTime)) throw error;
+    if (!(error instanceof NeedsRefresh)) throw error;
     await own.refresh();
-    await store(await own.facts.exposureTime(`${bucket}/`, now()));
+    await store({ isFresh: true });
   }
 }
 
 /**
  * Aborts a settings edit that turns out to extend public access. Such a change must be dated after
- * the bucket's deletions, and an edit cannot look them up, because it runs inside consensus.
+ * the bucket's deletions, and an edit cannot fetch them, because it runs inside consensus.
  */
-class NeedsExposureTime extends Error {}
+class NeedsRefresh extends Error {}

@@ -5,18 +5,15 @@
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { decodeEntry } from "../../../../shared/files/file_entry.ts";
 import { isImplied, moveHeader } from "../../../../shared/files/file_labels.ts";
-import { clockSkewMsMax, timeAfter } from "../../../../shared/files/history_time.ts";
 import { isLocked } from "../../../../shared/files/object_lock.ts";
-import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
 import { systemClock } from "../../../platform/work/clock.ts";
 import type { FileInfo, Pool } from "../pool.ts";
 import { filePages, openIfThere, requireWhole } from "../pool_reads.ts";
 import { versionPages } from "../version_lists.ts";
 import type { Catalog } from "../../names/catalog.ts";
-import { scanCatalog } from "../../names/catalog_scan.ts";
-import { type ChangedScanPorts, scanChanged } from "../../names/changed_scan.ts";
+import { scanCatalog, type ScanPorts } from "../../names/catalog_scan.ts";
 
-export type FactsCatalog = ChangedScanPorts["catalog"] & Pick<Catalog, "settled">;
+export type FactsCatalog = ScanPorts["catalog"] & Pick<Catalog, "settled" | "clock">;
 
 /** What a folder contains, as the target of a rename. */
 export interface FolderUsage {
@@ -122,29 +119,6 @@ export class FolderFacts {
       }
     }
     return false;
-  }
-
-  /**
-   * Returns the logical start time for a new link or public access to a folder: `now`, or just
-   * after the folder's latest deletion or overwrite if that is later. This reads the local
-   * catalog, so fetch the other nodes' changes first.
-   */
-  async exposureTime(folder: string, now: number): Promise<number> {
-    // Changes that were just fetched from other nodes may not be committed to the catalog yet.
-    await this.#catalog.settled();
-    let time = now;
-    // Clock skew is bounded, so only recently written records can contain a future time.
-    const recent = { prefix: folder, since: now - clockSkewMsMax };
-    for await (const page of scanChanged({ catalog: this.#catalog, clock: systemClock }, recent)) {
-      for (const { value } of page) {
-        const entry = decodeEntry(value);
-        // The oldest state of a timeline is the file's creation, which replaced nothing.
-        const changes = timelineOf(entry).slice(0, -1).map(({ from }) => from);
-        const replacements = entry.expiring.map(({ replacedAt }) => replacedAt);
-        time = Math.max(time, timeAfter([...changes, ...replacements], now));
-      }
-    }
-    return time;
   }
 
   /**

@@ -5,6 +5,7 @@
 // Nodes that came before this store serve every header. So the first secret record switches the
 // feature `secrets` on, which keeps such nodes out of the pool.
 
+import type { HybridClock } from "../../../../shared/cluster/consensus/clock.ts";
 import * as v from "valibot";
 import { nothing, utf8Of } from "../../../../shared/base/bytes.ts";
 import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
@@ -83,6 +84,11 @@ export class OwnRecords {
     this.facts = new FolderFacts(pool, ports.catalog);
     this.#ports = ports;
     this.#pool = pool;
+  }
+
+  /** The clock for times that are compared with file history. */
+  get clock(): HybridClock {
+    return this.#ports.catalog.clock;
   }
 
   /** Returns a record store that shares this one's caches, but uses a decorated Pool. */

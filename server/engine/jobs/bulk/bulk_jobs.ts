@@ -33,8 +33,6 @@ export interface BulkPorts extends Omit<RunPorts, "records"> {
 export interface BulkRequest extends Pick<JobRecord, "what" | "key" | "undo"> {
   readonly params: BulkParams;
   readonly caller: Caller;
-  /** The job preserves changes after this logical timestamp, which may be ahead of the clock. */
-  readonly begunAt?: number;
   /** Cancels the job if it aborts before run() has returned the job's ID. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -242,7 +240,7 @@ export class BulkJobs {
 
   async #record(
     kind: string,
-    { what, key, undo, caller, begunAt = 0, ...request }: BulkRequest,
+    { what, key, undo, caller, ...request }: BulkRequest,
   ): Promise<{ readonly run: BulkRun; readonly record: JobRecord }> {
     const { records, node, now } = this.#ports;
     const run = new BulkRun(jobIdFor(caller), this.#ports);
@@ -254,7 +252,7 @@ export class BulkJobs {
       key,
       undo,
       node,
-      startedAt: Math.max(now(), begunAt),
+      startedAt: now(),
       user,
       keyId,
       params: run.params,

@@ -12,6 +12,7 @@ import {
   changeEach,
   currentOf,
   guarded,
+  isAfter,
   isCounted,
   isFolder,
   isLater,
@@ -83,7 +84,8 @@ async function remove(
   const { name } = file;
   let isKept = false;
   const allows = (current: KnownFile | undefined, entry?: FileEntry): boolean => {
-    const isUnseen = !isFolder(name) && (current?.modifiedAt ?? 0) > seenUntil;
+    const isUnseen = !isFolder(name) &&
+      isAfter(current?.modifiedAt ?? 0, { cutoff: seenUntil, now: work.names.now() });
     isKept = !isImplied(current) && (isUnseen || isLater(work, entry));
     return !isKept;
   };

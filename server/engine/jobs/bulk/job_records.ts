@@ -66,13 +66,6 @@ export function followJobs(catalog: FollowedCatalog): () => PoolJob[] {
     sortedById(index.all()).flatMap(({ id, value }) => value.ended ? [] : [{ ...value, id }]);
 }
 
-/** Returns the start times of the unfinished jobs in this node's catalog. */
-export function jobStartTimes(own: OwnRecords): number[] {
-  return [...own.localIndex(records).all()].flatMap(({ value }) =>
-    value.ended ? [] : value.startedAt
-  );
-}
-
 /** The name under which the record of a job is stored. */
 export function jobRecordName(id: string): string {
   return records.folder + id;

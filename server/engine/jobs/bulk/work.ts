@@ -1,15 +1,16 @@
 // What the passes of an operation share: the caller's pool, the tally, and the rule that a job
 // never overrides what somebody did after it started.
 
+import { isFromWrongClock } from "../../../../shared/cluster/consensus/clock.ts";
+import type { Catalog } from "../../names/catalog.ts";
 import { isRefusal, type SkyringError } from "../../../../shared/base/errors.ts";
 import { kindOf } from "../../../../shared/files/file_attributes.ts";
 import { decodeEntry, type FileEntry } from "../../../../shared/files/file_entry.ts";
 import { fileKey } from "../../../../shared/files/file_record.ts";
-import { clockSkewMsMax, timeAfter } from "../../../../shared/files/history_time.ts";
-import { changedAtOf, isChangedAfter } from "../../../../shared/files/later_changes.ts";
+import { isChangedAfter } from "../../../../shared/files/later_changes.ts";
 import { addFailure, type Failure, type Tally } from "../../../../shared/files/tally.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
-import { type ChangedScanPorts, scanChanged } from "../../names/changed_scan.ts";
+import type { ChangedScanPorts } from "../../names/changed_scan.ts";
 import { conditionHolds } from "../../files/file_info.ts";
 import type { RenameRules } from "../../files/past_files.ts";
 import type { FileInfo, KnownFile, Pool, WriteCondition } from "../../files/pool.ts";
@@ -24,6 +25,7 @@ export interface Pair {
 
 /** The names of this node, regardless of permissions. They must not reach the caller. */
 export interface NamePorts extends ChangedScanPorts {
+  readonly catalog: ChangedScanPorts["catalog"] & Pick<Catalog, "clock">;
   readonly renames: Pick<RenameRules, "lineage" | "pending">;
   /** In ms since the epoch. */
   readonly now: () => number;
@@ -121,30 +123,22 @@ export function isLater({ tally, names }: Work, entry: FileEntry | undefined): b
   return entry !== undefined && isChangedAfter(entry, { at: tally.begunAt, now: names.now() });
 }
 
-/**
- * Counts the files under some names, and finds the time at which an operation on them begins. That
- * is after their last change, even if the clock of the node that made it is ahead.
- */
+/** Whether `time` is after a job's cutoff. A date from a wrong clock counts as earlier. */
+export function isAfter(time: number, { cutoff, now }: Record<"cutoff" | "now", number>): boolean {
+  return time > cutoff && !isFromWrongClock(time, now);
+}
+
+/** Counts the files under some names, and reports whether any name has earlier versions. */
 export async function survey(
   ports: NamePorts,
   names: readonly string[],
   counts: (name: string) => boolean,
-): Promise<
-  {
-    readonly total: number;
-    readonly begunAt: number;
-    readonly lastStamp: number;
-    readonly hasVersions: boolean;
-  }
-> {
-  const startedAt = ports.now();
-  const found = { total: 0, begunAt: startedAt, lastStamp: startedAt, hasVersions: false };
+): Promise<{ readonly total: number; readonly hasVersions: boolean }> {
+  const found = { total: 0, hasVersions: false };
   const note = (name: string, entry: FileEntry): void => {
     const { current } = entry;
     if (current && isCounted({ name, mode: current.mode }) && counts(name)) found.total++;
-    found.begunAt = Math.max(found.begunAt, changedAtOf(entry, startedAt));
     found.hasVersions ||= entry.expiring.length > 0;
-    found.lastStamp = Math.max(found.lastStamp, entry.changedAt);
   };
   for (const prefix of names) {
     if (!isFolder(prefix)) note(prefix, entryOf(ports, prefix));
@@ -155,37 +149,6 @@ export async function survey(
     }
   }
   return found;
-}
-
-/**
- * Returns the same times as survey(), without reading every record. Clock skew is bounded, so only
- * recently written records can be dated in the future.
- */
-export async function surveyRecent(
-  ports: NamePorts,
-  prefix: string,
-): Promise<{ readonly begunAt: number; readonly lastStamp: number }> {
-  const now = ports.now();
-  let [begunAt, lastStamp] = [now, now];
-  for await (const page of scanChanged(ports, { prefix, since: now - 3 * clockSkewMsMax })) {
-    for (const { value } of page) {
-      begunAt = Math.max(begunAt, changedAtOf(decodeEntry(value), now));
-      lastStamp = Math.max(lastStamp, value.stamp[0]);
-    }
-  }
-  return { begunAt, lastStamp };
-}
-
-/** A timestamp no earlier than `begunAt`, and after every rename that affects the folders. */
-export async function timeAfterRenames(
-  ports: NamePorts,
-  { folders, begunAt }: { readonly folders: readonly string[]; readonly begunAt: number },
-): Promise<number> {
-  const lineage = await ports.renames.lineage();
-  const moveTimes = folders.flatMap((folder) => lineage.touching(folder)).map(({ movedAt }) =>
-    movedAt
-  );
-  return Math.max(begunAt, timeAfter(moveTimes, ports.now()));
 }
 
 /** A write condition that also respects the WebDAV locks of other clients. */

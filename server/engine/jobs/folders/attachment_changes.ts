@@ -1,7 +1,6 @@
 // Copies, moves and ends attachments in the records that hold them. Each change can be repeated, so
 // an order that broke off does the same again. Nothing here checks the caller's rights.
 
-import { timeAfter } from "../../../../shared/files/history_time.ts";
 import { bucketRecords } from "../../../../shared/files/buckets/bucket_settings.ts";
 import {
   type Attachment,
@@ -227,22 +226,16 @@ async function revokeLinks(ports: FolderPorts, links: readonly Attachment[]): Pr
  * showed. Such a link gets a new start time, so that restoring them needs confirmation.
  */
 async function moveLinks(
-  { own, now }: FolderPorts,
+  { own }: FolderPorts,
   links: readonly Attachment[],
   { isReusedName, ...pair }: Pair & { readonly isReusedName: boolean },
 ): Promise<void> {
   const move = (name: string): string => renamed(name, pair);
-  let exposedAt: Promise<number> | undefined;
   await forEachConcurrent(links, linksAtOnce, async ({ id, folder, showsSince }) => {
     const isExposing = showsSince !== undefined &&
       (await own.facts.lastDeletedAt(move(folder)) !== undefined ||
         isReusedName && await own.facts.hasCoveredTrash(move(folder)));
-    const moved = isExposing && {
-      movedAt: timeAfter(
-        [showsSince],
-        await (exposedAt ??= own.facts.exposureTime(pair.to, now())),
-      ),
-    };
+    const moved = isExposing && { movedAt: own.clock.tick() };
     await own.changeIfThere(linkRecords, {
       id,
       edit: (link) => ({

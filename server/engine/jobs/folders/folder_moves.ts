@@ -16,7 +16,6 @@
 
 import { isRefusal, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { counted, whole } from "../../../../shared/base/words.ts";
-import { timeAfter } from "../../../../shared/files/history_time.ts";
 import { isChangedAfter, type MoveTimes } from "../../../../shared/files/later_changes.ts";
 import {
   addFailure,
@@ -196,7 +195,7 @@ async function checkFolder(
     replaces: plan.onTaken === "remove",
   });
   const resumesFrom = hasBegun ? rename?.resumesFrom ?? Math.min(markedAt, names.now()) : undefined;
-  const startedAt = timeAfter((await names.renames.lineage()).lastMoveTimes(pair.to), names.now());
+  const startedAt = names.catalog.clock.tick();
   const id = (hasBegun && ids[0]) || crypto.randomUUID();
   return { ...pair, ids, id, startedAt, resumesFrom, rename };
 }

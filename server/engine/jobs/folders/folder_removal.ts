@@ -88,11 +88,8 @@ export const deleteKind: OperationKind<DeleteRequest, DeletePlan> = {
     }
     await ports.pool.find([]); // This brings the catalog up to date.
     const names = request.keepsNames ? [] : given;
-    const { lastStamp, total, begunAt } = await survey(
-      known,
-      names,
-      (name) => may(ports.caller, "list", name),
-    );
+    const begunAt = known.catalog.clock.cutoff();
+    const { total } = await survey(known, names, (name) => may(ports.caller, "list", name));
     const what = `${request.keepsNames ? "detach" : "delete"} ${shownNames(given)}`;
     return {
       total,
@@ -100,7 +97,7 @@ export const deleteKind: OperationKind<DeleteRequest, DeletePlan> = {
       what,
       names,
       // The timeline does not show an upload of the same content, but the record's stamp does.
-      seenUntil: seenUntil ?? lastStamp,
+      seenUntil: seenUntil ?? begunAt,
       folders,
     };
   },

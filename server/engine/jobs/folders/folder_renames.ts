@@ -23,7 +23,7 @@ import {
   targetContents,
 } from "../../../../shared/jobs/folders/rename_plan.ts";
 import { knownSettings } from "../../files/buckets/settings.ts";
-import { type Pair, survey, timeAfterRenames } from "../bulk/work.ts";
+import { type Pair, survey } from "../bulk/work.ts";
 import { newAuditEntry, type PreparedEntry, storeAuditEntry } from "../../access/people/audit.ts";
 import { assertMay, authorOf } from "../../access/people/guarded_pool.ts";
 import {
@@ -166,7 +166,8 @@ export class FolderRename {
   /** Records that all files have their new names, so that the new folder counts from now on. */
   async commit(): Promise<void> {
     const record = { ...await this.#updateCopies(), copied: undefined };
-    await noteRename(this.#work.ports.own, { ...record, movedAt: await this.#nextTimestamp() });
+    const { own } = this.#work.ports;
+    await noteRename(own, { ...record, movedAt: own.clock.cutoff() });
   }
 
   /** Whether this or any other request has committed the rename. */
@@ -193,8 +194,8 @@ export class FolderRename {
       kind === "setting" && id === "versioning"
     );
     if (!this.#hadVersioning) return null;
-    const { wholePool: pool, ports: { now }, pageSize } = this.#work;
-    return await dropMovedVersions({ pool, now }, { ...this.#pair, after, pageSize });
+    const { wholePool: pool, ports: { own: { clock } }, pageSize } = this.#work;
+    return await dropMovedVersions({ pool, clock }, { ...this.#pair, after, pageSize });
   }
 
   /** Removes the settings and policies of the old name, once its files are gone. */
@@ -207,19 +208,14 @@ export class FolderRename {
   async recordEnd(): Promise<void> {
     const { ports: { own }, names } = this.#work;
     const begun = await this.#record();
-    const { begunAt: lastChangeAt, hasVersions } = await survey(names, [begun.from], () => false);
-    const record = { ...begun, movedAt: Math.max(lastChangeAt, await this.#nextTimestamp()) };
+    const { hasVersions } = await survey(names, [begun.from], () => false);
+    const record = { ...begun, movedAt: own.clock.cutoff() };
     // Another pending rename could still move deleted files into this folder's trash. If there is
     // such a rename, assume that the trash must be moved, even if it is empty now.
     const hasTrash = (await names.renames.pending()).length !== 1 ||
       hasVersions;
     const trash = hasTrash ? {} : { trashMovedUntil: record.movedAt };
     await noteRename(own, { ...record, ...trash }, { isFinal: true });
-  }
-
-  #nextTimestamp(): Promise<number> {
-    const { names, tally: { begunAt } } = this.#work;
-    return timeAfterRenames(names, { folders: [this.#pair.from, this.#pair.to], begunAt });
   }
 
   async #settings(): Promise<Attachment[]> {

@@ -1,6 +1,7 @@
 // The kept versions below the old name of a renamed folder. A version never changes its name: a
 // rename stores the present one under the new name, and puts a delete marker on the old one.
 
+import type { HybridClock } from "../../../../shared/cluster/consensus/clock.ts";
 import { undefinedIf } from "../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import { isLocked } from "../../../../shared/files/object_lock.ts";
@@ -18,7 +19,7 @@ const removedAtOnce = 16;
  * already lost access to the old folder. @returns the next `after`
  */
 export async function dropMovedVersions(
-  { pool, now }: { readonly pool: Pool; readonly now: () => number },
+  { pool, clock }: { readonly pool: Pool; readonly clock: HybridClock },
   { after, pageSize, ...pair }: Pair & {
     readonly after: string | undefined;
     readonly pageSize: number;
@@ -33,7 +34,7 @@ export async function dropMovedVersions(
     const moved = await pool.peek(to);
     const hasMoved = name.endsWith("/") ||
       contents.length <= 1 && contents.every(({ cid }) => cid === moved?.cid);
-    if (!hasMoved || contents.some((file) => isLocked(file, now()))) return;
+    if (!hasMoved || contents.some((file) => isLocked(file, clock.wall()))) return;
     // The marker goes last, or the file would be there again.
     for (const { versionId } of versions.toReversed()) {
       await undefinedIf("not_found", pool.kept.remove(name, { versionId }));
@@ -44,7 +45,7 @@ export async function dropMovedVersions(
     const left = (await earlierCids(pool, name)).filter((cid) => cid !== moved?.cid);
     const brought = left.length === 0 ? [] : await earlierCids(pool, to);
     const keeps = left.filter((cid) => !brought.includes(cid));
-    await undefinedIf("not_found", pool.giveUp(name, now(), keeps));
+    await undefinedIf("not_found", pool.giveUp(name, clock.now(), keeps));
   };
   const names: VersionInfo[][] = [];
   const cursor = after === undefined ? undefined : { name: after };

@@ -197,7 +197,6 @@ export class Operations {
       caller,
       params,
       undo,
-      begunAt: plan.begunAt,
     };
   }
 

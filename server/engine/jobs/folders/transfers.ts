@@ -41,15 +41,15 @@ export async function planTransfer(
   await checkTransfer(pool, { pairs, isMove: kind === "move", onTaken });
   await pool.find([]); // This brings the catalog up to date.
   const sources = pairs.map(({ from }) => from);
-  const { total, begunAt } = await survey(names, sources, (name) => may(caller, "list", name));
-  const targets = await survey(names, pairs.map(({ to }) => to), () => false);
+  const begunAt = names.catalog.clock.cutoff();
+  const { total } = await survey(names, sources, (name) => may(caller, "list", name));
   const target = pairs.length === 1
     ? pairs[0]?.to
     : parentOf(pairs[0]?.to ?? "") || "the top level";
   return {
     what: `${kind} ${shownNames(sources)} to ${shownNames([target ?? ""])}`,
     total,
-    begunAt: Math.max(begunAt, targets.begunAt),
+    begunAt,
     files: pairs.filter(({ from }) => !isFolder(from)),
     folders: pairs.filter(({ from }) => isFolder(from)),
     onTaken,
@@ -90,7 +90,7 @@ export function clearPasses(work: Work, { clears }: TransferPlan): Pass[] {
     tally.isStopped = tally.failed > 0;
     tally.files = 0;
     // The job's own deletions must not count as later changes.
-    tally.begunAt = Math.max(tally.begunAt, (await survey(names, [clears], () => false)).begunAt);
+    tally.begunAt = names.catalog.clock.cutoff();
   };
   return [...deletePasses(work, { names: [clears] }), step(finish, { commits: true })];
 }

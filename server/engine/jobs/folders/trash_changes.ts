@@ -10,7 +10,7 @@ import {
 } from "../bulk/trash_pages.ts";
 import type { Pass } from "../bulk/runner.ts";
 import { purgeFiles } from "../bulk/purges.ts";
-import { entryOf, isLater, listPage, surveyRecent } from "../bulk/work.ts";
+import { entryOf, isAfter, isLater, listPage } from "../bulk/work.ts";
 import type { FolderPorts } from "./attachments.ts";
 import {
   type FolderWork,
@@ -43,7 +43,7 @@ const skippedText =
   "Some files stay in the trash: their names are in use, or they need a confirmation";
 
 interface TrashPlan extends Plan, TrashRequest {
-  /** The newest record stamp below the prefix at the start. Absent in plans of 0.6.0. */
+  /** Only in plans of 0.7.0, whose stamps could be ahead of `begunAt`. */
   readonly lastStamp?: number;
 }
 
@@ -75,7 +75,7 @@ function trashKind(verb: string): TrashKind {
           ? `${kind} ${shownNames(picks)} from the trash`
           : `${kind} the trash${prefix && ` of ${shownNames([prefix])}`}`,
         total,
-        ...await surveyRecent(names, prefix),
+        begunAt: names.catalog.clock.cutoff(),
       };
     },
     passes: (
@@ -104,7 +104,7 @@ function trashPass(work: FolderWork, plan: TrashPlan): Pass {
           const entry = entryOf(work.names, name);
           // A folder rename can bring in old deleted files while this job runs. The job must
           // skip them, and only their records' write time shows that they are new.
-          return isLater(work, entry) || entry.changedAt > (plan.lastStamp ?? plan.begunAt);
+          return isLater(work, entry) || isAfterStart(entry.changedAt, { ports: work.ports, plan });
         },
       });
       if (withheld.addTo(taken).taken.length > 0) work.tally.shortfall = skippedText;
@@ -119,32 +119,39 @@ async function listSelected(
   request: TrashRequest & Partial<TrashPlan>,
 ): Promise<SkippedFiles> {
   const [withheld, isSelected] = [new WithheldFiles(ports, request), trashFilter(request)];
-  const until = Math.max(request.begunAt ?? Infinity, request.lastStamp ?? 0);
   const others: string[] = [];
   for await (const { items } of trashPages(ports.pool, request.prefix)) {
     for (const file of items.filter(isSelected)) {
-      if (file.deletedAt <= until && !await withheld.check(file)) others.push(file.name);
+      if (isAfterStart(file.deletedAt, { ports, plan: request })) continue;
+      if (!await withheld.check(file)) others.push(file.name);
     }
   }
   return withheld.addTo(others);
 }
 
 /** Purges the versions of current files that were replaced before the job began. */
-function purgeVersions(
-  work: FolderWork,
-  { prefix: folder, begunAt, lastStamp = 0 }: TrashPlan,
-): Pass {
-  const until = Math.max(begunAt, lastStamp);
+function purgeVersions(work: FolderWork, plan: TrashPlan): Pass {
+  const folder = plan.prefix;
   return {
     async page(after) {
       const { files, next } = await listPage(work, { folder, after });
       const due = files.flatMap(({ name }) => {
         const { expiring } = entryOf(work.names, name);
         const size = expiring.reduce((sum, version) => sum + version.size, 0);
-        return expiring.length === 0 ? [] : [{ name, size, until }];
+        const times = expiring.map(({ replacedAt }) => replacedAt)
+          .filter((time) => !isAfterStart(time, { ports: work.ports, plan }));
+        return times.length === 0 ? [] : [{ name, size, until: Math.max(...times) }];
       });
       await purgeFiles(work, { purger: work.ports, prefix: folder, files: due, obeysHolds: true });
       return next;
     },
   };
+}
+
+function isAfterStart(
+  time: number,
+  { ports, plan }: { readonly ports: FolderPorts; readonly plan: Partial<TrashPlan> },
+): boolean {
+  const cutoff = Math.max(plan.begunAt ?? Infinity, plan.lastStamp ?? 0);
+  return isAfter(time, { cutoff, now: ports.own.clock.now() });
 }

@@ -3,8 +3,8 @@
 // searched period. So in a busy folder, only the last few days are searched unless the caller asks
 // for more. Every page of the history shows the marks, so bursts that have ended are cached.
 
+import { stampAheadMsMax } from "../../../../shared/base/limits.ts";
 import { RecentMap } from "../../../../shared/base/recent_map.ts";
-import { clockSkewMsMax } from "../../../../shared/files/history_time.ts";
 import type { Caller } from "../../../../shared/access/people/rights.ts";
 import {
   changesOf,
@@ -144,7 +144,7 @@ export class ChangeMarks {
 
 /** Selects the bursts of changes that are too old to grow any further, allowing for clock skew. */
 function finishedRuns({ marks: runs, markedFrom }: MarkedPeriod, now: number): FinishedRuns {
-  let until = now - 2 * clockSkewMsMax;
+  let until = now - 2 * stampAheadMsMax;
   for (const { since, lastAt } of runs.toSorted((one, other) => other.lastAt - one.lastAt)) {
     if (lastAt + pauseMs >= until) until = Math.min(until, since);
   }

@@ -27,7 +27,6 @@ import {
 import { changeSettings } from "../../files/buckets/settings.ts";
 import type { BulkJobs } from "../bulk/bulk_jobs.ts";
 import { redactJob } from "../bulk/job_ids.ts";
-import { surveyRecent, timeAfterRenames } from "../bulk/work.ts";
 import type { DeletedFile, FileInfo, OpenFile } from "../../files/pool.ts";
 import type { FolderPorts } from "../folders/attachments.ts";
 import { findNewName, recentRenames, trackFolder } from "../folders/new_names.ts";
@@ -233,7 +232,7 @@ async function startRestore(
   asked: RestoreRequest,
 ): Promise<JobSnapshot> {
   const order = await checkRestore(options, caller, asked);
-  const { folder, at, author, begunAt } = order;
+  const { folder, at, author } = order;
   const shown = folder.slice(0, shownFolderMax);
   const what = author === undefined
     ? `restore ${shown} as of ${utcText(at)}`
@@ -242,7 +241,6 @@ async function startRestore(
     options.jobs.start(jobKind, {
       what,
       caller,
-      begunAt,
       params: { order: JSON.stringify(order) },
     });
   const isRecovery = options.holds.all().some((hold) =>
@@ -267,8 +265,7 @@ async function startRecovery(
     utcText(asked.at)
   }`;
   const deed = { action: "recovery.start", subject: shownNames(folders), detail: what };
-  const begunAt = Math.max(...orders.map((order) => order.begunAt));
-  const request = { what, caller, begunAt, params: { orders: JSON.stringify(orders) } };
+  const request = { what, caller, params: { orders: JSON.stringify(orders) } };
   return await withAudit(
     options.portsOf(caller),
     deed,
@@ -286,7 +283,8 @@ async function checkRestore(
   const folder = storedFolder(options, asked.folder);
   assertMay(caller, "write", folder);
   options.assertWritable();
-  const begunAt = await startTime(options, folder);
+  await options.freshCatalog();
+  const begunAt = options.own.clock.cutoff();
   const { plan: { obstacles = [], folders }, refusal } = await planFor(options, caller, asked);
   if (refusal !== undefined) throw refusal;
   if (!isConfirmed) assertNoObstacles(folder, obstacles);
@@ -304,16 +302,6 @@ async function checkRestore(
     countsNewer: caller.role !== "admin" && options.holds.since(folder) === undefined,
     begunAt,
   };
-}
-
-/**
- * Returns the timestamp to record as a restore's start. It is no earlier than any change in the
- * folder, even a change made by a node whose clock is fast.
- */
-async function startTime(ports: UndoPorts, folder: string): Promise<number> {
-  await ports.freshCatalog();
-  const { begunAt } = await surveyRecent(ports, folder);
-  return await timeAfterRenames(ports, { folders: [folder], begunAt });
 }
 
 async function accept(

@@ -24,7 +24,6 @@ import type { Named, UndoStep } from "../../../../shared/jobs/undo/past_state.ts
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import type { BulkRun } from "../bulk/bulk_run.ts";
 import { type Pass, runPasses } from "../bulk/runner.ts";
-import { timeAfterRenames } from "../bulk/work.ts";
 import type { KnownFile } from "../../files/pool.ts";
 import type { Operations } from "../folders/operations.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
@@ -143,8 +142,7 @@ export async function restoreFolder(
   await save();
   if (order.renames?.length && progress.renamedAt === undefined) {
     await renameFolders(ports, { order, run });
-    const folders = order.renames.map(({ from }) => from);
-    progress.renamedAt = await timeAfterRenames(ports, { folders, begunAt });
+    progress.renamedAt = ports.own.clock.cutoff();
     await save();
   }
   const [past, { renamedAt = 0 }] = [await PastFolder.open(ports, order), progress];

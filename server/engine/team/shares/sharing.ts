@@ -5,7 +5,6 @@
 import type { RightOrder, Sharing, UserChange } from "../../../../shared/api/people_answers.ts";
 import { utf8Of } from "../../../../shared/base/bytes.ts";
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
-import { clockSkewMsMax } from "../../../../shared/files/history_time.ts";
 import { attachedWithin, topOf } from "../../../../shared/jobs/folders/attachment.ts";
 import { folderOfRight } from "../../../../shared/access/people/account_forms.ts";
 import {
@@ -17,12 +16,7 @@ import {
 } from "../../../../shared/access/people/rights.ts";
 import { releaseAccess } from "../../jobs/folders/attachment_changes.ts";
 import { attachmentsOf, type FolderPorts } from "../../jobs/folders/attachments.ts";
-import {
-  allRenames,
-  type OtherName,
-  otherNamesOf,
-  presentName,
-} from "../../jobs/folders/rename_records.ts";
+import { type OtherName, otherNamesOf, presentName } from "../../jobs/folders/rename_records.ts";
 import {
   groupRecords,
   sharingId,
@@ -264,10 +258,7 @@ async function revoke(
   { holder, folder, edit, revoked, resumes }: Revocation,
 ): Promise<void> {
   const shares = revoked.some(({ isShared }) => isShared) ? revoked.map((one) => one.folder) : [];
-  // The next rename may be dated by a slower clock than this node's, but always after the folder's
-  // earlier renames. So record that rename's earliest possible timestamp, not the current time.
-  const moveTimes = (await allRenames(ports.own)).lastMoveTimes(folder);
-  const namedAt = Math.max(ports.now() - clockSkewMsMax, ...moveTimes.map((time) => time + 1));
+  const namedAt = ports.own.clock.tick();
   const pending = await beginCommand(ports, {
     key: revocationKey({ holder, folder }),
     deed: { action: "folder.unshare", subject: folder, detail: `${holder.kind} ${holder.name}` },

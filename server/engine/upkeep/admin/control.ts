@@ -46,6 +46,7 @@ export interface ControlOptions {
   /** Whether members may give orders to this node (`--control any`). */
   readonly open: boolean;
   readonly now: () => number;
+  readonly lastStampMs: () => number;
   /** Carries out an order. @throws {SkyringError} why not */
   readonly obey: (order: Order) => Promise<ControlReply>;
   readonly jobs: () => readonly JobSnapshot[];
@@ -161,6 +162,8 @@ export class Control {
     switch (request.kind) {
       case "time":
         return { kind: "time", at: Math.max(0, Math.round(now())) };
+      case "stamp":
+        return { kind: "time", at: this.#options.lastStampMs() };
       case "look":
         return { kind: "looked", look: this.#options.look() };
       case "settings":

@@ -1,7 +1,6 @@
 // The real pool over a real catalog, with one node that decides every name alone.
 
 import { DatabaseSync } from "node:sqlite";
-import { jobStartTimes } from "../../../../../server/engine/jobs/bulk/job_records.ts";
 import { linkHooksOf } from "../../../../../server/engine/access/links/linked_files.ts";
 import { asNodeId } from "../../../../../shared/base/ids.ts";
 import type { Value } from "../../../../../shared/cluster/consensus/value.ts";
@@ -57,7 +56,6 @@ export function withPoolPorts(now: () => number, use: (ports: Ports) => Promise<
 export function createPoolPorts(
   now: () => number,
   forcedStamp?: () => number | undefined,
-  stampClock = now,
 ): Ports {
   const steps = [...catalogMigrations.steps, changeLogMigrations.additions ?? ""];
   const database = memoryDatabase({ ...catalogMigrations, steps });
@@ -77,24 +75,23 @@ export function createPoolPorts(
     holds: new Holds({
       catalog,
       own,
-      now,
+      now: catalog.clock.now,
       clock: systemClock,
       capacity: () => Infinity,
       sample: (file) => sampleFile(ports, file),
       callerOf: () => Promise.resolve(undefined),
     }),
     ...linkHooksOf(own),
-    jobStartTimes: () => jobStartTimes(own()),
-    renames: new KnownRenames({ catalog, own, now, keepVersionsMs: 0 }),
+    renames: new KnownRenames({ catalog, own, now: catalog.clock.now, keepVersionsMs: 0 }),
     policies: knownPolicies({ catalog, useFeature: () => Promise.resolve() }),
     ...createTestPool({ nodes: 1, clock: systemClock }).ports(0),
     buffers,
     catalog,
-    records: recordsOf(catalog, stampClock, forcedStamp),
+    records: recordsOf(catalog, forcedStamp),
     nodeName: "a",
     replicas: 1,
     keepVersionsMs: 1_000_000,
-    now,
+    now: catalog.clock.now,
     activity: new Activity(now),
     timings: createTimings(),
     freshCatalog: () => Promise.resolve(true),
@@ -135,14 +132,13 @@ export function memoryDatabase({ steps }: Migrations = catalogMigrations): Datab
 /** The real `Records`, so that its rules apply. Only consensus is replaced, by a map. */
 function recordsOf(
   catalog: Catalog,
-  now: () => number,
   forcedStamp?: () => number | undefined,
 ): PoolPorts["records"] {
   let round = 0;
   const registers = new Map<string, Value>();
   const records = new Records({
     catalog,
-    now,
+    clock: catalog.clock,
     database: memoryDatabase(clockMigrations),
     sync: { announce: () => undefined } as unknown as CatalogSync,
     sleptMs: () => 0,

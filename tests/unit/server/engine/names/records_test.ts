@@ -2,6 +2,7 @@
 // copy fails.
 
 import assert from "node:assert/strict";
+import { HybridClock } from "../../../../../shared/cluster/consensus/clock.ts";
 import { SkyringError } from "../../../../../shared/base/errors.ts";
 import { asNodeId } from "../../../../../shared/base/ids.ts";
 import { changeDeadlineMs } from "../../../../../shared/base/limits.ts";
@@ -35,7 +36,7 @@ for (const code of ["busy", "metadata_full"] as const) {
       catalog,
       sync: { announce: () => undefined } as unknown as CatalogSync,
       database,
-      now: Date.now,
+      clock: new HybridClock({ wall: Date.now }),
       sleptMs: () => 0,
       second: () => assert.fail("several nodes decided"),
       operate: (_key, change) => {
@@ -72,7 +73,7 @@ Deno.test("read() without a quorum gives a decided copy as stale, and never says
     catalog,
     sync: {} as CatalogSync,
     database,
-    now: Date.now,
+    clock: new HybridClock({ wall: Date.now }),
     sleptMs: () => 0,
     awaitedFor: () => ["desk", "shed"],
     operate: (_key, _change, limits) => {
@@ -114,7 +115,7 @@ Deno.test("change() is one operation, and refuses once its client has gone", asy
     catalog: {} as Catalog,
     sync: {} as CatalogSync,
     database,
-    now: Date.now,
+    clock: new HybridClock({ wall: Date.now }),
     sleptMs: () => 0,
     second: () => assert.fail("nothing was decided"),
     operate: (_key, change) => {
@@ -150,7 +151,7 @@ Deno.test("change() waits for a second catalog when one node alone has decided",
   const records = new Records({
     sync: { announce: () => undefined } as unknown as CatalogSync,
     database,
-    now: Date.now,
+    clock: new HybridClock({ wall: Date.now }),
     sleptMs: () => 0,
     catalog: { versionOf: () => undefined, merge: () => Promise.resolve([]) } as unknown as Catalog,
     second: (...given) => Promise.resolve(kept.push(given)),
@@ -183,7 +184,7 @@ Deno.test("change() of a key waits for the catalog only when one node alone has 
       sync: { announce: () => undefined } as unknown as CatalogSync,
       database,
       catalog,
-      now: Date.now,
+      clock: new HybridClock({ wall: Date.now }),
       sleptMs: () => 0,
       second: () => Promise.resolve(),
       operate: ({ name }) =>
@@ -210,7 +211,7 @@ Deno.test("change() counts the time that its node slept after the request came",
     catalog: {} as Catalog,
     sync: {} as CatalogSync,
     database,
-    now: Date.now,
+    clock: new HybridClock({ wall: Date.now }),
     second: () => assert.fail("nothing was decided"),
     sleptMs: () => sleptMs,
     operate: (_key, _change, options) => {
@@ -245,7 +246,7 @@ Deno.test("stamps follow a clock that was set far back, but not one that is not 
         catalog: {} as Catalog,
         sync: {} as CatalogSync,
         database,
-        now: () => now,
+        clock: new HybridClock({ wall: () => now }),
         sleptMs: () => 0,
         second: () => assert.fail("nothing was decided"),
         operate: (_key, change) => {
@@ -259,8 +260,9 @@ Deno.test("stamps follow a clock that was set far back, but not one that is not 
     try {
       assert.equal(await stampAt(nextYear), nextYear);
       assert.equal(await stampAt(today), today);
-      assert.equal(await stampAt(today - 5_000), today + 10_000, "a small step keeps the order");
-      assert.equal(await stampAt(60_000), today + 20_000, "1970 is no time to follow");
+      assert.equal(await stampAt(today + 1), today + 1, "a restart adds no lead");
+      assert.equal(await stampAt(today - 5_000), today, "a small step keeps the order");
+      assert.equal(await stampAt(60_000), today, "1970 is no time to follow");
     } finally {
       await database.stop();
     }
@@ -277,7 +279,7 @@ Deno.test("an aborted change proposes nothing more, but reports what its first a
       catalog,
       sync: { announce() {} },
       database,
-      now: Date.now,
+      clock: new HybridClock({ wall: Date.now }),
       sleptMs: () => 0,
       operate(_key, { edit }) {
         assert.ok(edit(replaced) && edit(rival));

@@ -1,6 +1,7 @@
 // The clock watch: a wrong clock is reported, a jump is noticed, and a node alone is never wrong.
 
 import assert from "node:assert/strict";
+import { HybridClock } from "../../../../../../shared/cluster/consensus/clock.ts";
 import { ClockWatch } from "../../../../../../server/engine/cluster/consensus/clock_watch.ts";
 import type { StepReport } from "../../../../../../server/platform/work/workers.ts";
 import { asNodeId } from "../../../../../../shared/base/ids.ts";
@@ -12,7 +13,10 @@ function watchOf(others: readonly (number | undefined)[]) {
   let step: (signal: AbortSignal) => Promise<StepReport> = () => Promise.reject(new Error("none"));
   let woken = 0;
   const ids = others.map((_, at) => asNodeId(`node-${at}`));
+  const clock = new HybridClock({ wall: () => time.wall, monotonic: () => time.steady });
   const watch = new ClockWatch({
+    clock,
+    askLastStamp: () => Promise.resolve(time.wall + 9_000),
     peers: () => ids,
     ask: (peer) => {
       const ahead = others[ids.indexOf(peer)];
@@ -29,7 +33,7 @@ function watchOf(others: readonly (number | undefined)[]) {
   });
   watch.start();
   const compare = () => step(new AbortController().signal);
-  return { watch, time, compare, woken: () => woken };
+  return { watch, clock, time, compare, woken: () => woken };
 }
 
 Deno.test("ClockWatch says nothing while most others agree", async () => {
@@ -71,4 +75,19 @@ Deno.test("ClockWatch keeps its judgement when nobody answers, and leaves a lone
   const alone = watchOf([]);
   await alone.compare();
   assert.equal(alone.watch.fault(), undefined);
+});
+
+Deno.test("ClockWatch follows the fastest clock that agrees with the majority", async () => {
+  for (const [lead, ...others] of [[25_000, 3, 25_000], [3, 3, 45_000], [0, -9], [0, 45_000]]) {
+    const { clock, time, compare } = watchOf(others);
+    await compare();
+    assert.equal(clock.now() - time.wall, lead);
+  }
+});
+
+Deno.test("ClockWatch fetches the newest stamp of a member that has returned", async () => {
+  const { watch, clock, time } = watchOf([0]);
+  watch.catchUpWith(asNodeId("node-0"));
+  await watch.caughtUp();
+  assert.deepEqual([clock.now() - time.wall, watch.caughtUp()], [9_000, undefined]);
 });

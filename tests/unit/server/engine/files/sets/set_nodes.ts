@@ -112,7 +112,7 @@ export async function openSetNodes(count: number, options: SetOptions = {}): Pro
         operate: operate as never,
         catalog,
         database,
-        now,
+        clock: catalog.clock,
         sleptMs: () => 0,
         sync: { announce: () => undefined } as unknown as CatalogSync,
         second: () => Promise.resolve(),

@@ -22,10 +22,8 @@ export interface Skew {
 /** A pool whose folder top/a/ has these files. Each contains its own name. */
 export async function poolWith(names: readonly string[], { filesMs = 0, jobMs = 0 }: Skew = {}) {
   let time = Date.UTC(2026, 0, 1);
-  /** How far the stamps of new records are ahead of the clock, as they are after a restart. */
-  const stamps = { leadMs: 0 };
   const ports = {
-    ...createPoolPorts(() => ++time, undefined, () => ++time + stamps.leadMs),
+    ...createPoolPorts(() => ++time),
     keepVersionsMs: 30 * 86_400_000,
   };
   const pool = createPool(ports);
@@ -42,7 +40,6 @@ export async function poolWith(names: readonly string[], { filesMs = 0, jobMs = 
     (await other.own.files.entries({ prefix: jobFolder, limit: 9 })).items.length;
   return {
     ports,
-    stamps,
     pool,
     put,
     other,

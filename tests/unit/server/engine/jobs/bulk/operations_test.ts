@@ -204,9 +204,9 @@ Deno.test("a selection that is too large for the record is finished, too", async
 });
 
 Deno.test("a deletion includes files from a node whose clock is ahead", async () => {
-  const { all, ports, other } = await poolWith([]);
-  const ahead = createPool({ ...ports, now: () => ports.now() + 20_000 });
-  for (const text of ["1", "2"]) await ahead.push(new Blob([text]).stream(), { name: "top/a/1" });
+  const { all, ports, other, put } = await poolWith([]);
+  ports.catalog.clock.observe([ports.now() + 20_000, 0]);
+  for (const text of ["1", "2"]) await put("a/1", text);
   const { stayed } = await other.operations.run(tokenHolder, { kind: "delete", names: ["top/a/"] });
   assert.deepEqual([stayed, await all()], [[], []]);
 });
@@ -237,11 +237,11 @@ Deno.test("a file from a node with a fast clock can replace another file", async
 });
 
 Deno.test("undoing a deletion leaves an earlier one whose time is ahead of the clock", async () => {
-  const { ports, pool, other, all, put, stamps } = await poolWith(["2"]);
-  stamps.leadMs = 20_000;
+  const { ports, pool, other, all, put } = await poolWith(["2"]);
+  ports.catalog.clock.observe([ports.now() + 20_000, 0]);
   await put("a/1");
   await pool.remove("top/a/1");
-  const since = ports.now();
+  const since = ports.catalog.clock.tick();
   await pool.remove("top/a/2");
   await other.operations.run(tokenHolder, { kind: "restore", prefix: "top/", since });
   assert.deepEqual((await all()).filter((line) => !line.includes("/=")), ["a/2=2"]);
