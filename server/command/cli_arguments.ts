@@ -22,9 +22,9 @@ export interface VerbUsage {
   readonly takesTexts?: true;
   /** Whether an operand stands for local files, so that on Windows its pattern is expanded. */
   readonly isPattern?: (operands: readonly string[], index: number) => boolean;
-  /** The verb's own flags; "value" means that the flag takes one. */
+  /** Flags that `flagHelp` does not declare, or that it cannot: repeatable ones are "values". */
   readonly flags?: Flags;
-  /** What flags mean that `usage` and `help` do not explain. Keys are as typed: "--as NAME". */
+  /** Declares and explains flags. Keys are as typed: "--force", or "--as NAME" with a value. */
   readonly flagHelp?: Readonly<Record<string, string>>;
 }
 
@@ -34,16 +34,6 @@ export interface CliArguments {
   readonly operands: readonly string[];
   readonly flags: ReadonlyMap<string, string>;
 }
-
-/** Flags of every verb. */
-export const commonFlags: Flags = {
-  node: "value",
-  token: "value",
-  json: "switch",
-  quiet: "switch",
-  "hide-names": "switch",
-  help: "switch",
-};
 
 /** What the flags of every verb mean. */
 export const commonFlagHelp: Readonly<Record<string, string>> = {
@@ -55,16 +45,24 @@ export const commonFlagHelp: Readonly<Record<string, string>> = {
   "--hide-names": "encrypts file names with a passphrase (SKYRING_PASSPHRASE or a prompt)",
 };
 
+/** Flags of every verb. */
+export const commonFlags: Flags = flagsOf({ flagHelp: commonFlagHelp, flags: { help: "switch" } });
+
+/** Returns all of a verb's own flags. An entry in `flags` overrides one in `flagHelp`. */
+export function flagsOf({ flags, flagHelp = {} }: Pick<VerbUsage, "flags" | "flagHelp">): Flags {
+  const declared = Object.keys(flagHelp).flatMap((term) => {
+    const [, name, value] = /^--(\S+)( .+)?$/.exec(term) ?? [];
+    return name === undefined ? [] : [[name, value === undefined ? "switch" : "value"] as const];
+  });
+  return { ...Object.fromEntries(declared), ...flags };
+}
+
 /** Parses a command line against the verbs. @throws {SkyringError} bad_setting */
 export function parseCliArguments(
   args: readonly string[],
   verbs: Readonly<Record<string, VerbUsage>>,
 ): CliArguments {
-  const known: Flags = Object.assign(
-    {},
-    ...Object.values(verbs).map((of) => of.flags),
-    commonFlags,
-  );
+  const known: Flags = Object.assign({}, ...Object.values(verbs).map(flagsOf), commonFlags);
   const { flags, operands: [verb, ...operands] } = readArguments(args, known);
   if (verb === undefined) throw misuse("Cannot run: the command is missing; see --help");
   const of = Object.hasOwn(verbs, verb) ? verbs[verb] : undefined;
@@ -72,7 +70,7 @@ export function parseCliArguments(
     const near = hint(verb, Object.keys(verbs));
     throw misuse(`Cannot run ${withoutSecrets(verb)}: unknown command${near}`);
   }
-  const foreign = [...flags.keys()].find((flag) => !(flag in { ...commonFlags, ...of.flags }));
+  const foreign = [...flags.keys()].find((flag) => !(flag in { ...commonFlags, ...flagsOf(of) }));
   if (foreign !== undefined) {
     throw misuse(`Cannot use flag --${foreign} with ${verb}: usage is ${of.usage}`);
   }

@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { commonFlags } from "../../server/command/cli_arguments.ts";
+import { commonFlags, flagsOf } from "../../server/command/cli_arguments.ts";
 import { verbs } from "../../server/apps/cli/verb_table.ts";
 import { settingFlags } from "../../server/apps/launch/config.ts";
 import { isProgramName } from "../../server/platform/program/program.ts";
@@ -94,8 +94,8 @@ Deno.test("commands that no test runs have verbs and flags that exist", () => {
         ? verbs[/^ install (\w+)/.exec(rest)?.[1] ?? ""]
         : undefined;
       const known = [
-        ...Object.keys(served?.flags ?? {}),
-        ...verb === undefined ? [] : Object.keys({ ...commonFlags, ...verb.flags }),
+        ...Object.keys(flagsOf(served ?? {})),
+        ...verb === undefined ? [] : Object.keys({ ...commonFlags, ...flagsOf(verb) }),
         ...isProgramName(name) ? programFlags : [],
       ];
       return flagsIn(rest).every((flag) => known.includes(flag)) ? [] : [`${path}: ${line}`];

@@ -10,7 +10,7 @@ import { blocksFolder } from "../../platform/disk/disk_space.ts";
 import { readBackupWish, targetOf } from "../cli/verbs/backup_flags.ts";
 import { loadKey } from "../../backup/backup_target.ts";
 import { backupVerb } from "../cli/verbs/backup_verb.ts";
-import { commonFlags, parseCliArguments } from "../../command/cli_arguments.ts";
+import { commonFlags, flagsOf, parseCliArguments } from "../../command/cli_arguments.ts";
 import { misuse } from "../../command/cli_failure.ts";
 import { keyPathOf } from "../../transfer/s3/store_login.ts";
 import { checkSyncArguments, syncVerb } from "../cli/verbs/sync_verb.ts";
@@ -201,7 +201,8 @@ function planBackup(words: readonly string[], sources: PlanSources): Part {
   });
   const secrets = loginOf(flags, sources);
   flags.delete("token");
-  const takesValue = (flag: string) => ({ ...commonFlags, ...backupVerb.flags })[flag] === "value";
+  const known = { ...commonFlags, ...flagsOf(backupVerb) };
+  const takesValue = (flag: string) => known[flag] === "value";
   const given = [...flags].map(([flag, text]) => `--${flag}${takesValue(flag) ? `=${text}` : ""}`);
   return {
     name: serviceNameOf("backup", name),

@@ -7,9 +7,6 @@ import { misuse } from "../../../command/cli_failure.ts";
 import type { Command } from "../../../command/command.ts";
 import { askHidden } from "../../../command/secrets.ts";
 
-/** The flags of a verb that takes a new password. */
-export const passwordFlags = { "password": "switch", "password-file": "value" } as const;
-
 /** The password; undefined if no flag asks for one, unless it `isNeeded`. @throws {CliFailure} */
 export function newPassword(
   { args: { flags }, userFolder, terminal }: Command,

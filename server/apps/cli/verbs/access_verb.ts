@@ -48,18 +48,13 @@ export const accessVerb: Verb = {
   operands: [0, operandsMax],
   flags: {
     "read": "switch",
-    "append-only": "switch",
     "allow": "values",
     "label": "value",
     "write": "switch",
     "admin": "switch",
-    "id": "value",
-    "secret-file": "value",
     expires: "value",
     list: "switch",
     revoke: "value",
-    import: "value",
-    root: "value",
   },
   flagHelp: {
     "--append-only": "allows list, read and create, but not overwrite or delete",

@@ -16,8 +16,6 @@ export const auditVerb: Verb = {
   usage: "audit [--all]",
   help: "shows who changed users, permissions, keys and nodes",
   examples: ["audit", "audit --all --json"],
-  operands: [0, 0],
-  flags: { all: "switch" },
   flagHelp: { "--all": `shows all entries, not only the newest ${shownMax}` },
   run: audit,
 };

@@ -22,15 +22,6 @@ export interface BackupWish extends Omit<JobOrder, "target"> {
 }
 
 /** The flags that say how a target is reached, for `backup` and `rescue`. */
-export const targetFlags = {
-  "key-file": "value",
-  id: "value",
-  "secret-file": "value",
-  region: "value",
-  "limit-rate": "value",
-} as const;
-
-/** What those flags mean. */
 export const targetFlagHelp = {
   "--key-file FILE": "the key of an encrypted backup",
   "--id ID": "the access key of the S3 store",

@@ -11,7 +11,6 @@ import {
   readBackupWish,
   runTimeOf,
   targetFlagHelp,
-  targetFlags,
   targetOf,
 } from "./backup_flags.ts";
 import { backUp, failureAt, readSkewMs, requireOwnRuns } from "../../../backup/backup_job.ts";
@@ -35,21 +34,6 @@ export const backupVerb: Verb = {
     "backup --restore --replace --at 2d --key-file key /mnt/usb/pool photos",
   ],
   operands: [1, 2],
-  flags: {
-    ...targetFlags,
-    "new-key": "switch",
-    keep: "value",
-    every: "value",
-    check: "switch",
-    sample: "value",
-    list: "switch",
-    prune: "switch",
-    force: "switch",
-    forget: "switch",
-    restore: "switch",
-    replace: "switch",
-    at: "value",
-  },
   flagHelp: {
     "--new-key": "creates the key file and starts an encrypted backup",
     ...targetFlagHelp,

@@ -67,7 +67,6 @@ export const bucketVerb: Verb = {
   flags: {
     create: "switch",
     delete: "switch",
-    "former-access": "value",
     ...Object.fromEntries(Object.keys(changes).map((flag) => [flag, "value"])),
   },
   flagHelp: {

@@ -77,14 +77,7 @@ export const importVerb: Verb = {
   details: "Files from a CAR keep their CIDs.",
   examples: ["import site.car", "import site.car www", "import --id admin http://minio:9000"],
   operands: [1, 2],
-  flags: {
-    force: "switch",
-    latest: "switch",
-    "dry-run": "switch",
-    id: "value",
-    "secret-file": "value",
-    region: "value",
-  },
+  flags: { force: "switch" },
   flagHelp: {
     "--id ID": "source access key with full read permission",
     "--secret-file FILE": "the key's secret, or the provider's credentials file (default: prompt)",

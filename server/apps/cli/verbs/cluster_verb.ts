@@ -22,7 +22,6 @@ export const clusterVerb: Verb = {
   help: "lists or controls the nodes of a test pool",
   examples: ["cluster list", "cluster pause node-2"],
   operands: [0, 2],
-  flags: { force: "switch" },
   flagHelp: { "--force": "removes a node even if it has the last copy of a block" },
   run: cluster,
 };

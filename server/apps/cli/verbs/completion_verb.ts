@@ -2,8 +2,7 @@
 // the table of verbs, so it knows them all.
 
 import { settingFlags } from "../../launch/config.ts";
-import type { Flags } from "../../../platform/program/flags.ts";
-import { commonFlags, type VerbUsage } from "../../../command/cli_arguments.ts";
+import { commonFlags, flagsOf, type VerbUsage } from "../../../command/cli_arguments.ts";
 import { misuse } from "../../../command/cli_failure.ts";
 import { programHelp } from "../base/cli_help.ts";
 import type { Command, Verb } from "../../../command/command.ts";
@@ -52,30 +51,22 @@ export function completionScript(shell: string, verbs: Verbs): string | undefine
 }
 
 function wordsOf(verbs: Verbs): readonly Word[] {
-  const programs = {
-    node: settingFlags,
-    cluster: { ...settingFlags, nodes: "value", "base-port": "value", wipe: "switch" },
-    gateway: { ...settingFlags, nodes: "value" },
-    edge: settingFlags,
-    service: {
-      ...settingFlags,
-      user: "switch",
-      system: "switch",
-      "run-as": "value",
-      print: "switch",
-    },
-  } as const;
-  const all: readonly (readonly [string, { help: string; flags: Flags }])[] = [
-    ...Object.entries(programHelp).map(([name, help]) =>
-      [name, { help, flags: programs[name as keyof typeof programHelp] }] as const
-    ),
-    ...Object.entries(verbs)
-      .filter(([name]) => !Object.hasOwn(programs, name))
-      .map(([name, { help, flags }]) =>
-        [name, { help, flags: { ...flags, ...commonFlags } }] as const
-      ),
-  ];
-  return all.map(([name, { help, flags }]) => ({ name, help, flags: Object.keys(flags) }));
+  const programFlags: Readonly<Record<string, readonly string[]>> = {
+    cluster: ["nodes", "base-port", "wipe"],
+    gateway: ["nodes"],
+    service: ["user", "system", "run-as", "print"],
+  };
+  const programs = Object.entries(programHelp).map(([name, help]) => ({
+    name,
+    help,
+    flags: [...Object.keys(settingFlags), ...programFlags[name] ?? []],
+  }));
+  const commands = Object.entries(verbs).map(([name, verb]) => ({
+    name,
+    help: verb.help,
+    flags: Object.keys({ ...flagsOf(verb), ...commonFlags }),
+  }));
+  return [...programs, ...commands.filter(({ name }) => !Object.hasOwn(programHelp, name))];
 }
 
 function bashScript(words: readonly Word[]): string {

@@ -48,7 +48,6 @@ export const doctorVerb: Verb = {
   usage: "doctor [--check-index | --rebuild-index]",
   help: "checks this machine and the pool, and suggests fixes",
   examples: ["doctor", "doctor --check-index"],
-  flags: { "check-index": "switch", "rebuild-index": "switch" },
   flagHelp: {
     "--check-index": "compares the node's file index with its catalog, and repairs it",
     "--rebuild-index": "rebuilds the node's file index; the node keeps serving requests",

@@ -159,7 +159,6 @@ export const mvVerb: Verb = {
   },
   examples: ["mv photo.jpg Pictures/lake.jpg", "mv photo.jpg Pictures/", "mv Letters Post"],
   operands: [2, 2],
-  flags: { force: "switch", yes: "switch" },
   run: mv,
 };
 

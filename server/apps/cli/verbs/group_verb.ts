@@ -47,7 +47,6 @@ export const groupVerb: Verb = {
     "groups whose members join GROUP.",
   examples: ["group add office anna ben", "group grant office write shared"],
   operands: [0, operandsMax],
-  flags: {},
   run: (command) => runOrder(command, { verb: "group", orders }),
 };
 

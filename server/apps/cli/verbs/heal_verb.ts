@@ -27,7 +27,6 @@ export const healVerb: Verb = {
   usage: "heal [--read]",
   help: "repairs missing copies",
   examples: ["heal", "heal --read"],
-  flags: { read: "switch" },
   flagHelp: { "--read": "first verifies all blocks on all nodes and replaces corrupt ones" },
   run: heal,
 };

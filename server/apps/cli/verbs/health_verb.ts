@@ -10,7 +10,6 @@ import { waitFor } from "../../../../shared/peer/wait.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import { type ExitCode, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
-import { tableLines } from "../../../command/terminal.ts";
 
 /** A health report of any release. */
 export type Health = Shaped<typeof healthAnswer>;
@@ -23,7 +22,6 @@ export const healthVerb: Verb = {
   usage: "health [--accept | --unaccept]",
   help: "lists the pool's problems and suggests fixes",
   examples: ["health", "health --json", "health --accept"],
-  flags: { accept: "switch", unaccept: "switch" },
   flagHelp: {
     "--accept": "dismisses current warnings about too few copies, a single zone or a removed node",
     "--unaccept": "undoes --accept",
@@ -45,8 +43,7 @@ async function health(command: Command): Promise<ExitCode> {
     ...report.accepted.map(({ message }) => ["accepted", message]),
     ["room", `${formatSize(free)} more with ${formWords({ need, replicas: copies })}${limit}`],
   ];
-  for (const line of tableLines(rows)) terminal.say(line);
-  terminal.give(report);
+  terminal.table(rows, report);
   return isChange ? exitCodes.done : exitCodeOf(report);
 }
 

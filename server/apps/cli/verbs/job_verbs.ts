@@ -68,7 +68,6 @@ export const collectVerb: Verb = {
   usage: "collect [--force]",
   help: "deletes unused blocks now",
   examples: ["collect"],
-  flags: { force: "switch" },
   flagHelp: { "--force": "also deletes the blocks of files whose metadata was lost" },
   run: collect,
 };

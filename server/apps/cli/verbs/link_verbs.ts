@@ -15,9 +15,10 @@ import type { LinkInfo } from "../../../../web/client/links.ts";
 import { misuse } from "../../../command/cli_failure.ts";
 import { remarkOnExpiry } from "./key_reports.ts";
 import { type Command, linkIn, operandsMax, type Verb } from "../../../command/command.ts";
-import { newPassword, passwordFlags } from "../base/new_password.ts";
+import { newPassword } from "../base/new_password.ts";
 import { checkedName, orFolder } from "../../../command/remote_file.ts";
 import { timeText } from "../../../command/terminal.ts";
+import { flagsOf } from "../../../command/cli_arguments.ts";
 
 const tableHead = ["id", "expires", "by", "link"];
 const rightFlags = ["with", "with-group", "write", "end"];
@@ -39,18 +40,6 @@ export const shareVerb: Verb = {
     "share --with ben --write anna/trip",
   ],
   operands: [1, operandsMax],
-  flags: {
-    for: "value",
-    expires: "value",
-    follow: "switch",
-    upload: "value",
-    crowd: "switch",
-    ...passwordFlags,
-    with: "value",
-    "with-group": "value",
-    write: "switch",
-    end: "switch",
-  },
   flagHelp: {
     "--for TIME": "lifetime of the link (default 1d)",
     "--expires TIME": "alias for --for",
@@ -75,7 +64,6 @@ export const linksVerb: Verb = {
   help: "lists active links, or revokes or renews one by ID or URL",
   examples: ["links", "links end t5x2k0-9f41c07be2d3", "links renew --for 30d t5x2k0-9f41c07be2d3"],
   operands: [0, operandsMax],
-  flags: { for: "value" },
   flagHelp: { "--for TIME": "new lifetime of the link, counted from now" },
   run: links,
 };
@@ -113,7 +101,7 @@ async function giveRight({ client, terminal, args: { flags, operands } }: Comman
   if ((user === undefined) === (group === undefined)) {
     throw misuse("Expected either --with USER or --with-group GROUP");
   }
-  const ofLinks = Object.keys(shareVerb.flags ?? {})
+  const ofLinks = Object.keys(flagsOf(shareVerb))
     .find((flag) => flags.has(flag) && !rightFlags.includes(flag));
   if (ofLinks !== undefined) throw misuse(`Cannot use --${ofLinks} here: it applies only to links`);
   if (flags.has("write") && flags.has("end")) throw misuse("Cannot use --write with --end");

@@ -28,7 +28,6 @@ export const loginVerb: Verb = {
   details: "Users enter their key's secret as the token. Without a URL, shows the saved login.",
   examples: ["login attic:8080 desk:8080", "login https://pool.example --token-stdin"],
   operands: [0, addressesMax],
-  flags: { "token-stdin": "switch" },
   flagHelp: {
     "--token-stdin": "reads tokens from standard input, one per line, without prompting",
   },

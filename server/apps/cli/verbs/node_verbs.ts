@@ -216,7 +216,6 @@ export const inviteVerb: Verb = {
   usage: "invite [--folder DIR]",
   help: "prints an invitation for a new node",
   examples: ["invite"],
-  flags: { folder: "value" },
   flagHelp: {
     "--folder DIR":
       "reads the pool secret from the data folder of a running node on this machine; " +
@@ -283,8 +282,7 @@ async function workers({ args, client, terminal }: Command): Promise<void> {
     return terminal.table(rows, answer);
   }
   if (!["pause", "resume"].includes(action) || name === undefined) {
-    const usage = "workers [pause NAME | resume NAME]";
-    throw misuse(`Cannot run workers: usage is ${usage}`);
+    throw misuse(`Cannot run workers: usage is ${workersVerb.usage}`);
   }
   const path = `/api/workers/${encodeURIComponent(name)}/${action}`;
   const response = await client.request("POST", path);

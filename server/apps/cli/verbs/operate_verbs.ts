@@ -46,12 +46,8 @@ export const leaveVerb: Verb = {
   examples: ["leave --dry-run node-3", "leave node-3"],
   operands: [1, 1],
   flags: orderFlags,
-  run: leave,
+  run: (command) => order(command, { method: "POST", verb: "leave" }),
 };
-
-function leave(command: Command): Promise<void> {
-  return order(command, { method: "POST", verb: "leave" });
-}
 
 /** The verb `stop`. */
 export const stopVerb: Verb = {
@@ -61,12 +57,8 @@ export const stopVerb: Verb = {
   examples: ["stop node-3"],
   operands: [1, 1],
   flags: { "dry-run": "switch", "force": "switch" },
-  run: stop,
+  run: (command) => order(command, { method: "POST", verb: "stop" }),
 };
-
-function stop(command: Command): Promise<void> {
-  return order(command, { method: "POST", verb: "stop" });
-}
 
 /** The verb `resize`. */
 export const resizeVerb: Verb = {

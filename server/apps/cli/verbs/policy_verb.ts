@@ -35,7 +35,6 @@ export const policyVerb: Verb = {
     "are converted. For S3 access policies, use `bucket --policy`.",
   examples: ["policy", "policy 4+2 --dry-run", "policy backups 4+2", "policy backups --unset"],
   operands: [0, 2],
-  flags: { "unset": "switch", "dry-run": "switch", "force": "switch", "detach": "switch" },
   flagHelp: {
     "--unset": "removes the policy, so that files inherit the parent folder's policy",
     "--dry-run": "shows the plan and changes nothing",

@@ -37,28 +37,15 @@ export const pullVerb: Verb = {
   aliases: ["pull"],
   examples: ["download photo.jpg", "download -r Pictures back", "download letters/monday.txt -"],
   operands: [1, 2],
-  flags: {
-    "recursive": "switch",
-    "decrypt": "switch",
-    "identity": "value",
-    "force": "switch",
-    "skip-existing": "switch",
-    "exclude": "values",
-  },
+  flags: { "recursive": "switch", "decrypt": "switch", "identity": "value", "exclude": "values" },
   flagHelp: {
     "-r FOLDER/@TIME": "downloads the folder as it was at that time, such as Pictures/@2h",
     "--force": "overwrites differing local files without asking",
     "--skip-existing": "keeps existing local files that differ",
     ...excludeHelp,
   },
-  run: pull,
+  run: (command) => command.args.flags.has("recursive") ? pullFolder(command) : pullSingle(command),
 };
-
-async function pull(command: Command): Promise<void> {
-  return command.args.flags.has("recursive")
-    ? await pullFolder(command)
-    : await pullSingle(command);
-}
 
 async function pullSingle(command: Command): Promise<void> {
   const { args, client, terminal, userFolder } = command;

@@ -40,20 +40,7 @@ export const pushVerb: Verb = {
   // In `upload a.txt "why?.txt"`, the second operand is the name.
   isPattern: ([first = "", second = "", ...more], index) =>
     index !== 1 || more.length > 0 || /[*?]/.test(first) || second.includes("*"),
-  flags: {
-    "recursive": "switch",
-    "as": "value",
-    "replicas": "value",
-    "code": "value",
-    "chunk-size": "value",
-    "part-size": "value",
-    "no-overwrite": "switch",
-    "force": "switch",
-    "skip-existing": "switch",
-    "encrypt": "switch",
-    "to": "value",
-    "exclude": "values",
-  },
+  flags: { "recursive": "switch", "exclude": "values" },
   flagHelp: {
     "--as NAME": "stores the file or folder under this name",
     "--force": "overwrites differing files without asking",

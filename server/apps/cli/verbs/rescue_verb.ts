@@ -27,7 +27,8 @@ import { chooseRun } from "../../../backup/chosen_run.ts";
 import { isUsableOutput, openOutput, type RescueOutput } from "../../../backup/rescue_output.ts";
 import { timeText } from "../../../command/terminal.ts";
 import { someOf } from "../../../command/question.ts";
-import { backupPortsOf, runTimeOf, targetFlagHelp, targetFlags, targetOf } from "./backup_flags.ts";
+import { backupPortsOf, runTimeOf, targetFlagHelp, targetOf } from "./backup_flags.ts";
+import { flagsOf } from "../../../command/cli_arguments.ts";
 
 /** The verb `rescue`. */
 export const rescueVerb: Verb = {
@@ -40,14 +41,6 @@ export const rescueVerb: Verb = {
     "rescue --key-file key --id ID --secret-file secret https://host/bucket --to saved",
   ],
   operands: [1, operandsMax],
-  flags: {
-    ...targetFlags,
-    to: "value",
-    list: "switch",
-    versions: "switch",
-    at: "value",
-    folder: "value",
-  },
   flagHelp: {
     "--to DIR": "a new or empty folder for the files",
     "--list": "verifies and lists the files; writes nothing",
@@ -83,7 +76,8 @@ const reasonsMax = 5;
 
 function rescue(command: Command): Promise<ExitCode> {
   const { args: { flags, operands }, userFolder } = command;
-  const isRun = ["at", "folder", ...Object.keys(targetFlags)].some((flag) => flags.has(flag)) ||
+  const runFlags = ["at", "folder", ...Object.keys(flagsOf({ flagHelp: targetFlagHelp }))];
+  const isRun = runFlags.some((flag) => flags.has(flag)) ||
     operands.some((one) => isStoreUrl(one) || isEncryptedFolder(resolve(userFolder, one)));
   return isRun ? rescueRun(command) : rescueFolders(command);
 }

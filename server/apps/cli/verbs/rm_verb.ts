@@ -30,7 +30,7 @@ export const rmVerb: Verb = {
   help: "moves files, or folders with -r, to the trash",
   examples: ["rm photo.jpg", "rm -r Pictures"],
   operands: [1, operandsMax],
-  flags: { recursive: "switch", force: "switch", detach: "switch" },
+  flags: { recursive: "switch", force: "switch" },
   flagHelp: { "--detach": "also removes the folders' permissions, keys, links, settings" },
   run: rm,
 };

@@ -10,27 +10,28 @@ import { readTextFile } from "../../../platform/disk/text_file.ts";
 import { misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { type Orders, runOrder } from "./orders.ts";
+import { flagsOf } from "../../../command/cli_arguments.ts";
 
-const flags = {
-  "client": "value",
-  "secret-file": "value",
-  "url": "value",
-  "allow-group": "values",
-  "admin-group": "values",
-  "everybody": "switch",
-  "passwords": "value",
-  "key-days": "value",
-  "label": "value",
-  "groups-claim": "value",
-  "scope": "value",
-} as const;
+const flagHelp = {
+  "--client ID": "client ID at the provider",
+  "--secret-file FILE": "file containing the client secret",
+  "--url URL": "public URL of this pool",
+  "--allow-group NAME": "provider group allowed to log in; repeatable",
+  "--admin-group NAME": "a group whose members are admins; repeatable; '' for none",
+  "--everybody": "allows every account at the provider to log in",
+  "--passwords on|off": "whether password login is also allowed (default on)",
+  "--key-days N": "days without a login until keys are suspended; 0: never (default 30)",
+  "--label TEXT": "provider name on the login button",
+  "--groups-claim NAME": "claim that lists groups (default groups)",
+  "--scope TEXT": "scopes to request instead of the default ones",
+};
 
 const orders: Orders = {
   list: {
     takes: "",
     run: async (command) => print(command, await command.client.json("GET", "/api/sso")),
   },
-  set: { takes: "ISSUER", flags: Object.keys(flags), run: set },
+  set: { takes: "ISSUER", flags: Object.keys(flagsOf({ flagHelp })), run: set },
   remove: {
     takes: "",
     async run({ client, terminal }) {
@@ -72,20 +73,8 @@ export const ssoVerb: Verb = {
   ],
   operands: [0, 3],
   takesTexts: true,
-  flags,
-  flagHelp: {
-    "--client ID": "client ID at the provider",
-    "--secret-file FILE": "file containing the client secret",
-    "--url URL": "public URL of this pool",
-    "--allow-group NAME": "provider group allowed to log in; repeatable",
-    "--admin-group NAME": "a group whose members are admins; repeatable; '' for none",
-    "--everybody": "allows every account at the provider to log in",
-    "--passwords on|off": "whether password login is also allowed (default on)",
-    "--key-days N": "days without a login until keys are suspended; 0: never (default 30)",
-    "--label TEXT": "provider name on the login button",
-    "--groups-claim NAME": "claim that lists groups (default groups)",
-    "--scope TEXT": "scopes to request instead of the default ones",
-  },
+  flags: { "allow-group": "values", "admin-group": "values" },
+  flagHelp,
   run: (command) => runOrder(command, { verb: "sso", orders }),
 };
 

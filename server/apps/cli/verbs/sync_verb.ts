@@ -26,15 +26,7 @@ export const syncVerb: Verb = {
     "sync --exclude node_modules/ Projects",
   ],
   operands: [1, 2],
-  flags: {
-    all: "switch",
-    once: "switch",
-    force: "switch",
-    reset: "switch",
-    "after-undo": "value",
-    exclude: "values",
-    "part-size": "value",
-  },
+  flags: { exclude: "values" },
   flagHelp: {
     "--all": "syncs your home folder and the folders shared with you into DIR",
     "--once": "exits once both sides are in sync",

@@ -20,8 +20,6 @@ export const tokenVerb: Verb = {
   group: "Sharing and access",
   help: "rotates the admin token on all nodes and revokes old ones",
   examples: ["token --new", "token --new --node attic:8080,gateway:8000"],
-  operands: [0, 0],
-  flags: { new: "switch", stdin: "switch" },
   flagHelp: {
     "--new": "generates and prints a random token",
     "--stdin": "reads the new token from standard input",

@@ -41,7 +41,7 @@ export const holdsVerb: Verb = {
   help: "lists mass changes with the commands that undo them, or releases a hold",
   examples: ["holds", "holds --accept logs --always"],
   operands: [0, 1],
-  flags: { accept: "switch", always: "switch", change: "value" },
+  flags: { accept: "switch" },
   flagHelp: {
     "--accept FOLDER": "releases a top-level folder's hold (admins only)",
     "--change ID": "accepts only this change, and keeps the hold for the others",

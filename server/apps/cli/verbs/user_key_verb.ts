@@ -38,14 +38,7 @@ export const userKeyVerb: Verb = {
   examples: ["key create laptop", "key create backup --user anna --folder anna/restic"],
   operands: [0, 2],
   takesTexts: true,
-  flags: {
-    user: "value",
-    read: "switch",
-    "append-only": "switch",
-    allow: "values",
-    folder: "value",
-    expires: "value",
-  },
+  flags: { allow: "values" },
   flagHelp: {
     "--user NAME": "list, create: key owner, for admins (default: you)",
     "--read": "create: makes it read-only",

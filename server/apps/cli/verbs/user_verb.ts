@@ -22,12 +22,12 @@ import {
   withFormerAccessFlag,
 } from "../../../command/folder_reports.ts";
 import { namingEndedKeys } from "./key_reports.ts";
-import { newPassword, passwordFlags } from "../base/new_password.ts";
+import { newPassword } from "../base/new_password.ts";
 import { grantOf, type Orders, runOrder } from "./orders.ts";
 import { loginOrders, userPath } from "./user_login_orders.ts";
 
 const userShape = allFieldsOf(userAnswer);
-const passwords = Object.keys(passwordFlags);
+const passwords = ["password", "password-file"];
 
 const orders: Orders = {
   list: { takes: "", run: list },
@@ -70,24 +70,6 @@ export const userVerb: Verb = {
     "user remove anna --keep-folder --heir ben",
   ],
   operands: [0, Infinity],
-  flags: {
-    "admin": "switch",
-    "name": "value",
-    "role": "value",
-    "quota": "value",
-    "seed": "value",
-    ...passwordFlags,
-    "take-folder": "switch",
-    "former-access": "value",
-    "keep-folder": "switch",
-    "trash-folder": "switch",
-    "heir": "value",
-    "second-factor": "value",
-    "idle": "value",
-    "revoke-sessions": "switch",
-    "revoke-keys": "switch",
-    "all": "switch",
-  },
   flagHelp: {
     "--admin": "add: grants the same access as the admin token",
     "--name TEXT": "add, set: display name, such as 'Anna Meier'",

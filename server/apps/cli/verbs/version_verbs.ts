@@ -44,7 +44,7 @@ export const versionsVerb: Verb = {
   details: "With --id, changes a version in a versioned bucket.",
   examples: ["versions notes.txt", "versions records/"],
   operands: [1, 1],
-  flags: { id: "value", delete: "switch", bypass: "switch", hold: "value" },
+  flags: { id: "value" },
   flagHelp: {
     "--delete": "deletes the version or delete marker with this ID",
     "--bypass": "deletes the version even if it is locked in governance mode",
@@ -99,15 +99,6 @@ export const restoreVerb: Verb = {
     "restore office/@2h --by anna --trash-newer",
   ],
   operands: [1, 1],
-  flags: {
-    "id": "value",
-    "undo": "value",
-    "by": "value",
-    "dry-run": "switch",
-    "force": "switch",
-    "trash-newer": "switch",
-    "yes": "switch",
-  },
   flagHelp: {
     "@TIME": "point in time, such as @2h or @2026-12-31 (default: the last version)",
     "--id ID": "version ID in a versioned bucket, from `versions`",
@@ -175,7 +166,7 @@ export const trashVerb: Verb = {
   help: "lists deleted files, restores them, or deletes them permanently",
   examples: ["trash", "trash --restore Pictures"],
   operands: [0, 1],
-  flags: { restore: "switch", empty: "switch", force: "switch", yes: "switch" },
+  flags: { restore: "switch", empty: "switch", force: "switch" },
   flagHelp: {
     "--yes": "with --restore: restores files even if that exposes them through a link or public " +
       "access that was added after their deletion",

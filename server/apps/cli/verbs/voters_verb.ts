@@ -24,7 +24,6 @@ export const votersVerb: Verb = {
     "spreads voters across zones, regardless of zone capacity.",
   examples: ["voters", "voters 5 --dry-run", "voters 5"],
   operands: [0, 1],
-  flags: { "dry-run": "switch", "detach": "switch" },
   flagHelp: {
     "--dry-run": "shows the plan and changes nothing",
     "--detach": "does not wait for the new voters to synchronize",
