@@ -60,20 +60,19 @@ export interface ClusterNode extends Omit<PlannedNode, "folder"> {
   readonly http: string;
 }
 
+/** A change to one node's process. */
+export type NodeAction = "start" | "stop" | "kill" | "pause" | "resume" | "remove";
+
 /** A running cluster. Changes throw SkyringError not_found or conflict. */
 export interface Cluster {
   nodes(): readonly ClusterNode[];
   /** Adds a node at the first free place. @throws {SkyringError} conflict */
   add(): Promise<ClusterNode>;
-  start(name: string): Promise<ClusterNode>;
-  /** Stops the process until the next order to start. The node stays a member. */
-  stop(name: string): Promise<ClusterNode>;
-  /** Ends the process as a crash would, and starts it again only on order. */
-  kill(name: string): Promise<ClusterNode>;
-  pause(name: string): Promise<ClusterNode>;
-  resume(name: string): Promise<ClusterNode>;
-  /** Stops the process and removes it from the cluster. Its data folder stays. */
-  remove(name: string): Promise<void>;
+  /**
+   * After "stop", or "kill" (which imitates a crash), the node stays a member but does not restart
+   * until "start". "remove" stops it and drops it from the cluster, but keeps its data folder.
+   */
+  change(action: NodeAction, name: string): Promise<ClusterNode>;
   /** Resolves when all nodes have ended by themselves. */
   readonly ended: Promise<void>;
   stopAll(): Promise<void>;
@@ -150,73 +149,49 @@ interface Room {
   readonly changed: () => void;
 }
 
-function changesOf(
-  { options, slots, launch, changed }: Room,
-): Pick<Cluster, "add" | "start" | "stop" | "kill" | "pause" | "resume" | "remove"> {
+function changesOf({ options, slots, launch, changed }: Room): Pick<Cluster, "add" | "change"> {
   const turns = new Semaphore(() => 1);
-  const inTurn = <T>(change: () => T | Promise<T>): Promise<T> =>
-    turns.run(change).finally(changed);
-  const need = (name: string): Slot => {
-    const slot = slots.get(name);
-    if (slot !== undefined) return slot;
-    throw new SkyringError("not_found", `Cannot find node ${name} in this cluster`);
-  };
-  const row = (slot: Slot) => rowOf(slot, options);
   const begin = async (planned: PlannedNode) => {
     requireFreeNode(planned, options.config.host);
     await requireFree(planned.folder, `start ${planned.name}`);
-    return row(launch(planned, true));
+    return rowOf(launch(planned, true), options);
   };
-  const end = async (slot: Slot) => {
-    slot.stopped = true;
-    await slot.supervised.stop();
-  };
-  const refuse = (verb: string, { planned, supervised }: Slot): never => {
+  const change = async (action: NodeAction, name: string): Promise<ClusterNode> => {
+    const slot = slots.get(name);
+    if (slot === undefined) {
+      throw new SkyringError("not_found", `Cannot find node ${name} in this cluster`);
+    }
+    const { supervised } = slot;
     const state = supervised.state();
-    const message = `Cannot ${verb} ${planned.name}: it is ${state}`;
-    throw new SkyringError("conflict", message, { data: { state } });
+    const refuse = (): never => {
+      const message = `Cannot ${action} ${name}: it is ${state}`;
+      throw new SkyringError("conflict", message, { data: { state } });
+    };
+    switch (action) {
+      case "start":
+        return state === "ended" ? await begin(slot.planned) : refuse();
+      case "pause":
+        if (state !== "running" || !supervised.pause()) refuse();
+        break;
+      case "resume":
+        if (!supervised.resume()) refuse();
+        break;
+      case "stop":
+      case "kill":
+        if (state === "ended") refuse();
+        slot.stopped = true;
+        await supervised[action]();
+        break;
+      case "remove":
+        slot.stopped = true;
+        await supervised.stop();
+        slots.delete(name);
+    }
+    return rowOf(slot, options);
   };
   return {
-    add: () => inTurn(() => begin(nextPlace(slots, options))),
-    start: (name) =>
-      inTurn(() => {
-        const slot = need(name);
-        return slot.supervised.state() === "ended" ? begin(slot.planned) : refuse("start", slot);
-      }),
-    stop: (name) =>
-      inTurn(async () => {
-        const slot = need(name);
-        if (slot.supervised.state() === "ended") refuse("stop", slot);
-        await end(slot);
-        return row(slot);
-      }),
-    kill: (name) =>
-      inTurn(async () => {
-        const slot = need(name);
-        if (slot.supervised.state() === "ended") refuse("kill", slot);
-        slot.stopped = true;
-        await slot.supervised.kill();
-        return row(slot);
-      }),
-    pause: (name) =>
-      inTurn(() => {
-        const slot = need(name);
-        if (slot.supervised.state() !== "running" || !slot.supervised.pause()) {
-          refuse("pause", slot);
-        }
-        return row(slot);
-      }),
-    resume: (name) =>
-      inTurn(() => {
-        const slot = need(name);
-        if (!slot.supervised.resume()) refuse("resume", slot);
-        return row(slot);
-      }),
-    remove: (name) =>
-      inTurn(async () => {
-        await end(need(name));
-        slots.delete(name);
-      }),
+    add: () => turns.run(() => begin(nextPlace(slots, options))).finally(changed),
+    change: (action, name) => turns.run(() => change(action, name)).finally(changed),
   };
 }
 
@@ -294,7 +269,6 @@ function supervise(
     ...plan.nodeArgs,
   ];
   return superviseNode({
-    name: node.name,
     args,
     onProcess,
     environment: { ...options.environment, SKYRING_CWD: userFolder },

@@ -100,10 +100,8 @@ async function carryOut(
   { order, name }: { readonly order: string; readonly name: string },
 ): Promise<string> {
   if (order === "add") return (await cluster.add()).name;
-  if (order === "remove") await cluster.remove(name);
-  else if (isVerb(order)) await cluster[order](name);
-  else throw new SkyringError("not_found", "Cannot find that action");
-  return name;
+  if (order === "remove" || isVerb(order)) return (await cluster.change(order, name)).name;
+  throw new SkyringError("not_found", "Cannot find that action");
 }
 
 function started(running: () => ClusterOrders | undefined): ClusterOrders {
@@ -123,13 +121,13 @@ async function answer(
   if (name === undefined) return await answerList(method, cluster);
   if (verb === undefined && method === "GET") return jsonResponse(rowOf(cluster, name));
   if (verb === undefined && method === "DELETE") {
-    await cluster.remove(name);
+    await cluster.change("remove", name);
     return new Response(null, { status: 204 });
   }
   if (verb === undefined) throw wrongMethod(method, ["GET", "DELETE"]);
   if (isVerb(verb) && rest.length === 0) {
     if (method !== "POST") throw wrongMethod(method, ["POST"]);
-    return jsonResponse(await cluster[verb](name));
+    return jsonResponse(await cluster.change(verb, name));
   }
   throw new SkyringError("not_found", "Cannot find that path");
 }

@@ -49,7 +49,6 @@ export async function startGatewayChild(options: GatewayChildOptions): Promise<G
     chain: config.tlsCert,
   });
   const supervised = superviseNode({
-    name: "gateway",
     args: () => partArguments(entry, rights),
     environment: output.environment,
     say,

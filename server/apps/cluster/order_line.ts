@@ -12,7 +12,7 @@ import {
 } from "../../../shared/base/errors.ts";
 import { parseJsonAs } from "../../platform/work/json.ts";
 import type { SeatedGateway } from "../gateway/gateway_process.ts";
-import type { ClusterNode, ClusterOrders } from "./cluster.ts";
+import type { ClusterNode, ClusterOrders, NodeAction } from "./cluster.ts";
 
 /** From the cluster to its gateway. */
 export type ToGateway =
@@ -20,7 +20,7 @@ export type ToGateway =
   | { readonly kind: "begin"; readonly gateway: Omit<SeatedGateway, "routes"> }
   /** The present nodes; null during the start. After a change, it comes before the answer. */
   | { readonly kind: "nodes"; readonly nodes: readonly ClusterNode[] | null }
-  | { readonly kind: "done"; readonly id: number; readonly node: ClusterNode | null }
+  | { readonly kind: "done"; readonly id: number; readonly node: ClusterNode }
   | {
     readonly kind: "refused";
     readonly id: number;
@@ -62,8 +62,7 @@ export async function carryOut(
       throw new SkyringError("not_ready", "Cannot change nodes: the cluster is starting");
     }
     if (order.kind === "add") return { kind: "done", id, node: await cluster.add() };
-    const node = await cluster[order.kind](order.name);
-    return { kind: "done", id, node: node ?? null };
+    return { kind: "done", id, node: await cluster.change(order.kind, order.name) };
   } catch (error) {
     const { code, data } = error instanceof SkyringError ? error : { code: internal, data: {} };
     return { kind: "refused", id, code, message: messageOf(error), data };
@@ -80,33 +79,20 @@ export interface RemoteCluster {
 
 /** Sends orders with `send`, one line each. They throw the same errors as those of a cluster. */
 export function createRemoteCluster(send: (order: FromGateway) => void): RemoteCluster {
-  const waiting = new Map<number, PromiseWithResolvers<ClusterNode | null>>();
+  const waiting = new Map<number, PromiseWithResolvers<ClusterNode>>();
   let nodes: readonly ClusterNode[] | null = null;
   let lastId = 0;
-  const ask = (order: { kind: "add" } | { kind: NamedOrder; name: string }) => {
-    const answer = Promise.withResolvers<ClusterNode | null>();
+  const ask = (order: { kind: "add" } | { kind: NodeAction; name: string }) => {
+    const answer = Promise.withResolvers<ClusterNode>();
     lastId += 1;
     waiting.set(lastId, answer);
     send({ ...order, id: lastId });
     return answer.promise;
   };
-  const changed = async (order: Parameters<typeof ask>[0]): Promise<ClusterNode> => {
-    const node = await ask(order);
-    if (node !== null) return node;
-    throw new SkyringError(
-      "internal",
-      "Cannot read the cluster's response: it does not identify a node",
-    );
-  };
   const orders: ClusterOrders = {
     nodes: () => nodes ?? [],
-    add: () => changed({ kind: "add" }),
-    start: (name) => changed({ kind: "start", name }),
-    stop: (name) => changed({ kind: "stop", name }),
-    kill: (name) => changed({ kind: "kill", name }),
-    pause: (name) => changed({ kind: "pause", name }),
-    resume: (name) => changed({ kind: "resume", name }),
-    remove: async (name) => void await ask({ kind: "remove", name }),
+    add: () => ask({ kind: "add" }),
+    change: (kind, name) => ask({ kind, name }),
   };
   return {
     orders: () => nodes === null ? undefined : orders,
@@ -122,5 +108,3 @@ export function createRemoteCluster(send: (order: FromGateway) => void): RemoteC
     },
   };
 }
-
-type NamedOrder = Exclude<FromGateway["kind"], "ready" | "add">;

@@ -14,7 +14,6 @@ const stopMsMax = 12_000;
 
 /** How to run one node. */
 export interface NodeCommand {
-  readonly name: string;
   /** Arguments of `deno`, computed at each start. */
   readonly args: () => readonly string[];
   readonly environment: Readonly<Record<string, string>>;
@@ -34,7 +33,6 @@ export type SupervisedState = "running" | "paused" | "waiting" | "ended";
 
 /** A node process that starts again when it dies. */
 export interface SupervisedNode {
-  readonly name: string;
   /** The process id; undefined between two runs. */
   pid(): number | undefined;
   state(): SupervisedState;
@@ -95,7 +93,6 @@ export function superviseNode(command: NodeCommand): SupervisedNode {
     return paused ? "paused" : "running";
   };
   return {
-    name: command.name,
     pid: () => child?.pid,
     state,
     starts: () => starts,

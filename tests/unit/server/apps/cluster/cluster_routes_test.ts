@@ -25,7 +25,7 @@ const word = {
 
 function fakeCluster(): Cluster & { readonly asked: string[] } {
   const asked: string[] = [];
-  const change = (verb: string) => (name: string) => {
+  const change = (verb: string, name: string) => {
     asked.push(`${verb} ${name}`);
     return name === row.name
       ? Promise.resolve(row)
@@ -35,12 +35,7 @@ function fakeCluster(): Cluster & { readonly asked: string[] } {
     asked,
     nodes: () => [row],
     add: () => Promise.resolve(row),
-    start: change("start"),
-    stop: change("stop"),
-    kill: change("kill"),
-    pause: change("pause"),
-    resume: change("resume"),
-    remove: async (name) => void await change("remove")(name),
+    change,
     ended: new Promise(() => undefined),
     stopAll: () => Promise.resolve(),
   };

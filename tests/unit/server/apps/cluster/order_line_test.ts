@@ -23,7 +23,7 @@ const row: ClusterNode = {
 
 /** A cluster of one node that records its orders. */
 function fakeCluster(asked: string[]): ClusterOrders {
-  const order = (verb: string) => (name: string) => {
+  const order = (verb: string, name: string) => {
     asked.push(`${verb} ${name}`);
     if (name === row.name) return Promise.resolve(row);
     const data = { state: "none" };
@@ -31,13 +31,8 @@ function fakeCluster(asked: string[]): ClusterOrders {
   };
   return {
     nodes: () => [row],
-    add: () => order("add")(row.name),
-    start: order("start"),
-    stop: order("stop"),
-    kill: order("kill"),
-    pause: order("pause"),
-    resume: order("resume"),
-    remove: async (name) => void await order("remove")(name),
+    add: () => order("add", row.name),
+    change: order,
   };
 }
 
@@ -65,14 +60,17 @@ Deno.test("createRemoteCluster() gives the cluster's answers and refusals", asyn
   const rows = [
     orders.add(),
     ...(["start", "stop", "pause", "resume"] as const).map((verb) => {
-      return orders[verb](row.name);
+      return orders.change(verb, row.name);
     }),
   ];
   assert.deepEqual(await Promise.all(rows), rows.map(() => row));
-  await orders.remove(row.name);
+  await orders.change("remove", row.name);
   const verbs = ["add", "start", "stop", "pause", "resume", "remove"];
   assert.deepEqual(asked, verbs.map((verb) => `${verb} ${row.name}`));
-  await assert.rejects(orders.stop("none"), { code: "not_found", data: { state: "none" } });
+  await assert.rejects(orders.change("stop", "none"), {
+    code: "not_found",
+    data: { state: "none" },
+  });
 });
 
 Deno.test("carryOut() refuses orders while the cluster starts", async () => {
