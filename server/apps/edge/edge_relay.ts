@@ -1,7 +1,7 @@
 // Passes requests and WebSockets on to a node, with nothing but fetch and WebSocket.
 
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
-import type { KnownNode, NodeSet } from "../gateway/node_set.ts";
+import type { NodeSet } from "../gateway/node_set.ts";
 import { plainHeaders } from "../../api/http/plain_headers.ts";
 import { answerHeaders } from "../gateway/passed_headers.ts";
 
@@ -29,19 +29,7 @@ let sockets = 0;
 export async function askNode(nodes: NodeSet, question: NodeQuestion): Promise<Response> {
   const { method, path, body, signal } = question;
   const isSafe = method === "GET" || method === "HEAD" || method === "OPTIONS";
-  const tried = new Set<KnownNode>();
-  for (;;) {
-    const node = nodes.choose({ spread: false, except: tried });
-    if (node === undefined) {
-      throw new SkyringError(
-        "not_ready",
-        "Cannot serve the request: no node of the pool can be reached",
-        {
-          retriable: true,
-        },
-      );
-    }
-    tried.add(node);
+  for (const node of nodes.candidates({ spread: false })) {
     try {
       const answer = await fetch(node.base + path, {
         // fetch() would unpack other encodings and leave their headers.
@@ -68,6 +56,8 @@ export async function askNode(nodes: NodeSet, question: NodeQuestion): Promise<R
       );
     }
   }
+  const text = "Cannot serve the request: no node of the pool can be reached";
+  throw new SkyringError("not_ready", text, { retriable: true });
 }
 
 /** Joins a client's WebSocket with one to a node. @throws {SkyringError} not_ready, busy */

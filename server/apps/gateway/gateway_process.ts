@@ -5,17 +5,11 @@ import { join } from "node:path";
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { withoutSecrets } from "../../../shared/base/visible.ts";
 import { type Config, httpsUrlOf, publicUrlOf, takeFlags } from "../launch/config.ts";
-import {
-  type FolderHolder,
-  type FolderLock,
-  holdersIn,
-  lockFolder,
-} from "../../platform/disk/folder_lock.ts";
+import { type FolderHolder, holdersIn, lockFolder } from "../../platform/disk/folder_lock.ts";
 import { readSecret, writeSecret } from "../../platform/disk/secret_file.ts";
 import { version } from "../../../shared/base/version.ts";
 import { banner, createProcessLog, isForPerson } from "../launch/process_output.ts";
 import { sayFailure } from "../launch/plain_or_json.ts";
-import type { Log } from "../../platform/work/log.ts";
 import { publishWithChain, readProcessConfig, tlsOf } from "../launch/process_config.ts";
 import { itemsOf, readOrigin } from "../../platform/program/typed_values.ts";
 import { logUncaught } from "../../platform/work/uncaught.ts";
@@ -151,7 +145,18 @@ export async function startSeated(
       log,
       routes: options.routes,
     });
-    await publish(lock, { gateway, config, log });
+    const info = {
+      pid: Deno.pid,
+      bootId: crypto.randomUUID(),
+      name: "gateway",
+      group: config.group,
+      id: "",
+      http: gateway.http,
+      p2p: [],
+      line: gateway.line,
+      startedAt: Date.now(),
+    };
+    await publishWithChain(lock, { info, certificate: gateway.certificate, log });
     return {
       gateway,
       stop: async () => {
@@ -163,28 +168,6 @@ export async function startSeated(
     await lock.release();
     throw error;
   }
-}
-
-async function publish(
-  lock: FolderLock,
-  { gateway, config, log }: {
-    readonly gateway: Gateway;
-    readonly config: Config;
-    readonly log: Log;
-  },
-): Promise<void> {
-  const info = {
-    pid: Deno.pid,
-    bootId: crypto.randomUUID(),
-    name: "gateway",
-    group: config.group,
-    id: "",
-    http: gateway.http,
-    p2p: [],
-    line: gateway.line,
-    startedAt: Date.now(),
-  };
-  await publishWithChain(lock, { info, certificate: gateway.certificate, log });
 }
 
 function originsOf(text: string): readonly string[] {

@@ -7,7 +7,7 @@ import type {
   CertificateRequest,
   CertificateStatus,
 } from "../../engine/access/https/pool_certificates.ts";
-import type { KnownNode, NodeSet } from "./node_set.ts";
+import type { NodeSet } from "./node_set.ts";
 
 const requestMsMax = 30_000;
 
@@ -16,9 +16,8 @@ export async function requestCertificate(
   request: CertificateRequest,
   { nodes, signal }: { readonly nodes: NodeSet; readonly signal: AbortSignal },
 ): Promise<CertificateStatus> {
-  const tried = new Set<KnownNode>();
   let reason = "no node is responding";
-  for (let node; (node = nodes.choose({ spread: false, except: tried })); tried.add(node)) {
+  for (const node of nodes.candidates({ spread: false })) {
     try {
       const response = await fetch(`${node.base}/api/certificates`, {
         method: "POST",

@@ -216,6 +216,12 @@ export class NodeSet {
     return idle[this.#turn++ % Math.max(1, idle.length)];
   }
 
+  /** Yields each node at most once, choosing anew after every failed attempt. */
+  *candidates({ spread }: Pick<Choice, "spread">): Generator<KnownNode> {
+    const except = new Set<KnownNode>();
+    for (let node; (node = this.choose({ spread, except })); except.add(node)) yield node;
+  }
+
   /** Counts a request at a node until the caller calls the returned function. */
   occupy(node: KnownNode): () => void {
     const entry = this.#entries.get(node.base);

@@ -86,16 +86,9 @@ async function askAny(
   question: Question,
   nodes: NodeSet,
 ): Promise<Answer> {
-  const tried = new Set<KnownNode>();
   let cause: unknown;
-  for (;;) {
-    // The same node each time, because it counts the wrong passwords.
-    const node = nodes.choose({ spread: false, except: tried });
-    if (node === undefined) {
-      const text = "Cannot check permissions: no node is responding";
-      throw new SkyringError("not_ready", text, { retriable: true, cause });
-    }
-    tried.add(node);
+  // The same node each time, because it counts the wrong passwords.
+  for (const node of nodes.candidates({ spread: false })) {
     try {
       return await askOne(question, { node, token: nodes.token });
     } catch (error) {
@@ -103,6 +96,8 @@ async function askAny(
       cause = error;
     }
   }
+  const text = "Cannot check permissions: no node is responding";
+  throw new SkyringError("not_ready", text, { retriable: true, cause });
 }
 
 async function askOne(

@@ -80,11 +80,7 @@ async function join(
   },
 ): Promise<void> {
   const { socket, options: { nodes } } = to;
-  const tried = new Set<KnownNode>();
-  for (;;) {
-    const node = nodes.choose({ spread: true, except: tried });
-    if (node === undefined) return refuse(socket, "503 Service Unavailable");
-    tried.add(node);
+  for (const node of nodes.candidates({ spread: true })) {
     const upstream = await dial(node);
     if (upstream === undefined) {
       nodes.failed(node);
@@ -112,6 +108,7 @@ async function join(
     upstream.write(headOf(incoming, node));
     return;
   }
+  refuse(socket, "503 Service Unavailable");
 }
 
 function dial(node: KnownNode): Promise<Socket | undefined> {

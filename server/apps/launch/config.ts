@@ -11,7 +11,6 @@ import {
   settingCharactersMax,
 } from "../../../shared/upkeep/admin/control_message.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { groupDefault } from "../../../shared/base/limits.ts";
 import { escaped, withoutSecrets } from "../../../shared/base/visible.ts";
 import { trimmed, unquoted } from "../../../shared/base/pasted.ts";
 import { decodeInvite, isInvite } from "../../../shared/peer/invite.ts";
@@ -33,9 +32,7 @@ type Values = {
 };
 
 /** The settings of one start; `undefined` means not set. Paths are absolute. */
-export interface Config extends Omit<Values, "secretFile" | "tokenFile" | "group" | "capacity"> {
-  readonly group: string;
-  readonly capacity: number;
+export interface Config extends Omit<Values, "secretFile" | "tokenFile"> {
   /** All folders of --data, each for a node of its own. `data` is the first. */
   readonly disks: readonly string[];
   /** The S3 key of --access-key and --secret-key. */
@@ -92,8 +89,7 @@ export function resolveConfig(sources: ConfigSources): Config {
     ...rest,
     data: disks[0],
     disks,
-    group: invited.group ?? values.group ?? groupDefault,
-    capacity: values.capacity ?? 0,
+    group: invited.group ?? values.group,
     join: invited.addresses,
     allowHosts: [...values.allowHosts, ...values.https],
     secrets: values.secrets ?? fromFile("secrets", secretFile, sources) ?? invited.secrets,

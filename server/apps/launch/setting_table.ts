@@ -4,7 +4,13 @@
 
 import { readAddressRange } from "../../platform/net/address_ranges.ts";
 import { Buffer } from "node:buffer";
-import { GiB, replicasDefault, replicasMax } from "../../../shared/base/limits.ts";
+import {
+  GiB,
+  groupDefault,
+  MiB,
+  replicasDefault,
+  replicasMax,
+} from "../../../shared/base/limits.ts";
 import {
   durationDoubt,
   durationExamples,
@@ -59,13 +65,21 @@ function setting<T>(
   return { flag, takes, ...rest };
 }
 
+/** A setting without a default. */
+function optional<T>(
+  flag: string,
+  takes: string,
+  rest: Omit<Setting<T>, "flag" | "takes" | "fallback">,
+): Setting<T | undefined> {
+  return { flag, takes, ...rest, fallback: undefined };
+}
+
 function label(flag: string, help: string): Setting<string | undefined> {
-  return setting<string | undefined>(flag, "NAME", {
+  return optional<string>(flag, "NAME", {
     allowed: `letters, digits, '.', '_' or '-', with a letter or digit at both ends, and at most ` +
       `${labelBytesMax} bytes`,
     help,
     read: readLabel,
-    fallback: undefined,
   });
 }
 
@@ -75,20 +89,19 @@ function readLabel(text: string): string | undefined {
 }
 
 /** The group is part of the names of protocols, which are ASCII. */
-const groupSetting = setting<string | undefined>("group", "NAME", {
+const groupSetting = setting<string>("group", "NAME", {
   allowed: `1 to ${labelBytesMax} characters (A-Z, a-z, 0-9, '.', '_' or '-'), with a letter ` +
     "or digit at both ends",
   help: "name of the pool to join",
   read: (text) => /^[\w.-]+$/.test(text) ? readLabel(text) : undefined,
-  fallback: "skyring",
+  fallback: groupDefault,
 });
 
 function port(flag: string, help: string): Setting<number | undefined> {
-  return setting<number | undefined>(flag, "PORT", {
+  return optional<number>(flag, "PORT", {
     allowed: "0 (any free port) to 65535",
     help,
     read: readPort,
-    fallback: undefined,
   });
 }
 
@@ -126,25 +139,10 @@ function host(flag: string, help: string): Setting<string> {
 }
 
 function file(flag: string, help: string): Setting<string | undefined> {
-  return setting<string | undefined>(flag, "FILE", {
+  return optional<string>(flag, "FILE", {
     allowed: "a path",
     help,
     read: (path) => path,
-    fallback: undefined,
-  });
-}
-
-function size(
-  flag: string,
-  help: string,
-  range: { readonly min: number; readonly fallback: number | undefined },
-): Setting<number | undefined> {
-  return setting<number | undefined>(flag, "SIZE", {
-    allowed: `${sizeExamples}, at least ${range.min}`,
-    help,
-    read: (text) => within(parseSize(text), range.min),
-    doubt: sizeDoubt,
-    fallback: range.fallback,
   });
 }
 
@@ -229,7 +227,7 @@ function readHostName(text: string): string | undefined {
 const secretCharactersMin = 16;
 
 /** One secret, or `new,old` during a change; newest first. The old one may be shorter. */
-const secretSetting = setting<readonly string[] | undefined>("secret", "TEXT", {
+const secretSetting = optional<readonly string[]>("secret", "TEXT", {
   allowed: `${secretCharactersMin} to 256 characters without commas or spaces, for each secret`,
   help: "shared secret for nodes on other machines; to rotate it, pass NEW,OLD",
   read: (text) => {
@@ -238,15 +236,13 @@ const secretSetting = setting<readonly string[] | undefined>("secret", "TEXT", {
     return parts.length <= 2 && isStrong && parts.every(isPrintable) ? parts : undefined;
   },
   isSecret: true,
-  fallback: undefined,
 });
 
-const tokenSetting = setting<string | undefined>("token", "TEXT", {
+const tokenSetting = optional<string>("token", "TEXT", {
   allowed: `${secretCharactersMin} to 256 characters without commas or spaces`,
   help: "admin token (default: generated)",
   read: (text) => text.length >= secretCharactersMin && isPrintable(text) ? text : undefined,
   isSecret: true,
-  fallback: undefined,
 });
 
 const readTokenSetting: Setting<string | undefined> = {
@@ -255,12 +251,11 @@ const readTokenSetting: Setting<string | undefined> = {
   help: "additional read-only token",
 };
 
-const notifySetting = setting<string | undefined>("notify", "URL", {
+const notifySetting = optional<string>("notify", "URL", {
   allowed: "a URL that begins with http:// or https://",
   help: "reports new and resolved problems to ntfy, Slack or any webhook",
   read: (text) => /^https?:\/\/\S+$/i.test(text) && URL.canParse(text) ? text : undefined,
   isSecret: true,
-  fallback: undefined,
 });
 
 function domains(flag: string, help: string): Setting<readonly string[]> {
@@ -314,14 +309,13 @@ export const settingTable = {
     ...file("backup-folder", "folder in which the dashboard may create backups (default none)"),
     takes: "DIR",
   },
-  capacity: size(
-    "capacity",
-    "space for blocks in use; the data folder can grow larger (default 10GiB)",
-    {
-      min: 2 ** 20,
-      fallback: 10 * GiB,
-    },
-  ),
+  capacity: setting<number>("capacity", "SIZE", {
+    allowed: `${sizeExamples}, at least ${MiB}`,
+    help: "space for blocks in use; the data folder can grow larger (default 10GiB)",
+    read: (text) => within(parseSize(text), MiB),
+    doubt: sizeDoubt,
+    fallback: 10 * GiB,
+  }),
   replicas: setting<number>("replicas", "N", {
     allowed: `1 to ${replicasMax}`,
     help: `copies of each block (default ${replicasDefault})`,
@@ -329,13 +323,12 @@ export const settingTable = {
     fallback: replicasDefault,
   }),
   zone: label("zone", "failure domain (default: this machine)"),
-  graceMs: setting<number | undefined>("grace", "TIME", {
+  graceMs: optional<number>("grace", "TIME", {
     allowed: `${durationExamples}, at least 1s`,
     help: "time until an offline node is removed (default 10m; 30s if all nodes share a machine; " +
       "7d in a pool of three machines)",
     read: (text) => within(parseDuration(text), 1_000),
     doubt: durationDoubt,
-    fallback: undefined,
   }),
   awayMs: duration("away", "time until a cleanly stopped node is replaced (default 7d)", {
     minMs: 1_000,
@@ -370,12 +363,11 @@ export const settingTable = {
     },
     fallback: 0.5,
   }),
-  repairRate: setting<number | undefined>("repair-rate", "SIZE", {
+  repairRate: optional<number>("repair-rate", "SIZE", {
     allowed: "a rate such as 10MB/s or 100Mbit/s, at least 64KiB/s",
     help: "repair bandwidth limit (default unlimited)",
     read: (text) => within(parseRate(text), 2 ** 16),
     doubt: rateDoubt,
-    fallback: undefined,
   }),
   allowHosts: list("allow-host", {
     help: "extra host names accepted for HTTP",
@@ -393,18 +385,16 @@ export const settingTable = {
     readItem: readAddress,
   }),
   public: toggle("public", "allow reading by CID without a token"),
-  accessKey: setting<string | undefined>("access-key", "ID", {
+  accessKey: optional<string>("access-key", "ID", {
     allowed: chosenIdRule,
     help: "ID of an S3 key with full access (default: MINIO_ROOT_USER, if set)",
     read: (text) => isChosenId(text) ? text : undefined,
-    fallback: undefined,
   }),
-  secretKey: setting<string | undefined>("secret-key", "TEXT", {
+  secretKey: optional<string>("secret-key", "TEXT", {
     allowed: chosenSecretRule,
     help: "secret of the S3 key (default: MINIO_ROOT_PASSWORD, if set)",
     read: (text) => isChosenSecret(text) ? text : undefined,
     isSecret: true,
-    fallback: undefined,
   }),
   buckets: list("buckets", {
     help: "buckets to create if they are missing, as in media:download,backups",
@@ -462,11 +452,10 @@ export const settingTable = {
     read: (text) => /^https:\/\/\S+$/.test(text) && URL.canParse(text) ? text : undefined,
     fallback: "https://acme-v02.api.letsencrypt.org/directory",
   }),
-  acmeEmail: setting<string | undefined>("acme-email", "ADDRESS", {
+  acmeEmail: optional<string>("acme-email", "ADDRESS", {
     allowed: "an email address",
     help: "contact address for the ACME account",
     read: (text) => /^[^\s@,]+@[^\s@,]+$/.test(text) ? text : undefined,
-    fallback: undefined,
   }),
   tlsCert: file("tls-cert", "certificate chain (PEM) for HTTPS"),
   tlsKey: file("tls-key", "private key (PEM) for HTTPS"),

@@ -189,7 +189,7 @@ async function makeParts(
     readonly restart: () => void;
   },
 ): Promise<NodeParts> {
-  const { config, seat, log } = options;
+  const { seat, log } = options;
   const { disk, fail } = given;
   const reach: NodeParts["reach"] = { http: null, local: "", line: null };
   const sweeping: NodeParts["sweeping"] = { records: undefined, contents: undefined };
@@ -218,24 +218,13 @@ async function makeParts(
     quietMs: () => sweeping.records?.quietMs(),
   });
   const view = createNodeView({
-    name: seat.name,
-    group: config.group,
-    zone: seat.zone,
-    bootId: disk.identity.bootId,
-    network: network.host,
-    store: engines.store,
-    netmap: network.netmap,
-    consensus: network.consensus,
-    catalog: engines.catalog,
-    sync: engines.sync,
-    workers,
-    wanted: engines.repair.view,
+    ...shared,
+    engines,
     now: Date.now,
     copies: () => {
       const [copies, lacking] = [engines.repair.copies(), sweeping.contents?.lacking()];
       return copies && lacking !== undefined ? withSingles(copies, lacking) : undefined;
     },
-    tabs: () => engines.tabs.sketch(),
     leaving: () => control.leaving() !== "no",
     fault: () => faultOf({ restored, control, check: disk.check, catalog: engines.catalog }),
     http: () => reach.http,

@@ -259,10 +259,7 @@ export function makeS3Face(
 /** The line protocol of a node, over its HTTP app; undefined when no port is set. */
 export function makeLine(
   app: App,
-  { config, seat, log, network, disk, tokens }: Pick<
-    NodeFacesOptions,
-    "config" | "seat" | "log" | "network" | "disk" | "tokens"
-  >,
+  { config, seat, log, network, disk, tokens }: CommonParts & NodeTokens,
 ): LineServer | undefined {
   if (seat.linePort === undefined) return undefined;
   return createLineServer({

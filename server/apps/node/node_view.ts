@@ -2,53 +2,32 @@
 
 import { asSlot, type NodeId } from "../../../shared/base/ids.ts";
 import { replicasDefault, slotCount } from "../../../shared/base/limits.ts";
-import type { BlockStore } from "../../../shared/blocks/block_store.ts";
 import { balanceOf } from "../../../shared/cluster/ring/balance.ts";
 import { inRingOrder } from "../../../shared/cluster/ring/token.ts";
 import type { Profile } from "../../../shared/cluster/membership/profile.ts";
-import type {
-  NodeSnapshot,
-  StatusSnapshot,
-  TabSketch,
-} from "../../../shared/cluster/membership/status.ts";
+import type { NodeSnapshot, StatusSnapshot } from "../../../shared/cluster/membership/status.ts";
 import { voterCount } from "../../../shared/cluster/ring/voters.ts";
 import type { ConsensusDriver } from "../../engine/cluster/consensus/consensus_driver.ts";
-import type { Catalog } from "../../engine/names/catalog.ts";
-import type { CatalogSync } from "../../engine/names/catalog_sync.ts";
 import { knownFeatures, version } from "../../../shared/base/version.ts";
 import type { Netmap } from "../../engine/cluster/membership/netmap.ts";
 import { createPhaseHolder, type PhaseFacts } from "../../engine/cluster/membership/phases.ts";
 import type { CopyCount } from "../../../shared/upkeep/replication/copy_count.ts";
-import type { WantedView } from "../../engine/upkeep/replication/references/wanted.ts";
-import type { Workers } from "../../platform/work/workers.ts";
 import type { Ready, RingSnapshot } from "../../api/app/services.ts";
 import { createTrafficLog, type TrafficLog } from "../../api/rest/traffic_log.ts";
 import { httpForOthers } from "../../platform/net/http_address.ts";
-import type { Network } from "../../platform/net/network.ts";
 import {
   type OwnFacts,
   type Refusal,
   refusalOf,
   writeRefusalOf,
 } from "../../../shared/upkeep/health/readiness.ts";
+import type { CommonParts } from "./engine_parts.ts";
+import type { NodeEngines } from "./node_engines.ts";
 
-export interface NodeViewOptions {
-  readonly name: string;
-  readonly group: string;
-  readonly zone: string;
-  readonly bootId: string;
-  readonly network: Network;
-  readonly store: BlockStore;
-  readonly netmap: Netmap;
-  readonly consensus: ConsensusDriver;
-  readonly catalog: Catalog;
-  readonly sync: CatalogSync;
-  readonly workers: Workers;
-  readonly wanted: WantedView;
+export interface NodeViewOptions extends CommonParts {
+  readonly engines: NodeEngines;
   /** The copies that this node has counted. */
   readonly copies: () => CopyCount | undefined;
-  /** Tabs that are connected. */
-  readonly tabs: () => TabSketch;
   readonly now: () => number;
   /** Whether this node has an order to leave. */
   readonly leaving: () => boolean;
@@ -80,22 +59,23 @@ export interface NodeView {
 
 /** The view of one node. @throws never */
 export function createNodeView(options: NodeViewOptions): NodeView {
+  const { seat, disk, engines, network: { host, netmap, consensus } } = options;
   const startedAt = options.now();
   const holder = createPhaseHolder(startedAt);
   const arrival = createArrivalWatch();
   const traffic = createTrafficLog();
 
   const profile = (): Profile => {
-    const use = options.store.use();
-    const agreed = options.consensus.status();
-    const { missing, surplus } = options.wanted;
-    const tabs = options.tabs();
+    const use = engines.store.use();
+    const agreed = consensus.status();
+    const { missing, surplus } = engines.repair.view;
+    const tabs = engines.tabs.sketch();
     const copies = options.copies();
-    const [http, addresses] = [options.http(), options.network.addresses()];
+    const [http, addresses] = [options.http(), host.addresses()];
     return {
-      name: options.name,
-      zone: options.zone,
-      bootId: options.bootId,
+      name: seat.name,
+      zone: seat.zone,
+      bootId: disk.identity.bootId,
       version,
       features: knownFeatures,
       http: http && httpForOthers({ http, addresses }),
@@ -115,33 +95,33 @@ export function createNodeView(options: NodeViewOptions): NodeView {
   };
 
   const ownFacts = (): OwnFacts => {
-    const { founds, member, readOnly } = options.consensus.status();
-    return { founds, member, readOnly, paused: options.netmap.paused(), fault: options.fault() };
+    const { founds, member, readOnly } = consensus.status();
+    return { founds, member, readOnly, paused: netmap.paused(), fault: options.fault() };
   };
 
   const refusal = ({ reads = true } = {}): Refusal | undefined => {
-    const { arriving } = options.consensus.status();
+    const { arriving } = consensus.status();
     const reading = arrival.waits(arriving, options.now()) || !reads ? 0 : arriving;
-    return refusalOf(ownFacts(), { reading, synced: options.sync.synced });
+    return refusalOf(ownFacts(), { reading, synced: engines.sync.synced });
   };
 
   const writable = (): Ready => asReady(writeRefusalOf(ownFacts()));
-  const ready = (): Ready => asReady(refusal({ reads: !areVotersFewer(options.consensus) }));
+  const ready = (): Ready => asReady(refusal({ reads: !areVotersFewer(consensus) }));
 
   // Registers that wait for lost deciders stop changes of their names, but no repair of blocks.
   const maintains = (): boolean => {
-    const { member, readOnly } = options.consensus.status();
-    return member && !readOnly && !options.netmap.paused() && options.sync.synced;
+    const { member, readOnly } = consensus.status();
+    return member && !readOnly && !netmap.paused() && engines.sync.synced;
   };
 
-  const nodes = (): readonly NodeSnapshot[] => options.netmap.snapshot();
+  const nodes = (): readonly NodeSnapshot[] => netmap.snapshot();
 
   return {
     update: () => holder.update(factsOf(options), options.now()) !== undefined,
     profile,
     ready,
     refusal,
-    fileCount: () => Math.max(0, options.catalog.userFiles - options.catalog.index.markers),
+    fileCount: () => Math.max(0, engines.catalog.userFiles - engines.catalog.index.markers),
     writable,
     maintains,
     nodes,
@@ -153,7 +133,7 @@ export function createNodeView(options: NodeViewOptions): NodeView {
         writable: writable(),
         traffic,
       }),
-    ring: () => ringOf(options.netmap, nodes()),
+    ring: () => ringOf(netmap, nodes()),
   };
 }
 
@@ -181,19 +161,20 @@ function createArrivalWatch(): { waits(arriving: number, now: number): boolean }
 }
 
 function factsOf(options: NodeViewOptions): PhaseFacts {
-  const agreed = options.consensus.status();
-  const use = options.store.use();
+  const { engines, network: { host, netmap, consensus } } = options;
+  const agreed = consensus.status();
+  const use = engines.store.use();
   return {
-    peers: options.network.connected().length,
+    peers: host.connected().length,
     members: agreed.roster?.members.length ?? 0,
     isMember: agreed.member,
     founds: agreed.founds,
     leaving: options.leaving(),
     council: { answering: agreed.livingCouncil, size: agreed.roster?.council.length ?? 0 },
-    paused: options.netmap.paused(),
-    catalog: { complete: options.sync.synced, records: options.catalog.count("file") },
-    wantedKnown: options.wanted.known,
-    wanted: options.wanted.missing,
+    paused: netmap.paused(),
+    catalog: { complete: engines.sync.synced, records: engines.catalog.count("file") },
+    wantedKnown: engines.repair.view.known,
+    wanted: engines.repair.view.missing,
     held: use.blocks,
     full: use.full,
   };
@@ -210,23 +191,24 @@ function statusOf(
   },
 ): StatusSnapshot {
   const { own } = parts;
-  const agreed = options.consensus.status();
-  const row = parts.nodes.find((node) => node.id === options.network.self);
-  const { share, waitsFor } = options.netmap.undecided();
+  const { host, netmap, consensus } = options.network;
+  const agreed = consensus.status();
+  const row = parts.nodes.find((node) => node.id === host.self);
+  const { share, waitsFor } = netmap.undecided();
   const { taken, given } = parts.traffic.sample(options.now(), {
     wanted: own.blocks.wanted,
-    peers: options.network.peers(),
+    peers: host.peers(),
   });
   return {
     ...own,
     name: row?.name ?? own.name,
-    id: options.network.self,
+    id: host.self,
     state: "alive",
     tokens: row?.tokens ?? 0,
     share: row?.share ?? 0,
     roundTripMs: 0,
     lastSeenAt: options.now(),
-    group: options.group,
+    group: options.config.group,
     startedAt: parts.startedAt,
     roster: {
       epoch: own.epoch,
@@ -236,7 +218,7 @@ function statusOf(
       features: agreed.roster?.features?.map(({ name }) => name) ?? [],
     },
     writable: parts.writable.ready,
-    undecided: { share, waitsFor: waitsFor.map(options.netmap.nameOf) },
+    undecided: { share, waitsFor: waitsFor.map(netmap.nameOf) },
     rates: { bytesIn: taken.at(-1) ?? 0, bytesOut: given.at(-1) ?? 0 },
     workers: options.workers.snapshot(),
   };
