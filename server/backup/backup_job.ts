@@ -12,8 +12,8 @@ import { listed, sinceText } from "../../shared/base/words.ts";
 import { readShape } from "../../web/client/answer_shape.ts";
 import {
   type BackupWriter,
-  isDamage,
   type RunTotals,
+  unlessDamaged,
 } from "../engine/upkeep/rescue/backup_port.ts";
 import { isDiskFull } from "../platform/disk/disk_errors.ts";
 import { statIfThere } from "../platform/disk/durable_file.ts";
@@ -268,9 +268,7 @@ async function foreignRun(
   if (last === undefined) return undefined;
   // A pool that has backed up here before is not new, even if its lineage has changed.
   if (await reporter.hasSucceeded()) return undefined;
-  const totals = await earlier.totalsOf(last).catch((error) => {
-    if (!isDamage(error)) throw error;
-  });
+  const totals = await unlessDamaged(earlier.totalsOf(last));
   return totals && totals.pool !== lineage ? totals : undefined;
 }
 
@@ -294,12 +292,9 @@ export async function requireOwnRuns(
 
 async function hadFiles(backup: PackBackup): Promise<boolean> {
   const [last] = backup.runs;
-  try {
-    return last !== undefined && (await backup.totalsOf(last)).files > 0;
-  } catch (error) {
-    if (isDamage(error)) return true;
-    throw error;
-  }
+  if (last === undefined) return false;
+  const totals = await unlessDamaged(backup.totalsOf(last));
+  return totals === undefined || totals.files > 0;
 }
 
 /** Reads back, copies, and closes the writer. `isFaulty`: damage was found before. */

@@ -13,7 +13,7 @@ import { hasCode } from "../../shared/base/errors.ts";
 import { formatCount, formatSize } from "../../shared/base/units.ts";
 import { dayMs } from "../../shared/files/buckets/lifecycle.ts";
 import { readShape } from "../../web/client/answer_shape.ts";
-import { isDamage } from "../engine/upkeep/rescue/backup_port.ts";
+import { unlessDamaged } from "../engine/upkeep/rescue/backup_port.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
 import type { BackupPorts } from "./backup_ports.ts";
 import type { PackBackup } from "./packs/pack_backup.ts";
@@ -87,9 +87,7 @@ export async function pruneBackup(
 async function runsOf(backup: PackBackup): Promise<KeptRun[]> {
   const runs: KeptRun[] = [];
   for (const at of backup.runs) {
-    const totals = await backup.totalsOf(at).catch((error) => {
-      if (!isDamage(error)) throw error;
-    });
+    const totals = await unlessDamaged(backup.totalsOf(at));
     const localAt = at - new Date(at).getTimezoneOffset() * 60_000;
     const { files = 0, failed, pool } = totals ?? {};
     runs.push({ at, localAt, files, pool, isComplete: failed === 0 });

@@ -14,7 +14,7 @@ import type { Version } from "../../shared/files/kept_list.ts";
 import { restoredAtOnceMax } from "../../shared/names/record_json.ts";
 import { type Content, contentsOf } from "../../shared/upkeep/replication/contents.ts";
 import { readShape } from "../../web/client/answer_shape.ts";
-import { type Backup, isDamage } from "../engine/upkeep/rescue/backup_port.ts";
+import { type Backup, unlessDamaged } from "../engine/upkeep/rescue/backup_port.ts";
 import { versionsOfPage } from "../engine/upkeep/rescue/rescued_items.ts";
 import {
   allContentsOf,
@@ -118,8 +118,7 @@ async function largerRunBefore(
   backup: Backup,
   chosen: number,
 ): Promise<{ readonly at: number; readonly files: number } | undefined> {
-  const totalsOf = (at: number) =>
-    backup.totalsOf(at).catch((error) => isDamage(error) ? undefined : Promise.reject(error));
+  const totalsOf = (at: number) => unlessDamaged(backup.totalsOf(at));
   const earlier = backup.runs.filter((at) => at < chosen).slice(0, comparedRunsMax);
   const last = earlier.length > 0 ? await totalsOf(chosen) : undefined;
   for (const at of last === undefined ? [] : earlier) {

@@ -21,6 +21,7 @@ import {
   type OnDamage,
   type RunTotals,
   type SavedRun,
+  unlessDamaged,
 } from "../../engine/upkeep/rescue/backup_port.ts";
 import {
   allContentsOf,
@@ -103,7 +104,9 @@ export class PackBackup implements Backup, PackPorts {
     }
     if (text.includes(this.#checkLine())) return true;
     // A lost or damaged mark must not cost the backup.
-    for (const at of this.runs.slice(0, 3)) if (await this.#documentIfSound(at)) return true;
+    for (const at of this.runs.slice(0, 3)) {
+      if (await unlessDamaged(this.#document(at))) return true;
+    }
     const message = `Cannot open ${this.name}: the key does not match this backup`;
     throw new SkyringError("cannot_decrypt", message);
   }
@@ -160,7 +163,7 @@ export class PackBackup implements Backup, PackPorts {
     const lacking = new Map<Cid, number>();
     const damaged: number[] = [];
     for (const at of runs) {
-      const run = await this.#documentIfSound(at);
+      const run = await unlessDamaged(this.#document(at));
       const lists = run?.records ?? [];
       await forEachConcurrent(lists.filter((cid) => !lacking.has(cid)), listsAhead, async (cid) => {
         lacking.set(cid, await this.#markList(cid));
@@ -225,13 +228,6 @@ export class PackBackup implements Backup, PackPorts {
     const object = this.#objectOf(at);
     const { bytes } = await this.store.read(object);
     return this.key.openDocument(object.name, { bytes, shape: runShape });
-  }
-
-  #documentIfSound(at: number): Promise<RunDocument | undefined> {
-    return this.#document(at).catch((error) => {
-      if (isDamage(error)) return undefined;
-      throw error;
-    });
   }
 
   async *#recordsIn(lists: readonly Cid[], onDamage: OnDamage): AsyncGenerator<SavedRecord> {

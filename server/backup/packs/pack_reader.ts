@@ -10,7 +10,7 @@ import { KiB, MiB } from "../../../shared/base/limits.ts";
 import { codecOf } from "../../../shared/blocks/cid.ts";
 import { DagWalk, leafPart } from "../../../shared/blocks/dag_reader.ts";
 import { matches } from "../../engine/blocks/store/verified_store.ts";
-import { type BlockSource, isDamage } from "../../engine/upkeep/rescue/backup_port.ts";
+import { type BlockSource, unlessDamaged } from "../../engine/upkeep/rescue/backup_port.ts";
 import type { ContentPart } from "../../engine/upkeep/rescue/found_blocks.ts";
 import { Batches } from "../../platform/work/batches.ts";
 import { Semaphore } from "../../platform/work/semaphore.ts";
@@ -135,9 +135,7 @@ export class PackReader implements BlockSource {
     const data = copies[0]?.pack.data;
     if (data === undefined) return;
     const leave = await this.#requests.take();
-    const read = await store.read(data, { start, end }).catch((error) => {
-      if (!isDamage(error)) throw error;
-    }).finally(leave);
+    const read = await unlessDamaged(store.read(data, { start, end })).finally(leave);
     const key = backupKey.keyFor(data.name);
     for (const copy of copies) {
       const sealed = read?.bytes.subarray(copy.offset - start, copy.offset - start + copy.length);

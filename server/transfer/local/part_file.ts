@@ -56,7 +56,8 @@ export async function openPart(
   const part = join(dirname(path), partName(basename(path)));
   const { file, identity } = await openLocked(part, { path, mode });
   try {
-    claim(identity, { path, claims });
+    refuseClaimed(identity, { path, claims });
+    claims.add(identity);
     const note = await readNote(`${part}.cid`);
     const length = note?.cid === cid ? Math.min(note.length, (await file.stat()).size) : 0;
     return partFile({ path, part, file, identity, claims, length, hasNote: note !== undefined });
@@ -156,14 +157,6 @@ async function openLocked(
     exitCodes.failed,
     `Cannot download to ${path}: another process is already downloading it`,
   );
-}
-
-function claim(
-  identity: string,
-  { path, claims }: { readonly path: string; readonly claims: Claims },
-): void {
-  refuseClaimed(identity, { path, claims });
-  claims.add(identity);
 }
 
 function refuseClaimed(

@@ -39,6 +39,34 @@ export const jobShape = v.pipe(
 export type JobSnapshot = v.InferOutput<typeof jobShape>;
 export type JobState = JobSnapshot["state"];
 
+/** The progress of a job. Missing fields keep their last value. */
+export interface JobReport extends Partial<Pick<JobSnapshot, "note" | "blocks" | "bytes">> {
+  readonly state?: "waiting" | "running";
+}
+
+/** Returns the snapshot of a job that has just started. */
+export function newSnapshot(
+  { startedAt, ...title }: Pick<
+    JobSnapshot,
+    "id" | "kind" | "what" | "node" | "name" | "startedAt"
+  >,
+): JobSnapshot {
+  const none = { done: 0, total: 0 };
+  return {
+    ...title,
+    state: "running",
+    note: "begins",
+    blocks: none,
+    bytes: none,
+    timeLeftMs: null,
+    error: null,
+    cancellable: true,
+    startedAt,
+    updatedAt: startedAt,
+    endedAt: null,
+  };
+}
+
 /** Whether a job has ended, well or not. @throws never */
 export function jobEnded({ state }: Pick<JobSnapshot, "state">): boolean {
   return state === "done" || state === "failed" || state === "cancelled";

@@ -2,7 +2,7 @@
 // the node that runs the job, a record is also there when that node is down.
 
 import type { Caller } from "../../access/people/rights.ts";
-import { jobEnded, type JobSnapshot } from "./job.ts";
+import { jobEnded, type JobSnapshot, newSnapshot } from "./job.ts";
 
 /** A job that changes files for a caller, and has not ended. */
 export interface PoolJob extends Pick<JobSnapshot, "id" | "kind" | "what" | "node" | "startedAt"> {
@@ -58,22 +58,11 @@ export function snapshotOf(
 ): JobSnapshot {
   // A record may be a moment older than a report.
   if (reported !== undefined && (isUp || jobEnded(reported))) return reported;
-  const none = { done: 0, total: 0 };
   return {
-    id,
-    kind,
-    what,
-    node,
-    name,
+    ...newSnapshot({ id, kind, what, node, name, startedAt }),
     state: isUp ? "running" : "waiting",
     note: isUp ? "in progress" : `${name} is offline; another node will take over`,
-    blocks: progress ?? none,
-    bytes: none,
-    timeLeftMs: null,
-    error: null,
-    cancellable: true,
-    startedAt,
+    ...progress && { blocks: progress },
     updatedAt: reported?.updatedAt ?? startedAt,
-    endedAt: null,
   };
 }

@@ -39,13 +39,9 @@ export interface CopyCount {
 }
 
 /** The counts of all members together. */
-export interface PoolCopies {
-  readonly blocks: BlocksByCopies;
-  readonly short: number;
+export interface PoolCopies extends Pick<CopyCount, "blocks" | "short" | "narrow" | "foreign"> {
   /** The state of each tick of the ring, 0 to 3 as above. */
   readonly ticks: Uint8Array;
-  readonly narrow?: NarrowCount;
-  readonly foreign?: number;
   /**
    * The pool's total bytes that would not yet survive the loss of a zone. Undefined unless every
    * node with under-replicated blocks has reported its figure.

@@ -1,7 +1,7 @@
 // `backup --list`: the runs of a backup, which `--at` chooses from.
 
 import { formatSize } from "../../../../shared/base/units.ts";
-import { type Backup, isDamage } from "../../../engine/upkeep/rescue/backup_port.ts";
+import { type Backup, unlessDamaged } from "../../../engine/upkeep/rescue/backup_port.ts";
 import { type ExitCode, exitCodes } from "../../../command/cli_failure.ts";
 import type { Command } from "../../../command/command.ts";
 import { timeText } from "../../../command/terminal.ts";
@@ -13,9 +13,7 @@ export async function listRuns({ terminal }: Command, backup: Backup): Promise<E
   const rows = [["RUN", "FILES", "SIZE", "STATE"]];
   const items = [];
   for (const at of backup.runs.toReversed()) {
-    const totals = await backup.totalsOf(at).catch((error) => {
-      if (!isDamage(error)) throw error;
-    });
+    const totals = await unlessDamaged(backup.totalsOf(at));
     const state = !totals ? "damaged" : totals.failed > 0 ? "incomplete" : "complete";
     const sizes = totals ? [String(totals.files), formatSize(totals.bytes)] : ["-", "-"];
     rows.push([timeText(at), ...sizes, state]);

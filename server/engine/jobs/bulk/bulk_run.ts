@@ -14,8 +14,9 @@ import {
 } from "../../../../shared/access/people/rights.ts";
 import { allInOrder } from "../../../platform/work/all_in_order.ts";
 import type { Clock } from "../../../platform/work/clock.ts";
-import type { JobReport, JobRun } from "../../upkeep/admin/jobs.ts";
+import type { JobRun } from "../../upkeep/admin/jobs.ts";
 import type { BulkParams, JobRecords } from "./job_records.ts";
+import type { JobReport } from "../../../../shared/upkeep/admin/job.ts";
 
 /** What a run needs of its node. */
 export interface RunPorts {

@@ -23,7 +23,7 @@ import {
   type NodeLook,
   type NodeSetting,
 } from "../../../../shared/upkeep/admin/control_message.ts";
-import type { Channel, ChannelLimits } from "../../../platform/net/network.ts";
+import type { Channel, ChannelLimits, RequestOptions } from "../../../platform/net/network.ts";
 import { type CallName, nodeCalls } from "../../../../shared/upkeep/admin/node_calls.ts";
 
 /** The limits of the channel "control": messages are rare and small, but some answers take long. */
@@ -62,11 +62,6 @@ export interface ControlOptions {
 
 type CallHandler = (name: CallName, input: unknown) => Promise<unknown>;
 
-export interface AskOptions {
-  readonly timeoutMs: number;
-  readonly signal?: AbortSignal;
-}
-
 /** One node's end of the control channel. */
 export class Control {
   readonly #options: ControlOptions;
@@ -85,7 +80,7 @@ export class Control {
    * @throws {SkyringError} its refusal with its code; unreachable, timeout, busy, bad_message (the
    * member runs another version)
    */
-  async ask(to: NodeId, request: ControlRequest, options: AskOptions): Promise<ControlReply> {
+  async ask(to: NodeId, request: ControlRequest, options: RequestOptions): Promise<ControlReply> {
     const bytes = await this.#options.channel.request(to, encodeControlRequest(request), options);
     const decoded = decodeControlReply(bytes);
     if (!decoded.ok) {

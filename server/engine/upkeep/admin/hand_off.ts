@@ -28,7 +28,7 @@ import {
   type PlacedBlock,
   placedBlocks,
 } from "../replication/held_blocks.ts";
-import type { JobReport } from "./jobs.ts";
+import type { JobReport } from "../../../../shared/upkeep/admin/job.ts";
 
 export interface HandOffOptions {
   /** Members under the future roster. Each pass asks again. */
@@ -87,6 +87,12 @@ interface Pass extends HandOffOptions {
   readonly verify: boolean;
 }
 
+interface PassState {
+  readonly pass: Pass;
+  readonly members: readonly Member[];
+  readonly tally: Tally;
+}
+
 async function onePass(ports: HeldBlocksPorts, pass: Pass): Promise<Tally> {
   const members = pass.members();
   const use = ports.store.use();
@@ -113,11 +119,7 @@ async function onePass(ports: HeldBlocksPorts, pass: Pass): Promise<Tally> {
 async function handOver(
   ports: HeldBlocksPorts,
   one: PlacedBlock,
-  { pass, members, tally }: {
-    readonly pass: Pass;
-    readonly members: readonly Member[];
-    readonly tally: Tally;
-  },
+  { pass, members, tally }: PassState,
 ): Promise<void> {
   if (!one.mine) {
     const holders = new Set(one.holders);
@@ -143,12 +145,7 @@ async function handOver(
 async function sendAll(
   ports: HeldBlocksPorts,
   one: PlacedBlock,
-  { pass, members, holders, tally }: {
-    readonly pass: Pass;
-    readonly members: readonly Member[];
-    readonly holders: Set<NodeId>;
-    readonly tally: Tally;
-  },
+  { pass, members, holders, tally }: PassState & { readonly holders: Set<NodeId> },
 ): Promise<boolean | "unreadable"> {
   const { ring } = ports;
   const missing = one.owners.filter((id) => !holders.has(id));

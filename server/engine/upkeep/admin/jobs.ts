@@ -8,7 +8,13 @@
 import * as v from "valibot";
 import { messageOf, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { jobsKeptMax, jobsRunningMax } from "../../../../shared/base/limits.ts";
-import { jobEnded, type JobSnapshot, type JobState } from "../../../../shared/upkeep/admin/job.ts";
+import {
+  jobEnded,
+  type JobReport,
+  type JobSnapshot,
+  type JobState,
+  newSnapshot,
+} from "../../../../shared/upkeep/admin/job.ts";
 import { toHex } from "../../../../shared/base/hash.ts";
 import type { Database, Migrations } from "../../../platform/disk/database.ts";
 
@@ -23,14 +29,6 @@ export const jobMigrations: Migrations = {
 
 /** The parameters to run a job again: plain JSON with strings, numbers and booleans. */
 export type JobParams = Readonly<Record<string, string | number | boolean>>;
-
-/** The progress of a job. Missing fields keep their last value. */
-export interface JobReport {
-  readonly note?: string;
-  readonly state?: "waiting" | "running";
-  readonly blocks?: { readonly done: number; readonly total: number };
-  readonly bytes?: { readonly done: number; readonly total: number };
-}
 
 /** What a runner gets. */
 export interface JobRun {
@@ -224,25 +222,7 @@ export class Jobs {
 
   #firstSnapshot(kind: string, { id, what }: Pick<JobSnapshot, "id" | "what">): JobSnapshot {
     const { node, name, now } = this.#options;
-    const at = now();
-    const none = { done: 0, total: 0 };
-    return {
-      id,
-      kind,
-      what,
-      node,
-      name,
-      state: "running",
-      note: "begins",
-      blocks: none,
-      bytes: none,
-      timeLeftMs: null,
-      error: null,
-      cancellable: true,
-      startedAt: at,
-      updatedAt: at,
-      endedAt: null,
-    };
+    return newSnapshot({ id, kind, what, node, name, startedAt: now() });
   }
 
   #run(job: Job): void {

@@ -16,6 +16,7 @@ import {
   type PlacedBlock,
   placedBlocks,
 } from "../replication/held_blocks.ts";
+import { formatCount } from "../../../../shared/base/units.ts";
 
 export interface MovePlanPorts extends HeldBlocksPorts {
   /** How many bytes a member says it has free. */
@@ -123,7 +124,9 @@ export function assertPlan(plan: MovePlan, { force }: { readonly force: boolean 
 const remedy = "Add a node first, or use skyring policy to switch to copies or to a smaller code";
 
 function lostText({ lost, codeNeed: need, codeShards: shards, remaining }: MovePlan): string {
-  if (need === undefined || shards === undefined) return `${blocks(lost)} would have no copy left`;
+  if (need === undefined || shards === undefined) {
+    return `${formatCount(lost, "block")} would have no copy left`;
+  }
   const files = `files with erasure code ${need}+${shards - need} would be unreadable`;
   return remaining < need
     ? `${files}: they need ${need} nodes, and ${remaining} would be left. ${remedy}`
@@ -132,14 +135,12 @@ function lostText({ lost, codeNeed: need, codeShards: shards, remaining }: MoveP
 
 function belowText({ below, codeNeed: need, codeShards: shards, remaining }: MovePlan): string {
   if (need === undefined || shards === undefined) {
-    return `${blocks(below)} would have too few copies`;
+    return `${formatCount(below, "block")} would have too few copies`;
   }
   const files = `files with erasure code ${need}+${shards - need}`;
   return remaining < shards
     ? `${files} need ${shards} nodes, and ${remaining} would be left. ${remedy}`
-    : `${blocks(below)} would have too few copies or shards, including blocks of ${files}`;
-}
-
-function blocks(number: number): string {
-  return `${number} block${number === 1 ? "" : "s"}`;
+    : `${
+      formatCount(below, "block")
+    } would have too few copies or shards, including blocks of ${files}`;
 }

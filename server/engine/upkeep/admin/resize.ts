@@ -13,11 +13,11 @@ import type { MovePlan } from "../../../../shared/upkeep/admin/job.ts";
 import { diskCapacityOf } from "../../../../shared/upkeep/health/room.ts";
 import type { NodeReport } from "../../../../shared/cluster/membership/node_report.ts";
 import type { Member } from "../../../../shared/cluster/ring/roster.ts";
-import type { ConsensusDriver } from "../../cluster/consensus/consensus_driver.ts";
 import { assertDecidable, handOff } from "./hand_off.ts";
 import type { JobRun } from "./jobs.ts";
 import {
   awaitReferences,
+  type LeavePorts,
   membersOf,
   proposedMark,
   referencesWaitMs,
@@ -26,10 +26,8 @@ import {
 import { type MovePlanPorts, planMoves } from "./move_plan.ts";
 import type { StepReport, Workers } from "../../../platform/work/workers.ts";
 
-export interface ResizePorts extends MovePlanPorts {
-  readonly consensus: Pick<ConsensusDriver, "status" | "propose" | "roster">;
-  readonly referencesKnown: () => boolean;
-  readonly setHandingOff: (on: boolean) => void;
+export interface ResizePorts
+  extends MovePlanPorts, Pick<LeavePorts, "consensus" | "referencesKnown" | "setHandingOff"> {
   /** The most that the disk can hold. */
   readonly possible: () => number;
   /** Saves the capacity durably for the next starts. */

@@ -5,22 +5,13 @@
 import { join } from "node:path";
 import * as v from "valibot";
 import { problemAnswer } from "../../../../shared/api/health_answers.ts";
-import { type Problem, problemCodes } from "../../../../shared/upkeep/health/problem.ts";
-import {
-  type Acceptance,
-  acceptanceShape,
-} from "../../../../shared/cluster/membership/node_report.ts";
+import { problemCodes } from "../../../../shared/upkeep/health/problem.ts";
+import { acceptanceShape } from "../../../../shared/cluster/membership/node_report.ts";
 import { readIfThere, writeDurably } from "../../../platform/disk/durable_file.ts";
-import type { SavedBadBlocks } from "../replication/bad_blocks.ts";
+import type { Shaped } from "../../../../shared/api/fields.ts";
 
 /** The content of the file. */
-export interface HealthMemory {
-  /** By id: the node's name, and the last epoch that it reported. */
-  readonly nodes: Readonly<Record<string, { readonly name: string; readonly epoch: number }>>;
-  readonly acceptance?: Acceptance | undefined;
-  readonly posted: readonly Problem[];
-  readonly badBlocks?: SavedBadBlocks | undefined;
-}
+export type HealthMemory = Shaped<typeof memoryShape>;
 
 /** The open file. */
 export interface HealthFile {
@@ -34,6 +25,7 @@ export interface HealthFile {
 }
 
 const memoryShape = v.object({
+  /** By id: the node's name, and the last epoch that it reported. */
   nodes: v.record(v.string(), v.object({ name: v.string(), epoch: v.number() })),
   acceptance: v.optional(acceptanceShape),
   badBlocks: v.optional(

@@ -17,19 +17,13 @@ import type {
 import type { Clock } from "../../../platform/work/clock.ts";
 import type { HealLine, HealReport } from "./heal.ts";
 import type { RepairTalk } from "./repair_talk.ts";
-
-/** The progress of the job. Missing fields keep their last value. */
-export interface CheckReport {
-  readonly note?: string;
-  readonly blocks?: { readonly done: number; readonly total: number };
-  readonly bytes?: { readonly done: number; readonly total: number };
-}
+import type { JobReport } from "../../../../shared/upkeep/admin/job.ts";
 
 /** What the check needs of its job (admin/jobs.ts). */
 export interface CheckRun {
   readonly signal: AbortSignal;
   readonly mark: string;
-  report(report: CheckReport): void;
+  report(report: JobReport): void;
   setMark(mark: string, options: { readonly final: boolean }): Promise<void>;
 }
 
@@ -152,7 +146,7 @@ function sumOf(amounts: readonly BlockAmount[]): BlockAmount {
   return { blocks: sum("blocks"), bytes: sum("bytes") };
 }
 
-function progressOf(readings: readonly Reading[]): CheckReport {
+function progressOf(readings: readonly Reading[]): JobReport {
   const done = sumOf(readings.map(({ read }) => read));
   // Blocks come and go meanwhile, so only a member that has ended knows its total.
   const total = sumOf(readings.map(({ isDone, read, held }) => isDone ? read : held));

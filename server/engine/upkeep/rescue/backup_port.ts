@@ -87,3 +87,8 @@ export interface BackupWriter {
 export function isDamage(error: unknown): error is SkyringError {
   return hasCode(error, "unavailable", "corrupt");
 }
+
+/** Returns the result of a read, or undefined if the data is damaged. @throws its other errors */
+export function unlessDamaged<T>(read: Promise<T>): Promise<T | undefined> {
+  return read.catch((error) => isDamage(error) ? undefined : Promise.reject(error));
+}

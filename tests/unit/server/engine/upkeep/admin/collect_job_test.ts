@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { collectAll } from "../../../../../../server/engine/upkeep/admin/collect_job.ts";
-import type { JobReport } from "../../../../../../server/engine/upkeep/admin/jobs.ts";
 import { SkyringError } from "../../../../../../shared/base/errors.ts";
 import { asNodeId } from "../../../../../../shared/base/ids.ts";
+import type { JobReport } from "../../../../../../shared/upkeep/admin/job.ts";
 
 const [attic, desk] = [asNodeId("12D3KooWA"), asNodeId("12D3KooWB")];
 const dead = { id: asNodeId("12D3KooWC"), state: "dead" } as const;

@@ -5,7 +5,6 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import type { Clock } from "../../../../../../server/platform/work/clock.ts";
 import { handOff } from "../../../../../../server/engine/upkeep/admin/hand_off.ts";
-import type { JobReport } from "../../../../../../server/engine/upkeep/admin/jobs.ts";
 import { assertPlan, planMoves } from "../../../../../../server/engine/upkeep/admin/move_plan.ts";
 import { assertFits } from "../../../../../../server/engine/upkeep/admin/resize.ts";
 import { SkyringError } from "../../../../../../shared/base/errors.ts";
@@ -17,6 +16,7 @@ import { placement } from "../../../../../../shared/cluster/ring/placement.ts";
 import type { Member } from "../../../../../../shared/cluster/ring/roster.ts";
 import { slotOfCid } from "../../../../../../shared/cluster/ring/slot.ts";
 import { createTestPool, inVirtualTime, testBytes, type TestPool } from "../../blocks/test_pool.ts";
+import type { JobReport } from "../../../../../../shared/upkeep/admin/job.ts";
 
 const blockBytes = 4_096;
 const GiB = 2 ** 30;

@@ -9,7 +9,7 @@ import { isConversion } from "../../../../../../shared/upkeep/policies/conversio
 import { formText } from "../../../../../../shared/upkeep/policies/form.ts";
 import { policiesMax } from "../../../../../../shared/upkeep/policies/policy.ts";
 import { contentsOf } from "../../../../../../shared/upkeep/replication/contents.ts";
-import type { JobReport, JobRunner } from "../../../../../../server/engine/upkeep/admin/jobs.ts";
+import type { JobRunner } from "../../../../../../server/engine/upkeep/admin/jobs.ts";
 import { transferFile } from "../../../../../../server/engine/jobs/bulk/file_transfer.ts";
 import { createPool } from "../../../../../../server/engine/files/pool_service.ts";
 import { changeOnePage } from "../../../../../../server/engine/jobs/bulk/trash_pages.ts";
@@ -21,6 +21,7 @@ import { Converter } from "../../../../../../server/engine/upkeep/policies/conve
 import { takeOverConversions } from "../../../../../../server/engine/upkeep/policies/policy_service.ts";
 import { bytesOf } from "../../../../../e2e/content.ts";
 import { MiB, type PolicyPool, withPolicyPool } from "./policy_pool.ts";
+import type { JobReport } from "../../../../../../shared/upkeep/admin/job.ts";
 
 const { signal } = new AbortController();
 

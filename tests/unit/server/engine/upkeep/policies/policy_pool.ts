@@ -1,13 +1,9 @@
 // Policies over the real pool, with six nodes in memory and jobs that a test runs itself.
 
-import type { JobSnapshot } from "../../../../../../shared/upkeep/admin/job.ts";
+import type { JobReport, JobSnapshot } from "../../../../../../shared/upkeep/admin/job.ts";
 import { SkyringError } from "../../../../../../shared/base/errors.ts";
 import { parseForm } from "../../../../../../shared/upkeep/policies/form.ts";
-import type {
-  JobParams,
-  JobReport,
-  JobRunner,
-} from "../../../../../../server/engine/upkeep/admin/jobs.ts";
+import type { JobParams, JobRunner } from "../../../../../../server/engine/upkeep/admin/jobs.ts";
 import type { PushOptions } from "../../../../../../server/engine/files/pool.ts";
 import { createPool } from "../../../../../../server/engine/files/pool_service.ts";
 import { OwnRecords } from "../../../../../../server/engine/files/own/own_records.ts";

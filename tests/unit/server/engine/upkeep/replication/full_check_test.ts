@@ -5,16 +5,16 @@ import type { Cid } from "../../../../../../shared/base/ids.ts";
 import { collectPageBlocks, MiB } from "../../../../../../shared/base/limits.ts";
 import { sha256 } from "../../../../../../shared/base/hash.ts";
 import { cidOfDigest } from "../../../../../../shared/blocks/cid.ts";
-import type { CheckReport } from "../../../../../../server/engine/upkeep/replication/full_check.ts";
 import { isIntact } from "../../../../../../server/engine/blocks/store/verified_store.ts";
 import { inVirtualTime, testBytes } from "../../blocks/test_pool.ts";
 import { createUpkeepPool, type UpkeepNode, type UpkeepPool, whileRunning } from "./upkeep_pool.ts";
+import type { JobReport } from "../../../../../../shared/upkeep/admin/job.ts";
 
 const dayMs = 86_400_000;
 
 /** Runs the job on the first node. @returns its last progress */
-async function checkAll(upkeep: UpkeepPool, mark = ""): Promise<CheckReport> {
-  let last: CheckReport = {};
+async function checkAll(upkeep: UpkeepPool, mark = ""): Promise<JobReport> {
+  let last: JobReport = {};
   const job = upkeep.at(0).service.checkAll({
     signal: new AbortController().signal,
     mark,
