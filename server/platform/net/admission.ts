@@ -128,9 +128,11 @@ export class Admission {
     return this.#track(connection).settled.promise;
   }
 
-  /** Whether the peer of a pending connection has begun the exchange. */
-  asked(connection: Connection): boolean {
-    return this.#entries.get(connection)?.asked ?? false;
+  /** Like settled(), but a public node treats a caller that began no handshake as a stranger. */
+  async callerStanding(connection: Connection): Promise<ConnectionStanding> {
+    const isSilent = this.standing(connection).kind === "pending" &&
+      !this.#entries.get(connection)?.asked;
+    return this.#options.public && isSilent ? { kind: "stranger" } : await this.settled(connection);
   }
 
   /** Open admitted connections of a peer: TCP before WebSockets, then the oldest first. */

@@ -191,11 +191,7 @@ export class Host implements Network {
     const onAnnounced = (announced: Announced) => this.#onAnnounced(announced);
     const isComplete = () => this.#keeper.isComplete();
     const node = await createNode({
-      privateKey: this.#options.privateKey,
-      listen: this.#options.listen,
-      announce: this.#options.announce,
-      upgrade: this.#options.upgrade,
-      profile: this.#options.profile,
+      ...this.#options,
       discovery: mdns ? { tag: discoveryTag(group), scope, onAnnounced, isComplete } : undefined,
       gossipGate: async (connection) => {
         const standing = await this.#admission.settled(connection);
@@ -206,7 +202,6 @@ export class Host implements Network {
       isMember: (peer) => this.#members.has(peer),
       mayDial: this.#policy.mayDial,
       mayAccept: this.#policy.allows,
-      bootId: this.#options.bootId,
       handshakes,
       relay: this.#relay,
       onSelf: (sighting) => this.#onSelf(sighting),
@@ -361,11 +356,7 @@ export class Host implements Network {
 
   /** Members may use the whole DHT, strangers a little under `public`, and tabs nothing. */
   async #mayUseDht(connection: Connection, stream?: Stream): Promise<boolean> {
-    const silent = !this.#admission.asked(connection) &&
-      this.#admission.standing(connection).kind === "pending";
-    const standing = this.#options.public && silent
-      ? { kind: "stranger" as const }
-      : await this.#admission.settled(connection);
+    const standing = await this.#admission.callerStanding(connection);
     if (standing.kind === "admitted") return standing.role === "member";
     if (standing.kind !== "stranger" || !this.#options.public) return false;
     return stream === undefined || this.#acceptQuestion(stream);
@@ -398,7 +389,7 @@ export class Host implements Network {
     }
     const refused = addresses.find((address) => !this.#policy.allows(address));
     if (refused !== undefined) throw notAdmitted(options.label, "not_loopback");
-    const how = { ...signalOption(options.signal), force: options.force ?? false };
+    const how = { ...options.signal && { signal: options.signal }, force: options.force ?? false };
     const { beside } = options;
     const dial = () =>
       beside ? node.services.inner.dial(beside.address, beside.signal) : node.dial(addresses, how);
@@ -412,8 +403,4 @@ export class Host implements Network {
     if (standing.kind !== "refused") throw notAdmitted(options.label, "timeout");
     throw notAdmitted(options.label, standing.reason, standing.detail);
   }
-}
-
-function signalOption(signal: AbortSignal | undefined): { signal?: AbortSignal } {
-  return signal === undefined ? {} : { signal };
 }

@@ -54,7 +54,7 @@ export interface Libp2pOptions {
   readonly listen: readonly string[];
   /** Additional addresses to announce. */
   readonly announce: readonly string[];
-  readonly upgrade: UpgradePort | undefined;
+  readonly upgrade?: UpgradePort;
   /** The tag and the kind of discovery for other peers. */
   readonly discovery: {
     readonly tag: string;

@@ -7,7 +7,7 @@ import { multiaddr } from "@multiformats/multiaddr";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { asNodeId, type NodeId } from "../../../shared/base/ids.ts";
 import { hostOf, isLoopbackAddress, relayOf } from "./address.ts";
-import type { Admission, ConnectionStanding } from "./admission.ts";
+import type { Admission } from "./admission.ts";
 import type { PeerEvent } from "./network.ts";
 import type { Caller } from "../../../shared/peer/caller.ts";
 import type { ByteStream } from "../../../shared/peer/link.ts";
@@ -210,17 +210,8 @@ export class PeerStreams implements StreamPort {
     );
   }
 
-  /** Waits until a connection is settled. With `public`, a silent peer is a stranger at once. */
-  async #standingOf(connection: Connection): Promise<ConnectionStanding> {
-    const now = this.#admission.standing(connection);
-    const silent = now.kind === "pending" && !this.#admission.asked(connection);
-    return this.#public && silent
-      ? { kind: "stranger" }
-      : await this.#admission.settled(connection);
-  }
-
   async #take(entry: Accepted, stream: ByteStream, connection: Connection): Promise<void> {
-    const standing = await this.#standingOf(connection);
+    const standing = await this.#admission.callerStanding(connection);
     const role = standing.kind === "admitted" ? standing.role : standing.kind;
     const id = asNodeId(connection.remotePeer.toString());
     const mayOpen = role === "member" || role === "tab"
