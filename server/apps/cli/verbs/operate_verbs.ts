@@ -5,7 +5,7 @@ import * as v from "valibot";
 import { replicasDefault } from "../../../../shared/base/limits.ts";
 import { formatSize, parseSize, sizeAdvice } from "../../../../shared/base/units.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
-import { fieldsOf } from "../../../../shared/api/fields.ts";
+import { allFieldsOf, fieldsOf } from "../../../../shared/api/fields.ts";
 import { forgottenAnswer, planShape } from "../../../../shared/api/job_answers.ts";
 import { agreeing } from "../../../../shared/base/plurals.ts";
 import { listed } from "../../../../shared/base/words.ts";
@@ -13,24 +13,7 @@ import { CliFailure, exitCodes, failureOf, misuse } from "../../../command/cli_f
 import type { Command, Verb } from "../../../command/command.ts";
 import { followJob, showJobDuring } from "./job_verbs.ts";
 
-const planSchema = fieldsOf(planShape, [
-  "action",
-  "remaining",
-  "held",
-  "heldBytes",
-  "blocks",
-  "bytes",
-  "below",
-  "lost",
-  "neededBytes",
-  "freeBytes",
-  "keptBytes",
-  "codeNeed",
-  "codeShards",
-  "roomBytes",
-  "roomAfterBytes",
-  "refusal",
-]);
+const planSchema = allFieldsOf(planShape);
 
 type Plan = v.InferOutput<typeof planSchema>;
 
