@@ -3,13 +3,23 @@
 //
 // Two names must not share an ID, except after an unfinished rename or a restore from backup. So
 // when `a` is renamed to `b`, the tombstone at `a` keeps no ID, and restoring `a` gives a new ID.
+//
+// Links follow the ID, so an editor's save must keep it, and no other file may inherit it. These
+// sequences count as a save of `doc`:
+//
+//   replace    write a draft beside `doc`, and rename it over `doc`
+//   back up    rename `doc` to a backup name, and write or rename a draft to `doc`
+//   delete     write `doc.tmp`, delete `doc`, and rename `doc.tmp` to `doc`
 
 import { sha256Text, toHex } from "../base/hash.ts";
 import type { Cid } from "../base/ids.ts";
+import { type FileAttributes, kindOf } from "./file_attributes.ts";
 import type { FileEntry } from "./file_entry.ts";
 import { endHeader, isImplied, isPlaceholder } from "./file_labels.ts";
 import type { FileRecord } from "./file_record.ts";
+import type { Lineage } from "./lineage.ts";
 import { saveMsMax, staysInFolder } from "./renames.ts";
+import type { Cause } from "./timeline.ts";
 import { timelineOf } from "./timeline_changes.ts";
 
 /** Where the content of a write comes from. This decides which ID the file gets. */
@@ -36,8 +46,8 @@ export interface Relocation {
 interface IdChange {
   readonly name: string;
   readonly provenance: Provenance;
-  /** The file's new name. Set only when a rename deletes the old name. */
-  readonly movedTo: string | undefined;
+  readonly cause: Cause;
+  readonly lineage: Lineage;
   /** A random ID, used if the change creates a file. */
   readonly newId: string;
   readonly now: number;
@@ -48,6 +58,10 @@ export const fileIdBytes = 12;
 
 /** The names to which Vim, Emacs, Office, JetBrains and macOS move a document while saving it. */
 const backupName = /(~|\.(tmp|bak)|___jb_old___|^[0-9A-F]{8})$|^\.?~|\.sb-\w+-\w+(\/|$)/i;
+/** What editors append to a document's name for its draft. A download's `.part` is no draft. */
+const draftSuffix = /^(\.te?mp([.-]?\d+)?|___jb_tmp___)$/i;
+/** An editor that deletes a document has already uploaded the draft, so the rename follows soon. */
+const deletedMsMax = 60_000;
 
 /**
  * Returns the ID of the file at the path `name`. Releases before 0.7.0 store no ID, so their files
@@ -85,11 +99,15 @@ export function provenanceOfVersion({ gone, expiring }: FileEntry, cid: Cid): Pr
   return { kind: restored !== undefined && restored === deleted ? "restored" : "new" };
 }
 
-/** Stores the file's ID in the entry that results from a change. */
+/** Stores the file's ID in the entry that results from a change. A save also keeps the mode. */
 export function withFileId(before: FileEntry, after: FileEntry, change: IdChange): FileEntry {
-  const { name, movedTo } = change;
+  const { name, cause: { other: movedTo, isRoutine } } = change;
   if (after.current !== undefined) {
-    return { ...after, current: { ...after.current, fileId: chooseId(before, change) } };
+    const document = savedDocument(before, change);
+    const fileId = document ? fileIdOf(name, document, before.changedAt) : chooseId(before, change);
+    // An undo restores the exact attributes, including a missing mode.
+    const mode = after.current.mode ?? (isRoutine ? undefined : modeAfterSave(document));
+    return { ...after, current: { ...after.current, fileId, ...mode !== undefined && { mode } } };
   }
   if (before.current === undefined || after.gone === undefined) return after;
   const hasLeft = movedTo !== undefined && !isEditorBackup(name, movedTo);
@@ -97,22 +115,52 @@ export function withFileId(before: FileEntry, after: FileEntry, change: IdChange
   return { ...after, gone: { ...after.gone, fileId } };
 }
 
-function chooseId(before: FileEntry, { name, provenance, newId, now }: IdChange): string {
-  const { current, gone, changedAt } = before;
-  const source = provenance.kind === "renamed" ? provenance : undefined;
-  if (source?.movesWithFolder) return source.fileId;
-  if (source !== undefined && !mayBeEditorDraft(source.from, name)) {
-    return isEditorBackup(source.from, name) ? newId : source.fileId;
+/** The mode that a document keeps if it is saved without one. A symbolic link becomes a file. */
+export function modeAfterSave(document: FileAttributes = {}): number | undefined {
+  return kindOf(document) === "file" ? document.mode : undefined;
+}
+
+/** The ID after a write that is not part of an editor's save. */
+function chooseId(before: FileEntry, { name, provenance, newId }: IdChange): string {
+  if (provenance.kind === "renamed") {
+    const { from, fileId, movesWithFolder } = provenance;
+    return !movesWithFolder && isEditorBackup(from, name) ? newId : fileId;
   }
-  const isBlank = source !== undefined && (isImplied(current) || isPlaceholder(current));
-  if (current !== undefined && !isBlank) return fileIdOf(name, current, changedAt);
-  if (gone?.fileId !== undefined) {
-    const [{ other, from = 0 } = {}] = timelineOf(before);
-    const isSave = other !== undefined && isEditorBackup(name, other) &&
-      (now - from <= saveMsMax || other === source?.from);
-    if (isSave || provenance.kind === "restored") return gone.fileId;
+  const keepsId = before.current !== undefined || provenance.kind === "restored";
+  return (keepsId ? lastFileIdOf(name, before) : undefined) ?? newId;
+}
+
+/** If a write completes an editor's save, returns the previous version of the document. */
+function savedDocument(before: FileEntry, change: IdChange): FileRecord | undefined {
+  const [{ current, gone }, { name, provenance }] = [before, change];
+  if (provenance.kind === "restored") return undefined;
+  const draft = provenance.kind === "renamed" ? provenance : undefined;
+  if (draft && (draft.movesWithFolder || !mayBeEditorDraft(draft.from, name))) return undefined;
+  if (current !== undefined) {
+    return draft && !isImplied(current) && !isPlaceholder(current) ? current : undefined;
   }
-  return source === undefined || isEditorBackup(source.from, name) ? newId : source.fileId;
+  return gone?.fileId && wasRemovedForSave(before, { ...change, draft: draft?.from })
+    ? gone
+    : undefined;
+}
+
+/** Whether a document was renamed or deleted to free its name for this write. */
+function wasRemovedForSave(
+  tombstone: FileEntry,
+  { name, draft, cause, lineage, now }: IdChange & { readonly draft: string | undefined },
+): boolean {
+  const [removal, previous] = timelineOf(tombstone);
+  if (removal === undefined || previous === undefined) return false;
+  // After a folder rename, the tombstone may be that of a file in another folder.
+  if (lineage.lastMoveTimes(name).some((time) => time >= removal.from)) return false;
+  const { other: backup, by, keyId, from, isRoutine } = removal;
+  const isSameKey = by === cause.by && keyId === cause.keyId;
+  if (backup !== undefined) {
+    return isEditorBackup(name, backup) &&
+      (backup === draft || isSameKey && now - from <= saveMsMax);
+  }
+  const isOwnDraft = draft?.startsWith(name) === true && draftSuffix.test(draft.slice(name.length));
+  return isOwnDraft && isSameKey && !isRoutine && now - from <= deletedMsMax;
 }
 
 /**
@@ -129,7 +177,7 @@ function mayBeEditorDraft(draft: string, document: string): boolean {
  * Whether a rename looks like an editor moving a document to a backup name during a save. In that
  * case, the file ID stays with the document's original name.
  */
-function isEditorBackup(from: string, to: string): boolean {
+export function isEditorBackup(from: string, to: string): boolean {
   const start = from.lastIndexOf("/") + 1;
   return staysInFolder(from, to) && backupName.test(to.slice(start)) &&
     !backupName.test(from.slice(start));

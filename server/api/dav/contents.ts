@@ -10,6 +10,7 @@ import {
   placeholderLabels,
 } from "../../../shared/files/file_labels.ts";
 import { dateOf } from "../../../shared/files/file_attributes.ts";
+import { modeAfterSave } from "../../../shared/files/file_ids.ts";
 import { folderMode } from "../../engine/files/folder_marks.ts";
 import { guarded } from "../../engine/jobs/bulk/work.ts";
 import { etagOf, writeCondition } from "../http/conditions.ts";
@@ -48,7 +49,7 @@ export async function getFile({ raw, path }: DavRequest, ports: DavPorts): Promi
   });
 }
 
-/** PUT: a stream of any length. The properties of a file stay. @throws {SkyringError} */
+/** PUT: a stream of any length. A file keeps its properties and mode. @throws {SkyringError} */
 export async function putFile(request: DavRequest, ports: DavPorts): Promise<Response> {
   const { raw, path } = request;
   if (raw.headers.has("content-range")) {
@@ -77,6 +78,7 @@ export async function putFile(request: DavRequest, ports: DavPorts): Promise<Res
     contentLength: length,
     ...(isEmpty && { labels: () => placeholderLabels }),
     mtime,
+    mode: modeAfterSave(before?.info),
     condition: guarded(keyring, writeCondition(raw.headers, dateOf)),
     skipsEarlyRead: true,
     inherits: [propertiesHeader, locksHeader],

@@ -170,7 +170,8 @@ export class Histories {
       const identified = withFileId(before, kept, {
         name,
         provenance,
-        movedTo: why.other,
+        cause: why,
+        lineage,
         newId,
         now,
       });
