@@ -6,6 +6,7 @@
 //   Wednesday  a new draft/a is deleted    it belongs to the new draft/
 
 import { assert } from "../base/assert.ts";
+import { RecentMap } from "../base/recent_map.ts";
 
 /** The rename of a folder. Both names end with a slash. */
 export interface FolderMove {
@@ -17,10 +18,13 @@ export interface FolderMove {
   readonly by?: string | undefined;
 }
 
-/** A prefix under an earlier name, and what it is called now. */
-export interface FormerPrefix {
-  readonly former: string;
-  readonly current: string;
+/** The effect of one folder rename on one name. */
+export interface RenameStep {
+  /** Identifies the pair of rename and name. */
+  readonly id: string;
+  readonly move: FolderMove;
+  readonly oldName: string;
+  readonly newName: string;
 }
 
 /** Whether a caller may read a name, or everything below a folder. */
@@ -42,9 +46,13 @@ export interface MoveIndex {
   below(prefix: string, since?: number): readonly FolderMove[];
 }
 
+const cachedStepsMax = 10_000;
+
 /** A set of renames. Times in ms since the epoch. */
 export class Lineage {
   readonly #index: MoveIndex;
+  /** Where recent steps lead. Otherwise each name in a chain would follow the rest of it again. */
+  readonly #destinations = new RecentMap<string, string>(cachedStepsMax);
   #all: readonly FolderMove[] | undefined;
 
   constructor(moves: Iterable<FolderMove> | MoveIndex) {
@@ -56,19 +64,45 @@ export class Lineage {
     return this.#all ??= inTimeOrder(this.#index.below(""));
   }
 
+  /** The first rename of any ancestor folder of `name`, at or after a time. */
+  nextMove(name: string, at: number): FolderMove | undefined {
+    let first: FolderMove | undefined;
+    for (const folder of foldersOf(name)) {
+      const move = firstMatch(this.#index.from(folder), ({ movedAt }) => movedAt >= at);
+      if (move !== undefined && move.movedAt < (first?.movedAt ?? Infinity)) first = move;
+    }
+    return first;
+  }
+
+  /** Follows a name from a time on. Calls that share `visited` stop where their paths join. */
+  *stepsOf(name: string, at: number, visited?: Set<string>): Generator<RenameStep> {
+    for (let move = this.nextMove(name, at); move; move = this.nextMove(name, move.movedAt + 1)) {
+      const [id, oldName] = [`${move.movedAt} ${name}`, name];
+      if (visited?.has(id)) return;
+      visited?.add(id);
+      name = movedName(oldName, move);
+      yield { id, move, oldName, newName: name };
+    }
+  }
+
   /** The renames that have carried away what a name had at a time, in their order. */
   pathOf(name: string, at: number): readonly FolderMove[] {
-    const path: FolderMove[] = [];
-    for (let move = this.#next(name, at); move; move = this.#next(name, move.movedAt + 1)) {
-      path.push(move);
-      name = movedName(name, move);
-    }
-    return path;
+    return Array.from(this.stepsOf(name, at), ({ move }) => move);
   }
 
   /** What the name that was used at a time is called now, or just before the time `until`. */
   currentName(name: string, at: number, until = Infinity): string {
-    return this.pathOf(name, at).filter(({ movedAt }) => movedAt < until).reduce(movedName, name);
+    const keys: string[] = [];
+    for (const { id, move, newName } of this.stepsOf(name, at)) {
+      if (move.movedAt >= until) break;
+      const key = `${until} ${id}`;
+      const known = this.#destinations.get(key);
+      name = known ?? newName;
+      if (known !== undefined) break;
+      keys.push(key);
+    }
+    for (const key of keys) this.#destinations.set(key, name);
+    return name;
   }
 
   /**
@@ -78,7 +112,7 @@ export class Lineage {
    */
   reveals(mayRead: MayRead, name: string, at: number): boolean {
     const current = this.currentName(name, at);
-    const move = this.#next(name, at);
+    const move = this.nextMove(name, at);
     if (move === undefined || current === name || mayRead(current)) return true;
     const parent = move.from.replace(/[^/]*\/$/, "");
     return mayRead(parent) && this.reveals(mayRead, parent, move.movedAt + 1);
@@ -108,81 +142,55 @@ export class Lineage {
       .flatMap((moves) => moves.at(-1)?.movedAt ?? []);
   }
 
-  /** Returns `prefix`, and each former prefix whose files were moved below `prefix` by renames. */
-  formerPrefixes(prefix: string): readonly FormerPrefix[] {
-    const found = this.#walkBack(prefix, (former) => this.touching(former));
-    return [...new Map(found.map((one) => [`${one.former}\0${one.current}`, one])).values()];
-  }
-
-  /**
-   * Returns `name` and the names that it had before folder renames. To check whether a former name
-   * applied at a given time, use currentName().
-   */
-  formerNames(name: string): readonly string[] {
-    const found = this.#walkBack(name, (former) => foldersOf(former).flatMap(this.#index.to));
-    return [...new Set(found.map(({ former }) => former))];
-  }
-
-  /** The renames that have brought a prefix here as a whole, or taken one of its names away. */
-  movesOf(prefix: string): readonly FolderMove[] {
-    const names = this.formerNames(prefix);
-    return names.length === 1 ? [] : [...new Set(names.flatMap((name) => this.#above(name)))];
+  /** The renames from or to any ancestor folder of these names. */
+  above(names: readonly string[]): ReadonlySet<FolderMove> {
+    const folders = [...new Set(names.flatMap(foldersOf))];
+    return new Set(folders.flatMap((one) => [...this.#index.from(one), ...this.#index.to(one)]));
   }
 
   /** The renames whose source or destination is `prefix`, or a folder above or below `prefix`. */
   touching(prefix: string, since = -Infinity): readonly FolderMove[] {
-    return [...new Set([...this.#above(prefix), ...this.#index.below(prefix, since)])]
+    return [...new Set([...this.above([prefix]), ...this.#index.below(prefix, since)])]
       .filter(({ movedAt }) => movedAt >= since);
   }
 
   /**
-   * The renames since `since` that are needed to reconstruct the history of files under `prefix`.
+   * Returns at least the renames since `since` that are needed to reconstruct the history of files
+   * under `prefix`. The renames into a folder are followed backwards at most twice: for one path in
+   * it, and for the whole folder if a second path leads there.
    */
   concerning(prefix: string, since: number): Lineage {
-    const found = new Set<FolderMove>();
-    this.#walkBack(prefix, (former) => {
-      const moves = this.touching(former, since);
-      for (const move of moves) found.add(move);
-      return moves;
-    });
-    return new Lineage(found);
-  }
-
-  /**
-   * Finds the former names of a prefix by following renames backwards. Given A -> B and a later B
-   * -> C, A is a former name of C only if B was not renamed in between. Without that condition,
-   * each reuse of a folder name would double the number of results.
-   */
-  #walkBack(prefix: string, candidates: (former: string) => readonly FolderMove[]): FormerPrefix[] {
-    const found = [{ former: prefix, current: prefix, until: Infinity }];
-    for (const { former, current, until } of found) {
-      for (const { from, to, movedAt } of candidates(former)) {
-        if (movedAt >= until || !(former.startsWith(to) || to.startsWith(former))) continue;
-        const inner = former.length > to.length ? former : to;
-        if ((this.#next(inner, movedAt + 1)?.movedAt ?? Infinity) < until) continue;
-        found.push({
-          former: from + inner.slice(to.length),
-          current: current + inner.slice(former.length),
-          until: movedAt,
-        });
+    const isRecent = ({ movedAt }: FolderMove) => movedAt >= since;
+    const [names, inside] = [new Set([prefix]), new Set<FolderMove>()];
+    const pathByFolder = new Map<string, string>();
+    for (const name of names) {
+      for (const folder of foldersOf(name)) {
+        const known = pathByFolder.get(folder);
+        if (known !== undefined && name.startsWith(folder + known)) continue;
+        const path = known === undefined ? name.slice(folder.length) : "";
+        pathByFolder.set(folder, path);
+        for (const { from } of this.#index.to(folder).filter(isRecent)) names.add(from + path);
+      }
+      for (const move of this.#index.below(name, since).filter(isRecent)) {
+        inside.add(move);
+        if (move.to.startsWith(name)) names.add(move.from);
       }
     }
-    return found.map(({ former, current }) => ({ former, current }));
+    return new Lineage(this.above([...names]).union(inside).values().filter(isRecent));
   }
 
-  #above(name: string): FolderMove[] {
-    return foldersOf(name).flatMap((
-      folder,
-    ) => [...this.#index.from(folder), ...this.#index.to(folder)]);
-  }
-
-  #next(name: string, at: number): FolderMove | undefined {
-    let first: FolderMove | undefined;
-    for (const folder of foldersOf(name)) {
-      const move = firstSince(this.#index.from(folder), at);
-      if (move !== undefined && move.movedAt < (first?.movedAt ?? Infinity)) first = move;
-    }
-    return first;
+  /** A subset of the renames. It is evaluated on demand, so `keeps` must not change its results. */
+  filter(keeps: (move: FolderMove) => boolean): Lineage {
+    const byOldName = new Map<string, readonly FolderMove[]>();
+    return new Lineage({
+      from: (folder) => {
+        const moves = byOldName.get(folder) ?? this.#index.from(folder).filter(keeps);
+        byOldName.set(folder, moves);
+        return moves;
+      },
+      to: (folder) => this.#index.to(folder).filter(keeps),
+      below: (prefix, since) => this.#index.below(prefix, since).filter(keeps),
+    });
   }
 }
 
@@ -233,13 +241,17 @@ function groupByAncestor(moves: readonly FolderMove[]): Map<string, FolderMove[]
   return index;
 }
 
-/** Binary search for the first rename at or after a time. */
-function firstSince(moves: readonly FolderMove[], at: number): FolderMove | undefined {
-  let [low, high] = [0, moves.length];
+/** Binary search for the first item that matches. All items after it must match too. */
+export function firstMatch<Item>(
+  items: readonly Item[],
+  matches: (item: Item) => boolean,
+): Item | undefined {
+  let [low, high] = [0, items.length];
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if ((moves[middle]?.movedAt ?? Infinity) < at) low = middle + 1;
-    else high = middle;
+    const item = items[middle];
+    if (item !== undefined && matches(item)) high = middle;
+    else low = middle + 1;
   }
-  return moves[low];
+  return items[low];
 }

@@ -20,7 +20,7 @@ export function visibleVersions(
   entry: FileEntry,
   { name, lineage, mayRead }: Place & { readonly mayRead: MayRead },
 ): readonly ExpiringVersion[] {
-  if (lineage.pathOf(name, 0).length === 0) return entry.expiring;
+  if (lineage.nextMove(name, 0) === undefined) return entry.expiring;
   const { expiring } = withLegacyFates(entry, { name, lineage });
   return expiring.filter((version) => {
     const endedAt = endTimeOf(version);
@@ -42,7 +42,7 @@ export function seesAllVersions(
 ): boolean {
   const folders = [...prefix.matchAll(/\//g)].map(({ index }) => prefix.slice(0, index + 1));
   const outermost = ["", ...folders].find((folder) => mayRead(folder));
-  return outermost !== undefined && lineage.pathOf(outermost, 0).length === 0;
+  return outermost !== undefined && lineage.nextMove(outermost, 0) === undefined;
 }
 
 /** The rename that moved a version's folder away; undefined if the folder has its name again. */
@@ -55,7 +55,7 @@ export function moveAfter(
   );
   const endedAt = version && endTimeOf(version);
   const isAway = endedAt !== undefined && lineage.currentName(name, endedAt) !== name;
-  return isAway ? lineage.pathOf(name, endedAt)[0] : undefined;
+  return isAway ? lineage.nextMove(name, endedAt) : undefined;
 }
 
 /**

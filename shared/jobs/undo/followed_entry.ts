@@ -4,6 +4,7 @@
 
 import { type FileEntry, noEntry } from "../../files/file_entry.ts";
 import type { FolderMove, Lineage, MayRead } from "../../files/lineage.ts";
+import type { FormerNames } from "../../files/past/former_names.ts";
 import { visibleVersions } from "../../files/past/moved_trash.ts";
 import { shortCid } from "../../files/renames.ts";
 import { hasFile, type NameState, noFile, placeAt } from "../../files/timeline.ts";
@@ -19,6 +20,8 @@ export interface Following {
   readonly followed: Lineage;
   /** Those whose trash is still under the old name. */
   readonly pending: readonly FolderMove[];
+  /** The former names according to `followed`. */
+  readonly formerNames: FormerNames;
   readonly mayRead: MayRead;
   readonly recordOf: (name: string) => FileEntry;
 }
@@ -31,7 +34,7 @@ export function followedEntry(name: string, following: Following): FileEntry {
   if (followed.moves.length === 0 && lineage.reveals(mayRead, name, at)) {
     return visible.length === own.expiring.length ? own : { ...own, expiring: visible };
   }
-  const parts = followed.formerNames(name).map((former) => {
+  const parts = following.formerNames.of(name).map((former) => {
     const entry = former === name ? own : recordOf(former);
     const belongs = (time: number) =>
       followed.currentName(former, time) === name &&

@@ -27,8 +27,8 @@ export interface Look {
   readonly recordOf?: (name: string) => FileEntry;
   /** Returns a file's path, and the paths that it had before its folders were renamed. */
   readonly joinedNames?: (name: string) => readonly string[];
-  /** The names that renames of its folders have given to a name since a time. */
-  readonly laterNames: (name: string, at: number) => readonly string[];
+  /** The names that folder renames have given to a name since a time; see Lineage.stepsOf(). */
+  readonly laterNames: (name: string, at: number, visited: Set<string>) => readonly string[];
   readonly open: OpenPage;
 }
 
@@ -187,7 +187,7 @@ function* followRenames(
   look: Look,
   sourcesOf: (named: Named) => readonly Named[],
 ): Generator<Named> {
-  const seen = new Set<string>();
+  const [seen, visited] = [new Set<string>(), new Set<string>()];
   const stack = [start.name];
   for (let name = stack.pop(); name !== undefined && seen.size < renamesMax; name = stack.pop()) {
     if (seen.has(name)) continue;
@@ -195,16 +195,22 @@ function* followRenames(
     const entry = name === start.name ? start.entry : look.entryOf(name);
     if (entry === undefined) continue;
     yield { name, entry };
-    for (const source of sourcesOf({ name, entry })) stack.push(...destinationsOf(source, look));
+    for (const source of sourcesOf({ name, entry })) {
+      stack.push(...destinationsOf(source, look, visited));
+    }
   }
 }
 
 /** Yields the paths to which a name's files or its trash have moved, most recent first. */
-function* destinationsOf({ name, entry }: Named, look: Look): Generator<string> {
+function* destinationsOf(
+  { name, entry }: Named,
+  look: Look,
+  visited: Set<string>,
+): Generator<string> {
   for (const state of timelineOf(entry)) {
     const { from, keptAt, other } = state;
     if (keptAt !== undefined || isDeparture(state) && isDeletion(state)) {
-      yield* [...look.laterNames(name, from), keptAt ?? name];
+      yield* [...look.laterNames(name, from, visited), keptAt ?? name];
     }
     if (isDeparture(state) && from > look.at) yield other ?? name;
   }

@@ -11,9 +11,11 @@ import { RecentMap } from "../../../../shared/base/recent_map.ts";
 import { decodeEntry, historyOf } from "../../../../shared/files/file_entry.ts";
 import { fileKey } from "../../../../shared/files/file_record.ts";
 import { retainedFrom, versionKey } from "../../../../shared/files/linked_versions.ts";
+import { FormerNames } from "../../../../shared/files/past/former_names.ts";
 import { isOwnRecord } from "../../../../shared/names/own_names.ts";
 import type { KeptVersions } from "../../files/pool.ts";
 import type { PoolPorts } from "../../files/pool_service.ts";
+import { readSubfolders } from "../../files/recorded_subfolders.ts";
 import { versionPages } from "../../files/version_lists.ts";
 import type { Catalog } from "../../names/catalog.ts";
 import type { FreshCatalog } from "../../names/fresh_page.ts";
@@ -43,7 +45,7 @@ export type FindContents = <Sought extends SoughtContent>(
 ) => Promise<readonly Sought[]>;
 
 interface ContentPorts extends Pick<PoolPorts, "renames"> {
-  readonly catalog: Pick<Catalog, "getAny" | "whenCached" | "index" | "rebuilding">;
+  readonly catalog: Pick<Catalog, "getAny" | "page" | "whenCached" | "index" | "rebuilding">;
   readonly freshCatalog: FreshCatalog;
   readonly assertReadable: () => Promise<void>;
   readonly kept: Pick<KeptVersions, "list">;
@@ -124,8 +126,9 @@ async function keeps(
 async function findName(ports: ContentPorts, sought: SoughtContent): Promise<string | undefined> {
   // Also follow moves from the paths that the file had before its folders were renamed. A move is
   // recorded under the path that the file had at the time.
-  const lineage = await ports.renames.lineage();
-  for await (const name of followMoves(ports.catalog, lineage.formerNames(sought.name))) {
+  const lineage = (await ports.renames.lineage()).concerning(sought.name, 0);
+  const formerNames = new FormerNames(lineage, await readSubfolders(ports.catalog, lineage));
+  for await (const name of followMoves(ports.catalog, formerNames.of(sought.name))) {
     if (await keeps(ports, { ...sought, name })) return name;
   }
   // Search the index by CID, and then by base name. A file in a versioned bucket can store its

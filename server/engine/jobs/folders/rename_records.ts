@@ -13,6 +13,7 @@ import {
   Lineage,
   movedName,
 } from "../../../../shared/files/lineage.ts";
+import { FormerNames } from "../../../../shared/files/past/former_names.ts";
 import { renamed } from "../../../../shared/jobs/folders/attachment.ts";
 import { targetContents } from "../../../../shared/jobs/folders/rename_plan.ts";
 import { renameFolder } from "../../../../shared/names/own_names.ts";
@@ -20,6 +21,7 @@ import { type Caller, may } from "../../../../shared/access/people/rights.ts";
 import { isMoveUnfinished } from "../bulk/move_marks.ts";
 import type { Pool } from "../../files/pool.ts";
 import type { RenameRules } from "../../files/past_files.ts";
+import { readSubfolders, type SubfolderCatalog } from "../../files/recorded_subfolders.ts";
 import type { Catalog } from "../../names/catalog.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
 import {
@@ -80,7 +82,7 @@ const [earlierBytesMax, authorsMax, copiedMax] = [20_000, 20, 3_000];
 const nowhere = `${renameRecords.folder}forgotten/`;
 
 interface KnownRenamesPorts {
-  readonly catalog: Pick<Catalog, "onChange" | "cleared">;
+  readonly catalog: SubfolderCatalog & Pick<Catalog, "onChange" | "cleared">;
   /** A function, since the store of own records is made from a pool that has these ports. */
   readonly own: () => OwnRecords;
   /** In ms since the epoch. */
@@ -121,8 +123,12 @@ export class KnownRenames implements RenameRules {
     return (await this.#read()).pending;
   }
 
-  originsOf(folder: string): Promise<string[]> {
-    return originsOf(this.#ports.own(), { folder, since: this.#horizon() });
+  async originsOf(folder: string): Promise<string[]> {
+    const { catalog, own } = this.#ports;
+    const records = await own().index(renameRecords);
+    const lineage = lineageOf(records, this.#horizon(), folder).concerning(folder, 0);
+    const formerNames = new FormerNames(lineage, await readSubfolders(catalog, lineage));
+    return [...new Set(formerNames.below(folder).map(({ former }) => former))];
   }
 
   /** The time before which renames can be ignored, since no version or tombstone is that old. */
@@ -169,29 +175,12 @@ export async function newestRenames(
     .flatMap(({ value }) => movesIn(value).map((move) => ({ ...move, from: value.from })));
 }
 
-/**
- * Lists a folder's current and former names, and the former names of folders moved into it. Only
- * renames after `since` count.
- */
-async function originsOf(
-  own: OwnRecords,
-  { folder, since }: { readonly folder: string; readonly since: number },
-): Promise<string[]> {
-  const index = await own.index(renameRecords);
-  const lineage = lineageOf(index, since);
-  const [folders, origins] = [new Set([folder]), new Set<string>()];
-  for (const name of folders.values().flatMap((one) => lineage.formerNames(one))) {
-    origins.add(name);
-    for (const { value } of index.at(arrivalKey + name)) {
-      if (movesIn(value).some(({ to, movedAt }) => movedAt > since && to.startsWith(name))) {
-        folders.add(value.from);
-      }
-    }
-  }
-  return [...origins];
-}
-
-function lineageOf(records: RecordIndex<RenameRecord>, since: number): Lineage {
+/** A search below `opaqueFolder` finds only the renames into it, and skips those within it. */
+function lineageOf(
+  records: RecordIndex<RenameRecord>,
+  since: number,
+  opaqueFolder?: string,
+): Lineage {
   const loaded = new Map<string, readonly FolderMove[]>();
   const movesOf = (found: Iterable<OwnRecord<RenameRecord>>) =>
     [...new Set(found)].flatMap(({ value }) => {
@@ -213,10 +202,14 @@ function lineageOf(records: RecordIndex<RenameRecord>, since: number): Lineage {
         movesOf(records.at(folder).filter(({ value }) => value.from === folder)),
     to: (folder) =>
       inTimeOrder(movesOf(records.at(targetKey + folder)).filter(({ to }) => to === folder)),
-    below: (prefix, newerThan = 0) =>
-      movesOf(recordsBelow(records, { prefix, since: newerThan })).filter((
-        { from, to },
-      ) => from.startsWith(prefix) || to.startsWith(prefix)),
+    below(prefix, newerThan = 0) {
+      const found = prefix === opaqueFolder
+        ? records.at(arrivalKey + prefix)
+        : recordsBelow(records, { prefix, since: newerThan });
+      return movesOf(found).filter(({ from, to }) =>
+        from.startsWith(prefix) || to.startsWith(prefix)
+      );
+    },
   });
 }
 

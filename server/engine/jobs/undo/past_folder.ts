@@ -7,7 +7,8 @@ import { kindOf } from "../../../../shared/files/file_attributes.ts";
 import { decodeEntry, type FileEntry } from "../../../../shared/files/file_entry.ts";
 import { fileKey } from "../../../../shared/files/file_record.ts";
 import type { OpenPage } from "../../../../shared/files/kept_list.ts";
-import { type FormerPrefix, Lineage, movedName } from "../../../../shared/files/lineage.ts";
+import { Lineage } from "../../../../shared/files/lineage.ts";
+import { FormerNames, type FormerPrefix } from "../../../../shared/files/past/former_names.ts";
 import type { NameState } from "../../../../shared/files/timeline.ts";
 import { isOwnName } from "../../../../shared/names/own_names.ts";
 import { compareAsListed } from "../../../../shared/access/people/rights.ts";
@@ -28,7 +29,12 @@ import type { Pool } from "../../files/pool.ts";
 import type { PoolPorts } from "../../files/pool_service.ts";
 import type { ChangeQuery } from "../../names/index/time_queries.ts";
 import { type ChangedScanPorts, scanChanged } from "../../names/changed_scan.ts";
-import { followedMoves, type RenamesToUndo, renamesToUndo } from "./renamed_folders.ts";
+import {
+  followedMoves,
+  readRecentMoves,
+  type RenamesToUndo,
+  renamesToUndo,
+} from "./renamed_folders.ts";
 
 export interface PastPorts extends PoolPorts {
   /** The pool without the rights of any caller. */
@@ -80,7 +86,7 @@ export class PastFolder {
     ports: PastPorts,
     { folder, at, readable, author, owned = [], ...renames }:
       & FolderViewpoint
-      & Pick<Following, "lineage" | "followed" | "pending">,
+      & Pick<Following, "lineage" | "followed" | "formerNames" | "pending">,
   ) {
     [this.folder, this.author, this.#ports, this.#owned] = [folder, author, ports, owned];
     this.#histories = new Histories(ports);
@@ -89,18 +95,16 @@ export class PastFolder {
     const recordOf = (name: string) => decodeEntry(ports.catalog.getAny(fileKey(name))?.value);
     this.#following = { ...renames, at, mayRead, recordOf };
     const entryOf = (name: string) => mayRead(name) ? this.named(name).entry : undefined;
-    const { lineage, followed } = renames;
+    const { lineage, formerNames } = renames;
     // Lists the paths to which folder renames after `since` may have moved a deleted file. The file
     // may have been deleted under a former path, so follow the renames from those paths too.
-    const laterNames = (name: string, since: number) =>
-      followed.formerNames(name)
-        .filter((former) => former === name || followed.currentName(former, since) === name)
-        .flatMap((former) =>
-          lineage.pathOf(former, since).map((move) => former = movedName(former, move))
-        );
+    const laterNames: Look["laterNames"] = (name, since, visited) =>
+      [name, ...formerNames.at(name, since)].flatMap((former) =>
+        Array.from(lineage.stepsOf(former, since, visited), ({ newName }) => newName)
+      );
     const now = ports.now();
     const [expiredUntil, forgottenUntil] = [now - ports.keepVersionsMs, now - tombstoneAgeMs];
-    const joinedNames = (name: string) => followed.formerNames(name);
+    const joinedNames = (name: string) => formerNames.of(name);
     const lookups = { entryOf, recordOf, joinedNames, laterNames };
     this.#look = { at, author, expiredUntil, forgottenUntil, ...lookups };
   }
@@ -111,8 +115,14 @@ export class PastFolder {
     { isLiteral, ...viewpoint }: FolderViewpoint & { readonly isLiteral?: boolean },
   ): Promise<PastFolder> {
     const view = { ...viewpoint, lineage: await ports.renames.lineage() };
-    const followed = isLiteral ? new Lineage([]) : await followedMoves(ports, view);
-    return new PastFolder(ports, { ...view, followed, pending: await ports.renames.pending() });
+    const recent = await readRecentMoves(
+      ports,
+      isLiteral ? { ...view, lineage: new Lineage([]) } : view,
+    );
+    const followed = await followedMoves(ports, recent);
+    const formerNames = new FormerNames(followed, recent.subfolders);
+    const pending = await ports.renames.pending();
+    return new PastFolder(ports, { ...view, followed, formerNames, pending });
   }
 
   /** The time of the view, in ms since the epoch. */
@@ -148,9 +158,10 @@ export class PastFolder {
   }
 
   /** The renames by which a restore gives folders their old names. */
-  renamesToUndo(): Promise<RenamesToUndo> {
+  async renamesToUndo(): Promise<RenamesToUndo> {
     const { folder, author } = this;
-    return renamesToUndo(this.#ports, { ...this.#following, folder, author });
+    const recent = await readRecentMoves(this.#ports, { ...this.#following, folder, author });
+    return await renamesToUndo(this.#ports, { ...recent, followed: this.#following.followed });
   }
 
   /**
@@ -158,14 +169,14 @@ export class PastFolder {
    * been done before the folder was shared, so only its owner and admins learn such a name.
    */
   isSecret({ name, entry: { current, expiring, objectVersions } }: Named): boolean {
-    const { followed, recordOf } = this.#following;
+    const { formerNames, recordOf } = this.#following;
     // Moving a folder home does not make a member the owner of what happened in it before.
     const isForeign = (one: string) =>
       !this.#owned.some((folder) => one.startsWith(folder)) &&
       (one === name || recordOf(one).changedAt > 0);
     return current === undefined && objectVersions.length === 0 &&
       expiring.every(({ replacedAt }) => replacedAt <= this.#look.expiredUntil) &&
-      followed.formerNames(name).some(isForeign);
+      formerNames.of(name).some(isForeign);
   }
 
   /** What a name held. */
@@ -187,11 +198,8 @@ export class PastFolder {
 
   /** The earlier versions that come back with the file that a name held. */
   versionsOf(name: string, file: PastFile): FileEntry["expiring"] {
-    const { followed, at, recordOf } = this.#following;
-    const names = followed.formerNames(name).filter((one) =>
-      followed.currentName(one, at) === name
-    );
-    return versionsBefore(file, { names, at, recordOf });
+    const { formerNames, at, recordOf } = this.#following;
+    return versionsBefore(file, { names: formerNames.at(name, at), at, recordOf });
   }
 
   /** The changes of a name since the time, the newest first. */
@@ -240,7 +248,7 @@ export class PastFolder {
     { isChanged = false, ...range }: NameRange,
   ): AsyncGenerator<NamePage<string>> {
     const since = isChanged ? this.changedSince : -Infinity;
-    const scans = this.#following.followed.formerPrefixes(prefix)
+    const scans = this.#following.formerNames.below(prefix)
       .map((place) => scanUnderCurrentNames(this.#ports, { ...place, ...range, since }));
     for await (const page of mergedPages(scans)) {
       const names = [...new Set(page)];

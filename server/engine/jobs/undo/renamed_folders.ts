@@ -7,6 +7,7 @@
 
 import { decodeEntry } from "../../../../shared/files/file_entry.ts";
 import { type FolderMove, Lineage, movedName } from "../../../../shared/files/lineage.ts";
+import { FormerNames, type Subfolders } from "../../../../shared/files/past/former_names.ts";
 import {
   hasFile,
   type NameState,
@@ -15,31 +16,42 @@ import {
 } from "../../../../shared/files/timeline.ts";
 import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
 import { isMadeBy } from "../../../../shared/jobs/undo/authors.ts";
+import { readSubfolders, type SubfolderCatalog } from "../../files/recorded_subfolders.ts";
 import type { Pair } from "../bulk/work.ts";
 import { scanCatalog, type ScanPorts } from "../../names/catalog_scan.ts";
 
-/** A folder at a time, and all renames. */
+/** A folder at a time, and the renames that have affected it since. */
 interface View {
   readonly folder: string;
   readonly at: number;
   readonly author?: string | undefined;
   readonly lineage: Lineage;
+  readonly subfolders: Subfolders;
 }
 
 /** The record of a job has room for names of this total length. Further folders go file by file. */
 const renamedCharactersMax = 12_000;
 
+/** Selects from all renames those that a view needs. */
+export async function readRecentMoves(
+  { catalog }: { readonly catalog: SubfolderCatalog },
+  view: Omit<View, "subfolders">,
+): Promise<View> {
+  const lineage = view.lineage.concerning(view.folder, view.at);
+  return { ...view, lineage, subfolders: await readSubfolders(catalog, lineage) };
+}
+
 /** The renames that a view hides. */
 export async function followedMoves(ports: ScanPorts, view: View): Promise<Lineage> {
-  const { folder, at, author } = view;
-  const recent = recentMoves(view);
-  const outer = await outerMoves(ports, { ...view, lineage: recent });
+  const { folder, at, author, lineage: recent } = view;
+  const outer = await outerMoves(ports, view);
   const followed = new Set(outer.moves);
   /** Whether these renames as well would show another folder of that time under a new name. */
   const displaces = async (path: readonly FolderMove[]): Promise<boolean> => {
-    const all = new Lineage(new Set([...followed, ...path]));
-    const accepted = new Lineage(followed);
-    for (const from of foldersAffectedBy(path, all)) {
+    const added = new Set(path);
+    const all = recent.filter((move) => followed.has(move) || added.has(move));
+    const accepted = recent.filter((move) => followed.has(move));
+    for (const from of foldersAffectedBy(path, { ...view, lineage: all })) {
       const name = all.currentName(from, at);
       const isDisplaced = [outer, accepted].every((one) => one.currentName(from, at) !== name);
       if (isDisplaced && await hadFiles(ports, from, { at, orGaps: true })) return true;
@@ -49,8 +61,9 @@ export async function followedMoves(ports: ScanPorts, view: View): Promise<Linea
   for (const move of recent.moves) {
     const current = recent.currentName(move.from, move.movedAt);
     if (followed.has(move) || !current.startsWith(folder)) continue;
-    const path = recent.pathOf(move.from, move.movedAt);
-    if (current === outer.currentName(move.from, move.movedAt) && !await displaces(path)) {
+    const hasReturned = current === outer.currentName(move.from, move.movedAt);
+    const path = hasReturned ? recent.pathOf(move.from, move.movedAt) : [];
+    if (hasReturned && !await displaces(path)) {
       for (const step of path) followed.add(step);
     } else if (author !== undefined && !await isMovedBy(ports, move, { at, author })) {
       followed.add(move);
@@ -64,15 +77,21 @@ export async function followedMoves(ports: ScanPorts, view: View): Promise<Linea
  * `moves`, and the former names in any chain of renames that involves the same folders. The chains
  * matter because a folder can be back under its original name while one of its subfolders is not.
  */
-function* foldersAffectedBy(moves: readonly FolderMove[], lineage: Lineage): Generator<string> {
+function* foldersAffectedBy(
+  moves: readonly FolderMove[],
+  { lineage, subfolders }: View,
+): Generator<string> {
   yield* new Set(moves.map(({ from }) => from));
   const names = new Set(moves.flatMap(({ from, to }) => [from, to]));
-  const connected = new Set<FolderMove>();
+  const sources = new Set<string>();
   for (const move of names.values().flatMap((name) => lineage.touching(name))) {
-    connected.add(move);
+    sources.add(move.from);
     names.add(move.from).add(move.to);
   }
-  yield* new Set(new Lineage(connected).formerPrefixes("").map(({ former }) => former));
+  for (const source of sources) {
+    yield source;
+    for (const child of subfolders.get(source) ?? []) sources.add(child);
+  }
 }
 
 /** How a restore gives folders their old names. */
@@ -88,15 +107,15 @@ export async function renamesToUndo(
   ports: ScanPorts,
   view: View & { readonly followed: Lineage },
 ): Promise<RenamesToUndo> {
-  const { folder, at, followed } = view;
-  const recent = recentMoves(view);
+  const { folder, at, followed, lineage: recent, subfolders } = view;
+  const [formerNames, hidden] = [new FormerNames(recent, subfolders), new Set(followed.moves)];
   const isInside = (name: string) => name !== folder && name.startsWith(folder);
-  const names = recent.moves.filter((move) => !followed.moves.includes(move))
+  const names = recent.moves.filter((move) => !hidden.has(move))
     .map(({ from, movedAt }) => recent.currentName(from, movedAt)).filter(isInside);
   const [pairs, beyond] = [new Array<Pair>(), new Array<Pair>()];
   let length = 0;
   for (const from of new Set(names)) {
-    const [origin, ...merged] = await originsOf(ports, { folder: from, at, lineage: recent });
+    const [origin, ...merged] = await foldersWithFiles(ports, formerNames.at(from, at), at);
     const to = followed.currentName(origin ?? "", at);
     if (merged.length > 0 || !isInside(to) || overlap(from, to)) continue;
     length += from.length + to.length;
@@ -106,34 +125,33 @@ export async function renamesToUndo(
   return { renames, skipped: [...skipped, ...beyond] };
 }
 
-function recentMoves({ lineage, folder, at }: View): Lineage {
-  return lineage.concerning(folder, at);
-}
-
 /**
  * The renames that have brought a folder to its name. If it has replaced another folder and did not
  * exist at that time, people mean the other one, so there are none.
  */
-async function outerMoves(ports: ScanPorts, { folder, at, lineage }: View): Promise<Lineage> {
+async function outerMoves(
+  ports: ScanPorts,
+  { folder, at, lineage, subfolders }: View,
+): Promise<Lineage> {
   // A folder that was merged into one above it has not replaced that one.
-  const sideways = new Lineage(
-    lineage.moves.filter(({ from, to }) => !(from.startsWith(to) && from.startsWith(folder))),
+  const sideways = lineage.filter(({ from, to }) =>
+    !(from.startsWith(to) && from.startsWith(folder))
   );
-  const outer = new Lineage(sideways.movesOf(folder));
+  const names = new FormerNames(sideways, subfolders).of(folder);
+  const outer = new Lineage(names.length === 1 ? [] : sideways.above(names));
   if (outer.currentName(folder, at) === folder) return outer;
-  const origins = await originsOf(ports, { folder, at, lineage: outer });
-  return origins.length > 0 ? outer : new Lineage([]);
+  const origins = names.filter((former) => outer.currentName(former, at) === folder);
+  return (await foldersWithFiles(ports, origins, at)).length > 0 ? outer : new Lineage([]);
 }
 
-/** The names under which a current folder had files at a time. */
-async function originsOf(ports: ScanPorts, { folder, at, lineage }: View): Promise<string[]> {
-  const origins: string[] = [];
-  for (const former of lineage.formerNames(folder)) {
-    if (lineage.currentName(former, at) === folder && await hadFiles(ports, former, { at })) {
-      origins.push(former);
-    }
-  }
-  return origins;
+async function foldersWithFiles(
+  ports: ScanPorts,
+  folders: readonly string[],
+  at: number,
+): Promise<string[]> {
+  const found: string[] = [];
+  for (const folder of folders) if (await hadFiles(ports, folder, { at })) found.push(folder);
+  return found;
 }
 
 /** Whether a folder had files at a time. With `orGaps`, files that were purged since count too. */
