@@ -3,17 +3,13 @@
 
 import assert from "node:assert/strict";
 import { NodePool } from "../e2e/node_pool.ts";
-import { until } from "../e2e/until.ts";
 import { needing } from "../gate/needs.ts";
 import { moment, move, put } from "../http/past_steps.ts";
-import { type Ask, asking } from "../http/team.ts";
-import { testToken } from "../http/token_fetch.ts";
+import { addPeople, fileNames, grantCarl, type People, renameDuringHold } from "./history_steps.ts";
 import { fourthRelease, lastRelease, presentProgram, programOf } from "./releases.ts";
-
-type People = Record<"admin" | "anna" | "bob" | "carl", Ask>;
+import { checkUpgradedStory } from "./upgraded_story.ts";
 
 const folders = ["team/", "team/draft/", "team/final/", "bob/private/", "held/old/", "held/new/"];
-const fileNames = ["edited", "deleted", "moved", "renamed"];
 
 Deno.test({
   ...needing(["git"], "0.6.0, the last release and this one show the same past to the same people"),
@@ -48,41 +44,13 @@ Deno.test({
   },
 });
 
-async function addPeople(url: string): Promise<People> {
-  const admin = asking(url, { authorization: `Bearer ${testToken}` });
-  const add = async (name: string, granted: string[]) => {
-    const grants = granted.map((folder) => ({ folder, access: "write" }));
-    await admin("POST /api/users", { body: { name, grants } });
-    const { json } = await admin(`POST /api/users/${name}/keys`, { body: { label: "test" } });
-    return asking(url, { authorization: `Bearer ${json.secret}` });
-  };
-  const shared = ["team", "held"];
-  return {
-    admin,
-    anna: await add("anna", shared),
-    bob: await add("bob", shared),
-    carl: await add("carl", []),
-  };
-}
-
-/**
- * Overwrites enough files to trigger a hold, and then renames their folder.
- * @returns a time before the files were overwritten
- */
-async function renameDuringHold({ admin, bob }: People): Promise<number> {
-  const writeAll = async (letter: string) => {
-    for (const name of [...fileNames, ..."abcdefghij"]) {
-      await put(bob, { [`held/old/${name}`]: name.padEnd(120_000, letter) });
-    }
-  };
-  await writeAll("x");
-  const at = await moment();
-  await writeAll("y");
-  await until("a hold", async () => (await admin("GET /api/holds")).text.includes("held/"));
-  await move(bob, "held/old/", "held/new/");
-  await grantCarl(admin, { folder: "held/old/", access: "read" });
-  return at;
-}
+Deno.test({
+  ...needing(
+    ["git"],
+    "an upgrade keeps the past of a rename story, and finishes interrupted renames",
+  ),
+  fn: () => checkUpgradedStory({ seed: 1, renames: 10 }),
+});
 
 /**
  * Reuses the name team/draft/ for three successive folders. The first two are filled and renamed,
@@ -106,10 +74,6 @@ async function reuseNames({ admin, bob }: People, round: number): Promise<number
   await put(bob, { "team/draft/edited": `new ${round}` });
   await grantCarl(admin, { folder: "team/draft/", access: "read" });
   return times;
-}
-
-function grantCarl(admin: Ask, grant: object): Promise<unknown> {
-  return admin("PATCH /api/users/carl", { body: { grants: [grant] } });
 }
 
 async function viewsOf(people: People, times: number[]): Promise<Record<string, string[]>> {
