@@ -39,9 +39,8 @@ for (const [title, pairOf] of Object.entries(histories)) {
           (costs[`${name}: steps`] ??= []).push(steps.count);
         }
       }
-      console.log(JSON.stringify(costs));
       for (const [name, [one, two, three]] of Object.entries(costs)) {
-        assert.ok(three - two <= Math.max(0, two - one) * 1.1 + 10, `${name}: ${costs[name]}`);
+        assert.ok(three - two <= two - one + 10, `${name}: ${costs[name]}`);
       }
     });
   });
@@ -49,9 +48,9 @@ for (const [title, pairOf] of Object.entries(histories)) {
 
 async function prepareReads({ bob, link, order }: Office, folder: string, at: number) {
   // A link searches for its content only if the linked name no longer has it.
-  await put(bob, { [`${folder}linked`]: `linked at ${await moment()}` });
+  await put(bob, { [`${folder}linked`]: "linked" });
   const { url } = await link(bob, { names: [`${folder}linked`] });
-  await order("POST /api/moves", { from: `${folder}linked`, to: `${folder}moved`, replace: true });
+  await order("POST /api/moves", { from: `${folder}linked`, to: `team/moved${await moment()}` });
   const get = (path: string) => async () => {
     const { status, text } = await bob(`GET ${path}`);
     assert.ok(status === 200, `${path}: ${text}`);
