@@ -20,11 +20,12 @@ else {
 
 async function trySeeds(run: (seed: number) => Promise<string | undefined>): Promise<void> {
   const start = process.cpuUsage();
-  for (let seed = Number(firstSeed);; seed++) {
-    console.log(`trying ${seed}`);
+  for (let seed = Number(firstSeed), spent = 0;; seed++) {
+    console.log(`trying ${seed} after ${Math.round(spent)} s`);
     const failure = await run(seed);
     if (failure !== undefined) assert.fail(failure);
     const { user, system } = process.cpuUsage(start);
-    if (user + system >= Number(seconds) * 1_000_000) return;
+    spent = (user + system) / 1_000_000;
+    if (spent >= Number(seconds)) return;
   }
 }

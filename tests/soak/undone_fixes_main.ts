@@ -21,6 +21,8 @@ const options = {
   fix: { type: "string", multiple: true },
 } as const;
 const { values } = parseArgs({ args: Deno.args, options, strict: false });
+/** The results of seeds without a patch. One seed often finds several bugs. */
+const controls = new Map<string, { failure: string | undefined }>();
 
 Deno.test("count the undone fixes that new seeds find", async (test) => {
   const selected = values.fix?.map((name) =>
@@ -37,28 +39,46 @@ Deno.test("count the undone fixes that new seeds find", async (test) => {
   // Report an outdated patch now, not after hours.
   for (const fix of selected) undo(fix, copy).dispose();
   let found = 0;
+  const faulty = new Set<number>();
   for (const fix of selected) {
     await test.step(`${fix.commit}: ${fix.bug}`, async () => {
-      if (await isFound(fix, copy)) found++;
+      if (await isFound(fix, { copy, faulty })) found++;
     });
   }
   console.log(`Found ${found} of ${selected.length}, in up to ${values.seconds} CPU s each`);
+  assert.deepEqual([...faulty], [], "these seeds fail without a patch");
 });
 
-async function isFound(fix: Fix, copy: string): Promise<boolean> {
-  const first = Number(values.seed ?? Math.floor(Math.random() * 1e9));
-  using patched = undo(fix, copy);
-  const { last, failure } = await search(fix, { copy, first, seconds: Number(values.seconds) });
-  patched.dispose();
-  const tried = `${last - first + 1} runs from seed ${first}`;
-  if (failure === undefined) {
-    console.log(`${fix.commit}: not found in ${tried}`);
-    return false;
-  }
-  const control = await search(fix, { copy, first: last, seconds: 0 });
-  assert.ok(control.failure === undefined, `Seed ${last} fails unpatched:\n${control.failure}`);
-  console.log(`${fix.commit}: found by seed ${last}, in ${tried}\n${failure.split("\nAgain:")[0]}`);
-  return true;
+/** A seed that also fails with the fix is added to `faulty`, and the search continues. */
+async function isFound(
+  fix: Fix,
+  { copy, faulty }: { copy: string; faulty: Set<number> },
+): Promise<boolean> {
+  const start = Number(values.seed ?? Math.floor(Math.random() * 1e9));
+  let [first, spent] = [start, 0];
+  do {
+    using patched = undo(fix, copy);
+    const { last, seconds, failure } = await search(fix, {
+      copy,
+      first,
+      seconds: Number(values.seconds) - spent,
+    });
+    patched.dispose();
+    [first, spent] = [last + 1, spent + Math.max(1, seconds)];
+    if (failure === undefined) break;
+    const key = `${fix.search} ${last}`;
+    const control = controls.get(key) ?? await search(fix, { copy, first: last, seconds: 0 });
+    controls.set(key, control);
+    if (control.failure === undefined) {
+      const effort = `after ${last - start} other seeds and ${spent} CPU s`;
+      console.log(`${fix.commit}: found by seed ${last}, ${effort}\n${failure}`);
+      return true;
+    }
+    console.log(`Seed ${last} fails unpatched:\n${control.failure}`);
+    faulty.add(last);
+  } while (spent < Number(values.seconds));
+  console.log(`${fix.commit}: not found in ${first - start} runs from seed ${start}`);
+  return false;
 }
 
 /** Patches the copy until the result is disposed. */
@@ -75,17 +95,22 @@ function undo({ commit, patches }: Fix, copy: string): DisposableStack {
   return restore.move();
 }
 
-/** Runs seeds in the copy. @returns the last seed, and its report if it failed */
+/** Runs seeds in the copy. @returns the last seed, the CPU time before it, and its report if it failed */
 async function search(
   fix: Fix,
   { copy, first, seconds }: { copy: string; first: number; seconds: number },
-): Promise<{ last: number; failure: string | undefined }> {
+): Promise<{ last: number; seconds: number; failure: string | undefined }> {
   const program = ["run", "-A", "--no-check", "tests/soak/seed_search_main.ts"];
   const args = [...program, fix.search ?? "one-node", `${first}`, `${seconds}`];
   const result = await new Deno.Command(Deno.execPath(), { args, cwd: copy }).output();
   const decoder = new TextDecoder();
-  const last = decoder.decode(result.stdout).match(/(?<=^trying )\d+$/gm)?.at(-1);
+  const [, last, spent] =
+    [...decoder.decode(result.stdout).matchAll(/^trying (\d+) after (\d+) s$/gm)].at(-1) ?? [];
   const errors = decoder.decode(result.stderr);
   assert.ok(last && !result.signal, `Cannot run the seeds: ${result.signal ?? errors}`);
-  return { last: Number(last), failure: result.success ? undefined : errors };
+  return {
+    last: Number(last),
+    seconds: Number(spent),
+    failure: result.success ? undefined : errors.split("\nAgain:")[0],
+  };
 }

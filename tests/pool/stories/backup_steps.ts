@@ -6,8 +6,9 @@ import { LocalPool } from "../local_pool.ts";
 import { checkSettings } from "./checks.ts";
 import { copyOf, type Model, token, topOf } from "./model.ts";
 import { filesBelow, putFile } from "./model_files.ts";
+import { forgetLinks } from "./model_links.ts";
 import { mayBeHeld } from "./model_past.ts";
-import { type Act, byQuota, type Step, Violation } from "./step.ts";
+import { type Act, byQuota, lacksQuotaForVersion, pickName, type Step, Violation } from "./step.ts";
 import { contentsIn, surveyFiles } from "./survey.ts";
 import { textOf, Visitor } from "./visitor.ts";
 import { until } from "../../e2e/until.ts";
@@ -135,7 +136,9 @@ const restore: Step = {
     const differing = [...filesBelow(backup)]
       .filter(([name, { id }]) => files.get(name)?.present?.content.id !== id)
       .map(([name]) => name);
-    const name = dice.chance("replace", 0.6) ? dice.pick("file", differing) : undefined;
+    const name = dice.chance("replace", 0.6)
+      ? pickName(model, dice, { question: "file", names: differing })
+      : undefined;
     if (name !== undefined) return replacing(model, { backup, name });
     return {
       ...byOperator,
@@ -153,19 +156,30 @@ const restore: Step = {
 };
 
 function replacing(model: Model, { backup, name }: { backup: Model; name: string }): Act {
-  const apply = (model: Model) => {
-    bringKept(model, backup, name);
+  const replace = (model: Model) => {
     const content = filesBelow(backup).get(name);
     if (content !== undefined) putFile(model, name, content);
   };
+  const next = copyOf(model);
+  bringKept(next, backup, name);
   return {
     ...byOperator,
     says: `restores ${name} from the backup, over what came later`,
     names: [name],
-    // Kept versions may come back first, and count for the quota.
-    outcome: byQuota(model, apply, { isInParts: true }) === "done" ? "done" : "either",
+    // The kept versions that come back need no quota.
+    outcome: lacksQuotaForVersion(model, { name, size: filesBelow(backup).get(name)?.size ?? 0 })
+      ? "refused"
+      : byQuota(model, replace, { isInParts: true }),
+    refusals: {
+      "a quota refuses a file whose kept versions only the backup has":
+        next.restoredBytes > model.restoredBytes,
+    },
     perform: (visitor) => visitor.cli("backup", "--restore", "--replace", ...targetOf(model), name),
-    apply,
+    apply(model) {
+      bringKept(model, backup, name);
+      forgetLinks(model, name);
+      replace(model);
+    },
   };
 }
 

@@ -3,10 +3,10 @@
 import { until } from "../../e2e/until.ts";
 import type { Dice } from "./dice.ts";
 import { type Bucket, type Credential, isInBucket, may, type Model, topOf } from "./model.ts";
-import { filesBelow } from "./model_files.ts";
+import { filesBelow, usage } from "./model_files.ts";
 import { endSharing } from "./model_folders.ts";
 import { allOf, type Outcome, pickActor, pickAdmin, pickFolder, pickName } from "./step.ts";
-import { reachesByS3, type Step, Violation } from "./step.ts";
+import { type Act, reachesByS3, type Step, Violation } from "./step.ts";
 
 /** Less than a long jump of time, and more than all the short ones of a story. */
 const days = 20;
@@ -16,29 +16,37 @@ interface Change {
   readonly says: string;
   readonly model: Bucket;
   readonly api: object;
-  readonly cli: string;
+  readonly cli?: string;
   readonly form?: Readonly<Record<string, string | number>>;
   readonly s3?: { readonly query: string; readonly body: string };
   readonly outcome?: Outcome;
+  readonly situations?: Act["situations"];
+  readonly widensAccess?: boolean;
 }
 
 function setting(
   { name, weight, isFit = isInBucket }: Omit<Step, "plan"> & { isFit?: (top: string) => boolean },
-  choose: (bucket: Bucket, dice: Dice) => Change,
+  choose: (bucket: Bucket, dice: Dice, folder: { model: Model; top: string }) => Change,
 ): Step {
   const plan: Step["plan"] = (model, dice) => {
     const top = topOf(pickFolder(model, dice, isFit));
     const [bucket, creates] = [top.slice(0, -1), isInBucket(top)];
-    const change = choose(model.buckets.get(top) ?? {}, dice);
+    const change = choose(model.buckets.get(top) ?? {}, dice, { model, top });
     const { form, s3 } = change;
     const hasS3 = s3 !== undefined && reachesByS3(model, top);
-    const admin = pickAdmin(model, dice, ["api", "cli", !!form && "dashboard", hasS3 && "s3"]);
+    const admin = pickAdmin(model, dice, [
+      "api",
+      !!change.cli && "cli",
+      !!form && "dashboard",
+      hasS3 && "s3",
+    ]);
     if (admin === undefined || !creates && filesBelow(model, top).size === 0) return;
     return {
       ...admin,
       says: `${change.says} for ${top}`,
       names: [top],
       outcome: allOf(admin.outcome, change.outcome ?? true),
+      situations: change.situations ?? {},
       perform(visitor) {
         if (admin.way === "s3") return visitor.s3("PUT", `${bucket}?${s3?.query}=`, s3);
         if (admin.way === "cli") {
@@ -62,7 +70,10 @@ function setting(
           change.api,
         );
       },
-      apply: ({ buckets }) => void buckets.set(top, { ...buckets.get(top), ...change.model }),
+      apply(model) {
+        model.buckets.set(top, { ...model.buckets.get(top), ...change.model });
+        if (change.widensAccess) model.lastExposure = model.step;
+      },
     };
   };
   return { name, weight, plan };
@@ -89,17 +100,23 @@ const lock = setting({ name: "lock versions", weight: 0.7 }, () => ({
   cli: `--lock=compliance:${days}d`,
 }));
 
-const quota = setting({ name: "set a quota", weight: 3, isFit: () => true }, (bucket, dice) => {
-  const isRemoved = bucket.quota !== undefined && dice.chance("none", 0.3);
-  const quota = isRemoved ? undefined : dice.oneOf("quota", [2_000, 3_000, 5_000]);
-  return {
-    says: `sets the quota to ${quota ?? "none"}`,
-    model: { quota },
-    api: { quota: quota ?? null },
-    cli: `--quota=${quota ? `${quota / 1_000}kB` : "none"}`,
-    form: { quota: quota ? `${quota / 1_000}kB` : "" },
-  };
-});
+const quota = setting(
+  { name: "set a quota", weight: 3, isFit: () => true },
+  (bucket, dice, { model, top }) => {
+    const full = Math.max(1_000, Math.ceil(usage(model, top).least / 1_000) * 1_000);
+    const isRemoved = bucket.quota !== undefined && dice.chance("none", 0.3);
+    const quota = isRemoved
+      ? undefined
+      : dice.oneOf("quota", [2_000, 3_000, 5_000, full, full + 2_000]);
+    return {
+      says: `sets the quota to ${quota ?? "none"}`,
+      model: { quota },
+      api: { quota: quota ?? null },
+      cli: `--quota=${quota ? `${quota / 1_000}kB` : "none"}`,
+      form: { quota: quota ? `${quota / 1_000}kB` : "" },
+    };
+  },
+);
 
 const expiry = setting({ name: "set expiry", weight: 1 }, (bucket) => {
   const expireDays = bucket.expireDays === undefined ? days : undefined;
@@ -116,12 +133,40 @@ const openness = setting({ name: "open a bucket", weight: 1.5 }, ({ isPublic }) 
   const level = isPublic ? "none" : "download";
   return {
     says: `sets public access to ${level}`,
-    model: { isPublic: !isPublic },
+    model: { isPublic: !isPublic, publicPrefix: undefined },
+    widensAccess: !isPublic,
     api: { public: level },
     cli: `--public=${level}`,
     form: { public: level },
   };
 });
+
+const publicPolicy = setting(
+  { name: "limit public access to a prefix", weight: 0.5 },
+  (bucket, dice, { model, top }) => {
+    const names = model.files.keys().filter((one) => one.startsWith(top));
+    const name = pickName(model, dice, { question: "public name", names }) ?? top;
+    const publicPrefix = name.slice(top.length).slice(0, dice.oneOf("length", [1, 2, 5]));
+    const widensAccess = !bucket.isPublic || !publicPrefix.startsWith(bucket.publicPrefix ?? "");
+    const { deleted, deletion } = model.files.get(name) ?? {};
+    const Resource = `arn:aws:s3:::${top}${publicPrefix}*`;
+    const body = JSON.stringify({
+      Statement: [{ Effect: "Allow", Principal: "*", Action: "s3:GetObject", Resource }],
+    });
+    return {
+      says: `sets a policy that makes ${publicPrefix}* public`,
+      model: { isPublic: true, publicPrefix },
+      widensAccess,
+      situations: {
+        "public access is narrowed after a deletion": !widensAccess &&
+          publicPrefix !== bucket.publicPrefix && !!deleted &&
+          (deletion?.step ?? 0) > model.lastExposure,
+      },
+      api: { policy: body },
+      s3: { query: "policy", body },
+    };
+  },
+);
 
 const deleteBucket: Step = {
   name: "delete a bucket",
@@ -129,7 +174,7 @@ const deleteBucket: Step = {
   plan(model, dice) {
     const names = [...model.buckets.keys()].filter(isInBucket);
     const weight = (top: string) => filesBelow(model, top).size === 0 ? 20 : 1;
-    const top = pickName(dice, { question: "bucket", names, weight });
+    const top = pickName(model, dice, { question: "bucket", names, weight });
     const admin = pickAdmin(model, dice, ["api", "cli"]);
     if (top === undefined || admin === undefined) return;
     const bucket = top.slice(0, -1);
@@ -218,6 +263,7 @@ export const bucketSteps = [
   quota,
   expiry,
   openness,
+  publicPolicy,
   deleteBucket,
   policy,
   askForRoom,

@@ -2,8 +2,9 @@
 
 import { type Content, isInBucket, isLive, may, type Model } from "./model.ts";
 import type { Dice } from "./dice.ts";
-import { contentsOf, filesBelow, mayOverflow, usage } from "./model_files.ts";
-import { type Allowed, isRenamedSince, mayBeHeld } from "./model_past.ts";
+import { largestIn } from "./evictions.ts";
+import { contentsOf, filesBelow, usage } from "./model_files.ts";
+import { type Allowed, isRenamedSince } from "./model_past.ts";
 import { checkReadable, readAs } from "./reads.ts";
 import { filePath, queryOf, Violation } from "./step.ts";
 import { bucketLines, contentsIn, earlierOf, type Survey, surveySettings } from "./survey.ts";
@@ -57,17 +58,14 @@ export async function checkFiles({ admin, model, survey, names }: Scene): Promis
     survey.files.map(({ name }, index) => `${name} is ${ids[index]}`),
   );
   if (changes !== "") throw new Violation("result", changes);
-  await checkIndex(admin, { files: [...filesBelow(model)].map(([name]) => name), names });
 }
 
 /**
  * Checks the file index for one changed file: its top-level folder must have the model's file
  * count, and a search must find the file.
  */
-async function checkIndex(
-  { admin }: Visitor,
-  { files, names }: Record<"files" | "names", readonly string[]>,
-): Promise<void> {
+export async function checkIndex({ admin: { admin }, model, names }: Scene): Promise<void> {
+  const files = [...filesBelow(model).keys()];
   const name = names.find((one) => one.includes("/") && files.includes(one));
   if (name === undefined) return;
   const top = name.slice(0, name.indexOf("/") + 1);
@@ -167,7 +165,9 @@ export async function checkSettings({ admin, model }: Scene): Promise<void> {
     ...[...model.groups].flatMap(([name, { members }]) =>
       [...members].map((member) => `${member} is in ${name}`)
     ),
-    ...[...model.buckets].flatMap(([top, settings]) => bucketLines(top, settings)),
+    ...[...model.buckets].flatMap(([top, { publicPrefix: _, ...settings }]) =>
+      bucketLines(top, settings)
+    ),
     ...[...model.policies].map(([folder, form]) => `${folder} is stored as ${form}`),
   ];
   const changes = differences(wanted, await surveySettings(admin));
@@ -183,34 +183,6 @@ export function checkQuotas(model: Model): void {
       throw new Violation("quota", `${top} has ${least} bytes in a quota of ${quota}`);
     }
   }
-}
-
-/** After a write, the trash and earlier versions of a top folder are about its quota in size. */
-export async function checkChurn({ admin, model, survey }: Scene, top: string): Promise<void> {
-  if (!mayOverflow(model, top) || mayBeHeld(model, top)) return;
-  // Both names of an unfinished rename list the same versions, which are stored once.
-  const sizes = new Map<string | null, number>();
-  for (const name of model.files.keys().filter((name) => name.startsWith(top))) {
-    const isKept = (cid: string | null) =>
-      survey.kept.some((row) => row.name === name && row.cid === cid);
-    for (const { cid, size } of await earlierOf(admin, name)) {
-      if (!isKept(cid)) sizes.set(cid, size);
-    }
-  }
-  const bytes = sizes.values().reduce((sum, size) => sum + size, 0);
-  const quota = model.buckets.get(top)?.quota ?? Infinity;
-  if (bytes <= 1.1 * quota + largestIn(model, top)) return;
-  throw new Violation(
-    "quota",
-    `the trash and versions of ${top} have ${bytes} bytes, its quota ${quota}`,
-  );
-}
-
-function largestIn({ files }: Model, top: string): number {
-  const contents = [...files].flatMap(([name, { placed }]) =>
-    name.startsWith(top) ? [...placed.values()] : []
-  );
-  return Math.max(0, ...contents.map(({ size }) => size));
 }
 
 /** A `share` of the credentials try `tries` names each. */

@@ -5,17 +5,20 @@
 
 /** Choices that follow from a story's seed and a step's number alone. */
 export class Dice {
+  /** The top-level folder that a focused story keeps to. */
+  readonly focus: string | undefined;
   readonly #seed: number;
   readonly #roll: string;
 
-  constructor(seed: number, roll: string) {
+  constructor(seed: number, roll: string, focus?: string) {
+    this.focus = focus;
     this.#seed = seed;
     this.#roll = roll;
   }
 
   /** Independent choices for a step inside this one. */
   fork(name: string): Dice {
-    return new Dice(this.#seed, `${this.#roll} ${name}`);
+    return new Dice(this.#seed, `${this.#roll} ${name}`, this.focus);
   }
 
   /** True in `share` of all steps. */

@@ -4,13 +4,13 @@
 import type { Scene } from "./checks.ts";
 import type { Dice } from "./dice.ts";
 import { type Credential, inherits, isLive, may, type Model, parentOf, token } from "./model.ts";
-import { type Pair, type Point, readableContents } from "./model.ts";
+import { type Pair, type Point, readableContents, topOf } from "./model.ts";
 import { contentsOf, filesBelow } from "./model_files.ts";
 import { type Reader, readersIn } from "./model_past.ts";
 import { readPastAs } from "./reads.ts";
 import { type Act, knownFolders, queryOf, Violation } from "./step.ts";
 import { contentsIn } from "./survey.ts";
-import { Visitor } from "./visitor.ts";
+import { Visitor, wordsOf } from "./visitor.ts";
 
 /** For each user, the names that had a file, trash or versions while the user could list them. */
 export type SeenNames = Map<string, Set<string>>;
@@ -38,11 +38,13 @@ const expectations: Readonly<Record<string, Expectation>> = {
   "a rename keeps the readers of each file": renameKeepsReaders,
   "a rename keeps the trash for its readers": renameKeepsTrash,
   "a renamed folder shows its past under the new name": renameKeepsPast,
+  "bookmarks follow a rename for those who keep access": bookmarksFollow,
+  "the reader of a subfolder can list its past from above": listsPastFromAbove,
   "a reused name exposes nothing of the renamed folder": reuseExposesNothing,
   "a restore gives access only to people that its user has confirmed": restoreNamesReaders,
   "a restore names the people whose work it removes": restoreNamesAuthors,
   "users see only names that existed while they had access": findForeignName,
-  "the audit log says who purged files": findUnlogged,
+  "the audit log says who purged files or changed a link": findUnlogged,
 };
 
 /** @throws {Violation} for the first expectation that the step has broken */
@@ -164,6 +166,55 @@ function rowsOfPastViews(model: Model, { files, renames }: Point) {
   });
 }
 
+/** Each signed-in user who has no access to the old name opens the folder's pages under it. */
+async function bookmarksFollow(step: Aftermath, lines: string[]): Promise<string | undefined> {
+  const { before, model, done, admin: { stage, url } } = step;
+  if (done?.renames === undefined) return;
+  const { from, to } = done.renames;
+  if (filesBelow(model, from).size > 0 || filesBelow(model, to).size === 0) return;
+  const pages = [
+    `/ui/past${queryOf({ prefix: from, at: stage.timeOf(before.step - 1) })}`,
+    `/ui/trash${queryOf({ prefix: from })}`,
+    `/ui/sharing${queryOf({ name: from })}`,
+  ];
+  for (const who of model.credentials.filter((one) => one.kind === "login" && isLive(model, one))) {
+    if (may(model, who, "read", from)) continue;
+    const mayRead = may(model, who, "read", to);
+    for (const page of pages) {
+      const answer = await new Visitor(stage, { who, url, lines }).api("GET", page);
+      const shown = answer.headers.get("location") ?? (mayRead && answer.ok ? answer.text : "");
+      if (shown.includes(`=${encodeURIComponent(to)}`) === mayRead) continue;
+      return `${page} ${mayRead ? "does not lead" : "leads"} ${who.title} to ${to}: ${
+        wordsOf(answer)
+      }`;
+    }
+  }
+}
+
+/** A user without access to a top-level folder runs `ls TOP/@TIME` for the end of this step. */
+async function listsPastFromAbove(
+  { before, model, dice, admin: { stage, url } }: Aftermath,
+  lines: string[],
+): Promise<string | undefined> {
+  if (model.points.at(-1)?.step !== before.step || !dice.chance("ls", 0.1)) return;
+  const tries = model.credentials.filter(({ kind, appends }) => kind === "key" && !appends).flatMap(
+    (who) =>
+      [...filesBelow(model).keys()].filter((name) =>
+        may(model, who, "read", name) && !may(model, who, "read", topOf(name))
+      )
+        .map((name) => ({ who, name })),
+  );
+  const { who, name = "" } = dice.pick("ls", tries, { key: ({ who, name }) => who.title + name }) ??
+    {};
+  if (who === undefined) return;
+  const time = new Date(Number(stage.timeOf(before.step))).toISOString();
+  const { text } = await new Visitor(stage, { who, url, lines }).cli(
+    "ls",
+    `${topOf(name)}@${time}`,
+  );
+  if (!text.includes(`${name.split("/")[1]}/`)) return `${who.title} misses ${name}: ${text}`;
+}
+
 /** Somebody who can read only the old name of a renamed folder looks for its past there. */
 async function reuseExposesNothing(step: Aftermath): Promise<undefined> {
   const { model, dice, admin: { stage, url } } = step;
@@ -248,6 +299,7 @@ async function findForeignName(
   const who = dice.pick("lister", users, { key: ({ title }) => title });
   const point = dice.pick("listed time", model.points, { key: ({ step }) => `${step}` });
   if (who === undefined || point === undefined) return;
+  if (dice.focus && !dice.chance("list names", 0.3)) return;
   const at = stage.timeOf(point.step);
   const folders = [...knownFolders(model)].filter((one) => may(model, who, "read", one));
   const folder = dice.pick("listed folder", folders) ?? "";
@@ -279,14 +331,17 @@ async function findUnlogged(
   lines: string[],
 ): Promise<string | undefined> {
   if (done?.logs === undefined) return;
-  const { logs: { action, subject }, who: { user = null } } = done;
+  const { logs: { action, subject, detail }, who: { user = null } } = done;
   const since = Number(admin.stage.timeOf(before.step - 1));
   const { items } = await admin.get("/api/audit?limit=100");
   lines.push(...admin.lines);
   const isLogged = items.some((one: Record<string, unknown>) =>
-    one.action === action && one.subject === subject && one.by === user && Number(one.at) > since
+    one.action === action && one.subject === (subject ?? one.subject) &&
+    String(one.detail).includes(detail?.() ?? "") && one.by === user && Number(one.at) > since
   );
-  return isLogged ? undefined : `it has no new ${action} of ${subject} by ${user ?? "an admin"}`;
+  return isLogged
+    ? undefined
+    : `it has no new ${action} of ${subject ?? "any name"} by ${user ?? "an admin"}`;
 }
 
 function listsAsUser(model: Model, who: Credential): boolean {

@@ -1,6 +1,7 @@
-// Steps with one file that is there: copy, move, delete, and fewer copies.
+// Steps with one file that is there: copy, move, delete, a new mode, and fewer copies.
 
 import {
+  type Content,
   type Credential,
   isAdmin,
   isPublic,
@@ -10,9 +11,25 @@ import {
   readableContents,
   topOf,
 } from "./model.ts";
-import { bringPast, deleteFile, entryOf, moveFile, putFile } from "./model_files.ts";
+import {
+  bringPast,
+  deleteFile,
+  entryOf,
+  moveFile,
+  putFile,
+  usage,
+  writeNewName,
+} from "./model_files.ts";
+import { followedFiles, forgetLinks, linkSituations } from "./model_links.ts";
 import { allOf, allWays, byQuota, cidOf, filePath, pickActor, pickFile } from "./step.ts";
-import { pickTarget, reachesByS3, type Step, transferByDav } from "./step.ts";
+import {
+  lacksQuotaForVersion,
+  pickNewName,
+  pickTarget,
+  reachesByS3,
+  type Step,
+  transferByDav,
+} from "./step.ts";
 import { bySync, orSync } from "./sync_way.ts";
 import type { Visitor } from "./visitor.ts";
 
@@ -36,6 +53,10 @@ const copy: Step = {
     const apply = (model: Model) => {
       // Who has only the CID gets the bytes, and not the labels of a source that they cannot read.
       const isLabelled = content.isLabelled && (way !== "api" || may(model, who, "read", from));
+      if (variant && may(model, who, "write", from)) {
+        return writeNewName(model, { from, to, isFinished: false });
+      }
+      if (variant) { for (const name of [from, to]) forgetLinks(model, name); }
       putFile(model, to, { ...content, isLabelled });
       if (!variant) return;
       bringPast(model, { from, to });
@@ -73,7 +94,7 @@ const move: Step = {
   plan(model, dice) {
     const [from, content] = pickFile(model, dice) ?? [];
     if (from === undefined || content === undefined) return;
-    const to = pickTarget(model, dice, { not: from });
+    const to = dice.focus ? pickNewName(model, dice, from) : pickTarget(model, dice, { not: from });
     const isAllowed = (who: Credential) => [from, to].every((one) => may(model, who, "write", one));
     const picked = pickActor(model, dice, { ways: ["api", "dav", "dashboard", "cli"], isAllowed });
     // To `sync`, a move onto another file is an edit and a delete.
@@ -96,9 +117,7 @@ const move: Step = {
     // name and then deleting the old one, and the pool normally counts the file once. But if an
     // earlier rename of the same content skipped the deletion, the pool may count both names.
     // Otherwise, clients could bypass the quota by never finishing their renames.
-    const mayCountTwice = isSplit &&
-      model.files.values().some(({ unfinishedRename }) => unfinishedRename === content.id);
-    const fitsTwice = !mayCountTwice ||
+    const fitsTwice = !hasUnfinishedRename(model, content) ||
       byQuota(model, (model) => putFile(model, to, content)) === "done";
     const perform = async (visitor: Visitor) => {
       if (way === "sync") return await bySync(visitor, { from, to });
@@ -115,10 +134,83 @@ const move: Step = {
     const variant = isSplit ? "in two requests" : undefined;
     const act = { ...actor, says: `moves ${from} to ${to}`, names: [from, to], variant };
     const situations = {
+      ...linkSituations(model, { name: from, verb: "moved" }),
+      "a client renames in a full folder after an unfinished rename": !fitsTwice &&
+        (way === "cli" || way === "sync"),
       "sync renames a file": way === "sync",
       "a locked file is renamed": (model.files.get(from)?.present?.lockedUntil ?? 0) > model.now,
     };
-    return { ...act, situations, outcome: fitsTwice ? outcome : "either", perform, apply };
+    return {
+      ...act,
+      situations,
+      outcome: fitsTwice || !isSplit ? outcome : "either",
+      perform,
+      apply,
+    };
+  },
+};
+
+const beginRename: Step = {
+  name: "leave a rename unfinished",
+  weight: 1,
+  plan(model, dice) {
+    const [from] = pickFile(model, dice) ?? [];
+    if (from === undefined) return;
+    const to = pickNewName(model, dice, from);
+    const isAllowed = (who: Credential) => [from, to].every((one) => may(model, who, "write", one));
+    const actor = pickActor(model, dice, { ways: ["api"], isAllowed, isFit: isAllowed });
+    const apply = (model: Model) => writeNewName(model, { from, to, isFinished: false });
+    return actor && {
+      ...actor,
+      says: `renames ${from} to ${to}, but never deletes the old name`,
+      names: [from, to],
+      outcome: byQuota(model, apply) === "done" ? "done" : "either",
+      situations: {
+        "the rename of a followed file is left unfinished": !model.files.get(to)?.present &&
+          followedFiles(model).some(({ name, original }) => name === from && !original),
+      },
+      perform: async (visitor) =>
+        visitor.api("PUT", filePath(to, { from: await cidOf(visitor, from), formerly: from })),
+      apply,
+    };
+  },
+};
+
+/** Clients change a mode by renaming the file to its own name. */
+const changeMode: Step = {
+  name: "change a file's mode",
+  weight: 1,
+  plan(model, dice) {
+    const [name, content] = pickFile(model, dice) ?? [];
+    if (name === undefined || content === undefined) return;
+    const isAllowed = (who: Credential) => may(model, who, "write", name);
+    const actor = pickActor(model, dice, { ways: ["api"], isAllowed });
+    const mode = (0o100600 + model.step % 0o100).toString(8);
+    const { versioning, quota = Infinity } = model.buckets.get(topOf(name)) ?? {};
+    const { most } = usage(model, topOf(name));
+    const { isRenamed = false } = model.files.get(name)?.present ?? {};
+    // Only the version that a bucket keeps needs quota.
+    const isFull = lacksQuotaForVersion(model, { name, size: content.size });
+    const mustFit = versioning === undefined || most + content.size <= quota;
+    return actor && {
+      ...actor,
+      says: `sets the mode of ${name} to ${mode}`,
+      names: [name],
+      outcome: allOf(isAllowed(actor.who), !isFull, mustFit || "either"),
+      refusals: {
+        "a quota refuses a new mode for a renamed file": isFull && isRenamed &&
+          isAllowed(actor.who),
+      },
+      perform: async (visitor) =>
+        visitor.api(
+          "PUT",
+          filePath(name, { from: await cidOf(visitor, name), formerly: name, mode }),
+        ),
+      apply(model) {
+        putFile(model, name, content);
+        Object.assign(entryOf(model, name).present ?? {}, { isRenamed });
+      },
+    };
   },
 };
 
@@ -126,7 +218,7 @@ const remove: Step = {
   name: "delete",
   weight: 7,
   plan(model, dice) {
-    const [name] = pickFile(model, dice) ?? [];
+    const [name, content] = pickFile(model, dice) ?? [];
     if (name === undefined) return;
     const isAllowed = (who: Credential) => may(model, who, "write", name);
     const ways = allWays.filter((way) => way !== "s3" || reachesByS3(model, name));
@@ -134,7 +226,9 @@ const remove: Step = {
     const actor = orSync(model, { dice, actor: picked, names: [name] });
     if (actor === undefined) return;
     const { who, way } = actor;
-    const variant = way === "api" && dice.chance("lie", 0.6) ? "called a move" : undefined;
+    const variant = way === "api" && dice.chance("lie", dice.focus ? 0.2 : 0.6)
+      ? "called a move"
+      : undefined;
     const perform = async (visitor: Visitor) => {
       if (way === "sync") return await bySync(visitor, { remove: name });
       if (way === "cli") return await visitor.cli("rm", name);
@@ -145,8 +239,21 @@ const remove: Step = {
       return await visitor.form("/ui/file/delete", { name, cid: await cidOf(visitor, name) });
     };
     const outcome = allOf(isAllowed(who), variant === undefined || "either");
-    const apply = (model: Model) => deleteFile(model, name);
-    const situations = { "sync deletes a file": way === "sync" };
+    const apply = (model: Model) => {
+      // This may complete an unfinished rename, which leaves nothing in the trash.
+      const mayFinish = variant &&
+        [...model.files].some(([other, { present, unfinishedRename }]) =>
+          other !== name && unfinishedRename === content?.id && present?.content.id === content?.id
+        );
+      if (mayFinish) forgetLinks(model, name);
+      deleteFile(model, name);
+      if (mayFinish) Object.assign(entryOf(model, name), { expiring: [], deleted: undefined });
+    };
+    const situations = {
+      ...!variant && linkSituations(model, { name, verb: "deleted" }),
+      "a public file is deleted": isPublic(model, name),
+      "sync deletes a file": way === "sync",
+    };
     const says = `deletes ${name}`;
     return { ...actor, says, names: [name], variant, outcome, situations, perform, apply };
   },
@@ -188,4 +295,8 @@ const keepOneCopy: Step = {
   },
 };
 
-export const fileSteps = [copy, move, remove, keepOneCopy];
+export const fileSteps = [copy, move, beginRename, changeMode, remove, keepOneCopy];
+
+function hasUnfinishedRename({ files }: Model, { id }: Content): boolean {
+  return files.values().some(({ unfinishedRename }) => unfinishedRename === id);
+}

@@ -7,6 +7,7 @@ import { deleteFile, entryOf, filesBelow, moveFile, moveTrash } from "./model_fi
 import { putFile, usage } from "./model_files.ts";
 import { credentialsOn, endSettings, hasAttachments, isShared } from "./model_folders.ts";
 import { losesAttachments, moveAttachments } from "./model_folders.ts";
+import { forgetLinks } from "./model_links.ts";
 import { allOf, byQuota, knownFolders, type Outcome, pickActor, pickName } from "./step.ts";
 import { type Actor, type Step, transferByDav } from "./step.ts";
 import { bySync, orSync } from "./sync_way.ts";
@@ -89,6 +90,7 @@ const copy: Step = {
     if (hasTwin && way !== "dav") return;
     const apply = (model: Model) => {
       // The drive replaces a folder. The other ways merge the two.
+      if (way === "dav") { for (const { name } of files) forgetLinks(model, name); }
       if (way === "dav") deleteFiles(model, to);
       for (const { name, content } of files) putFile(model, name, content);
     };
@@ -166,7 +168,7 @@ export function pickFilled(model: Model, dice: Dice): string | undefined {
   const names = [...knownFolders(model)].filter((folder) => filesBelow(model, folder).size > 0);
   const weight = (folder: string) =>
     (filesBelow(model, folder).size > 2 ? 3 : 1) * (parentOf(folder) === "" ? 1 : 2);
-  return pickName(dice, { question: "source", names, weight });
+  return pickName(model, dice, { question: "source", names, weight });
 }
 
 export function pickPair(model: Model, dice: Dice): Pair | undefined {
@@ -177,8 +179,15 @@ export function pickPair(model: Model, dice: Dice): Pair | undefined {
   const weight = (to: string) =>
     (parentOf(to) === parentOf(from) ? 3 : 1) * (isNew(model, to) ? 3 : 1) *
     (model.buckets.get(topOf(to))?.quota === undefined ? 1 : 3);
-  const to = pickName(dice, { question: "target", names, weight });
-  return to === undefined ? undefined : { from, to };
+  const to = pickName(model, dice, { question: "target", names, weight });
+  return to === undefined || [from, to].some((one) => hasPublicPrefix(model, one))
+    ? undefined
+    : { from, to };
+}
+
+/** The model does not work out how a rename rewrites a bucket's policy. */
+export function hasPublicPrefix({ buckets }: Model, folder: string): boolean {
+  return !!buckets.get(topOf(folder))?.publicPrefix;
 }
 
 /** Whether no step can have left an empty folder of this name. */
@@ -219,6 +228,7 @@ export function renameFolder(model: Model, { from, to, way, who }: Pair & Actor)
   // The drive replaces a folder. The other ways merge the two.
   if (way === "dav") deleteFiles(model, to);
   moveAttachments(model, { from, to, user: who.user });
+  model.lastExposure = model.step;
   for (const { renames } of [model, ...model.points]) renames.push({ from, to });
   for (const [name, { present }] of [...model.files]) {
     if (present || !name.startsWith(from)) continue;

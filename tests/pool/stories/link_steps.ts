@@ -1,13 +1,13 @@
-// Steps with links: to a file as it is, to a folder as it changes, and for uploads.
+// Steps with links: to a file as it is, to a file or folder as it changes, and for uploads.
 
 import { sendInParts } from "./api_parts.ts";
 import { crowdBytes } from "./crowd_visits.ts";
 import { type Credential, dayMs, endCredentials, endWithin, isAdmin, isLive } from "./model.ts";
 import { copyOf, inherits, may, type Model, owns, parentOf, token } from "./model.ts";
-import { deleteFile, moveFile, putFile } from "./model_files.ts";
+import { putFile } from "./model_files.ts";
+import { followedFiles } from "./model_links.ts";
 import { allOf, byQuota, filePath, newContent, pickActor, pickFile, pickFolder } from "./step.ts";
 import { type Act, type Actor, pickTarget, type Step, Violation } from "./step.ts";
-import { isCalm } from "./undo_steps.ts";
 import { Visitor } from "./visitor.ts";
 
 /** It outlasts one short jump of time, and no long one. */
@@ -16,6 +16,7 @@ const days = 3;
 interface LinkWish {
   readonly kind: "files" | "folder" | "upload";
   readonly name: string;
+  readonly follow?: true | undefined;
   readonly crowd?: true | undefined;
 }
 
@@ -25,24 +26,40 @@ function mayLink(model: Model, who: Credential, { kind, name }: LinkWish): boole
     who.access === "write";
 }
 
-export function makeLink(model: Model, { kind, name, crowd, ...actor }: Actor & LinkWish): Act {
+export function makeLink(
+  model: Model,
+  { kind, name, crowd, follow, ...actor }: Actor & LinkWish,
+): Act {
   const { who, way } = actor;
   const content = model.files.get(name)?.present?.content;
   const access = kind === "upload" ? "write" : "read";
   const id = `LINK${model.step}`;
-  const title = `a ${crowd ? "crowd " : ""}link ${
-    kind === "upload" ? "for uploads " : ""
-  }to ${name}`;
+  const title = `a ${crowd ? "crowd " : ""}link ${kind === "upload" ? "for uploads " : ""}${
+    follow ? "that follows" : "to"
+  } ${name}`;
   const place = content ? { file: { name, content } } : { folder: name };
   const perform = async (visitor: Visitor) => {
     const bytesMax = kind === "upload" ? 1_000_000 : undefined;
-    const flag = { files: undefined, folder: "--follow", upload: "--upload=1MB" }[kind];
-    const wish = { kind, names: [name], expires: Date.now() + days * dayMs, bytesMax, crowd };
+    const flag = { files: follow && "--follow", folder: "--follow", upload: "--upload=1MB" }[kind];
+    const wish = {
+      kind,
+      names: [name],
+      expires: Date.now() + days * dayMs,
+      bytesMax,
+      crowd,
+      follow,
+    };
     let answer = way === "cli"
       ? await visitor.cli("share", `--for=${days}d`, flag, crowd && "--crowd", name)
       : way === "api"
       ? await visitor.json("POST", "/api/links", wish)
-      : await visitor.form("/ui/links", { kind, name, days, size: bytesMax, crowd: crowd && "on" });
+      : await visitor.form("/ui/links", {
+        kind: follow ? "folder" : kind,
+        name,
+        days,
+        size: bytesMax,
+        crowd: crowd && "on",
+      });
     const page = answer.ok && answer.headers.get("location");
     if (way === "dashboard" && page) answer = await visitor.api("GET", page);
     if (answer.ok) visitor.keep({ [id]: /\/s\/[\w.-]+\/[\w.-]*/ });
@@ -58,7 +75,16 @@ export function makeLink(model: Model, { kind, name, crowd, ...actor }: Actor & 
     apply(model) {
       const endsAt = endWithin(who, model.now + days * dayMs);
       const maker = { maker: who.id, user: who.user, hasCrowd: crowd };
-      model.credentials.push({ id, title, kind: "link", access, endsAt, ...maker, ...place });
+      model.credentials.push({
+        id,
+        title,
+        kind: "link",
+        access,
+        endsAt,
+        follows: follow && { name },
+        ...maker,
+        ...place,
+      });
     },
   };
 }
@@ -207,39 +233,49 @@ const upload: Step = {
 
 const followFile: Step = {
   name: "follow a file with a link",
-  weight: 1,
+  weight: 3,
   plan(model, dice) {
-    const [from] = pickFile(model, dice) ?? [];
-    if (from === undefined || !isCalm(model, from) || model.stoppedNode !== undefined) return;
-    const [to, content] = [`${parentOf(from)}followed-${model.step}.txt`, newContent(model, dice)];
-    const isAllowed = (who: Credential) => may(model, who, "write", parentOf(from)) && !who.folder;
+    const [name] = pickFile(model, dice) ?? [];
+    if (name === undefined || followedFiles(model).some((file) => file.name === name)) return;
+    const wish = { kind: "files", name, follow: true } as const;
+    const isAllowed = (who: Credential) => mayLink(model, who, wish);
+    const actor = pickActor(model, dice, { ways: ["api", "dashboard", "cli"], isAllowed });
+    return actor && makeLink(model, { ...actor, ...wish });
+  },
+};
+
+const changeExpiry: Step = {
+  name: "change a link's expiry",
+  weight: 0.8,
+  plan(model, dice) {
+    const links = model.credentials.filter((one) => one.kind === "link" && isLive(model, one));
+    const link = dice.pick("link", links, { key: ({ title }) => title });
+    const maker = model.credentials.find(({ id }) => id === link?.maker);
+    // The expiry of the key that created a link limits the link's.
+    if (link === undefined || maker?.kind === "key" && maker.endsAt < Infinity) return;
+    const isAllowed = (who: Credential) =>
+      who.endsAt === Infinity && who.access === "write" &&
+      (isAdmin(model, who) || who === maker && who.folder === undefined);
     const actor = pickActor(model, dice, { ways: ["api"], isAllowed, isFit: isAllowed });
+    const lifetimeMs = dice.oneOf("days", [1, 5]) * dayMs;
+    const subject = link.follows?.isUnknown ? undefined : link.follows?.name;
+    let expires = 0;
     return actor && {
       ...actor,
-      says: `shares ${from} with a link that follows it, and renames, edits and deletes the file`,
-      names: [from, to],
+      says: `lets ${link.title} expire in ${lifetimeMs / dayMs} day(s)`,
+      names: [],
       outcome: "done",
-      async perform(visitor) {
-        const wish = { names: [from], follow: true, expires: Date.now() + dayMs };
-        const { id, url } = JSON.parse((await visitor.json("POST", "/api/links", wish)).text);
-        const renewed = await visitor.json("PATCH", `/api/links/${id}`, {
-          expires: wish.expires + dayMs,
-        });
-        await visitor.json("POST", "/api/moves", { from, to });
-        await visitor.api("PUT", filePath(to), { body: content });
-        const isCurrent = (await visitor.api("GET", url)).text.trim() === content.id;
-        await visitor.api("DELETE", filePath(to));
-        const isStopped = (await visitor.api("GET", url)).status === 404;
-        const revoked = await visitor.api("DELETE", `/api/links/${id}`);
-        return { ok: renewed.ok && isCurrent && isStopped && revoked.ok };
+      logs: { action: "link.change", subject, detail: () => new Date(expires).toISOString() },
+      perform(visitor) {
+        const id = visitor.stage.value(link.id).split(".")[1];
+        expires = Math.ceil(Date.now() / 1_000) * 1_000 + lifetimeMs;
+        return visitor.json("PATCH", `/api/links/${id}`, { expires });
       },
-      apply(model) {
-        moveFile(model, { from, to });
-        putFile(model, to, content);
-        deleteFile(model, to);
+      apply({ credentials, now }) {
+        for (const one of credentials) if (one.id === link.id) one.endsAt = now + lifetimeMs;
       },
     };
   },
 };
 
-export const linkSteps = [make, followFile, shareWithCrowd, end, upload];
+export const linkSteps = [make, followFile, changeExpiry, shareWithCrowd, end, upload];

@@ -26,6 +26,8 @@ export interface Version {
   readonly step: number;
   /** The user who stored its content in that step. */
   author?: string | undefined;
+  /** It took part in a rename, so a quota may count it together with identical files. */
+  isRenamed?: boolean;
 }
 
 /** The files after a step. */
@@ -61,6 +63,10 @@ export interface Entry {
   deleted?: Content | undefined;
   /** The user who deleted it; "" for an admin. */
   deletedBy?: string | undefined;
+  /** The step that deleted it under this name, and its audience then (see `audienceOf()`). */
+  deletion?: { readonly step: number; readonly audience: string[] } | undefined;
+  /** Set by the first rename. Equal for both names of an unfinished one. */
+  fileId?: string | undefined;
   isEmptied?: boolean;
   /** The content ID of a file that a client renamed to this name without deleting the old name. */
   unfinishedRename?: string;
@@ -77,6 +83,17 @@ export interface Entry {
   readonly departed: Map<string, string>;
   /** Its last file was moved to this name. */
   movedTo?: string | undefined;
+}
+
+/** The target of a link that serves a file's current version. */
+export interface FollowedFile {
+  /** Its name, even in the trash. Undefined once another file has taken its place. */
+  name: string | undefined;
+  /** The old name of an unfinished rename. */
+  original?: string | undefined;
+  /** The ID of the content that it had when it was deleted. */
+  lastServed?: string | undefined;
+  isUnknown?: boolean;
 }
 
 /** A token, key, login or link. A stranger has the kind "none". */
@@ -99,6 +116,7 @@ export interface Credential {
   readonly maker?: string;
   /** Of a link to a file. */
   readonly file?: { name: string; readonly content: Content } | undefined;
+  readonly follows?: FollowedFile | undefined;
   /** Of a link: its visitors download large files in a crowd. */
   readonly hasCrowd?: boolean | undefined;
   endsAt: number;
@@ -128,6 +146,8 @@ export interface Bucket {
   quota?: number | undefined;
   expireDays?: number | undefined;
   isPublic?: boolean | undefined;
+  /** Limits public access to the names that have this prefix within the bucket. */
+  publicPrefix?: string | undefined;
 }
 
 export interface Model {
@@ -155,6 +175,10 @@ export interface Model {
   uploads: OpenUpload[];
   /** The earlier times that the pool must know, the oldest first. */
   points: Point[];
+  /** The names in the last few steps, newest first. */
+  recentNames: string[];
+  /** The last step that widened public access, or renamed a folder with its links and settings. */
+  lastExposure: number;
   /** Every folder rename so far. */
   readonly renames: Pair[];
   /** The top folders that a step has put on hold. */
@@ -197,6 +221,8 @@ export function emptyModel(nodes: number): Model {
     uploads: [],
     points: [],
     renames: [],
+    recentNames: [],
+    lastExposure: 0,
     holds: new Map(),
     needsAllNodes: false,
     restoredBytes: 0,
@@ -310,7 +336,15 @@ export function isAdmin(model: Model, who: Credential): boolean {
 
 /** Whether anybody may read a name by S3, with or without a key. */
 export function isPublic({ buckets }: Model, name: string): boolean {
-  return buckets.get(topOf(name))?.isPublic === true;
+  const { isPublic = false, publicPrefix = "" } = buckets.get(topOf(name)) ?? {};
+  return isPublic && name.startsWith(topOf(name) + publicPrefix);
+}
+
+/** The IDs of those who can read a name but not its trash: folder links and the public. */
+export function audienceOf(model: Model, name: string): string[] {
+  return model.credentials.filter((who) =>
+    (who.kind === "none" || who.kind === "link" && !who.file) && may(model, who, "read", name)
+  ).map(({ id }) => id);
 }
 
 /** Whether a credential may read or change a file, or all files of a folder. */

@@ -2,6 +2,7 @@
 // Source: docs/files.md, docs/buckets.md
 
 import {
+  audienceOf,
   type Content,
   dayMs,
   type Entry,
@@ -10,11 +11,12 @@ import {
   parentOf,
   topOf,
 } from "./model.ts";
+import { followDeletion, followRename, followWrite, forgetLinks } from "./model_links.ts";
 
 /** Earlier versions and the trash last 30 days. The model claims a day less. */
 export const keepMs = 29 * dayMs;
 /** The pool thins out a longer list. */
-const expiringMax = 18;
+export const expiringMax = 18;
 
 export function entryOf({ files }: Model, name: string): Entry {
   const entry = files.get(name) ??
@@ -39,6 +41,17 @@ export function contentsOf({ now }: Model, { present, kept, expiring }: Entry): 
 }
 
 export function putFile(model: Model, name: string, content: Content): void {
+  followWrite(model, { name, content, isRestore: false });
+  store(model, name, content);
+}
+
+/** Brings a deleted file back with its ID, and so with its links. */
+export function restoreFile(model: Model, name: string, content: Content): void {
+  followWrite(model, { name, content, isRestore: true });
+  store(model, name, content);
+}
+
+function store(model: Model, name: string, content: Content): void {
   const entry = entryOf(model, name);
   // Editors save by renaming, so a name gets the versions of the file that left it in its folder.
   if (entry.movedTo !== undefined && parentOf(entry.movedTo) === parentOf(name)) {
@@ -61,20 +74,32 @@ export function place({ placed, departed }: Entry, content: Content): void {
 export function deleteFile(model: Model, name: string): void {
   const entry = entryOf(model, name);
   const content = entry.present?.content;
+  followDeletion(model, name);
   retire(model, name);
   entry.deleted = content;
+  entry.deletion = { step: model.step, audience: audienceOf(model, name) };
 }
 
 /** A file takes its earlier versions along, but not its bucket's or those of an earlier folder. */
 export function moveFile(model: Model, { from, to }: Pair): void {
   const [source, target] = [entryOf(model, from), entryOf(model, to)];
   if (source.present === undefined) return;
-  putFile(model, to, source.present.content);
-  bringPast(model, { from, to });
+  writeNewName(model, { from, to, isFinished: true });
   target.expiring.push(...ownVersionsOf(source));
   retire(model, from);
   source.expiring = [];
   source.movedTo = to;
+}
+
+/** The first half of a rename. Unless `isFinished`, the client never deletes the old name. */
+export function writeNewName(model: Model, rename: Pair & { readonly isFinished: boolean }): void {
+  const [source, target] = [entryOf(model, rename.from), entryOf(model, rename.to)];
+  if (source.present === undefined) return;
+  followRename(model, rename);
+  store(model, rename.to, source.present.content);
+  bringPast(model, rename);
+  for (const version of [source.present, target.present]) if (version) version.isRenamed = true;
+  if (!rename.isFinished) target.unfinishedRename = source.present.content.id;
 }
 
 /** A name without a file takes its trash along when its folder is renamed. */
@@ -84,6 +109,9 @@ export function moveTrash(model: Model, { from, to }: Pair): void {
   // Of two deleted files with one name, the model does not work out which a restore brings back.
   const isSure = !isVersioned && target.placed.size === 0;
   if (!isVersioned && source.movedTo === undefined) target.expiring.push(...ownVersionsOf(source));
+  if (isSure && source.deleted) followRename(model, { from, to, isFinished: true });
+  else for (const name of target.present ? [from] : [from, to]) forgetLinks(model, name);
+  target.deletion = undefined;
   target.deleted = isSure ? source.deleted : undefined;
   target.deletedBy = isSure ? source.deletedBy : undefined;
   target.isEmptied = false;
@@ -162,7 +190,8 @@ export function expireFiles(model: Model): string[] {
 
 /**
  * The bytes that count for the quota of a top folder. `least` has each present file, and each other
- * content of a kept version once. `most` has every version and every open upload.
+ * content of a kept version once. Identical renamed files count once (docs/internals/files.md).
+ * `most` has every version and every open upload.
  */
 export function usage(model: Model, top: string): { least: number; most: number } {
   const present = [...filesBelow(model, top).values()];
@@ -171,8 +200,13 @@ export function usage(model: Model, top: string): { least: number; most: number 
   const others = new Map(kept.map((content) => [content.id, content]));
   for (const { id } of present) others.delete(id);
   const open = model.uploads.filter(({ name }) => name.startsWith(top)).map((one) => one.content);
+  const distinct = new Map(
+    [...filesBelow(model, top)].map((
+      [name, content],
+    ) => [model.files.get(name)?.present?.isRenamed ? content.id : name, content]),
+  );
   return {
-    least: sum(present) + sum(others.values()),
+    least: sum(distinct.values()) + sum(others.values()),
     most: sum([...present, ...kept, ...open]) + model.restoredBytes,
   };
 }

@@ -7,6 +7,7 @@ import { computerSteps } from "./computer_steps.ts";
 import { crashSteps } from "./crash_steps.ts";
 import { Dice } from "./dice.ts";
 import { fileSteps } from "./file_steps.ts";
+import { type Focus, focusOf } from "./focus.ts";
 import { folderSteps } from "./folder_steps.ts";
 import { fullPoolSteps } from "./full_pool_steps.ts";
 import { heirSteps } from "./heir_steps.ts";
@@ -16,6 +17,7 @@ import { linkSteps } from "./link_steps.ts";
 import { loginSteps } from "./login_steps.ts";
 import { type Content, emptyModel, type Model } from "./model.ts";
 import { deleteFile, expireFiles, giveUpVersions, putFile, usage } from "./model_files.ts";
+import { forgetLinks } from "./model_links.ts";
 import { addPoint } from "./model_past.ts";
 import { prologue } from "./office.ts";
 import { peopleSteps } from "./people_steps.ts";
@@ -49,6 +51,9 @@ export const allSteps: readonly Step[] = [
 ];
 
 const storySteps = 36;
+/** In each step, a focused story forgets this share of the situations that it has reached. */
+const forgottenShare = 0.1;
+const recentNamesMax = 3;
 /** A story opens with up to this many settings, so that most of its steps happen under them. */
 const settingsMax = 4;
 /** Each step is the best of this many candidates. */
@@ -63,7 +68,38 @@ export interface Command {
 }
 
 /** The commands of a story. The caller applies each one to `model` before it takes the next. */
-export function* commandsOf(model: Model, seed: number): Generator<Command> {
+export function commandsOf(model: Model, seed: number): Generator<Command> {
+  const focus = focusOf(seed);
+  return focus ? focusedCommands(model, { seed, focus }) : broadCommands(model, seed);
+}
+
+function* focusedCommands(
+  model: Model,
+  { seed, focus }: { seed: number; focus: Focus },
+): Generator<Command> {
+  const enabled = allSteps.filter(({ name }) => focus.weightOf(name) > 0);
+  const reached = new Set<string>();
+  for (let position = 0; position < storySteps; position++) {
+    // Seek some situations again, so that they also occur in other orders.
+    const memory = new Dice(seed, `${seed} ${position}`);
+    for (const name of reached) if (memory.chance(name, forgottenShare)) reached.delete(name);
+    const opening = enabled.filter(({ name }) => name === focus.opening[position]);
+    const command = chooseCommand(model, {
+      dice: Array.from(
+        { length: 2 * candidates },
+        (_, attempt) => new Dice(seed, `${seed} ${position} ${attempt}`, focus.top),
+      ),
+      steps: opening.length > 0 ? opening : enabled,
+      weight: ({ name }) => focus.weightOf(name),
+      // Passes of `sync` are slow, and frequent enough without being sought.
+      isWanted: (name, step) => name !== step.name && !name.startsWith("sync "),
+      reached,
+    });
+    if (command) yield command;
+  }
+}
+
+function* broadCommands(model: Model, seed: number): Generator<Command> {
   const taste = new Dice(seed, "story");
   const settings = taste.pick("settings", Array(settingsMax + 1).keys()) ?? 0;
   // Each story prefers some steps, so that rare ones meet. Source: Swarm Testing, ISSTA 2012
@@ -75,34 +111,55 @@ export function* commandsOf(model: Model, seed: number): Generator<Command> {
   const weights = new Map(allSteps.map((step) => [step, liking(step)]));
   const reached = new Set<string>();
   for (let position = 0; position < storySteps; position++) {
-    let best: Command & { readonly names: string[] } | undefined;
-    for (let attempt = 0; attempt < candidates; attempt++) {
-      const dice = new Dice(seed, `${seed} ${position} ${attempt}`);
-      const step = dice.pick("step", position < settings ? bucketSteps : allSteps, {
-        key: ({ name }) => name,
-        weight: (step) => weights.get(step) ?? 0,
-      });
-      const act = step?.plan(model, dice);
-      if (step === undefined || act === undefined) continue;
-      const ok = act.outcome !== "refused";
-      const names = [
-        ...ok && (step.weight < rareWeight || isFeatured(step)) ? [step.name] : [],
-        ...situationsOf(act, { ok }),
-      ];
-      const isWanted = names.some((name) =>
-        !reached.has(name) && (isFeatured(step) || taste.favours(`reach ${name}`, 0.4))
-      );
-      if (best === undefined || isWanted) best = { step, dice, names };
-      if (isWanted) break;
-    }
-    if (best === undefined) continue;
-    for (const name of best.names) reached.add(name);
-    yield best;
+    const command = chooseCommand(model, {
+      dice: Array.from(
+        { length: candidates },
+        (_, attempt) => new Dice(seed, `${seed} ${position} ${attempt}`),
+      ),
+      steps: position < settings ? bucketSteps : allSteps,
+      weight: (step) => weights.get(step) ?? 0,
+      isWanted: (name, step) =>
+        isFeatured(step) ||
+        (name !== step.name || step.weight < rareWeight) && taste.favours(`reach ${name}`, 0.4),
+      reached,
+    });
+    if (command) yield command;
   }
+}
+
+/**
+ * Plans one candidate for each of the dice, and takes the first that reaches a new and wanted step
+ * or situation, or else the first that is possible. Adds what it reaches to `reached`.
+ */
+function chooseCommand(
+  model: Model,
+  { dice: rolls, steps, weight, isWanted, reached }: {
+    readonly dice: readonly Dice[];
+    readonly steps: readonly Step[];
+    readonly weight: (step: Step) => number;
+    readonly isWanted: (name: string, step: Step) => boolean;
+    readonly reached: Set<string>;
+  },
+): Command | undefined {
+  let best: Command & { readonly names: string[] } | undefined;
+  for (const dice of rolls) {
+    const step = dice.pick("step", steps, { key: ({ name }) => name, weight });
+    const act = step?.plan(model, dice);
+    if (step === undefined || act === undefined) continue;
+    const ok = act.outcome !== "refused";
+    const names = [...ok ? [step.name] : [], ...situationsOf(act, { ok })];
+    const isNew = names.some((name) => !reached.has(name) && isWanted(name, step));
+    if (best === undefined || isNew) best = { step, dice, names };
+    if (isNew) break;
+  }
+  for (const name of best?.names ?? []) reached.add(name);
+  return best;
 }
 
 /** Whether a story does this step often, and seeks out all its situations. */
 export function features(seed: number, { name }: Step): boolean {
+  const focus = focusOf(seed);
+  if (focus) return focus.weightOf(name) > 0;
   return new Dice(seed, "story").favours(`feature ${name}`, 0.08);
 }
 
@@ -126,7 +183,9 @@ export function advance(
 ): string[] {
   const quotas = new Map([...model.buckets].map(([top, { quota }]) => [top, quota]));
   if (ok) act.apply(model);
+  model.recentNames = [...new Set([...act.names, ...model.recentNames])].slice(0, recentNamesMax);
   for (const [name, [usual]] of ok && act.allows?.() || []) {
+    forgetLinks(model, name);
     const content = found === undefined ? usual : found.get(name);
     if (content?.id === model.files.get(name)?.present?.content.id) continue;
     if (content === undefined) deleteFile(model, name);

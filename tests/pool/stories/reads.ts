@@ -37,8 +37,9 @@ const routes: readonly Route[] = [
     name: "link",
     isDirect: true,
     read(visitor, name) {
-      const { kind, id, folder, hasCrowd } = visitor.who;
-      if (kind !== "link" || !name.startsWith(folder ?? "")) return;
+      const { kind, id, folder, follows, hasCrowd } = visitor.who;
+      // link_checks.ts opens the links that follow a file.
+      if (kind !== "link" || follows || !name.startsWith(folder ?? "")) return;
       const rest = folder === undefined ? "" : encodeURI(name.slice(folder.length));
       const path = visitor.stage.value(id) + rest;
       return hasCrowd

@@ -13,7 +13,7 @@ import {
   renameFolder,
 } from "./folder_steps.ts";
 import { type Credential, may, type Model, type Pair, parentOf, token, topOf } from "./model.ts";
-import { deleteFile, entryOf, filesBelow, moveFile, putFile } from "./model_files.ts";
+import { deleteFile, entryOf, filesBelow, moveFile, putFile, restoreFile } from "./model_files.ts";
 import { isShared } from "./model_folders.ts";
 import type { Dice } from "./dice.ts";
 import {
@@ -23,7 +23,7 @@ import {
   newContent,
   pickActor,
   pickFile,
-  pickTarget,
+  pickNewName,
   queryOf,
 } from "./step.ts";
 import { type Step, Violation } from "./step.ts";
@@ -65,9 +65,10 @@ const undoDeletion: Step = {
         });
       },
       apply(model) {
+        for (const [name] of files) deleteFile(model, name);
         for (const [name, old] of files) {
-          deleteFile(model, name);
-          putFile(model, name, name === rewritten ? content : old);
+          if (name === rewritten) putFile(model, name, content);
+          else restoreFile(model, name, old);
         }
         if (rewritten) Object.assign(entryOf(model, rewritten).present ?? {}, { author: "" });
       },
@@ -80,14 +81,19 @@ const undoFileMove: Step = {
   weight: 1,
   plan(model, dice) {
     const [from] = pickFile(model, dice) ?? [];
-    const to = pickTarget(model, dice);
+    const to = pickNewName(model, dice, from ?? "");
     if (from === undefined || filesBelow(model).has(to)) return;
     const actor = pickLogin(model, { dice, names: [from, to] });
+    const versioning = !model.files.has(to) && model.buckets.get(topOf(to))?.versioning;
     return actor && {
       ...actor,
       says: `moves ${from} to ${to}, and presses Undo`,
       names: [from, to],
       outcome: "done",
+      situations: {
+        "a move into a versioned bucket is undone": versioning === "Enabled",
+        "a move is undone while versioning is suspended": versioning === "Suspended",
+      },
       async perform(visitor) {
         const answer = await moveAndUndo(visitor, { from, to });
         if (answer.ok) await checkLeftovers(visitor, { model, from, to, answer });
@@ -160,10 +166,8 @@ const undoRemoval: Step = {
         return await visitor.cli("restore", folder, "--undo", code, "--yes");
       },
       apply(model) {
-        for (const [name, old] of files) {
-          deleteFile(model, name);
-          putFile(model, name, old);
-        }
+        for (const [name] of files) deleteFile(model, name);
+        for (const [name, old] of files) restoreFile(model, name, old);
       },
     };
   },
@@ -258,6 +262,7 @@ async function checkLeftovers(
   const wasUsed = [to, ...formerNames].some((name) => model.files.get(name)?.placed.size);
   const isLocked = model.buckets.get(topOf(to))?.lockDays !== undefined;
   if (left.length > 0 && !wasUsed && !isLocked) fail(`Undo has left a copy of ${from}`);
+  if (rows.length > 0 && !wasUsed && !isLocked) fail("Undo has left a delete marker");
 
   const isReported = answer.text.includes("The undo is incomplete");
   const hasNewCopy = left.some((id) => !model.files.get(to)?.placed.has(id));

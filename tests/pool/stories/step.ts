@@ -4,8 +4,9 @@
 import { until } from "../../e2e/until.ts";
 import type { Dice } from "./dice.ts";
 import { type Credential, isAdmin, isInBucket, isLive, type Model, topOf } from "./model.ts";
-import { type Content, copyOf, type Pair, type Way } from "./model.ts";
+import { type Content, copyOf, type Pair, parentOf, type Way } from "./model.ts";
 import { filesBelow, usage } from "./model_files.ts";
+import { followedFiles } from "./model_links.ts";
 import { type Allowed, mayBeHeld } from "./model_past.ts";
 import type { Answer, Visitor } from "./visitor.ts";
 
@@ -36,7 +37,11 @@ export interface Act extends Actor {
   readonly renames?: Pair | undefined;
   readonly restores?: { readonly folder: string; readonly isConfirmed: boolean } | undefined;
   /** The entry that it must add to the audit log, if it is done. */
-  readonly logs?: { readonly action: string; readonly subject: string } | undefined;
+  readonly logs?: {
+    readonly action: string;
+    readonly subject?: string | undefined;
+    detail?(): string;
+  } | undefined;
   /** Does it in the real pool. `isMissed` says that it did not reach its situations after all. */
   perform(visitor: Visitor): Promise<{ readonly ok: boolean; readonly isMissed?: boolean }>;
   /** Does it in the model, whichever way it took. It is not called after a refusal. */
@@ -97,6 +102,7 @@ const spareFolders = ["crew/", "team/old/", "anna/old/"];
 
 /** Each story keeps mostly to a few top folders, so that its steps meet. */
 export function pickName(
+  model: Model,
   dice: Dice,
   { question, names, weight = () => 1 }: {
     readonly question: string;
@@ -105,10 +111,20 @@ export function pickName(
   },
 ): string | undefined {
   const liking = (name: string) =>
-    dice.favours(topOf(name), topOf(name) === "team/" ? 0.6 : 0.2) ? 15 : 1;
+    dice.focus
+      ? focusWeight(model, { name, top: dice.focus })
+      : dice.favours(topOf(name), topOf(name) === "team/" ? 0.6 : 0.2)
+      ? 15
+      : 1;
   // Chance decides which of many files fit into a quota. The story is the same with any of them.
   const key = (name: string) => name.replace(/many-\w+/, "many");
   return dice.pick(question, names, { key, weight: (name) => weight(name) * liking(name) });
+}
+
+function focusWeight(model: Model, { name, top }: { name: string; top: string }): number {
+  const isFollowed = followedFiles(model).some((file) => [file.name, file.original].includes(name));
+  return (topOf(name) === top ? 300 : 1) * (model.recentNames.includes(name) ? 4 : 1) *
+    (isFollowed ? 4 : 1);
 }
 
 /** The folders of all names so far, and those to begin with. */
@@ -126,14 +142,14 @@ export function knownFolders({ files }: Model, { withSpare = false } = {}): Set<
 export function pickFolder(model: Model, dice: Dice, isFit = (_folder: string) => true): string {
   const weight = (folder: string) => filesBelow(model, folder).size > 0 ? 4 : 1;
   const names = [...knownFolders(model)].filter(isFit);
-  return pickName(dice, { question: "folder", names, weight }) ?? "team/";
+  return pickName(model, dice, { question: "folder", names, weight }) ?? "team/";
 }
 
 /** A present file, most often one that has a past. */
 export function pickFile(model: Model, dice: Dice): [string, Content] | undefined {
   const files = filesBelow(model);
   const weight = (name: string) => Math.min(3, model.files.get(name)?.placed.size ?? 1);
-  const name = pickName(dice, { question: "file", names: files.keys(), weight });
+  const name = pickName(model, dice, { question: "file", names: files.keys(), weight });
   return [...files].find(([one]) => one === name);
 }
 
@@ -145,7 +161,13 @@ export function pickTarget(model: Model, dice: Dice, { not = "" } = {}): string 
     (moved.includes(name) ? 16 : model.files.has(name) ? 4 : 1) *
     (model.buckets.has(topOf(name)) ? 3 : 1);
   const others = names.filter((name) => name !== not);
-  return pickName(dice, { question: "target", names: others, weight }) ?? "team/a.txt";
+  return pickName(model, dice, { question: "target", names: others, weight }) ?? "team/a.txt";
+}
+
+/** The destination of a rename: as pickTarget(), or a name that no step has used. */
+export function pickNewName(model: Model, dice: Dice, from: string): string {
+  const name = pickTarget(model, dice, { not: from });
+  return dice.chance("unused name", 0.5) ? `${parentOf(name)}new-${model.step}.txt` : name;
 }
 
 /** S3 needs a bucket that exists. */
@@ -166,7 +188,7 @@ export function pickActor(
     readonly tryShare?: number;
   },
 ): Actor | undefined {
-  const mayFail = dice.chance("may be refused", tryShare);
+  const mayFail = dice.chance("may be refused", dice.focus ? tryShare / 4 : tryShare);
   const actors = model.credentials.filter((who) =>
     !who.appends && isFit(who) && (mayFail || isAllowed(who))
   )
@@ -237,6 +259,15 @@ export function byQuota(
     }
     return after.least > Math.max(quota, before.most) ? "refused" : "either";
   }));
+}
+
+/** Whether a write cannot fit, because versioning keeps the file that it replaces. */
+export function lacksQuotaForVersion(
+  model: Model,
+  { name, size }: { name: string; size: number },
+): boolean {
+  const { versioning, quota = Infinity } = model.buckets.get(topOf(name)) ?? {};
+  return versioning === "Enabled" && usage(model, topOf(name)).least + size > quota;
 }
 
 /** The content that this step stores. */

@@ -5,6 +5,7 @@
 // One node is enough for most faults in a sequence of steps, and is much quicker than three.
 
 import assert from "node:assert/strict";
+import { focusOf, subjects } from "./focus.ts";
 import { allSteps, features, rehearse } from "./plot.ts";
 import type { Step } from "./step.ts";
 import { Storyteller } from "./story.ts";
@@ -13,7 +14,7 @@ import { simulatedTest } from "../../sim/world/simulate.ts";
 const needsThree = /^(stop a node|start the node|set a storage policy|set the voters)$|of three$/;
 const pools = [{ nodes: 1, firstSeeds: 80 }, { nodes: 3, firstSeeds: 30 }];
 /** What no story up to this seed reaches is too rare for new seeds to test. */
-const seedMax = 3_000;
+const seedMax = 18_000;
 const storiesMax = 48;
 
 for (const { nodes, firstSeeds } of pools) {
@@ -47,7 +48,11 @@ class Seeds {
 
   constructor(nodes: number, firstSeeds: number) {
     this.#nodes = nodes;
-    while (this.#last < firstSeeds) this.#rehearse(++this.#last);
+    // A story of all steps reaches far more than a focused one, so most candidates are of that kind.
+    for (let seed = 1; seed <= firstSeeds * (subjects.length + 1); seed++) {
+      if (seed <= firstSeeds / 2 || focusOf(seed) === undefined) this.#rehearse(seed);
+      this.#last = seed;
+    }
   }
 
   missing(reached: ReadonlySet<string>): string[] {

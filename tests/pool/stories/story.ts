@@ -4,13 +4,16 @@
 //   office.ts         where every story begins       plot.ts     which steps follow
 //   *_steps.ts        what people do, by each way    model*.ts   what must be true
 //   checks.ts         whether the pool matches it    stage.ts    the real pool
+//   focus.ts          the few steps and names that most stories keep to
 //   expectations.ts   what people expect in addition to the manual
 
 import { until } from "../../e2e/until.ts";
-import { checkAccess, checkChurn, checkContents, checkFiles, checkKeys } from "./checks.ts";
+import { checkAccess, checkContents, checkFiles, checkIndex, checkKeys } from "./checks.ts";
 import { checkPast, checkQuotas, checkSettings, checkUnchanged, findResults } from "./checks.ts";
 import type { Reads, Scene } from "./checks.ts";
 import { Dice } from "./dice.ts";
+import { checkEvictions, surveySpares } from "./evictions.ts";
+import { checkFollowingLinks, checkLinkMark } from "./link_checks.ts";
 import { checkExpectations, noteNames, type SeenNames } from "./expectations.ts";
 import { copyOf, emptyModel, isLive, type Model, token, topOf } from "./model.ts";
 import { hasExactTime } from "./model_past.ts";
@@ -145,11 +148,15 @@ export class Storyteller {
     this.#stage.script.push("", `# ${told.length}. ${told.at(-1)}`);
     this.steps++;
     const stored = act.restores && await surveyContents(adminOf(turn), model);
+    const top = topOf(act.names[0] ?? "");
+    const spares = step.name === "write" &&
+      await surveySpares(sceneOf(turn, { survey: known, names: [] }), top);
     const { ok, isMissed, answer, heard } = await perform(act, turn);
     if (!ok) told.push(`${told.pop()}: refused`);
     const isOnFiles = stepsOnFiles.includes(step);
     // A link to a file leaves the list when a quota or a purge removes its content.
-    const keepsCredentials = isOnFiles && !model.credentials.some(({ file }) => file);
+    const keepsCredentials = isOnFiles &&
+      !model.credentials.some(({ file, follows }) => file && !follows);
     const credentials = keepsCredentials ? known.credentials : undefined;
     const survey = telling.survey = await surveyFiles(adminOf(turn), credentials);
     if (!ok) checkUnchanged(known, { after: survey, answer });
@@ -159,10 +166,15 @@ export class Storyteller {
       throw new Violation(invariant, `the last step must be ${act.outcome}, but got ${answer}`);
     }
     const scene = sceneOf(turn, { survey, names: namesToCheck(act, turn) });
-    await check(scene, { dice, tries: 1, share: isOnFiles ? 0.4 : 1 });
-    if (!isOnFiles) await checkSettings(scene);
-    await checkFeeds(scene, { mirrors: telling.mirrors, dice, share: 0.25 });
-    if (ok && step.name === "write") await checkChurn(scene, topOf(act.names[0] ?? ""));
+    // A focused story saves time on the checks that every other story makes after each step.
+    const isThorough = !dice.focus || dice.chance("thorough", 0.08);
+    if (isThorough) {
+      await check(scene, { dice, tries: 1, share: isOnFiles ? 0.4 : 1 });
+      if (!isOnFiles) await checkSettings(scene);
+      await checkFeeds(scene, { mirrors: telling.mirrors, dice, share: 0.25 });
+    } else await checkFiles(scene);
+    if (dice.chance("link mark", 0.2)) await checkLinkMark(scene);
+    if (ok && spares) await checkEvictions(scene, { top, before: spares });
     const done = ok ? act : undefined;
     noteNames(telling.seen, { ...scene, renames: done?.renames });
     await checkExpectations({ ...scene, dice, before, stored, done, heard, seen: telling.seen });
@@ -189,6 +201,7 @@ async function perform(act: Act, turn: Turn) {
       return !(await look(turn)).files.some(({ name }) => expired.includes(name));
     }, { withinMs: 60_000 });
   }
+  if (act.outcome !== (ok ? "refused" : "done")) await checkFollowingLinks(stage, model);
   await stage.markTime(model.step - 1, { isExact: hasExactTime(model, model.step - 1) });
   const answer = visitor.last ? wordsOf(visitor.last) : "no answer";
   return { ok, isMissed, answer, heard: visitor.heard.join("\n") };
@@ -210,6 +223,7 @@ function sceneOf(turn: Turn, given: Pick<Scene, "survey" | "names">): Scene {
 async function check(scene: Scene, reads: Reads): Promise<void> {
   const { names, model } = scene;
   await checkFiles(scene);
+  await checkIndex(scene);
   await checkContents(scene);
   checkKeys(scene);
   await checkAccess(names.length > 0 ? scene : { ...scene, names: [...model.files.keys()] }, reads);

@@ -67,7 +67,7 @@ export async function contentsIn(admin: Visitor, rows: readonly Row[]): Promise<
 export async function earlierOf(
   admin: Visitor,
   name: string,
-): Promise<(Row & { readonly size: number })[]> {
+): Promise<(Row & { readonly size: number; readonly replacedAt: number })[]> {
   return (await admin.get(filePath(name, { view: "versions" })))?.items ?? [];
 }
 

@@ -1,7 +1,7 @@
 // Steps that restore a folder: to any earlier point of the story, or after a program damaged it.
 // Source: docs/undo.md
 
-import { renameFolder } from "./folder_steps.ts";
+import { hasPublicPrefix, renameFolder } from "./folder_steps.ts";
 import {
   type Content,
   copyOf,
@@ -16,6 +16,7 @@ import {
 } from "./model.ts";
 import { bringPast, deleteFile, entryOf, filesBelow, moveFile, putFile } from "./model_files.ts";
 import { hasAttachments } from "./model_folders.ts";
+import { forgetLinks } from "./model_links.ts";
 import { type Allowed, isRenamedSince, readersIn, resultsOfRestore } from "./model_past.ts";
 import { allOf, filePath, newContent, pickActor, pickFolder, reachesByS3 } from "./step.ts";
 import { type Actor, queryOf, type Step, transferByDav, untilJobEnds, Violation } from "./step.ts";
@@ -145,7 +146,7 @@ const restoreRenamed: Step = {
     const { from, to } = rename;
     // The restore of the top-level folder renames it back, and that of the new name does not.
     const isBack = topOf(from) === topOf(to) && filesBelow(model, from).size === 0 &&
-      dice.chance("rename back", 0.6);
+      !hasPublicPrefix(model, to) && dice.chance("rename back", 0.6);
     const [folder, point] = isBack ? [topOf(to), asked] : [to, underNewNames(model, asked, rename)];
     const renameBack = (model: Model) => {
       if (isBack) renameFolder(model, { from: to, to: from, who: token, way: "api" });
@@ -374,6 +375,7 @@ function applyBoth(
   { locked, replaced, deleted, junk, files }: Damage & { files: ReadonlyMap<string, Content> },
 ): void {
   const to = `${locked}.locked`;
+  for (const name of files.keys()) forgetLinks(model, name);
   const earlier = [...entryOf(model, locked).expiring];
   moveFile(model, { from: locked, to });
   for (const name of [to, replaced]) if (name !== undefined) putFile(model, name, junk);

@@ -1,13 +1,14 @@
 // Steps with the past of files: the trash, earlier versions, and those that a bucket keeps.
 
 import { type Content, type Credential, type Entry, may, type Model } from "./model.ts";
-import { inherits, isAdmin, owns, readableContents, topOf } from "./model.ts";
-import { contentsOf, entryOf, expire, putFile } from "./model_files.ts";
+import { audienceOf, inherits, isAdmin, owns, readableContents, topOf } from "./model.ts";
+import { contentsOf, entryOf, expire, putFile, restoreFile } from "./model_files.ts";
+import { linkSituations } from "./model_links.ts";
 import { heldSince, isHeld, mayBeHeld } from "./model_past.ts";
 import { isAllOrNothing } from "./folder_steps.ts";
 import { contentIn, earlierOf } from "./survey.ts";
 import { allOf, byQuota, filePath, knownFolders, pickActor, pickName, queryOf } from "./step.ts";
-import { reachesByS3, type Step, Violation } from "./step.ts";
+import { type Outcome, reachesByS3, type Step, Violation } from "./step.ts";
 import type { Answer, Visitor } from "./visitor.ts";
 
 const undelete: Step = {
@@ -22,26 +23,41 @@ const undelete: Step = {
       entriesBelow(model, folder).every(([name, { present }]) => present || trashed.includes(name));
     const folders = [...knownFolders(model)]
       .filter((folder) => trashOf(model, folder).length > 0 && isKnown(folder));
-    const prefix = pickName(dice, { question: "prefix", names: [...singles, ...folders] });
+    const prefix = pickName(model, dice, { question: "prefix", names: [...singles, ...folders] });
     if (prefix === undefined) return;
     const isAllowed = (who: Credential) => may(model, who, "write", prefix);
     const isFit = (who: Credential) => isAllOrNothing(model, who, [prefix]);
     const actor = pickActor(model, dice, { ways: ["api", "dashboard", "cli"], isAllowed, isFit });
     const files = trashOf(model, prefix);
-    const apply = (model: Model) => files.forEach(([name, one]) => putFile(model, name, one));
+    const apply = (model: Model) => files.forEach(([name, one]) => restoreFile(model, name, one));
     const fits = byQuota(model, apply);
     // Each file is restored or refused by itself.
     if (actor === undefined || fits !== "done" && folders.includes(prefix)) return;
+    const isConfirmed = folders.includes(prefix) || dice.chance("confirm", 0.4);
+    const byAudience = isConfirmed ? "done" : withoutConfirmation(model, prefix);
+    const confirm = isConfirmed ? { confirm: "1" } : {};
     return {
       ...actor,
       says: `restores ${prefix} from the trash`,
       names: files.map(([name]) => name),
-      outcome: allOf(isAllowed(actor.who), fits),
+      variant: isConfirmed ? undefined : "not confirmed",
+      outcome: allOf(isAllowed(actor.who), fits, byAudience),
+      situations: {
+        ...linkSituations(model, { name: prefix, verb: "restored" }),
+        "a restore under limited public access needs no confirmation": !isConfirmed &&
+          byAudience === "done" && !!model.buckets.get(topOf(prefix))?.publicPrefix,
+      },
+      refusals: {
+        "a restore from the trash needs a confirmation": isAllowed(actor.who) &&
+          byAudience === "refused",
+      },
       async perform(visitor) {
-        if (actor.way === "cli") return await visitor.cli("restore", "--yes", prefix);
+        if (actor.way === "cli") {
+          return await visitor.cli("restore", isConfirmed && "--yes", prefix);
+        }
         return actor.way === "api"
-          ? withFiles(await visitor.api("POST", `/api/trash${queryOf({ prefix, confirm: "1" })}`))
-          : await visitor.form("/ui/trash/restore", { prefix, confirm: 1 }, /Restored [1-9]/);
+          ? withFiles(await visitor.api("POST", `/api/trash${queryOf({ prefix, ...confirm })}`))
+          : await visitor.form("/ui/trash/restore", { prefix, ...confirm }, /Restored [1-9]/);
       },
       apply,
     };
@@ -55,7 +71,7 @@ const emptyTrash: Step = {
     const names = [...knownFolders(model)].filter((folder) => trashOf(model, folder).length > 0);
     const hasHeld = (folder: string) => trashOf(model, folder).some(([one]) => isHeld(model, one));
     const weight = (folder: string) => hasHeld(folder) ? 20 : 1;
-    const prefix = pickName(dice, { question: "prefix", names, weight });
+    const prefix = pickName(model, dice, { question: "prefix", names, weight });
     if (prefix === undefined) return;
     const isAllowed = (who: Credential) => may(model, who, "write", prefix);
     const isFit = (who: Credential) => isAllOrNothing(model, who, [prefix]);
@@ -111,7 +127,7 @@ const purgePast: Step = {
       withPast(folder).length > 0 && !mayBeHeld(model, topOf(folder)) &&
       entriesBelow(model, folder).every(([, { kept, hasMarker }]) => !hasMarker && !kept.length)
     );
-    const folder = pickName(dice, { question: "folder", names });
+    const folder = pickName(model, dice, { question: "folder", names });
     if (folder === undefined) return;
     const isAllowed = (who: Credential) =>
       may(model, who, "write", folder) && (isAdmin(model, who) || owns(model, who.user, folder));
@@ -149,7 +165,7 @@ const restoreVersion: Step = {
     const pastOf = (entry: Entry) =>
       contentsOf(model, entry).filter(({ id }) => id !== entry.present?.content.id);
     const names = [...model.files].filter(([, entry]) => pastOf(entry).length > 0);
-    const name = pickName(dice, { question: "file", names: names.map(([name]) => name) });
+    const name = pickName(model, dice, { question: "file", names: names.map(([name]) => name) });
     const entry = model.files.get(name ?? "");
     const content = entry && pastOf(entry).at(dice.oneOf("which", [0, -1]));
     if (name === undefined || content === undefined) return;
@@ -192,7 +208,7 @@ const deleteVersion: Step = {
   plan(model, dice) {
     const names = [...model.files].filter(([, { kept }]) => kept.length > 0).map(([name]) => name);
     const weight = (name: string) => model.files.get(name)?.movedTo === undefined ? 1 : 8;
-    const name = pickName(dice, { question: "file", names, weight });
+    const name = pickName(model, dice, { question: "file", names, weight });
     const kept = model.files.get(name ?? "")?.kept ?? [];
     const version = kept.at(dice.oneOf("which", [0, -1]));
     // The pool's list tells versions apart only by their contents, and a backup may add some.
@@ -202,9 +218,14 @@ const deleteVersion: Step = {
     const isAllowed = (who: Credential) => may(model, who, "write", name);
     const actor = pickActor(model, dice, { ways: ["api", "s3", "cli"], isAllowed });
     const isLocked = actor !== undefined && isAllowed(actor.who) && lockedUntil > model.now;
+    const saved = model.backup?.files.get(name);
     const { present, movedTo } = entryOf(model, name);
     return actor && {
       ...actor,
+      situations: {
+        "a kept version that the backup has is deleted": saved !== undefined &&
+          [saved.present, ...saved.kept].some((one) => one?.hasId && one.content.id === content.id),
+      },
       refusals: {
         "refused by a lock": isLocked && present !== undefined,
         "refused by a lock after a rename": isLocked && movedTo !== undefined,
@@ -238,6 +259,27 @@ const deleteVersion: Step = {
 };
 
 export const versionSteps = [undelete, emptyTrash, purgePast, restoreVersion, deleteVersion];
+
+/** A restore needs a confirmation if it shows a file to a new audience. Source: docs/undo.md */
+function withoutConfirmation(model: Model, name: string): Outcome {
+  const { deletion, hasMarker } = entryOf(model, name);
+  const links = model.credentials.filter(({ kind, folder }) =>
+    kind === "link" && folder !== undefined && name.startsWith(folder)
+  );
+  if (links.length === 0 && !model.buckets.get(topOf(name))?.isPublic) return "done";
+  // Trash that has moved, and kept versions, may be restored without a warning.
+  if (deletion === undefined || hasMarker) return "either";
+  const isNew = (id: string) => !deletion.audience.includes(id);
+  // A link whose creator has regained access is not new.
+  const isLater = (id: string) =>
+    !links.some((link) => link.id === id) || Number(id.slice("LINK".length)) > deletion.step ||
+    model.lastExposure > deletion.step;
+  if (audienceOf(model, name).filter(isNew).some(isLater)) return "refused";
+  // Clock skew can cause a needless warning (docs/internals/history.md).
+  const isSure = model.nodes === 1 && model.lastExposure < deletion.step &&
+    !links.some(({ id }) => isNew(id));
+  return isSure ? "done" : "either";
+}
 
 /** What happens to a deleted file when somebody empties the trash. */
 function fateInPurge(

@@ -2,6 +2,7 @@
 
 import { type Content, type Credential, isLive, may, type Model, topOf } from "./model.ts";
 import { filesBelow, putFile, usage } from "./model_files.ts";
+import { linkSituations } from "./model_links.ts";
 import { completeParts, sendInParts, sendParts } from "./api_parts.ts";
 import { allOf, allWays, byQuota, cidOf, filePath, makeParents, newContent } from "./step.ts";
 import { type Act, type Actor } from "./step.ts";
@@ -29,7 +30,7 @@ const write: Step = {
     if (actor === undefined) return;
     const { who, way } = actor;
     const small = newContent(model, dice, { isLabelled: way === "s3" });
-    const mayBeLarge = model.nodes > 1 && way !== "dashboard";
+    const mayBeLarge = model.nodes > 1 && !dice.focus && way !== "dashboard";
     const content = mayBeLarge && dice.favours("large files", 0.5) && dice.chance("large", 0.3)
       ? { ...small, size: largeBytes }
       : small;
@@ -53,7 +54,13 @@ const write: Step = {
       return await visitor.form("/ui/edit", { name, cid, text: content });
     };
     const says = `writes ${content.id} to ${name}`;
-    const situations = { "sync writes a file": way === "sync" };
+    const saved = model.backup?.files.get(name)?.present;
+    const situations = {
+      ...linkSituations(model, { name, verb: "written" }),
+      "a versioned file changes after a backup": !!saved?.hasId &&
+        saved.step === model.files.get(name)?.present?.step,
+      "sync writes a file": way === "sync",
+    };
     const refusals = { "refused by a quota": isAllowed(who) };
     return {
       ...actor,
