@@ -70,7 +70,7 @@ export function recordsOf(
     async change(key, edit, { keepsTime = false } = {}) {
       await travel();
       const { last, value: before } = read(key.name);
-      const written = edit(before, last);
+      const written = edit(before, last, Date.now());
       if (written === undefined) return { ok: false, value: before };
       const n = (last?.n ?? 0) + 1;
       const version = [1, n, self, 1] as const;

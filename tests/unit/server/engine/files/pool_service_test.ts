@@ -90,7 +90,7 @@ Deno.test("push() keeps a file's number of copies, and the register judges its c
       read: () => Promise.resolve({ value, last: value, stale: true, requests: [] }),
       change: (_key, edit, options) => {
         assert.equal(options?.sleptMs, 7, "as it was before the content came");
-        const written = [value, undefined].map((now) => edit(now, now)?.body);
+        const written = [value, undefined].map((now) => edit(now, now, 1)?.body);
         judged.push(...written.map((body) => body && decodeCurrent(body)?.replicas));
         return Promise.resolve({ ok: true, value, before: undefined, version: undefined });
       },

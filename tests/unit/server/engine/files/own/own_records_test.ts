@@ -1,6 +1,7 @@
 // Parts of the engine that walk the whole catalog must not name a record with a secret.
 
 import assert from "node:assert/strict";
+import { entry } from "../../names/catalog_nodes.ts";
 import * as v from "valibot";
 import {
   recordKeyOf,
@@ -148,7 +149,7 @@ Deno.test("an index finds the same records as a scan, after random changes and a
     }
   }));
 
-Deno.test("granting public access waits for pending commits, but blocking it does not", () =>
+Deno.test("public access is dated after fetched changes, even before they are committed", () =>
   withPoolPorts(Date.now, async (ports) => {
     const own = new OwnRecords(createPool({ ...ports, isOwn: true }), ports);
     const change = (fields) =>
@@ -157,16 +158,15 @@ Deno.test("granting public access waits for pending commits, but blocking it doe
     const { accessChangedAt } = await currentSettings(own, "site");
     assert.ok(accessChangedAt > 0);
 
-    const { settled } = ports.catalog;
-    own.refresh = () => Promise.resolve(true);
-    ports.catalog.settled = () => Promise.reject(new Error("commits are pending"));
-    try {
-      await change({ blocked: { IgnorePublicAcls: true } });
-      await assert.rejects(change({ blocked: undefined }), /commits are pending/);
-    } finally {
-      ports.catalog.settled = settled;
-    }
-    const after = await currentSettings(own, "site");
-    assert.equal(after.blocked?.IgnorePublicAcls, true);
-    assert.equal(after.accessChangedAt, accessChangedAt);
+    own.refresh = () => assert.fail("blocking access must not wait for other nodes");
+    await change({ blocked: { IgnorePublicAcls: true } });
+    assert.equal((await currentSettings(own, "site")).accessChangedAt, accessChangedAt);
+
+    const [{ key, value }, stamp] = [entry("site/a", 1), [Date.now() + 25_000, 0] as const];
+    own.refresh = () => {
+      void ports.catalog.mergeSoon([{ key, value: { ...value, stamp } }], ports.catalog.era);
+      return Promise.resolve(true);
+    };
+    await change({ blocked: undefined });
+    assert.ok((await currentSettings(own, "site")).accessChangedAt > stamp[0]);
   }));

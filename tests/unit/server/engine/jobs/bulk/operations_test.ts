@@ -219,6 +219,14 @@ Deno.test("a purge includes a file whose time of deletion is ahead of the later 
   assert.deepEqual((await pool.deleted({ limit: 9 })).items, []);
 });
 
+Deno.test("a deletion and a purge include files that a wrong clock has dated", async () => {
+  const { all, pool, other } = await poolWith(["1", "2"], { filesMs: 86_400_000 });
+  const { stayed } = await other.operations.run(tokenHolder, { kind: "delete", names: ["top/a/"] });
+  assert.deepEqual([stayed, await all()], [[], []]);
+  await other.operations.run(tokenHolder, { kind: "purge", prefix: "top/" });
+  assert.deepEqual((await pool.deleted({ limit: 9 })).items, []);
+});
+
 Deno.test("a purge includes trash that a node with a fast clock has just moved", async () => {
   const { pool, other, crash, put } = await poolWith(["1", "2", "3"], { jobMs: 25_000 });
   await put("c");
