@@ -384,11 +384,6 @@ function movesIn(record: RenameRecord | undefined): Omit<FolderMove, "from">[] {
   return movedAt === undefined ? earlier : [...earlier, { to, movedAt, by }];
 }
 
-/** The name under which the renames of a folder are stored. */
-export function renameRecordName(folder: string): string {
-  return renameRecords.folder + idOf(folder);
-}
-
 /** A folder may be as long as a name. */
 function idOf(folder: string): string {
   return toHex(sha256Text(folder)).slice(0, 32);
