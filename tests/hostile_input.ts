@@ -1,12 +1,12 @@
 // Inputs for the property tests of parsers: good bytes with a few faults, cut into any pieces. The
 // seed is fixed, so the gate always runs the same cases. SKYRING_SEED and SKYRING_RUNS try others.
 
-import fc from "fast-check";
+import { fc } from "./property.ts";
+import { testSeed } from "./seed.ts";
 
 /** Parameters for fc.assert(). */
 export function seeded(runs: number): { readonly seed: number; readonly numRuns: number } {
-  const given = (name: string) => Number(Deno.env.get(name)) || undefined;
-  return { seed: given("SKYRING_SEED") ?? 1, numRuns: given("SKYRING_RUNS") ?? runs };
+  return { seed: testSeed(), numRuns: Number(Deno.env.get("SKYRING_RUNS")) || runs };
 }
 
 const fault = fc.record({

@@ -48,6 +48,11 @@ Deno.test("simulated code has only effects that the simulator controls", () =>
 Deno.test("files have a header and a name of their own", () => holds(badFiles(sources)));
 Deno.test("exports say what they do", () => holds(undocumentedExports(sources)));
 
+Deno.test("tests import fast-check only through tests/property.ts, which fixes its seed", () => {
+  const importers = sources.filter(({ text }) => /^import .* "fast-check"/m.test(text));
+  assert.deepEqual(importers.map(({ path }) => path), ["tests/property.ts"]);
+});
+
 Deno.test("every test that the threat model names is there", () => {
   const attackers = [...security.matchAll(/^### (.*)$/gm)].map(([, attacker]) => attacker);
   assert.deepEqual(Object.keys(threats), attackers);

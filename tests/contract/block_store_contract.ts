@@ -2,7 +2,7 @@
 // file store, the memory store and each wrapper by the *_test.ts files beside it.
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../property.ts";
 import { KiB } from "../../shared/base/limits.ts";
 import type { Cid } from "../../shared/base/ids.ts";
 import type { VerifiableStore } from "../../shared/blocks/block_store.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import * as dagPb from "@ipld/dag-pb";
-import fc from "fast-check";
+import { fc } from "../property.ts";
 import { UnixFS } from "ipfs-unixfs";
 import { CID } from "multiformats/cid";
 import { sha256 } from "../../shared/base/hash.ts";

@@ -16,6 +16,7 @@ import { type Forge, withVerbs } from "../unit/server/apps/cli/verb_bench.ts";
 import type { FixturePool } from "./fixture_pool.ts";
 import { type Ask, withTeam } from "./team.ts";
 import { testToken as token } from "./token_fetch.ts";
+import { testSeed } from "../seed.ts";
 
 const partBytes = 2 * MiB;
 /** Requests, answers and inner blocks. */
@@ -69,7 +70,7 @@ Deno.test("sync, upload and download move only the changed blocks of a member's 
 
 Deno.test("random edits give the right bytes, and the CID of a plain upload", () =>
   withVerbs(async ({ url, pool }) => {
-    const seed = Number(Deno.env.get("SKYRING_SEED") ?? Math.floor(Math.random() * 2 ** 31));
+    const seed = testSeed();
     const prng = createPrng(seed);
     const { files } = new SkyringClient(url, { token });
     let bytes = bytesOf(0, 5 * MiB);

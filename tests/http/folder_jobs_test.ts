@@ -110,7 +110,7 @@ Deno.test("`stat` and `jobs` describe a rename that is running, and one that was
       );
       const row = /(\w{16}) .*running +- +- .*new names: 2 of 2 files; old names removed: 0/;
       const listed = async () => row.exec((await run("jobs")).said)?.[1];
-      await until("the second step", async () => await listed() !== undefined, { withinMs: 8000 });
+      await until("the second step", async () => await listed() !== undefined);
       assert.match(
         (await run("stat", "team/2026")).said,
         /will finish the rename.*\n.*links .*offers/,

@@ -1,7 +1,7 @@
 // Thumbnails through the API, made by the real thread from files of the real pool.
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../property.ts";
 import { Thumbnails } from "../../server/engine/files/thumbnails/thumbnails.ts";
 import { ThumbnailCache } from "../../server/engine/files/thumbnails/thumbnail_cache.ts";
 import { asCid } from "../../shared/base/ids.ts";

@@ -2,7 +2,7 @@
 // order.
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../property.ts";
 import {
   type Answer,
   type Operation,

@@ -1,7 +1,7 @@
 // The pictures: counts add up, everything that exists is visible, and text is escaped.
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../property.ts";
 import { allot, ringTicks } from "../../../shared/cluster/ring/ring_ticks.ts";
 import { bar } from "../../../web/charts/bar.ts";
 import { dag, dagLevels } from "../../../web/charts/dag.ts";

@@ -18,6 +18,7 @@ import {
   withInfo,
 } from "./synced_folders.ts";
 import { type VerbBench, withVerbs } from "../apps/cli/verb_bench.ts";
+import { testSeed } from "../../../seed.ts";
 
 type Contents = Map<string, string>;
 
@@ -224,11 +225,13 @@ async function play(bench: VerbBench, seed: number): Promise<void> {
 }
 
 Deno.test("sync loses no change of two machines, and brings no deleted file back", async () => {
-  await withVerbs(async (bench) => {
-    const seed = Number(Deno.env.get("SKYRING_SEED") ?? Math.floor(Math.random() * 2 ** 31));
-    for (const side of ["one", "two"]) Deno.mkdirSync(join(bench.folder, side));
-    await withDeno(seed % 2 === 0 ? ignoringCase(join(bench.folder, "two")) : {}, async () => {
-      await play(bench, seed);
+  // With an even seed, one machine ignores case.
+  for (const seed of [testSeed(), testSeed() + 1]) {
+    await withVerbs(async (bench) => {
+      for (const side of ["one", "two"]) Deno.mkdirSync(join(bench.folder, side));
+      await withDeno(seed % 2 === 0 ? ignoringCase(join(bench.folder, "two")) : {}, async () => {
+        await play(bench, seed);
+      });
     });
-  });
+  }
 });

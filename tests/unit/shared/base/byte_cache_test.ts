@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../property.ts";
 import { ByteCache } from "../../../../shared/base/byte_cache.ts";
 import { ByteWriter } from "../../../../shared/base/byte_writer.ts";
 import { KiB, MiB } from "../../../../shared/base/limits.ts";

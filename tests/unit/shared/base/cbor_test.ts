@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { encode } from "cborg";
-import fc from "fast-check";
+import { fc } from "../../../property.ts";
 import { utf8Of } from "../../../../shared/base/bytes.ts";
 import { encodePlain, type PlainItem } from "../../../../shared/base/cbor.ts";
 import { sha256, toHex } from "../../../../shared/base/hash.ts";

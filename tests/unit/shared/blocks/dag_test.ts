@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { createCipheriv, createHash } from "node:crypto";
-import fc from "fast-check";
+import { fc } from "../../../property.ts";
 import { fixedSize } from "ipfs-unixfs-importer/chunker";
 import { balanced } from "ipfs-unixfs-importer/layout";
 import { importer } from "ipfs-unixfs-importer";

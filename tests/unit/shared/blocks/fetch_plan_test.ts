@@ -1,7 +1,7 @@
 // The plan in virtual time, with holders that answer, hang, lie, lack the block, or are away.
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../property.ts";
 import { asNodeId, type NodeId } from "../../../../shared/base/ids.ts";
 import { createPrng, type Prng } from "../../../../shared/base/prng.ts";
 import {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { decode as decodeDagPb, encode as encodeDagPb } from "@ipld/dag-pb";
-import fc from "fast-check";
+import { fc } from "../../../property.ts";
 import { UnixFS } from "ipfs-unixfs";
 import { CID } from "multiformats/cid";
 import { create as createDigest } from "multiformats/hashes/digest";

@@ -2,7 +2,7 @@
 // and the bytes are counted.
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../property.ts";
 import { toHex } from "../../../../shared/base/hash.ts";
 import { asLineage, asNodeId } from "../../../../shared/base/ids.ts";
 import {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../property.ts";
 import { sortKeyOf } from "../../../../shared/names/sort_key.ts";
 
 Deno.test("sortKeyOf() orders Latin names as the Unicode collation does, without ties", () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { encode } from "cborg";
-import fc from "fast-check";
+import { fc } from "../../../property.ts";
 import {
   type AdmissionMessage,
   decodeAdmission,

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../property.ts";
 import { AskPace } from "../../../../shared/peer/ask_pace.ts";
 
 Deno.test("take() lets a burst through, then as many as the rate", () => {

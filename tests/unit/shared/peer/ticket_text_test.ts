@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../property.ts";
 import { decodeTicket, encodeTicket } from "../../../../shared/peer/ticket_text.ts";
 
 Deno.test("decodeTicket() reads what encodeTicket() wrote", () => {

@@ -1,7 +1,7 @@
 // The invariants of the planner, for any three sides at all.
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../property.ts";
 import { modeOf } from "../../../../shared/files/file_attributes.ts";
 import { missingDisks } from "../../../../shared/sync/inner_disks.ts";
 import {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../property.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import { sha256 } from "../../../../shared/base/hash.ts";
 import { type KeyValues, memoryValues } from "../../../../web/tab/key_values.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { setImmediate as turn } from "node:timers/promises";
-import fc from "fast-check";
+import { fc } from "../../../../property.ts";
 import { hasCode } from "../../../../../shared/base/errors.ts";
 import { formParts } from "../../../../../server/api/http/form_parts.ts";
 import { cuts, damaged, inPieces, seeded } from "../../../../hostile_input.ts";

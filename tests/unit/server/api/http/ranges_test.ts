@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../../property.ts";
 import { chooseRange } from "../../../../../server/api/http/ranges.ts";
 import { seeded } from "../../../../hostile_input.ts";
 

@@ -1,7 +1,7 @@
 // JSON bodies that are damaged, or made to be costly.
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../../property.ts";
 import * as v from "valibot";
 import { hasCode } from "../../../../../shared/base/errors.ts";
 import { setJsonBytesMax } from "../../../../../shared/base/limits.ts";

@@ -1,7 +1,7 @@
 // The XML parser with documents that it wrote, damaged ones, and ones that are made to be costly.
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../../property.ts";
 import {
   xmlAttributesMax,
   xmlDepthMax,

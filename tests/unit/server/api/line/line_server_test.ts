@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { connect } from "node:net";
-import fc from "fast-check";
+import { fc } from "../../../../property.ts";
 import { SkyringError } from "../../../../../shared/base/errors.ts";
 import { asNodeId } from "../../../../../shared/base/ids.ts";
 import type { Services } from "../../../../../server/api/app/services.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { createHash, createHmac } from "node:crypto";
-import fc from "fast-check";
+import { fc } from "../../../../property.ts";
 import { trailersMax } from "../../../../../shared/base/request_limits.ts";
 import { unframed } from "../../../../../server/api/s3/chunk_frames.ts";
 import { S3Error } from "../../../../../server/api/s3/s3_error.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../../property.ts";
 import { asNodeId, type NodeId } from "../../../../../shared/base/ids.ts";
 import { cidOfDigest } from "../../../../../shared/blocks/cid.ts";
 import { hashBlock } from "../../../../../server/engine/blocks/block_hash.ts";

@@ -1,7 +1,7 @@
 // Pull over several nodes: what was pushed comes back whatever holders do, or it fails loudly.
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../../property.ts";
 import { SkyringError } from "../../../../../shared/base/errors.ts";
 import type { NodeId } from "../../../../../shared/base/ids.ts";
 import { pullWindowBlocks } from "../../../../../shared/base/limits.ts";

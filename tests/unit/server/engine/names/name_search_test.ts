@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../../property.ts";
 import { foldName } from "../../../../../shared/base/name.ts";
 import { searchNamesMax } from "../../../../../shared/base/limits.ts";
 import { findNames } from "../../../../../server/engine/names/name_search.ts";

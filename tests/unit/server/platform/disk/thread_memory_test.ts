@@ -1,7 +1,7 @@
 // Values reach another thread unchanged, and no question or answer is missed.
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../../property.ts";
 import { ThreadMemory } from "../../../../../server/platform/disk/thread_memory.ts";
 import { waitFor } from "../../../../../shared/peer/wait.ts";
 

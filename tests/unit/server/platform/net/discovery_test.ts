@@ -3,6 +3,7 @@ import { asCid, type NodeId } from "../../../../../shared/base/ids.ts";
 import { strangerQuestionBytesMax } from "../../../../../shared/base/connection_limits.ts";
 import { makeRawPeer, rawDial, record } from "./raw_peer.ts";
 import { addressOf, until, withHosts } from "./test_hosts.ts";
+import { untilMsMax } from "../../../../e2e/until.ts";
 
 const root = asCid("bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy");
 
@@ -19,7 +20,7 @@ Deno.test("publish() reaches the members that subscribed", () =>
     await b.host.start();
     await a.host.dial(addressOf(b.host));
     // The first messages are lost until the mesh has formed, so they are repeated.
-    const endMs = performance.now() + 8_000;
+    const endMs = performance.now() + untilMsMax;
     while (heard.length === 0 && performance.now() < endMs) {
       await a.host.gossip.publish("digests", new TextEncoder().encode(`n${endMs}`));
       await new Promise((resolve) => setTimeout(resolve, 100));

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../../property.ts";
 import { forEachConcurrent, Semaphore } from "../../../../../server/platform/work/semaphore.ts";
 
 const turn = () => new Promise((resolve) => setTimeout(resolve, 0));

@@ -1,7 +1,7 @@
 // The rules of a room, with simulated pages that report once a second.
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../../property.ts";
 import type { CrowdReport, ParentFailure } from "../../../../../shared/api/crowd_answers.ts";
 import { childrenMax, servedMax } from "../../../../../shared/base/crowd_limits.ts";
 import { Room } from "../../../../../shared/access/crowd/room.ts";

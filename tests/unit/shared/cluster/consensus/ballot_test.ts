@@ -1,7 +1,7 @@
 // Order of register ballots.
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../../property.ts";
 import { asNodeId } from "../../../../../shared/base/ids.ts";
 import { compareBallots, sameBallot } from "../../../../../shared/cluster/consensus/ballot.ts";
 import type { Ballot } from "../../../../../shared/cluster/consensus/value.ts";

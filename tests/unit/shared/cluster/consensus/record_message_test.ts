@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { encode } from "cborg";
-import fc from "fast-check";
+import { fc } from "../../../../property.ts";
 import { asLineage, asNodeId, asSlot } from "../../../../../shared/base/ids.ts";
 import { recordMessageBytesMax, valueBytesMax } from "../../../../../shared/base/limits.ts";
 import type { ConsensusMessage } from "../../../../../shared/cluster/consensus/consensus_port.ts";

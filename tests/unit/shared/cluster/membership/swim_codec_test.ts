@@ -2,7 +2,7 @@
 
 import { deepStrictEqual, ok, strictEqual, throws } from "node:assert/strict";
 import { encode } from "cborg";
-import fc from "fast-check";
+import { fc } from "../../../../property.ts";
 import { hasCode } from "../../../../../shared/base/errors.ts";
 import { asNodeId } from "../../../../../shared/base/ids.ts";
 import { controlMessageBytesMax, profileBytesMax } from "../../../../../shared/base/limits.ts";

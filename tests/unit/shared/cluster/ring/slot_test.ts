@@ -2,7 +2,7 @@
 
 import { ok, strictEqual, throws } from "node:assert/strict";
 import { createHash } from "node:crypto";
-import fc from "fast-check";
+import { fc } from "../../../../property.ts";
 import { CID } from "multiformats/cid";
 import { create } from "multiformats/hashes/digest";
 import { asCid, asNodeId, asSlot } from "../../../../../shared/base/ids.ts";

@@ -2,7 +2,7 @@
 // rights is named. tests/soak/minio_keys_test.ts compares the answers with those of MinIO.
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../../property.ts";
 import * as v from "valibot";
 import { keysOfMinio, minioExportShape } from "../../../../../shared/files/buckets/minio_keys.ts";
 import { fitsPattern } from "../../../../../shared/files/buckets/wildcard.ts";

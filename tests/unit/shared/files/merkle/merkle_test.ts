@@ -1,7 +1,7 @@
 // The Merkle tree against the recursive definition of RFC 9162 and the public vectors.
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../../property.ts";
 import { sha256, toHex } from "../../../../../shared/base/hash.ts";
 import {
   nodesOfProof,

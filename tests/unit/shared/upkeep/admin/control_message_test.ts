@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { encode } from "cborg";
-import fc from "fast-check";
+import { fc } from "../../../../property.ts";
 import { controlMessageBytesMax } from "../../../../../shared/base/limits.ts";
 import type { JobSnapshot, MovePlan } from "../../../../../shared/upkeep/admin/job.ts";
 import {

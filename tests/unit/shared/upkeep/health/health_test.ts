@@ -1,7 +1,7 @@
 // The verdict on a pool, fault by fault.
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../../property.ts";
 import { idEnding } from "../../../../../shared/base/ids.ts";
 import {
   newerAcceptance,

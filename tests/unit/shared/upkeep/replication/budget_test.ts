@@ -1,7 +1,7 @@
 // The budget of repair: over any time no more passes than the rate allows, and it is used up.
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../../property.ts";
 import { Budget } from "../../../../../shared/upkeep/replication/budget.ts";
 
 /** Passes blocks as fast as the budget lets, for `ms`. @returns bytes passed */

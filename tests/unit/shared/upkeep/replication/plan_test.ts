@@ -1,7 +1,7 @@
 // What to do about a block, and from whom to fetch it, against plain oracles.
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../../property.ts";
 import {
   fastestSource,
   judgeBlock,

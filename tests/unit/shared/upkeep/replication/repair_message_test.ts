@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { decode, encode } from "cborg";
-import fc from "fast-check";
+import { fc } from "../../../../property.ts";
 import { hasCode } from "../../../../../shared/base/errors.ts";
 import { asLineage, type Cid } from "../../../../../shared/base/ids.ts";
 import {

@@ -1,7 +1,7 @@
 // The rules of shard_rule.ts that a whole pool meets only rarely.
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../../property.ts";
 import {
   holdersNeeded,
   mayReplace,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import fc from "fast-check";
+import { fc } from "../../../../../property.ts";
 import { MiB } from "../../../../../../shared/base/limits.ts";
 import { cidToBytes, isCid, parseCidBytes } from "../../../../../../shared/blocks/cid.ts";
 import {

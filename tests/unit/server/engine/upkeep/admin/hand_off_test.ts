@@ -2,7 +2,7 @@
 // and when a node may call its blocks safe.
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import { fc } from "../../../../../property.ts";
 import type { Clock } from "../../../../../../server/platform/work/clock.ts";
 import { handOff } from "../../../../../../server/engine/upkeep/admin/hand_off.ts";
 import { assertPlan, planMoves } from "../../../../../../server/engine/upkeep/admin/move_plan.ts";

@@ -12,6 +12,7 @@ import { SkyringError } from "../../../../../../shared/base/errors.ts";
 import { jobsRunningMax } from "../../../../../../shared/base/limits.ts";
 import type { JobSnapshot } from "../../../../../../shared/upkeep/admin/job.ts";
 import { inFolder } from "../../../../../temp_folder.ts";
+import { until } from "../../../../../e2e/until.ts";
 
 interface Bench {
   readonly jobs: Jobs;
@@ -45,13 +46,11 @@ function untilAborted(run: JobRun): Promise<void> {
 }
 
 /** Waits for a state that is told of; the runner's own promises decide when. */
-async function ends(bench: Bench, id: string): Promise<JobSnapshot> {
-  for (let turn = 0; turn < 1_000; turn++) {
+function ends(bench: Bench, id: string): Promise<JobSnapshot> {
+  return until("the end of the job", () => {
     const job = bench.jobs.get(id);
-    if (job !== undefined && job.endedAt !== null) return job;
-    await new Promise((resolve) => setTimeout(resolve, 1));
-  }
-  throw new Error("the job does not end");
+    return job?.endedAt !== null && job;
+  }, { everyMs: 1 });
 }
 
 Deno.test("Jobs.start() runs a job, tells its progress and keeps its end", () =>
