@@ -9,7 +9,7 @@ export const strictFlags: readonly string[] = ["--no-skipped", "--without-vector
 /** CI may keep only the end of a log, so all errors together must fit into it. */
 const errorsCharsMax = 8_000;
 
-/** Prints the ignored tests, the failed ones with their errors, and the counts. @returns the exit code */
+/** Prints ignored tests, failed tests with their errors, and the counts. @returns the exit code */
 export function conclude(report: TestReport, args: readonly string[]): number {
   for (const name of report.skipped) {
     console.log(`ignored: ${name}\n  needs ${remedyOf(name) ?? "no reason"}`);
