@@ -234,6 +234,8 @@ function sizeOf(entry: FileEntry, state: NameState): number {
 export class Repositories {
   /** The cutoff time: older changes are ignored when looking for git or restic activity. */
   readonly from: number;
+  /** The folders whose new files, packs or locks, can explain the deletions added so far. */
+  readonly pruneFolders = new Set<string>();
   readonly #work = new Map<string, { git: number[]; prune: number[] }>();
   readonly #damaged = new Set<string>();
 
@@ -252,6 +254,9 @@ export class Repositories {
     const git = gitFile.exec(name);
     const [, root, main, object] = git ?? resticFile.exec(name) ?? [];
     if (root === undefined || this.#work.size + this.#damaged.size >= repositoriesMax) return;
+    if (entry.current === undefined && this.pruneFolders.size < repositoriesMax) {
+      this.pruneFolders.add(root + (git ? ".git/objects/pack/" : "locks/"));
+    }
     const timeline = timelineOf(entry);
     const changes = timeline.filter((state, at) => {
       const before = timeline[at + 1]?.content ?? noFile;

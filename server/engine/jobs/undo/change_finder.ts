@@ -163,8 +163,9 @@ async function withInfectedKeys(
 
 function countedOf({ record, now, wasCopied }: Search): Counted {
   const open = record?.changes.flatMap(({ by }) => openChange(record, { by, now }) ?? []) ?? [];
+  const unacceptedFrom = Math.max(now - massWindowMs, record?.acceptedAt ?? 0);
   return {
-    from: Math.min(now - massWindowMs, ...open.map(({ since }) => since)),
+    from: Math.min(unacceptedFrom, ...open.map(({ since }) => since)),
     counts: (by, at) => at >= countedFrom(record, { by, now }),
     wasCopied,
   };

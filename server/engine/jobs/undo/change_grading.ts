@@ -139,9 +139,10 @@ export class Grader {
     }
     if (changes.length - start < attackChangesMin) return { isPartial };
     const [last, next] = [changes[start - 1], changes[start]];
+    const firstCreated = copies.length > 0 ? await author.readFirstCreated() : undefined;
     const copiedAt = Math.min(...copies.map(({ change, copy: { name, writtenAt } }) => {
       const isTagged = extensionOf(name) !== extensionOf(change.name);
-      return isTagged && author.firstCreated.get(extensionOf(name)) || writtenAt;
+      return isTagged && firstCreated?.get(extensionOf(name)) || writtenAt;
     }));
     const from = last && next && Math.min(last.at + 1, next.at);
     return { attack: { from, copiedAt }, isPartial };

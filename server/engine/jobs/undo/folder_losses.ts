@@ -1,4 +1,5 @@
-// Finds the files in a folder that each author recently replaced, renamed or deleted.
+// Finds the files in a folder that each author recently replaced, renamed or deleted. New files
+// have lost nothing and are skipped, so that a large import does not slow down every later scan.
 
 import { decodeEntry } from "../../../../shared/files/file_entry.ts";
 import { fileKey } from "../../../../shared/files/file_record.ts";
@@ -34,28 +35,21 @@ export interface AuthorCount {
   readonly overwrites: readonly Overwrite[];
   /** How many changes each of those samples stands for. */
   readonly stride: number;
-  /** When they created their first file with each extension. */
-  readonly firstCreated: ReadonlyMap<string, number>;
+  /** Finds when they created their first file with each extension. This reads all new files. */
+  readonly readFirstCreated: () => Promise<ReadonlyMap<string, number>>;
+}
+
+interface LossQuery extends Counted {
+  readonly folder: string;
+  readonly signal: AbortSignal | undefined;
 }
 
 const [overwritesMax, extensionsMax] = [2_048, 256];
 
 /** Counts the losses of a folder. @throws as scanCatalog() */
-export async function countLosses(
-  ports: ChangedScanPorts,
-  { folder: prefix, signal, ...counted }: Counted & {
-    readonly folder: string;
-    readonly signal: AbortSignal | undefined;
-  },
-): Promise<FolderCount> {
-  const repositories = new Repositories(counted.from);
-  for await (const page of scanChanged(ports, { prefix, since: repositories.from, signal })) {
-    for (const { key: { name }, value } of page) {
-      if (repositories.needs(name, value.stamp[0])) {
-        repositories.add({ name, entry: decodeEntry(value) });
-      }
-    }
-  }
+export async function countLosses(ports: ChangedScanPorts, query: LossQuery): Promise<FolderCount> {
+  const { folder: prefix, signal, ...counted } = query;
+  const repositories = await readRepositories(ports, query);
   const tallies = new Map<string | null, AuthorTally>();
   const tallyOf = (by: string | null = null) => {
     const tally = tallies.get(by) ?? new AuthorTally();
@@ -63,7 +57,8 @@ export async function countLosses(
     return tally;
   };
   let [changed, changedNow] = [noAmount, noAmount];
-  for await (const page of scanChanged(ports, { prefix, since: counted.from, signal })) {
+  const revised = { prefix, since: counted.from, skipsNew: true, signal };
+  for await (const page of scanChanged(ports, revised)) {
     for (const { key: { name }, value } of page) {
       const entry = decodeEntry(value);
       const losses = readLosses(ports, { name, entry }, counted);
@@ -75,10 +70,6 @@ export async function countLosses(
       for (const [by, own] of Map.groupBy(losses, ({ by }) => by)) {
         tallyOf(by).add(own, repositories);
       }
-      const [state] = file && losses.length === 0 ? timelineOf(entry) : [];
-      if (state && !state.isRoutine && counted.counts(state.by ?? null, state.from)) {
-        tallyOf(state.by).addCreated(name, state.from);
-      }
     }
   }
   // Count the folder's files after the scan. Otherwise a file deleted during the scan would count
@@ -88,7 +79,55 @@ export async function countLosses(
     files: Math.max(0, files - changedNow.files),
     bytes: Math.max(0, bytes - changedNow.bytes),
   });
-  return { folder, authors: new Map([...tallies].map(([by, tally]) => [by, tally.count()])) };
+  const authors = new Map<string | null, AuthorCount>();
+  for (const [by, tally] of tallies) {
+    authors.set(by, {
+      ...tally.count(),
+      readFirstCreated: () => readFirstCreated(ports, { ...query, by }),
+    });
+  }
+  return { folder, authors };
+}
+
+async function readRepositories(
+  ports: ChangedScanPorts,
+  { folder, from, signal }: LossQuery,
+): Promise<Repositories> {
+  const repositories = new Repositories(from);
+  const read = async (range: { readonly prefix: string; readonly skipsNew?: boolean }) => {
+    for await (const page of scanChanged(ports, { ...range, since: repositories.from, signal })) {
+      for (const { key: { name }, value } of page) {
+        if (repositories.needs(name, value.stamp[0])) {
+          repositories.add({ name, entry: decodeEntry(value) });
+        }
+      }
+    }
+  };
+  await read({ prefix: folder, skipsNew: true });
+  for (const prefix of repositories.pruneFolders) await read({ prefix });
+  return repositories;
+}
+
+async function readFirstCreated(
+  ports: ChangedScanPorts,
+  { folder: prefix, signal, by, ...counted }: LossQuery & { readonly by: string | null },
+): Promise<Map<string, number>> {
+  const times = new Map<string, number>();
+  for await (const page of scanChanged(ports, { prefix, since: counted.from, signal })) {
+    for (const { key: { name }, value } of page) {
+      const entry = decodeEntry(value);
+      const [state] = entry.current && !name.endsWith("/") ? timelineOf(entry) : [];
+      if (!state || state.isRoutine || (state.by ?? null) !== by) continue;
+      if (!counted.counts(by, state.from) || lossesOf({ name, entry }, counted).length > 0) {
+        continue;
+      }
+      const known = times.get(extensionOf(name));
+      if (known === undefined ? times.size < extensionsMax : state.from < known) {
+        times.set(extensionOf(name), state.from);
+      }
+    }
+  }
+  return times;
 }
 
 /**
@@ -114,7 +153,6 @@ export function readLosses(
 /** Adds up one author's changes in bounded memory. */
 class AuthorTally {
   readonly #losses = new Losses();
-  readonly #firstCreated = new Map<string, number>();
   #lost = noAmount;
   #overwrites: Overwrite[] = [];
   #seen = 0;
@@ -134,15 +172,12 @@ class AuthorTally {
     }
   }
 
-  addCreated(name: string, at: number): void {
-    const known = this.#firstCreated.get(extensionOf(name));
-    if (known === undefined ? this.#firstCreated.size < extensionsMax : at < known) {
-      this.#firstCreated.set(extensionOf(name), at);
-    }
-  }
-
-  count(): AuthorCount {
-    const samples = { overwrites: this.#overwrites, firstCreated: this.#firstCreated };
-    return { lost: this.#lost, change: this.#losses.total(), stride: this.#stride, ...samples };
+  count(): Omit<AuthorCount, "readFirstCreated"> {
+    return {
+      lost: this.#lost,
+      change: this.#losses.total(),
+      stride: this.#stride,
+      overwrites: this.#overwrites,
+    };
   }
 }

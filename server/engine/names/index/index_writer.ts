@@ -3,6 +3,7 @@
 
 import type { FileEntry } from "../../../../shared/files/file_entry.ts";
 import { countedIn, quotaPrefixOf } from "../../../../shared/files/quota.ts";
+import { unknownFile } from "../../../../shared/files/timeline.ts";
 import { isOwnName } from "../../../../shared/names/own_names.ts";
 import { sortKeyOf } from "../../../../shared/names/sort_key.ts";
 import { changesOf } from "../../../../shared/jobs/undo/mass_change.ts";
@@ -118,7 +119,8 @@ export class IndexWriter {
       item.stored,
       item.author,
     ];
-    const isRevised = deleted === 1 || changesOf({ name, entry }, 0).length > 0;
+    const hasPurgedVersion = entry.timeline?.some(({ content }) => content === unknownFile);
+    const isRevised = deleted === 1 || hasPurgedVersion || changesOf({ name, entry }, 0).length > 0;
     const flags = [isOwnName(name) ? null : +isRevised, +(entry.objectVersions.length > 0)];
     const history = [...flags, lastExpired, nextExpiring, body];
     return this.#tables.run(insertRecord, id, name, mark, stamp, deleted, ...place, ...history);
