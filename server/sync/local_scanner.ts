@@ -241,7 +241,9 @@ export class LocalScanner {
       if (name === undefined) continue;
       present.add(name);
       const isNew = !known.has(name) || !isFolder(name) && this.changes !== changes;
-      if (isNew && entries[0]) scan.sawMove ||= isKnownElsewhere(scan, entries[0]);
+      if (isNew && entries[0]) {
+        scan.sawMove ||= isKnownElsewhere(scan, entries[0]) || hasTakenName(scan, entries[0]);
+      }
     }
     for (const name of known.difference(present)) this.#forget(scan, name);
     return true;
@@ -407,4 +409,9 @@ function hashOfControl(path: string): string {
   } catch (error) {
     return reasonOf(error);
   }
+}
+
+/** Whether another file was synced under this file's name, and may have been moved away. */
+function hasTakenName({ database }: Scan, { inner, inode }: LocalEntry): boolean {
+  return database.synced.names("name = ? AND born AND inode != ?", inner, inode).length > 0;
 }

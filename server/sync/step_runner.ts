@@ -4,7 +4,6 @@
 import { backoffMs } from "../../shared/base/backoff.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { formatCount } from "../../shared/base/units.ts";
-import { chainedRenames } from "../../shared/sync/moves.ts";
 import { bare, foldersAbove, foldersAround, isFolder, type Step } from "../../shared/sync/sides.ts";
 import { CliFailure } from "../command/cli_failure.ts";
 import { isFailureOfPool, transferEach } from "../command/command.ts";
@@ -14,14 +13,7 @@ import { pathFinder } from "../transfer/local/local_disk.ts";
 import { entryAt, reasonOf } from "../transfer/local/local_entry.ts";
 import { DownloadSources } from "./local_content.ts";
 import type { Pass } from "./sync_pass.ts";
-import {
-  carryOut,
-  hasSameFolders,
-  isMeanwhile,
-  lastTurn,
-  type Round,
-  turnOf,
-} from "./sync_steps.ts";
+import { carryOut, hasSameFolders, isMeanwhile, type Round, turnOf } from "./sync_steps.ts";
 import type { Survey } from "./sync_survey.ts";
 import { patternChanges } from "./sync_unsent.ts";
 
@@ -52,13 +44,10 @@ export async function runSteps(
   },
 ): Promise<void> {
   const { command, root, scanner, state: { database, common } } = pass;
-  const [chained, postponed] = [chainedRenames(steps, survey), new Set<string | undefined>()];
   const sized = steps.map((step) => {
     const isFetched = step.deed === "pull" || step.deed === "keep both";
     const side = step.deed === "push" ? survey.here : isFetched ? survey.there : undefined;
-    const position = chained.get(step.name)?.position;
-    const turn = position === undefined ? turnOf(step, survey) : lastTurn + position;
-    return { ...step, size: side?.get(step.name)?.size ?? 0, turn };
+    return { ...step, size: side?.get(step.name)?.size ?? 0, turn: turnOf(step, survey) };
   });
   const progress = trackProgress(pass, sized);
   using sources = new DownloadSources(steps, { root, database, survey });
@@ -75,7 +64,6 @@ export async function runSteps(
     // Downloads do not wait for the check for folder renames, which would stall them for a round
     // trip every second. A download fails by itself if its name no longer has the planned content.
     if (await pass.remote.hasNewRenames({ waits: step.deed !== "pull" })) return;
-    if (postponed.has(chained.get(step.name)?.after)) return void postponed.add(step.name);
     const attempt = (attempts.get(step.name) ?? 0) + 1;
     attempts.set(step.name, attempt);
     scanner.report([step.name, step.from ?? step.name]);
@@ -89,7 +77,6 @@ export async function runSteps(
       if (!isMeanwhile(cause) && hasSameFolders(round, step.name)) {
         throw recordFailure(round, { step, cause });
       }
-      postponed.add(step.name);
       if (cause instanceof SkyringError && attempt === attemptsBeforeListing) {
         pass.remote.distrust();
       }

@@ -32,6 +32,7 @@ export const sendingDeeds: ReadonlySet<Step["deed"]> = new Set(
     "delete there",
     "move there",
     "move edited",
+    "move early",
     "set mode there",
   ] as const,
 );

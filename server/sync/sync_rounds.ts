@@ -27,7 +27,14 @@ import { forgetForeignFiles, forgetLostVersions } from "./sync_proofs.ts";
 import { requireNotRenamed } from "./sync_renames.ts";
 import { RestoreGuard, sendingDeeds } from "./sync_restores.ts";
 import { requireSameRoot } from "./sync_root.ts";
-import { type Batch, limitBatch, namesMovedInto, namesOfBatch, namesWithin } from "./sync_scope.ts";
+import {
+  type Batch,
+  limitBatch,
+  namesMovedInto,
+  namesOfBatch,
+  namesOfChains,
+  namesWithin,
+} from "./sync_scope.ts";
 import { noteSettled } from "./sync_steps.ts";
 import {
   checkContents,
@@ -152,6 +159,7 @@ async function runBatch(rounds: Rounds, after: string): Promise<string | undefin
       .flatMap(({ above, names }) => names.map((name) => above + name));
     const names = [
       ...namesOfBatch(state.database, batch).filter((name) => topOf(name, held) === undefined),
+      ...namesOfChains(state.database, held),
       ...(needsProof ? [""] : unsent).flatMap((name) => namesWithin(state.database, name)),
       ...rounds.scanner.controlFiles,
     ];
@@ -202,7 +210,7 @@ async function runRound(
   rounds.scanner.report(checked.replaced);
   const isOutdated = checked.replaced.length > 0 && !isLast;
   const survey = { ...checked, ...holdUnsent(checked) };
-  const plan = withoutForbidden(rounds, planRound(survey));
+  const plan = withoutForbidden(rounds, planRound(survey, { isPaused: rounds.restores.isHolding }));
   for (const name of plan.settled) noteSettled(name, { survey, common: state.common });
   const noteFlushError = (error: unknown) => {
     if (!hasCode(error, "disk_failed")) throw error;

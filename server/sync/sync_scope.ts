@@ -8,7 +8,7 @@
 //   - for each folder, one more entry, so that the folder does not look empty
 
 import { foldCase } from "../../shared/sync/name_clashes.ts";
-import { bare, isFolder, parentFolder } from "../../shared/sync/sides.ts";
+import { bare, isFolder, parentFolder, type Sides, topOf } from "../../shared/sync/sides.ts";
 import { ignoreFileName } from "../transfer/local/ignore_rules.ts";
 import { rangeOf, type StateDatabase, within } from "./state_database.ts";
 
@@ -61,14 +61,10 @@ export function namesOfBatch(database: StateDatabase, { after, through }: Batch)
   );
   const mayOverwrite = (after !== "" || through !== undefined) &&
     (gone.length > 0 || dirty.some((name) => database.synced.has(name)));
-  // Include moved files from other batches. If `a` was moved to `b` and a new `a` was created, the
-  // move must be synced before `a` is overwritten.
+  // Include the new names of files that were moved in the pool, so that their local content is
+  // reused before a download overwrites it.
   const moved = !mayOverwrite ? [] : database.names(
-    `SELECT new.name FROM dirty CROSS JOIN local AS new USING (name)
-      CROSS JOIN synced AS old ON old.inode = new.inode AND old.born = new.born
-      WHERE new.inode AND new.born AND old.name != new.name
-      AND NOT EXISTS (SELECT 1 FROM local WHERE name = old.name AND inode = old.inode)
-    UNION SELECT name FROM remote WHERE cid IN (
+    `SELECT name FROM remote WHERE cid IN (
       SELECT synced.cid FROM dirty CROSS JOIN synced USING (name) CROSS JOIN remote USING (name)
       WHERE remote.cid != synced.cid AND synced.size > 0)`,
   );
@@ -80,6 +76,23 @@ export function namesOfBatch(database: StateDatabase, { after, through }: Batch)
     ORDER BY synced.modifiedAt DESC LIMIT 1`,
   );
   return [...dirty, ...gone, ...partners, ...moved, ...newest];
+}
+
+/**
+ * Lists the old, new and pool names of each locally renamed file that shares a name with another
+ * file. They must be planned together, even if one is in another batch or in a skipped folder.
+ */
+export function namesOfChains(database: StateDatabase, held: Sides["held"]): string[] {
+  return database.rows(
+    `SELECT old.name AS source, new.name AS target, coalesce(remote.name, old.name) AS pooled
+    FROM dirty CROSS JOIN local AS new USING (name)
+      CROSS JOIN synced AS old ON old.inode = new.inode AND old.born = new.born
+      LEFT JOIN remote ON remote.id = old.id
+    WHERE new.inode AND new.born AND old.name != new.name
+      AND NOT EXISTS (SELECT 1 FROM local WHERE name = old.name AND inode = old.inode)
+      AND (old.name IN (SELECT name FROM local) OR new.name IN (SELECT name FROM synced))`,
+  ).map((row) => Object.values(row).map(String))
+    .filter((names) => names.some((name) => topOf(name, held) === undefined)).flat();
 }
 
 /** Returns the old paths of synced files that look deleted but were moved into one of `folders`. */

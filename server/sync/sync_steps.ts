@@ -8,7 +8,14 @@ import { chunkBytesOf } from "../../shared/blocks/file_layout.ts";
 import { kindOf } from "../../shared/files/file_attributes.ts";
 import { isRenameOverQuota } from "../../shared/files/quota.ts";
 import { renameKeys } from "../../shared/sync/folder_renames.ts";
-import { bare, foldersAbove, isFolder, isSameStamp, type Step } from "../../shared/sync/sides.ts";
+import {
+  bare,
+  foldersAbove,
+  isFolder,
+  isSameIdentity,
+  isSameStamp,
+  type Step,
+} from "../../shared/sync/sides.ts";
 import { commonOf } from "../../shared/sync/sync_plan.ts";
 import type { KnownFile } from "../../web/client/file_info.ts";
 import {
@@ -50,18 +57,16 @@ export interface Round extends Pass {
 
 /** What everybody may do with a folder that is no longer private. */
 const permissionsOfPublic = 0o055;
-/** Sync steps run in numbered phases, which turnOf() assigns. This is the last phase. */
-export const lastTurn = 5;
 
 /**
  * Steps of one turn may run at once. Moves and deletions make place for what comes, a private
  * folder is closed before files lie in it, and no file is written through a new link.
  */
-export function turnOf({ deed, name }: Step, { there }: Survey): number {
-  if (deed.startsWith("move") || deed === "respell") return 0;
+export function turnOf({ deed, name, followers = 0 }: Step, { there }: Survey): number {
+  if (deed.startsWith("move") || deed === "respell") return -followers;
   if (deed.startsWith("delete")) return isFolder(name) ? 2 : 1;
   if (isFolder(name) || deed === "set aside") return 3;
-  return deed !== "push" && kindOf(there.get(name) ?? {}) === "link" ? lastTurn : 4;
+  return deed !== "push" && kindOf(there.get(name) ?? {}) === "link" ? 5 : 4;
 }
 
 /** Whether a step failed because one side has changed since it was planned. */
@@ -105,6 +110,8 @@ export async function carryOut(round: Round, step: Step): Promise<string | undef
     case "move there":
     case "move edited":
       return await moveThere(round, { name, from, isEdited: deed === "move edited" });
+    case "move early":
+      return await moveEarly(round, { ...step, from });
     case "respell":
       return respell(round, { name, from });
     case "set mode here":
@@ -233,7 +240,12 @@ async function push(round: Round, name: string): Promise<string> {
     database: round.state.database,
     hashes: survey.hashes.get(name),
   });
-  const onRetry = () => requireSameFolders(round, name);
+  const onRetry = () => {
+    requireSameFolders(round, name);
+    // The planned file may have been renamed, and its successor must not get its ID.
+    const isOther = found.inode && found.born && !isSameIdentity(found, entryAt(found.path));
+    if (old !== undefined && isOther) throw changedMeanwhile(found.path);
+  };
   if (cid !== undefined) onRetry();
   const deed = cid === undefined ? { deed: "send" } as const : { deed: "name", cid } as const;
   const task = { source, name: source.name, size: local.size, ...deed };
@@ -365,16 +377,20 @@ async function deleteHere(round: Round, name: string): Promise<string | undefine
 }
 
 async function deleteThere(round: Round, name: string): Promise<string> {
-  const { survey, common } = round;
+  const { survey } = round;
   requirePresent(round);
-  const [file, path] = [sideOf(survey.there, name), placeOf(round, name)];
+  const path = placeOf(round, name);
   // Check that the local file is still missing: a program that saves by renaming removes it
   // briefly.
   const isOtherKind = survey.here.has(isFolder(name) ? bare(name) : `${name}/`) ||
     foldersAbove(name).some((folder) => survey.here.has(bare(folder)));
   if (!isOtherKind && !hasOtherCase(round, name)) requireAsFound(path, undefined);
-  await deleteInPool(round, file);
-  common.delete(name);
+  return await moveToTrash(round, name);
+}
+
+async function moveToTrash(round: Round, name: string): Promise<string> {
+  await deleteInPool(round, sideOf(round.survey.there, name));
+  round.common.delete(name);
   return `moved ${name} to the pool's trash`;
 }
 
@@ -463,6 +479,35 @@ async function moveThere(
   else if (isEdited) common.set(name, { ...base, ctime: undefined, modifiedAt: file.modifiedAt });
   else note(round, { name, local, file, hash: base.hash ?? cid });
   await deleteInPool(round, { ...old, moved: file?.name ?? false });
+  common.delete(from);
+  return report;
+}
+
+/** Renames a file in the pool, or finishes an interrupted rename, and transfers its sync state. */
+async function moveEarly(round: Round, { name, from, replaces }: Step & Move): Promise<string> {
+  const { command: { client }, survey: { there }, common, folder, remote } = round;
+  const [base, report] = [sideOf(common, from), `renamed ${from} to ${name} in the pool`];
+  let file = there.get(name);
+  if (file === undefined || file.id !== base.id || file.cid !== base.cid) {
+    const isTaken = replaces === undefined && round.state.database.remote.has(name);
+    if (isTaken) throw changedMeanwhile(name);
+    const { name: formerly, cid, mtime, mode } = sideOf(there, from);
+    const to = replaces ? await composedName(round, name) : `${folder}/${name}`;
+    const onlyIf = replaces ? { cid: replaces } : "absent" as const;
+    try {
+      const options = { formerly, onlyIf, mtime, mode, ...remote.condition };
+      file = stored(round, await client.files.link(to, cid, options));
+    } catch (error) {
+      // If the pool has lost blocks of the content, the next round sends the file again.
+      if (hasCode(error, "unavailable")) return await moveToTrash(round, from);
+      if (replaces || !isRenameOverQuota(error, { from: formerly, to })) throw error;
+      await moveUnconditionally(round, { name, from });
+      return report;
+    }
+  }
+  const old = there.get(from);
+  if (old?.cid === base.cid) await deleteInPool(round, { ...old, moved: file.name });
+  common.set(name, { ...base, ctime: undefined, id: file.id, modifiedAt: file.modifiedAt });
   common.delete(from);
   return report;
 }

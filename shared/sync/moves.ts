@@ -59,35 +59,6 @@ export function pairMoves(steps: readonly Step[], sides: SidesWithCids): Step[] 
   return [...withoutMoved(steps, all), ...all];
 }
 
-/**
- * Finds chains of renames, as in log rotation. A moved file must be uploaded under its new name
- * before its old name is overwritten or deleted. Otherwise, another computer could discard the
- * content and then download it again. Cycles cannot be ordered, and are omitted.
- * @returns for each old name, the upload that must come first and the position in the chain
- */
-export function chainedRenames(
-  steps: readonly Step[],
-  { here, common }: Sides,
-): Map<string, { readonly after: string; readonly position: number }> {
-  const uploads = steps.filter(({ deed, name }) => deed === "push" && !isFolder(name));
-  const byInode = new Map(uploads.map(({ name }) => [here.get(name)?.inode, name]));
-  const oldNames = new Map<string, string>();
-  for (const { deed, name } of steps) {
-    const base = deed === "push" || deed === "delete there" ? common.get(name) : undefined;
-    const to = base && byInode.get(base.inode);
-    if (!base || to === undefined || to === name || !isSameIdentity(base, here.get(to))) continue;
-    const isInTheWay = here.has(`${name}/`) || foldersAbove(name).some((up) => here.has(bare(up)));
-    if (!isInTheWay) oldNames.set(to, name);
-  }
-  const chained: ReturnType<typeof chainedRenames> = new Map();
-  for (let after of new Set(oldNames.keys()).difference(new Set(oldNames.values()))) {
-    for (let position = 1, name; (name = oldNames.get(after)) !== undefined; after = name) {
-      chained.set(name, { after, position: position++ });
-    }
-  }
-  return chained;
-}
-
 function withoutMoved(steps: readonly Step[], moves: readonly Step[]): Step[] {
   const moved = new Set(moves.flatMap(({ name, from }) => [name, from]));
   return steps.filter(({ name }) => !moved.has(name));

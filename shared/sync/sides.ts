@@ -105,6 +105,8 @@ export type Deed =
   | "move there"
   /** The file was renamed and edited. It is renamed in the pool, and the next round uploads it. */
   | "move edited"
+  /** A rename in the pool that must precede all other steps for its names (reused_names.ts). */
+  | "move early"
   | "set mode here"
   | "set mode there"
   /** The local file becomes a conflict copy, and the pool's file takes its place. */
@@ -122,6 +124,10 @@ export interface Step {
   readonly name: string;
   /** The old name of what is moved or respelled. */
   readonly from?: string;
+  /** How many moves must run after this one, each to the name that the one before has freed. */
+  readonly followers?: number;
+  /** The CID of the file in the pool that a move may overwrite. */
+  readonly replaces?: string | undefined;
 }
 
 /** FAT keeps times in steps of two seconds, and Deno cuts ctime to whole seconds. */

@@ -4,7 +4,8 @@
 //   2. each file is compared with its common version (three_way.ts)
 //   3. each folder follows from what remains in it, the innermost first
 //   4. where a file and a folder would remain under one name, the local one is set aside
-//   5. a deletion and a new file with the same content become a move (moves.ts)
+//   5. a renamed file leaves its old name before another file takes it (reused_names.ts)
+//   6. a deletion and a new file with the same content become a move (moves.ts)
 //
 // Invariants: no step replaces or deletes a local file whose content is not the common one, no
 // step touches a held name, and a fault concerns one name and what lies below it.
@@ -13,6 +14,7 @@ import { isPrivate, kindOf } from "../files/file_attributes.ts";
 import { chunkBytesOf } from "../blocks/file_layout.ts";
 import { pairMoves } from "./moves.ts";
 import { findCaseClashes } from "./name_clashes.ts";
+import { planEarlyMoves } from "./reused_names.ts";
 import {
   bare,
   type CommonFile,
@@ -78,8 +80,8 @@ export function contentChecks({ here, there, common, held }: Sides): ContentChec
   });
 }
 
-/** Plans one round. */
-export function planRound(given: CheckedSides): SyncPlan {
+/** Plans one round. While uploads are paused, it lists all of them, for the user to decide on. */
+export function planRound(given: CheckedSides, { isPaused = false } = {}): SyncPlan {
   const clashes = findCaseClashes(given);
   const sides = { ...given, held: new Map([...given.held, ...clashes.held]) };
   const { here, there, common, held } = sides;
@@ -89,13 +91,19 @@ export function planRound(given: CheckedSides): SyncPlan {
   for (const name of free) if (!isFolder(name)) deeds.set(name, fileDeed(name, sides));
   planFolders(free.filter(isFolder), { sides, deeds });
   const faults = [...heldFaults(sides), ...separateFilesFromFolders(sides, deeds)];
+  const early = isPaused ? [] : planEarlyMoves(sides, deeds);
+  for (const name of early.flatMap(({ reserved }) => reserved)) deeds.delete(name);
   const steps: Step[] = [];
   const settled: string[] = [];
   for (const [name, deed] of deeds) {
     if (deed === "nothing") settled.push(name);
     else steps.push({ deed, name });
   }
-  const all = [...clashes.steps, ...pairMoves(steps.sort(byName), sides)];
+  const all = [
+    ...clashes.steps,
+    ...early.flatMap((moves) => moves.steps),
+    ...pairMoves(steps.sort(byName), sides),
+  ];
   return { steps: all.sort(byName), settled, faults: faults.sort(byName) };
 }
 

@@ -16,6 +16,7 @@ interface Setup {
   readonly url: string;
   readonly token: string;
   readonly verb: Verb;
+  readonly hasBirthTimes: boolean;
 }
 
 export class Computer {
@@ -40,6 +41,7 @@ export class Computer {
     this.place = onDisk(this.machine, root);
     world.network.uplinks.set(this.machine, { megabits: 10, delayMs: world.prng.between(5, 50) });
     disk.fsyncMs = world.prng.pick([1, 10, 50]) ?? 1;
+    disk.hasBirthTimes = setup.hasBirthTimes;
     disk.onWrite = ({ phase, what }) => this.#emit(`${phase} ${what}`);
     disk.onList = (path) => this.#emit(`list ${relative(root, path)}`);
     disk.losesEvent = () => {
@@ -76,6 +78,13 @@ export class Computer {
     return result;
   }
 
+  /** Runs `sync --once` until it ends or is killed, and lets the node finish its requests. */
+  async syncUntilExit(): Promise<void> {
+    void this.sync("--once");
+    while (this.isRunning) await this.ledger.world.root.sleep(200);
+    await this.ledger.world.root.sleep(500);
+  }
+
   kill(): void {
     if (this.isRunning) this.ledger.trace(`${this.setup.name} is killed`);
     this.takenNames.clear();
@@ -104,7 +113,9 @@ export class Computer {
     const travel = () => {
       this.#emit(event);
       process.assertAlive();
-      if (!ledger.fault("lost request", 0.02)) return;
+      const isLostLookup = url.searchParams.get("view") === "info" &&
+        ledger.fault("lost lookup", 0.3);
+      if (!isLostLookup && !ledger.fault("lost request", 0.02)) return;
       ledger.trace(`${name} loses ${event}`);
       throw new TypeError("fetch failed", { cause: new Error("connection reset") });
     };
@@ -124,6 +135,7 @@ export class Computer {
     if (!ledger.allowsTransfers && init.body) {
       init = { ...init, body: await inspect(new Response(init.body)) };
     }
+    if (ledger.fault("delayed request", 0.6)) await process.sleep(ledger.world.prng.int(500));
     const own = process.fetch;
     process.fetch = undefined;
     const sent = fetch(url.href, init);

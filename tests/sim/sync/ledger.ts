@@ -9,6 +9,8 @@ export const poolFolder = "home/";
 export const allFaults = [
   "lost event",
   "lost request",
+  "lost lookup",
+  "delayed request",
   "kill",
   "power failure",
   "expired cursor",
@@ -29,6 +31,7 @@ export class Ledger {
   /** The kinds of faults that can happen now. */
   faults: readonly Fault[] = [];
   allowsTransfers = true;
+  allowsLargeFiles = true;
   /** The path last touched by a user or a transfer. Users favor it, to provoke races. */
   hotName = "";
   /** The virtual time of the last line in the trace. */

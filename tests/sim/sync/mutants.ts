@@ -49,6 +49,13 @@ export const syncMutants: Readonly<Record<string, Mutant>> = {
     invariant: "share",
     scenario: "rename-during-scan",
   },
+  "compare-by-name": {
+    file: "sync_rounds.ts",
+    from: "planRound(survey, { isPaused: rounds.restores.isHolding })",
+    to: "planRound(survey, { isPaused: true })",
+    invariant: "identity",
+    scenario: "kills-while-names-are-reused",
+  },
   "no-local-content": {
     file: "sync_steps.ts",
     from: "source: round.sources.pathFor(name),",

@@ -9,10 +9,11 @@
 //   error         sync keeps running, and reports no internal error (computer.ts)
 //   transfer      renames and copies by a single user transfer no content (computer.ts)
 //   sole writer   if only one user made changes, the result is exactly that user's files (run.ts)
+//   identity      a file's ID and links follow it, and never reach another file (file_ids.ts)
 
 import { join } from "node:path";
 import type { Verb } from "../../../server/command/command.ts";
-import { isFolder } from "../../../shared/sync/sides.ts";
+import { bare, isFolder } from "../../../shared/sync/sides.ts";
 import { SkyringClient } from "../../../web/client/skyring_client.ts";
 import { LocalPool } from "../../pool/local_pool.ts";
 import { testToken } from "../../http/token_fetch.ts";
@@ -25,6 +26,8 @@ export interface Office {
   readonly ledger: Ledger;
   readonly computers: readonly Computer[];
   readonly colleague: PoolUser;
+  /** Sets the quota of the synced folder. A full one rejects every write that adds bytes. */
+  setQuota(state: "full" | "ample"): Promise<void>;
 }
 
 const names = [`a/${sharedAnchor}`, "a/x/f", "b/anchor-1", "b/x/f", "b/x/y/g", "c/anchor-2"];
@@ -35,7 +38,11 @@ const rescanMs = 70_000;
 const settleMsMax = 300_000;
 
 /** Starts a node, and syncs its first files to one computer for each of `verbs`. */
-export async function openOffice(ledger: Ledger, verbs: readonly Verb[]): Promise<Office> {
+export async function openOffice(
+  ledger: Ledger,
+  verbs: readonly Verb[],
+  { hasBirthTimes = true } = {},
+): Promise<Office> {
   const pool = await LocalPool.start({ nodes: 1 });
   const { url } = pool.node(0);
   const headers = { "content-type": "application/json" };
@@ -62,10 +69,23 @@ export async function openOffice(ledger: Ledger, verbs: readonly Verb[]): Promis
   const token = await addUser("owner", { folder: poolFolder.slice(0, -1), access: "write" });
   const computers = verbs.map((verb, at) => {
     const name = "ABC".charAt(at);
-    return new Computer(ledger, { name, root: join(pool.folder, name), url, token, verb });
+    return new Computer(ledger, {
+      name,
+      root: join(pool.folder, name),
+      url,
+      token,
+      verb,
+      hasBirthTimes,
+    });
   });
   await Promise.all(computers.map((computer) => computer.sync("--once")));
-  return { ledger, computers, colleague };
+  const setQuota: Office["setQuota"] = async (state) => {
+    ledger.trace(`QUOTA ${state}`);
+    if (state === "full") ledger.count("full quota");
+    const body = JSON.stringify({ quota: state === "full" ? 1 : 2 ** 40 });
+    await pool.node(0).json(`/api/buckets/${bare(poolFolder)}`, { method: "PATCH", headers, body });
+  };
+  return { ledger, computers, colleague, setQuota };
 }
 
 /** Lets sync run without faults until all agree, stops it, and checks the invariants. */

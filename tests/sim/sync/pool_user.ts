@@ -61,8 +61,11 @@ export class PoolUser {
       } else {
         await files.link(name, cids.get(from) ?? "", { ...ifUnchanged(to), formerly });
         await remove(from, name);
+        cids.set(to, cids.get(from) ?? "").delete(from);
       }
     };
+    const renameAll: Place["rename"] = (...pairs) =>
+      void steps.push(...pairs.map((pair) => () => rename(pair)));
     plan({
       owner: "pool",
       contents: () => contents,
@@ -78,7 +81,8 @@ export class PoolUser {
         const names = [...cids.keys()].filter((one) => one.startsWith(name));
         for (const one of isFolder(name) ? names : [name]) steps.push(() => remove(one));
       },
-      rename: (...pairs) => void steps.push(...pairs.map((pair) => () => rename(pair))),
+      rename: renameAll,
+      recreate: renameAll,
     });
     try {
       for (const step of steps) await step();

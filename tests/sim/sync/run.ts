@@ -5,11 +5,13 @@ import { syncVerb } from "../../../server/apps/cli/verbs/sync_verb.ts";
 import type { Verb } from "../../../server/command/command.ts";
 import { simulate } from "../world/simulate.ts";
 import type { Computer } from "./computer.ts";
+import { FileIds } from "./file_ids.ts";
+import { playIdentities } from "./identity_run.ts";
 import { allFaults, type Fault, Ledger } from "./ledger.ts";
 import { syncInSmallBatches, syncMutant } from "./mutants.ts";
 import { differenceOf, type Office, openOffice, settle } from "./office.ts";
 import { playScenario } from "./scenarios.ts";
-import { act, allActs, onDisk, type Place, renameActs } from "./user.ts";
+import { act, allActs, chainActs, mirrored, type Place, renameActs } from "./user.ts";
 
 interface Options {
   /** The name of a bug to inject. */
@@ -34,6 +36,12 @@ interface Phase {
   readonly faults: readonly Fault[];
 }
 
+const actsOfOneUser = {
+  "sole writer": allActs,
+  "renames": renameActs,
+  "reused names": [...chainActs, "reuse name", "move file", "rename top", "swap", "edit"],
+} as const;
+
 /** Runs one seed. Runs must not overlap. */
 export async function simulateSync(seed: number, options: Options = {}): Promise<Outcome> {
   const { mutant, scenario, print } = options;
@@ -44,9 +52,12 @@ export async function simulateSync(seed: number, options: Options = {}): Promise
     (mutant ? ` --mutant ${mutant}` : "") + (scenario ? ` --scenario ${scenario}` : "");
   return await simulate(seed, async (world) => {
     const ledger = new Ledger(world, print);
-    const length = scenario ? 1 : world.prng.chance(0.3) ? 3 : 2;
-    const run = openOffice(ledger, Array.from({ length }, () => world.prng.pick(verbs) as Verb))
-      .then((office) => scenario ? playScenario(office, scenario) : playPhases(office));
+    const isAboutIds = !scenario && seed % 3 === 0;
+    const length = scenario || isAboutIds ? 1 : world.prng.chance(0.3) ? 3 : 2;
+    const chosen = Array.from({ length }, () => world.prng.pick(verbs) as Verb);
+    const playRandomly = isAboutIds ? playIdentities : playPhases;
+    const run = openOffice(ledger, chosen, { hasBirthTimes: !isAboutIds || seed % 9 !== 0 })
+      .then((office) => scenario ? playScenario(office, scenario) : playRandomly(office));
     const text = await Promise.race([ledger.violation.promise, run]);
     const violation = text ? `${text}\n  repeat with: ${command}` : undefined;
     return { violation, counts: ledger.counts, trace: world.trace };
@@ -58,20 +69,26 @@ export async function simulateSync(seed: number, options: Options = {}): Promise
 async function playPhases(office: Office): Promise<void> {
   const { ledger, ledger: { world: { prng } }, computers, colleague } = office;
   for (let phase = 0; phase < 2; phase++) {
-    const kind = prng.pick(["all users", "all users", "sole writer", "renames"]);
+    const kind =
+      prng.pick(["all users", "all users", "sole writer", "renames", "reused names"] as const) ??
+        "all users";
     ledger.trace(`PHASE ${kind}`);
     const faults = allFaults.filter((one) => prng.chance(one === "lost event" ? 0.25 : 0.5));
     if (kind === "all users") {
       await play(office, { acts: allActs, faults });
       continue;
     }
-    const writer = mirrored(ledger, (computers[0] as Computer).place);
+    const mirror = mirrored(ledger, (computers[0] as Computer).place);
+    const ids = kind === "sole writer" ? undefined : new FileIds(office, mirror);
+    const writer = ids?.place ?? mirror;
+    await ids?.check();
     ledger.allowsTransfers = kind !== "renames";
-    const acts = kind === "renames" ? renameActs : allActs;
+    const acts = actsOfOneUser[kind];
     await play(office, { writer, acts, faults: faults.filter((one) => one === "lost event") });
     ledger.allowsTransfers = true;
     const difference = differenceOf(writer, await colleague.contents());
     if (difference !== "") ledger.violate(`sole writer: ${difference}`);
+    await ids?.check();
   }
 }
 
@@ -118,24 +135,4 @@ async function play(office: Office, { writer, acts, faults }: Phase): Promise<vo
   }
   await colleagueIsDone;
   await settle(office, writer);
-}
-
-/** Repeats a user's operations in a folder that sync never touches, to get the expected files. */
-function mirrored(ledger: Ledger, place: Place): Place {
-  const copy = onDisk(ledger.world.root.machine, Deno.makeTempDirSync());
-  for (const [name, text] of place.contents()) copy.write(name, text);
-  const both = (change: (one: Place) => void) => {
-    try {
-      [copy, place].forEach(change);
-    } catch (error) {
-      ledger.violate(`sole writer: sync has changed the user's folders: ${error}`);
-    }
-  };
-  return {
-    owner: place.owner,
-    contents: copy.contents,
-    write: (name, text) => both((one) => one.write(name, text)),
-    remove: (name) => both((one) => one.remove(name)),
-    rename: (...pairs) => both((one) => one.rename(...pairs)),
-  };
 }

@@ -2,13 +2,15 @@
 // They start from the files in office.ts, where a/ is shared, and end with the usual invariants.
 
 import type { Computer } from "./computer.ts";
+import { FileIds } from "./file_ids.ts";
 import type { Ledger } from "./ledger.ts";
 import { type Office, settle } from "./office.ts";
-import { ignoreFile, recording } from "./user.ts";
+import { ignoreFile, mirrored, recording } from "./user.ts";
 
 type User = ReturnType<typeof recording>;
 
 interface Scene {
+  readonly office: Office;
   readonly ledger: Ledger;
   readonly computer: Computer;
   readonly user: User;
@@ -20,6 +22,7 @@ interface Scene {
 const isLarge = true;
 const swap = ({ rename }: User) => rename(["a/", "t/"], ["b/", "a/"], ["t/", "b/"]);
 const [downloading, uploading] = [/^GET \/api\/files\//, /^PUT \/api\/files\//];
+const writing = /^(PUT|DELETE|POST) \/api\/(files|moves|uploads)/;
 
 export const scenarios: Readonly<Record<string, (scene: Scene) => Promise<void> | void>> = {
   async "edit-during-download"({ ledger, user, colleague, syncWith }) {
@@ -55,6 +58,25 @@ export const scenarios: Readonly<Record<string, (scene: Scene) => Promise<void> 
   async "rename-during-scan"({ user, syncWith }) {
     await syncWith(/^list a$/, () => user.rename(["a/", "d/"]));
   },
+  async "kills-while-names-are-reused"({ office, ledger, computer }) {
+    const ids = new FileIds(office, mirrored(ledger, computer.place));
+    const { rename, write } = recording(ledger, ids.place);
+    await ids.check();
+    rename(["a/x/f", "a/old"], ["b/x/f", "b/t"], ["b/x/y/g", "b/x/f"], ["b/t", "b/x/y/g"]);
+    write("a/x/f", ledger.newText("public"));
+    // Each process dies at the response to its first write, which is that request's second event.
+    for (let run = 0, isDone = false; !isDone; run++) {
+      if (run === 20) ledger.violate("convergence: sync repeats its writes");
+      const sent = new Set<string>();
+      computer.onEvent = (event) => {
+        if (sent.has(event)) computer.kill();
+        if (writing.test(event)) sent.add(event);
+      };
+      await computer.syncUntilExit();
+      isDone = sent.size === 0;
+    }
+    await ids.check();
+  },
   async "copy-in-pool"({ ledger, computer, colleague }) {
     ledger.allowsTransfers = false;
     await colleague(({ write }) => write("c/f", computer.place.contents().get("b/x/f") ?? ""));
@@ -85,6 +107,7 @@ export async function playScenario(office: Office, name: string): Promise<void> 
   const [{ ledger }, computer, play] = [office, office.computers[0] as Computer, scenarios[name]];
   if (!play) throw new Error(`Cannot play ${name}: expected one of ${Object.keys(scenarios)}`);
   await play({
+    office,
     ledger,
     computer,
     user: recording(ledger, computer.place),

@@ -15,6 +15,8 @@ export interface Place {
   remove(name: string): void;
   /** Performs renames one after the other. */
   rename(...pairs: readonly (readonly [string, string])[]): void;
+  /** Deletes files, then writes their contents under new names, as unpacking an archive does. */
+  recreate(...pairs: readonly (readonly [string, string])[]): void;
 }
 
 export const [ignoreFile, pattern] = [".skyringignore", "*.env"];
@@ -28,9 +30,14 @@ export const renameActs = [
   "flatten",
   "wrap",
   "copy",
+  "duplicate",
+  "rename all",
 ] as const;
+/** Another computer that syncs in the middle of these renames may download a file again. */
+export const chainActs = ["shift names", "rotate names"] as const;
 export const allActs = [
   ...renameActs,
+  ...chainActs,
   "swap",
   "rename top",
   "create",
@@ -39,6 +46,11 @@ export const allActs = [
   "edit",
   "edit",
   "save",
+  "save with backup",
+  "reuse name",
+  "replace file",
+  "revise all",
+  "extract again",
   "delete",
   "delete folder",
   "make folder",
@@ -46,6 +58,7 @@ export const allActs = [
   "ignore",
   "ignore",
 ] as const;
+export type Act = typeof allActs[number];
 
 export function isIgnored(name: string): boolean {
   return name.includes(".env");
@@ -82,11 +95,21 @@ export function onDisk(machine: Machine, root: string): Place {
           Deno.renameSync(path(from), path(to));
         }
       }),
+    recreate: (...pairs) =>
+      run(() => {
+        const files = pairs.map(([from, to]) => ({ to, bytes: real.readFileSync(path(from)) }));
+        for (const [, to] of pairs) makeParent(to);
+        // Deleting in another order lets the files exchange their inode numbers.
+        for (const [from] of pairs.toSorted()) Deno.removeSync(path(from));
+        machine.disk.flushAll();
+        for (const { to, bytes } of files) Deno.writeFileSync(path(to), bytes);
+        machine.disk.flushAll();
+      }),
   };
 }
 
 /** Performs a random user action from `acts`, unless the current files make it impossible. */
-export function act(ledger: Ledger, given: Place, acts: readonly typeof allActs[number][]): void {
+export function act(ledger: Ledger, given: Place, acts: readonly Act[]): void {
   const { prng } = ledger.world;
   const pick = (items: readonly string[]) => {
     const hot = items.filter((name) => ledger.hotName.startsWith(name));
@@ -95,12 +118,12 @@ export function act(ledger: Ledger, given: Place, acts: readonly typeof allActs[
   const contents = given.contents();
   const place = recording(ledger, given);
   const names = [...contents.keys()].filter((name) => !isIgnored(name)).sort();
-  const topOf = (name: string) => name.slice(0, name.indexOf("/") + 1);
   const anchors = names.filter((name) => name.includes("anchor"));
   const tops = anchors.map(topOf);
   const isPrivate = (name: string) => !contents.has(topOf(name) + sharedAnchor);
   const usable = names.filter((name) => tops.includes(topOf(name)) && !anchors.includes(name));
-  const file = pick(usable.filter((name) => !isFolder(name)));
+  const files = usable.filter((name) => !isFolder(name) && !name.endsWith("~"));
+  const file = pick(files);
   const folder = pick(usable.filter((name) => isFolder(name) && !tops.includes(name)));
   const parent = pick(usable.filter((name) => isFolder(name) && name.split("/").length < 5));
   const [newFile, newFolder] = [parent + pick(["f", "g", "h"]), parent + pick(["x/", "y/", "z/"])];
@@ -108,7 +131,9 @@ export function act(ledger: Ledger, given: Place, acts: readonly typeof allActs[
     from !== "" && !contents.has(to) && !to.startsWith(from) && (isPrivate(to) || !isPrivate(from));
   const inside = names.filter((name) => name.startsWith(folder));
   const newText = (name: string) =>
-    ledger.newText(isPrivate(name) ? "secret" : "public", { isLarge: prng.chance(0.12) });
+    ledger.newText(isPrivate(name) ? "secret" : "public", {
+      isLarge: ledger.allowsLargeFiles && prng.chance(0.12),
+    });
   const spare = `t${ledger.counts["user operation"] ?? 0}`;
   const [top, otherTop, newTop] = [
     pick(tops),
@@ -116,15 +141,9 @@ export function act(ledger: Ledger, given: Place, acts: readonly typeof allActs[
     pick(["a/", "b/", "c/", "d/", "e/"]),
   ];
   const [above, between] = [parentFolder(folder), `${topOf(folder)}${spare}/`];
-  const perform: Record<typeof allActs[number], () => unknown> = {
+  const perform: Record<Act, () => unknown> = {
+    ...fileActs(ledger, { place, contents, files, file, spare, newText }),
     "create": () => place.write(pick([newFile, `${newFolder}f`]), newText(parent)),
-    "edit": () => file && place.write(file, newText(file)),
-    "save": () => {
-      if (!file) return;
-      place.write(file + spare, newText(file));
-      place.rename([file + spare, file]);
-    },
-    "delete": () => file && place.remove(file),
     "delete folder": () => folder && place.remove(folder),
     "make folder": () => contents.has(newFolder) || place.write(newFolder, ""),
     "move file": () => canMove(file, newFile) && place.rename([file, newFile]),
@@ -154,6 +173,64 @@ export function act(ledger: Ledger, given: Place, acts: readonly typeof allActs[
   if (parent !== "") perform[prng.pick(acts) ?? "create"]();
 }
 
+interface Selection {
+  readonly place: ReturnType<typeof recording>;
+  readonly contents: ReadonlyMap<string, string>;
+  /** The files that the user may change, and the chosen one, which is "" if there is none. */
+  readonly files: readonly string[];
+  readonly file: string;
+  /** A base name that no file has. */
+  readonly spare: string;
+  newText(name: string): string;
+}
+
+/** The actions on one file and its neighbors. None leaves the file's top folder. */
+function fileActs({ world: { prng } }: Ledger, selection: Selection) {
+  const { place, contents, files, file, spare, newText } = selection;
+  const folder = parentFolder(file);
+  const shuffled = files.map((name) => ({ name, rank: prng.int(1e6) }))
+    .sort((one, other) => one.rank - other.rank).map(({ name }) => name);
+  const siblings = shuffled.filter((name) => parentFolder(name) === folder);
+  const others = shuffled.filter((name) => name !== file && topOf(name) === topOf(file));
+  const chain = [file, ...others.slice(0, 1 + prng.int(3))];
+  const shifts = chain.map((name, at) => [name, chain[at - 1] ?? folder + spare] as const);
+  const renames = siblings.map((name, at) => [name, `${folder}${spare}-${at}`] as const);
+  const reuseName = (to: string) => {
+    place.rename([file, to]);
+    place.write(file, newText(file));
+  };
+  return {
+    "edit": () => file && place.write(file, newText(file)),
+    "save": () => {
+      if (!file) return;
+      place.write(file + spare, newText(file));
+      place.rename([file + spare, file]);
+    },
+    "save with backup": () => file && reuseName(`${file}~`),
+    "delete": () => file && place.remove(file),
+    "duplicate": () => file && place.write(folder + spare, contents.get(file) ?? ""),
+    "reuse name": () => file && reuseName(folder + spare),
+    "replace file": () => others[0] && place.rename([file, others[0]]),
+    "shift names": () => file && place.rename(...shifts),
+    "rotate names": () => file && place.rename(...shifts, [folder + spare, chain.at(-1) ?? file]),
+    "rename all": () => place.rename(...renames),
+    "revise all": () => {
+      place.rename(...renames);
+      for (const [, name] of renames) place.write(name, newText(name));
+    },
+    "extract again": () =>
+      place.recreate(
+        ...siblings.map((name) =>
+          [name, `${folder}${spare}/${name.slice(folder.length)}`] as const
+        ),
+      ),
+  };
+}
+
+function topOf(name: string): string {
+  return name.slice(0, name.indexOf("/") + 1);
+}
+
 /**
  * Wraps a user's file operations to log each one. Contents that the user overwrites or deletes are
  * excluded from the data loss check.
@@ -179,8 +256,36 @@ export function recording(ledger: Ledger, place: Place): Omit<Place, "owner" | "
       place.remove(name);
     },
     rename(...pairs) {
-      note(pairs.map((pair) => `mv ${pair.join(" ")}`).join("; "), pairs.map(([, to]) => to));
+      const replaced = pairs.map(([, to]) => to).filter((to) =>
+        !pairs.some(([from]) => from === to)
+      );
+      note(pairs.map((pair) => `mv ${pair.join(" ")}`).join("; "), replaced);
       place.rename(...pairs);
     },
+    recreate(...pairs) {
+      note(pairs.map((pair) => `recreate ${pair.join(" as ")}`).join("; "), []);
+      place.recreate(...pairs);
+    },
+  };
+}
+
+/** Repeats a user's operations in a folder that sync never touches, to get the expected files. */
+export function mirrored(ledger: Ledger, place: Place): Place {
+  const copy = onDisk(ledger.world.root.machine, Deno.makeTempDirSync());
+  for (const [name, text] of place.contents()) copy.write(name, text);
+  const both = (change: (one: Place) => void) => {
+    try {
+      [copy, place].forEach(change);
+    } catch (error) {
+      ledger.violate(`sole writer: sync has changed the user's folders: ${error}`);
+    }
+  };
+  return {
+    owner: place.owner,
+    contents: copy.contents,
+    write: (name, text) => both((one) => one.write(name, text)),
+    remove: (name) => both((one) => one.remove(name)),
+    rename: (...pairs) => both((one) => one.rename(...pairs)),
+    recreate: (...pairs) => both((one) => one.recreate(...pairs)),
   };
 }

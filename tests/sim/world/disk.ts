@@ -33,6 +33,8 @@ export class Disk {
   fsyncMs = 1;
   /** While true, every write that needs space fails. */
   isFull = false;
+  /** False for a file system that reports no creation times, such as NFS. */
+  hasBirthTimes = true;
   /** Called before and after each write, commit and fsync. It may kill the process. */
   onWrite: ((point: WritePoint) => void) | undefined;
   /** Called before a directory is listed, so that a test can change files during a scan. */
@@ -99,6 +101,11 @@ export class Disk {
     this.#keep(new Set(kept));
     for (const change of this.#unflushed.toReversed()) change.undo();
     this.dispose();
+  }
+
+  /** Makes all changes durable, which also frees the inodes of deleted files. */
+  flushAll(): void {
+    this.#keep(new Set(this.#unflushed));
   }
 
   /** Makes changes durable, together with the earlier ones without which they are impossible. */

@@ -187,7 +187,8 @@ class FileSystem {
       const saved = join(this.#removed, `${this.#removals++}`);
       real.renameSync(path, saved);
       const release = () => {
-        if (info.isDirectory && realInfo(saved)) this.#inodes.free(this.#inodes.of(path, info));
+        const last = realInfo(saved);
+        if (last?.isDirectory || last?.nlink === 1) this.#inodes.free(this.#inodes.of(path, info));
         removeAll(saved);
       };
       return { undo: () => real.renameSync(saved, path), release };

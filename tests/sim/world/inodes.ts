@@ -4,7 +4,7 @@
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
-import type { World } from "./world.ts";
+import { currentProcess, type World } from "./world.ts";
 
 /** The runtime's own file functions, for the simulator's bookkeeping. */
 export const real = { ...Deno };
@@ -43,7 +43,10 @@ export class Inodes {
     const inode = this.of(path, info);
     // Deno reports this time in whole seconds.
     const ctime = new Date(inode.ctime.getTime() - inode.ctime.getMilliseconds());
-    return { ...info, ...inode, ctime, atime: inode.mtime, dev: 1 };
+    const birthtime = currentProcess()?.machine.disk.hasBirthTimes === false
+      ? null
+      : inode.birthtime;
+    return { ...info, ...inode, birthtime, ctime, atime: inode.mtime, dev: 1 };
   }
 
   /**

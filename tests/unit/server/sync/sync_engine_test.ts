@@ -203,7 +203,10 @@ Deno.test("in a chain of renames, each file gets its new name before it loses th
     await run(...syncOne);
     for (const number of [3, 2, 1]) Deno.renameSync(path(number), path(number + 1));
     const { said } = await run(...syncOne);
-    assert.equal(said, "uploaded 4\nuploaded 3\nuploaded 2\nmoved 1 to the pool's trash");
+    assert.deepEqual(
+      said.split("\n"),
+      [3, 2, 1].map((at) => `renamed ${at} to ${at + 1} in the pool`),
+    );
   }));
 
 Deno.test("a file is flushed even if its folder is renamed during the upload", async () => {
