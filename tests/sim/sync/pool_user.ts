@@ -64,8 +64,13 @@ export class PoolUser {
         cids.set(to, cids.get(from) ?? "").delete(from);
       }
     };
-    const renameAll: Place["rename"] = (...pairs) =>
-      void steps.push(...pairs.map((pair) => () => rename(pair)));
+    const renameAll: Place["rename"] = (...pairs) => {
+      for (const [from, to] of pairs) {
+        // A later write of the same plan must know which text it discards.
+        if (!isFolder(from)) contents.set(to, contents.get(from) ?? "").delete(from);
+        steps.push(() => rename([from, to]));
+      }
+    };
     plan({
       owner: "pool",
       contents: () => contents,
