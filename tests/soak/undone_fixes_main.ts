@@ -95,7 +95,7 @@ function undo({ commit, patches }: Fix, copy: string): DisposableStack {
   return restore.move();
 }
 
-/** Runs seeds in the copy. @returns the last seed, the CPU time before it, and its report if it failed */
+/** Runs seeds in the copy. @returns the last seed, the CPU time before it, and any failure */
 async function search(
   fix: Fix,
   { copy, first, seconds }: { copy: string; first: number; seconds: number },

@@ -2,8 +2,7 @@
 
 import { type Content, isInBucket, isLive, may, type Model } from "./model.ts";
 import type { Dice } from "./dice.ts";
-import { largestIn } from "./evictions.ts";
-import { contentsOf, filesBelow, usage } from "./model_files.ts";
+import { contentsOf, filesBelow, largestIn, usage } from "./model_files.ts";
 import { type Allowed, isRenamedSince } from "./model_past.ts";
 import { checkReadable, readAs } from "./reads.ts";
 import { filePath, queryOf, Violation } from "./step.ts";

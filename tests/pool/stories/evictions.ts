@@ -2,8 +2,7 @@
 // Source: docs/buckets.md
 
 import type { Scene } from "./checks.ts";
-import type { Model } from "./model.ts";
-import { expiringMax, mayOverflow } from "./model_files.ts";
+import { expiringMax, largestIn, mayOverflow } from "./model_files.ts";
 import { mayBeHeld } from "./model_past.ts";
 import { Violation } from "./step.ts";
 import { contentIn, earlierOf } from "./survey.ts";
@@ -68,12 +67,4 @@ export async function checkEvictions(
     const text = `${purged.id} of ${purged.name} was purged before ${older.id} of ${older.name}`;
     throw new Violation("kept", text);
   }
-}
-
-/** The size of the largest content that a top-level folder has ever had. */
-export function largestIn({ files }: Model, top: string): number {
-  const contents = [...files].flatMap(([name, { placed }]) =>
-    name.startsWith(top) ? [...placed.values()] : []
-  );
-  return Math.max(0, ...contents.map(({ size }) => size));
 }

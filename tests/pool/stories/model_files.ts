@@ -214,3 +214,11 @@ export function usage(model: Model, top: string): { least: number; most: number 
 function sum(contents: Iterable<Content>): number {
   return [...contents].reduce((bytes, { size }) => bytes + size, 0);
 }
+
+/** The size of the largest content that a top-level folder has ever had. */
+export function largestIn({ files }: Model, top: string): number {
+  const contents = [...files].flatMap(([name, { placed }]) =>
+    name.startsWith(top) ? [...placed.values()] : []
+  );
+  return Math.max(0, ...contents.map(({ size }) => size));
+}

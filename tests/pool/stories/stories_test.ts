@@ -48,7 +48,7 @@ class Seeds {
 
   constructor(nodes: number, firstSeeds: number) {
     this.#nodes = nodes;
-    // A story of all steps reaches far more than a focused one, so most candidates are of that kind.
+    // A story of all steps reaches far more than a focused one, so rehearse more of those.
     for (let seed = 1; seed <= firstSeeds * (subjects.length + 1); seed++) {
       if (seed <= firstSeeds / 2 || focusOf(seed) === undefined) this.#rehearse(seed);
       this.#last = seed;
