@@ -44,6 +44,7 @@ export const fileAnswer = answer(
   "File",
   v.object({
     ...known,
+    moved: v.optional(v.boolean()),
     stale: v.boolean(),
     replicas: v.object({ wanted: count, least: count, zones: count }),
   }),

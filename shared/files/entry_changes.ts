@@ -149,11 +149,9 @@ export function setLock(
   return changeVersion(entry, wanted, (file) => ({ ...file, ...lock }));
 }
 
-/** Marks the present file as one that is being renamed; undefined unless it has this content. */
-export function flagAsRenamed(entry: FileEntry, cid: Cid): FileEntry | undefined {
-  const { current } = entry;
-  if (current?.cid !== cid || current.isRenamed) return undefined;
-  return { ...entry, current: { ...current, isRenamed: true } };
+/** Flags the current file, so that a quota counts its content once under both names of a rename. */
+export function flagAsRenamed(entry: FileEntry): FileEntry {
+  return { ...entry, current: entry.current && { ...entry.current, isRenamed: true } };
 }
 
 /**

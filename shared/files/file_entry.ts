@@ -22,6 +22,15 @@ import {
 } from "./file_record.ts";
 import { type HistoryItem, itemOfWire, wireOfItem } from "./kept_list.ts";
 import { type NameState, timelineOfWire, wireOfTimeline } from "./timeline.ts";
+import {
+  markOfWire,
+  receiptOfWire,
+  type RenameMark,
+  type RenameReceipt,
+  wireOfMark,
+  wireOfReceipt,
+} from "./rename_marks.ts";
+import { assert } from "../base/assert.ts";
 
 /** The record of a file name. */
 export interface FileEntry {
@@ -35,6 +44,10 @@ export interface FileEntry {
   readonly expiring: readonly ExpiringVersion[];
   /** Read it with timelineOf(). */
   readonly timeline?: readonly NameState[] | undefined;
+  /** Present while the current file is being renamed. */
+  readonly mark?: RenameMark | undefined;
+  /** Present if the last change committed a rename to this name. */
+  readonly receipt?: RenameReceipt | undefined;
   /** When the record last changed, in ms since the epoch. A file without dates has this one. */
   readonly changedAt: number;
 }
@@ -42,9 +55,19 @@ export interface FileEntry {
 /** A record as it is stored, without the stamp that each change gets. */
 export type Encoded = Pick<Written, "deleted" | "body">;
 
-interface DecodedBody extends Pick<FileEntry, "objectVersions" | "expiring" | "timeline"> {
+interface DecodedBody extends Omit<FileEntry, "current" | "gone" | "changedAt"> {
   readonly file: FileRecord | undefined;
 }
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/**
+ * With more fields, a CBOR map has a longer header. SQL queries and earlier releases would then
+ * miss the flag of kept versions, which they expect at a fixed offset. So further fields go into a
+ * nested map, beginning with those that 0.7.0 can best do without.
+ */
+const fieldsMax = 23;
+const overflowOrder = ["rr", "co", "sa", "f", "d", "y", "x", "z", "q", "lu"];
 
 /**
  * A change passes several checks and listeners, and each decodes the same immutable bytes. The
@@ -66,13 +89,15 @@ export function decodeEntry(
   value: Pick<Written, "body"> & Partial<Pick<Written, "deleted" | "stamp">> | undefined,
 ): FileEntry {
   if (value === undefined) return noEntry;
-  const { file, objectVersions, expiring, timeline } = decodeBody(value.body);
+  const { file, objectVersions, expiring, timeline, mark, receipt } = decodeBody(value.body);
   return {
     current: value.deleted ? undefined : file,
     gone: value.deleted ? file : undefined,
     objectVersions,
     expiring,
     ...timeline && { timeline },
+    ...mark && { mark },
+    ...receipt && { receipt },
     changedAt: value.stamp?.[0] ?? 0,
   };
 }
@@ -80,9 +105,8 @@ export function decodeEntry(
 function decodeBody(body: Uint8Array): DecodedBody {
   const known = recentBodies.get(body);
   if (known !== undefined) return known;
-  const wire = decodeCbor(body);
-  const { o, p, q, v, z, lu }: Partial<Record<"o" | "p" | "q" | "v" | "z" | "lu", unknown>> =
-    typeof wire === "object" && wire ? wire : {};
+  const wire = fieldsOf(body);
+  const { o, p, q, v, z, lu, rr, "#": mark } = wire;
   const decoded: DecodedBody = {
     file: fileOfWire(wire),
     objectVersions: Array.isArray(v) && hasVersions(body) ? v.flatMap(itemOfWire) : [],
@@ -90,6 +114,8 @@ function decodeBody(body: Uint8Array): DecodedBody {
       ? decodeVersions(o.slice(0, fileVersionsMax), { initials: q, expiries: lu })
       : [],
     timeline: timelineOfWire(p, z),
+    mark: mark === undefined ? undefined : markOfWire(mark),
+    receipt: Array.isArray(rr) ? receiptOfWire(rr) : undefined,
   };
   recentBodies.set(body, decoded, body.length);
   return decoded;
@@ -115,16 +141,39 @@ function decodeVersions(
 
 /** Only the file in the body of a live record. Lists use it, since it skips all versions. */
 export function decodeCurrent(body: Uint8Array): FileRecord | undefined {
-  return fileOfWire(decodeCbor(body));
+  return fileOfWire(fieldsOf(body));
+}
+
+/** Returns the rename mark in a record's body. Bodies without one are not decoded. */
+export function markIn(body: Uint8Array): RenameMark | undefined {
+  // The first key's character is at offset 2. The key "#" is first, or follows "!" and its value.
+  return body[body[2] === 0x21 ? 5 : 2] === 0x23 ? decodeBody(body).mark : undefined;
+}
+
+function fieldsOf(body: Uint8Array): Fields {
+  const fields = (decodeCbor(body) ?? {}) as Fields;
+  return fields["+"] ? { ...fields["+"], ...fields } : fields;
+}
+
+function withOverflow(fields: Fields): Fields {
+  const excess = Object.keys(fields).length - fieldsMax;
+  if (excess <= 0) return fields;
+  const moved = overflowOrder.filter((key) => key in fields).slice(0, excess + 1);
+  assert(moved.length > excess, "a record has enough fields that can overflow");
+  const kept = Object.entries(fields).filter(([key]) => !moved.includes(key));
+  const overflow = Object.fromEntries(moved.map((key) => [key, fields[key]]));
+  return { ...Object.fromEntries(kept), "+": overflow };
 }
 
 /** The bytes of an entry. Without a current file, they are a tombstone. */
 export function encodeEntry(entry: FileEntry): Encoded {
-  const { current, gone, objectVersions, expiring, timeline } = entry;
+  const { current, gone, objectVersions, expiring, timeline, mark, receipt } = entry;
   const file = current ?? gone;
-  const body = encode({
+  const fields = {
     // Canonical CBOR puts this field first, where hasVersions() finds it without decoding.
     ...(hasObjectVersions(entry) && { "!": true }),
+    ...(mark && { "#": wireOfMark(mark) }),
+    ...(receipt && { rr: wireOfReceipt(receipt) }),
     ...(file && wireOfFile(file)),
     ...(expiring.length > 0 && { o: expiring.map(wireOfExpiring) }),
     ...(expiring.some(({ fate }) => fate) &&
@@ -133,8 +182,8 @@ export function encodeEntry(entry: FileEntry): Encoded {
       { lu: expiring.map(({ linkedUntil = 0 }) => linkedUntil) }),
     ...(timeline && wireOfTimeline(timeline)),
     ...(objectVersions.length > 0 && { v: objectVersions.map(wireOfItem) }),
-  });
-  return { deleted: current === undefined, body };
+  };
+  return { deleted: current === undefined, body: encode(withOverflow(fields)) };
 }
 
 /** Whether an entry has anything that stays until a delete by id: versions, an id or a lock. */
@@ -167,6 +216,7 @@ export function withHistory(entry: FileEntry, history: readonly HistoryItem[]): 
       retention: undefined,
       legalHold: undefined,
       isRenamed: undefined,
+      copyOf: undefined,
     };
   return { ...entry, current: undefined, gone, objectVersions: history };
 }

@@ -1,7 +1,7 @@
 // A file's ID survives overwrites, renames, deletion and restore. A copy, or a new file under a
 // reused name, gets a new ID.
 //
-// Two names must not share an ID, except after an unfinished rename or a restore from backup. So
+// Two names must not share an ID, unless an old backup or a rename by 0.7.0 has left both. So
 // when `a` is renamed to `b`, the tombstone at `a` keeps no ID, and restoring `a` gives a new ID.
 //
 // Links follow the ID, so an editor's save must keep it, and no other file may inherit it. These
@@ -32,14 +32,11 @@ export type Provenance =
     readonly movesWithFolder?: boolean | undefined;
   };
 
-/** A change after which a file's links may have to point to another name. */
+/** The move of a file to `name`, which its links must follow. */
 export interface Relocation {
   readonly fileId: string;
   readonly name: string;
-  /** Set if the file was moved to `name`: its previous name. */
-  readonly from?: string | undefined;
-  /** Set instead of `from` if `name` was deleted: the content that it had. */
-  readonly deletedCid?: Cid;
+  readonly from: string;
 }
 
 /** The details of a write or deletion that determine the file's ID. */
@@ -103,7 +100,7 @@ export function provenanceOfVersion({ gone, expiring }: FileEntry, cid: Cid): Pr
 export function withFileId(before: FileEntry, after: FileEntry, change: IdChange): FileEntry {
   const { name, cause: { other: movedTo, isRoutine } } = change;
   if (after.current !== undefined) {
-    const document = savedDocument(before, change);
+    const document = savedDocument(before, { ...change, cid: after.current.cid });
     const fileId = document ? fileIdOf(name, document, before.changedAt) : chooseId(before, change);
     // An undo restores the exact attributes, including a missing mode.
     const mode = after.current.mode ?? (isRoutine ? undefined : modeAfterSave(document));
@@ -131,7 +128,10 @@ function chooseId(before: FileEntry, { name, provenance, newId }: IdChange): str
 }
 
 /** If a write completes an editor's save, returns the previous version of the document. */
-function savedDocument(before: FileEntry, change: IdChange): FileRecord | undefined {
+function savedDocument(
+  before: FileEntry,
+  change: IdChange & { readonly cid: Cid },
+): FileRecord | undefined {
   const [{ current, gone }, { name, provenance }] = [before, change];
   if (provenance.kind === "restored") return undefined;
   const draft = provenance.kind === "renamed" ? provenance : undefined;
@@ -147,7 +147,10 @@ function savedDocument(before: FileEntry, change: IdChange): FileRecord | undefi
 /** Whether a document was renamed or deleted to free its name for this write. */
 function wasRemovedForSave(
   tombstone: FileEntry,
-  { name, draft, cause, lineage, now }: IdChange & { readonly draft: string | undefined },
+  { name, draft, cause, lineage, now, cid }: IdChange & {
+    readonly cid: Cid;
+    readonly draft: string | undefined;
+  },
 ): boolean {
   const [removal, previous] = timelineOf(tombstone);
   if (removal === undefined || previous === undefined) return false;
@@ -156,8 +159,8 @@ function wasRemovedForSave(
   const { other: backup, by, keyId, from, isRoutine } = removal;
   const isSameKey = by === cause.by && keyId === cause.keyId;
   if (backup !== undefined) {
-    return isEditorBackup(name, backup) &&
-      (backup === draft || isSameKey && now - from <= saveMsMax);
+    const isRenamedBack = backup === draft && cid === tombstone.gone?.cid;
+    return isEditorBackup(name, backup) && (isRenamedBack || isSameKey && now - from <= saveMsMax);
   }
   const isOwnDraft = draft?.startsWith(name) === true && draftSuffix.test(draft.slice(name.length));
   return isOwnDraft && isSameKey && !isRoutine && now - from <= deletedMsMax;

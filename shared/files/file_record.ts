@@ -85,6 +85,8 @@ export interface FileRecord extends FileContent, FileLabels, VersionLock {
   readonly choice?: FormChoice | undefined;
   /** True at both names of a rename, so that a quota counts their content once (quota.ts). */
   readonly isRenamed?: boolean | undefined;
+  /** Set on the copy that a rename has left under the old name: the file's new name, and its ID. */
+  readonly copyOf?: { readonly name: string; readonly fileId: string } | undefined;
   /**
    * Who stored the content, if `by` has only renamed it; "" for a token. It is only displayed, so
    * nodes of 0.5.0 may drop it. Read it with contentAuthorOf().
@@ -128,6 +130,7 @@ interface WireFile {
   readonly x?: unknown;
   readonly y?: unknown;
   readonly sa?: unknown;
+  readonly co?: unknown;
 }
 
 const whole = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
@@ -176,13 +179,14 @@ export function wireOfFile(file: FileRecord): WireFile {
     ...(file.choice && { x: [file.choice.despite, file.choice.need] }),
     ...(file.isRenamed && { y: true }),
     ...(file.storedAt === undefined ? {} : { sa: file.storedAt }),
+    ...(file.copyOf && { co: [file.copyOf.name, file.copyOf.fileId] }),
   };
 }
 
 /** The version in stored fields; undefined when they are none. */
 export function fileOfWire(read: unknown): FileRecord | undefined {
   if (!isFile(read)) return undefined;
-  const { c, s, b, k, r, n, w, d, t, m, e, h, a, i, j, l, g, u, f, x, y, sa } = read;
+  const { c, s, b, k, r, n, w, d, t, m, e, h, a, i, j, l, g, u, f, x, y, sa, co } = read;
   const lock = l === undefined ? undefined : v.parse(retention, l);
   return {
     cid: c,
@@ -206,6 +210,7 @@ export function fileOfWire(read: unknown): FileRecord | undefined {
     ...(x !== undefined && v.is(choice, x) && { choice: { despite: x[0], need: x[1] } }),
     ...(y === true && { isRenamed: true }),
     ...(isWhole(sa, 0) && { storedAt: sa }),
+    ...(Array.isArray(co) && { copyOf: { name: String(co[0]), fileId: String(co[1]) } }),
   };
 }
 

@@ -91,7 +91,7 @@ const pageSchema = v.tuple([
 
 /** An item as it is stored. */
 export function wireOfItem(item: HistoryItem): unknown {
-  if (item.kind === "file") return wireOfFile({ ...item, fileId: undefined });
+  if (item.kind === "file") return wireOfFile({ ...item, fileId: undefined, copyOf: undefined });
   if (item.kind === "marker") {
     const { writtenAt: a, versionId: i, by: u } = item;
     return { a, ...(i === undefined ? {} : { i }), ...(u === undefined ? {} : { u }) };

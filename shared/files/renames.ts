@@ -1,5 +1,4 @@
-// What a rename leaves at the old name. The file first gets its new name, and then the old one is
-// deleted. That delete skips the trash only if the records show that nothing is lost by it.
+// Compares the records of a renamed file's old and new names.
 //
 // Editors save by renaming a document, giving its name to the new content, and deleting the renamed
 // file. So a tombstone remembers for a while which contents left, and a new file gets those back as
@@ -11,6 +10,7 @@ import { movedHeader, movedVersionsHeader } from "./file_labels.ts";
 import type { ExpiringVersion, FileLabels } from "./file_record.ts";
 import { type ChangeTime, expiringAfter } from "./file_versions.ts";
 import { retainedFrom } from "./linked_versions.ts";
+import { kindOf } from "./file_attributes.ts";
 
 /** The longest time between the steps of one save, in which a large document may be uploaded. */
 export const saveMsMax = 600_000;
@@ -22,6 +22,12 @@ export function hasFileOf(target: FileEntry, source: FileEntry, now: number): bo
   const cid = source.current?.cid;
   return cid !== undefined && (target.current?.cid === cid ||
     target.expiring.some((one) => one.cid === cid && now - one.replacedAt <= saveMsMax));
+}
+
+/** Whether an entry is a folder marker that has never had content, so that it needs no trash. */
+export function isEmptyMarker(name: string, { current: file, expiring }: FileEntry): boolean {
+  const isFolder = file?.size === 0 && (name.endsWith("/") || kindOf(file) === "folder");
+  return isFolder && expiring.every(({ size }) => size === 0);
 }
 
 /** The unexpired earlier versions of `source` that `target` does not have. */

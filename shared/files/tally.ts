@@ -29,8 +29,8 @@ export interface Tally {
   isStopped: boolean;
   /** Whether the rest of the current folder is left as it is. */
   skipsFolder: boolean;
-  /** The files that a move has given their new name, while they still have the old one. */
-  linked: number;
+  /** Always 0 in new jobs. A node of 0.7.0 that takes over a move counts its progress here. */
+  readonly linked: number;
   /** The files that stay in the trash because a hold keeps them. */
   held: number;
   /** The number of files skipped because the caller does not own their folder. */

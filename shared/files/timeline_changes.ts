@@ -25,12 +25,8 @@ export interface TimedChange {
   readonly cause: Cause;
   /** The time of the change's stamp. */
   readonly now: number;
-  /**
-   * The commit time of the folder rename that is moving this file, if any. Versions that stay under
-   * the old path are marked as removed no later than this time. A new folder that reuses the old
-   * path then does not show those versions, even if the rename never finishes.
-   */
-  readonly folderMovedAt: number | undefined;
+  /** When the file left this name, if that was before the change that records it. */
+  readonly endedAt: number | undefined;
   /** Whether the record keeps the time of its last change. */
   readonly keepsTime: boolean;
   /** The state just before this time must stay known. */
@@ -90,7 +86,7 @@ export function withTimeline(before: FileEntry, after: FileEntry, change: TimedC
   );
   const end: FileEnd | undefined = hasFile(first) ? undefined : {
     fate: isDeletion(first) ? "deleted" : "moved",
-    at: Math.min(first.from, now, change.folderMovedAt ?? Infinity),
+    at: Math.min(first.from, now, change.endedAt ?? Infinity),
   };
   const hadFile = last !== undefined && hasFile(last);
   return { ...after, timeline, expiring: recordFates(versions, { end, hadFile }) };
@@ -98,7 +94,9 @@ export function withTimeline(before: FileEntry, after: FileEntry, change: TimedC
 
 function presentOf({ current }: FileEntry, changedAt: number): Omit<NameState, "from"> {
   if (current === undefined || isImplied(current)) return { content: noFile };
-  return { ...stateOfFile(current, changedAt), ...current.fileId && { fileId: current.fileId } };
+  // The copy that a rename leaves begins no state, so this state is still that of the moved file.
+  const { fileId } = current.copyOf ?? current;
+  return { ...stateOfFile(current, changedAt), ...fileId && { fileId } };
 }
 
 function stateOfFile(

@@ -187,9 +187,9 @@ Deno.test("a move that broke off goes on, and what was moved stays as it is now"
   const fixture = createFixture({}, {
     pool: {
       ...pool,
-      async remove(name, options) {
-        if (isBroken && name === "a/2") throw new SkyringError("no_quorum", "Cannot remove a/2");
-        return await pool.remove(name, options);
+      async rename(source, options) {
+        if (isBroken && source.name === "a/2") throw new SkyringError("no_quorum", "Cannot rename");
+        return await pool.rename(source, options);
       },
     },
   });
@@ -199,13 +199,13 @@ Deno.test("a move that broke off goes on, and what was moved stays as it is now"
   }
   const move = { headers: { destination: "/dav/b", overwrite: "F" } };
   assert.equal(await statusOf(fixture, "MOVE", "/dav/a", move), 207);
-  assert.equal([...pool.files().keys()].sort().join(" "), "a/ a/2 a/3 b/ b/1 b/2 b/3");
+  assert.equal([...pool.files().keys()].sort().join(" "), "a/ a/2 a/3 b/ b/1");
   isBroken = false;
-  await statusOf(fixture, "PUT", "/dav/b/2", { body: "changed" });
+  await statusOf(fixture, "PUT", "/dav/b/1", { body: "changed" });
   await statusOf(fixture, "PUT", "/dav/a/4", { body: "4" });
   assert.equal(await statusOf(fixture, "MOVE", "/dav/a", move), 204);
   assert.deepEqual([...pool.files().keys()].sort(), ["b/", "b/1", "b/2", "b/3", "b/4"]);
-  assert.equal(await (await fixture.ask("/dav/b/2")).text(), "changed");
+  assert.equal(await (await fixture.ask("/dav/b/1")).text(), "changed");
   assert.deepEqual((await pool.deleted({ limit: 10 })).items, []);
   await statusOf(fixture, "MKCOL", "/dav/a");
   assert.equal(await statusOf(fixture, "MOVE", "/dav/a", move), 412, "the old move has ended");

@@ -52,14 +52,15 @@ Deno.test("the command that `restore` prints keeps all work since the restore", 
   ));
 
 /**
- * Makes the first rename or removal of a file named `e` hang until the calling job is cancelled.
+ * Makes the rename of a file named `e`, or the removal of the marker `anna/p/`, hang once until the
+ * calling job is cancelled.
  * @returns a function that tells whether that call has started
  */
 function stall({ ports: { pool } }: Office, method: "rename" | "remove"): () => boolean {
   const { rename, remove } = pool;
   let isStalled = false;
   const wait = async (name: string, signal?: AbortSignal) => {
-    if (isStalled || !name.endsWith("/e")) return;
+    if (isStalled || !name.endsWith(method === "rename" ? "/e" : "anna/p/")) return;
     isStalled = true;
     await new Promise((_, reject) =>
       signal?.addEventListener("abort", () => reject(signal.reason))
@@ -94,7 +95,7 @@ for (const [when, method, to] of cancellations) {
       const body = new URLSearchParams(`pick=anna/p/&into=team/offers&as=${as}`);
       const moving = anna("POST /ui/files/move", { body });
       const job = async () => (await anna("GET /api/jobs")).json.items[0];
-      await until("the job", async () => isStalled() && /new names/.test((await job())?.note));
+      await until("the job", async () => isStalled() && /moved/.test((await job())?.note));
       const { id } = await job();
       const page = async () => (await anna(`GET /ui/job?id=${id}`)).text;
       assert.match(await page(), /Cancel and undo/);
@@ -125,25 +126,22 @@ Deno.test("undoing an interrupted rename removes the share from the new name", (
     assert.deepEqual(await names(anna, "files?prefix=anna/"), ["anna/p/a", "anna/p/e"]);
   }));
 
-for (const way of ["undone", "deleted"]) {
-  Deno.test(`a following link returns to its folder when an interrupted rename is ${way}`, () =>
-    withOffice(async (office) => {
-      const { anna } = office;
-      await put(anna, { "anna/p/a": "a", "anna/p/e": "e" });
-      const link = await office.link(anna, { names: ["anna/p/a"], follow: true });
-      const listed = async () => (await anna("GET /api/links")).json.items[0];
-      const isStalled = stall(office, "rename");
-      const body = { from: "anna/p/", to: "anna/q/" };
-      const { id } = (await anna("POST /api/moves?wait=1500", { body })).json.job;
-      await until("the job", async () => isStalled() && (await listed()).names[0] === "anna/q/a");
-      const { text } = await anna(`GET /ui/job?id=${id}`);
-      await submit(anna, text, way === "undone" ? revert : "/ui/job/cancel");
-      if (way === "deleted") await anna("DELETE /api/files/anna/q/a");
-      const { names, isFileDeleted } = await listed();
-      assert.deepEqual([names, isFileDeleted], [["anna/p/a"], undefined]);
-      assert.ok((await anna("GET /ui/sharing?name=anna/p/")).text.includes(link.id));
-    }));
-}
+Deno.test("a following link returns to its folder when an interrupted rename is undone", () =>
+  withOffice(async (office) => {
+    const { anna } = office;
+    await put(anna, { "anna/p/a": "a", "anna/p/e": "e" });
+    const link = await office.link(anna, { names: ["anna/p/a"], follow: true });
+    const listed = async () => (await anna("GET /api/links")).json.items[0];
+    const isStalled = stall(office, "rename");
+    const body = { from: "anna/p/", to: "anna/q/" };
+    const { id } = (await anna("POST /api/moves?wait=1500", { body })).json.job;
+    await until("the job", async () => isStalled() && (await listed()).names[0] === "anna/q/a");
+    const { text } = await anna(`GET /ui/job?id=${id}`);
+    await submit(anna, text, revert);
+    const { names, isFileDeleted } = await listed();
+    assert.deepEqual([names, isFileDeleted], [["anna/p/a"], undefined]);
+    assert.ok((await anna("GET /ui/sharing?name=anna/p/")).text.includes(link.id));
+  }));
 
 Deno.test("Undo of many selected files skips a name that another file has taken", () =>
   withOffice(async ({ anna, bob }) => {
@@ -248,13 +246,13 @@ Deno.test("Undo asks before it takes other people's later work to another folder
 
 Deno.test("an Undo stops before its commit if its user loses access", () =>
   withOffice(async ({ anna, bob, order, ports: { pool } }) => {
-    await put(anna, { "anna/p/a": "a" });
+    for (const name of "abcdefgh") await put(anna, { [`anna/p/${name}`]: name });
     const body = new URLSearchParams("pick=anna/p/&into=team/offers");
     const { text } = await anna("POST /ui/files/move", { body });
     const { rename } = pool;
     // Revoke anna's access during the undo job. Then delay the job until it has published its
     // progress, because a job rechecks permissions only at that point.
-    const isListed = async () => /moved back 0 of/.test((await anna("GET /api/jobs")).text);
+    const isListed = async () => /moved back \d of/.test((await anna("GET /api/jobs")).text);
     pool.rename = async (file, options) => {
       pool.rename = rename;
       await order("PATCH /api/groups/office", { remove: ["anna"] });
@@ -262,7 +260,7 @@ Deno.test("an Undo stops before its commit if its user loses access", () =>
       return await rename(file, options);
     };
     assert.equal((await submit(anna, text, revert)).status, 403);
-    assert.equal(await textOf(bob, "team/offers/p/a"), "a");
+    assert.equal(await textOf(bob, "team/offers/p/h"), "h");
   }));
 
 Deno.test("a restore uses a version that only a link retains", async () => {

@@ -61,3 +61,17 @@ Deno.test("an editor's save by rename keeps the document's ID", () =>
       if (backup) assert.notEqual(await idOf(bob, backup), id);
     }
   }));
+
+Deno.test("a PUT with move=1 can be repeated, and changes nothing if its source has changed", () =>
+  withOffice(async ({ bob }) => {
+    const { cid: old } = (await bob("PUT /api/files/bob/a", { body: "old" })).json;
+    const { cid, id } = (await bob("PUT /api/files/bob/a?mode=100600", { body: "new" })).json;
+    const rename = (from: string) => bob(`PUT /api/files/bob/b?from=${from}&formerly=bob/a&move=1`);
+    assert.equal((await rename(old)).status, 412);
+    for (const expected of [201, 200]) {
+      const { status, json } = await rename(cid);
+      assert.deepEqual([status, json.moved, json.id, json.mode], [expected, true, id, 0o100600]);
+      assert.equal((await bob("GET /api/files/bob/a")).status, 404);
+    }
+    assert.equal((await rename(old)).status, 404);
+  }));

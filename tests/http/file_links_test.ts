@@ -297,7 +297,7 @@ Deno.test("a link works again if its file is restored after several folder renam
     assert.equal(await visit(office, link), "shared");
   }));
 
-for (const [from, to, stray] of [["a/x", "c/z", "b/y"], ["a/", "c/", "b/y"], ["b/", "c/", "c/y"]]) {
+for (const [from, to, stray] of [["a/x", "c/z", "c/z"], ["a/", "c/", "c/x"], ["b/", "c/", "a/x"]]) {
   Deno.test(`a link survives an unfinished rename, a move of ${from} and the copy's deletion`, () =>
     withOffice(async (office) => {
       const { bob } = office;
@@ -339,7 +339,7 @@ for (const [ending, end] of Object.entries(endings)) {
   }
 }
 
-Deno.test("a link works again if only the old name of an unfinished rename is restored", () =>
+Deno.test("after an unfinished rename, only restoring the new name revives a link", () =>
   withOffice(async (office) => {
     const { bob } = office;
     const { cid } = (await bob("PUT /api/files/bob/a/x", { body: "shared" })).json;
@@ -348,5 +348,32 @@ Deno.test("a link works again if only the old name of an unfinished rename is re
     for (const name of ["a/x", "b/y"]) await bob(`DELETE /api/files/bob/${name}`);
     assert.equal(await visit(office, link), "deleted");
     await bob("POST /api/trash?prefix=bob/a/");
+    assert.equal(await visit(office, link), "deleted");
+    await bob("POST /api/trash?prefix=bob/b/");
     assert.equal(await visit(office, link), "shared");
+  }));
+
+Deno.test("a link does not follow an earlier move to the copy that a rename back has left", () =>
+  withOffice(async (office) => {
+    const { bob } = office;
+    const { cid } = (await bob("PUT /api/files/bob/b", { body: "shared" })).json;
+    const link = await office.link(bob, { names: ["bob/b"], follow: true });
+    await move(bob, "bob/b", "bob/a");
+    await bob(`PUT /api/files/bob/b?from=${cid}&formerly=bob/a`);
+    await put(bob, { "bob/a": "private" });
+    await bob("DELETE /api/files/bob/b");
+    await put(bob, { "bob/b": "unrelated" });
+    assert.equal(await visit(office, link), "deleted");
+  }));
+
+Deno.test("a link does not serve another file that comes from its backup name", () =>
+  withOffice(async (office) => {
+    const { bob, admin } = office;
+    await put(bob, { "bob/g.txt": "shared" });
+    const link = await office.link(bob, { names: ["bob/g.txt"], follow: true });
+    await move(bob, "bob/g.txt", "bob/g.bak");
+    await bob("DELETE /api/files/bob/g.bak");
+    await put(admin, { "bob/g.bak": "unrelated" });
+    await move(admin, "bob/g.bak", "bob/g.txt");
+    assert.equal(await visit(office, link), "deleted");
   }));

@@ -27,7 +27,7 @@ Deno.test("a repeated order goes on although the catalog lacks names that the fi
     pool.find = () => Promise.resolve({ items: [], stale: false });
     // A caller with other limits gets a new pool, which has the methods above.
     const { json } = await rename(await keyOf("bob", { folder: "team" }), offers);
-    assert.deepEqual([json.files, json.stayed], [2, []]);
+    assert.deepEqual([json.isDone, json.stayed], [true, []]);
     assert.equal(await statusFor(anna, "team/2026/a.txt"), 200);
   }));
 
@@ -42,7 +42,7 @@ Deno.test("of two renames to one name at once, only one gets it", () =>
   }));
 
 Deno.test("rights stay while a file cannot move, and a change meanwhile counts for both names", () =>
-  withOffice(async ({ admin, anna, carl, order, attached }) => {
+  withOffice(async ({ admin, anna, carl, order, attached, ports: { pool } }) => {
     const long = `team/offers/${"x".repeat(1_010)}`;
     const pair = { from: offers.from, to: "team/offers-of-2026/" };
     await order(`PUT /api/files/${long}`, "long");
@@ -52,9 +52,14 @@ Deno.test("rights stay while a file cannot move, and a change meanwhile counts f
     const { json } = await rename(admin, pair);
     assert.deepEqual([json.files, json.stayed.length], [0, 1]);
     for (const name of [long, "team/offers/a.txt"]) assert.equal(await statusFor(anna, name), 200);
+    assert.equal((await order(`GET /api/folders?name=${pair.from}`)).unfinishedRename, undefined);
+    await order("POST /api/moves", { from: long, to: "team/offers/short" });
+    const { rename: original } = pool;
+    pool.rename = () => Promise.reject(new Error("killed"));
+    assert.equal((await rename(admin, pair)).status, 500);
+    pool.rename = original;
     await grant("carl", pair.from, "none");
     await grant("bob", pair.to, "none");
-    await order("POST /api/moves", { from: long, to: "team/offers/short" });
     assert.deepEqual((await rename(admin, pair)).json.stayed, []);
     assert.deepEqual(await attached(pair.to), [`${pair.to} group office may write`]);
     assert.equal(await statusFor(carl, `${pair.to}short`), 403);
@@ -111,7 +116,13 @@ Deno.test("a rename that breaks off after any write opens nothing, and the same 
       const hasAll = async (top: string) =>
         await statusFor(anna, `${top}/offers/a.txt`) === 200 &&
         await statusFor(anna, `${top}/offers/sub/b.txt`) === 200;
-      assert.ok(await hasAll("team") || await hasAll("crew"), at);
+      for (const name of ["offers/a.txt", "offers/sub/b.txt"]) {
+        const statuses = [
+          await statusFor(anna, `team/${name}`),
+          await statusFor(anna, `crew/${name}`),
+        ];
+        assert.equal(statuses.filter((status) => status === 200).length, 1, at);
+      }
       for (const top of ["team", "crew"]) {
         assert.equal(await statusFor(carl, `${top}/offers/a.txt`), 403, at);
         const isThere = (await pool.entries({ prefix: `${top}/`, limit: 1 })).items.length > 0;

@@ -108,9 +108,9 @@ Deno.test("`stat` and `jobs` describe a rename that is running, and one that was
         run("mv", "team/offers", "team/2026"),
         /cancelled: the rename is unfinished.*2 of 2 files.*same mv command/,
       );
-      const row = /(\w{16}) .*running +- +- .*new names: 2 of 2 files; old names removed: 0/;
+      const row = /(\w{16}) .*running +- +- .*moved 2 of 2 files/;
       const listed = async () => row.exec((await run("jobs")).said)?.[1];
-      await until("the second step", async () => await listed() !== undefined);
+      await until("the last step", async () => await listed() !== undefined);
       assert.match(
         (await run("stat", "team/2026")).said,
         /will finish the rename.*\n.*links .*offers/,

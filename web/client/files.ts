@@ -65,6 +65,8 @@ export interface WriteOptions extends CallOptions, FileAttributes, RenameConditi
 export interface LinkOptions extends WriteOptions {
   /** The old name of a file that is renamed: its earlier versions get the new name, too. */
   readonly formerly?: string | undefined;
+  /** Also removes the name `formerly`. On nodes since 0.8.0, the rename is then atomic. */
+  readonly move?: boolean | undefined;
   /** The name of a file with this content. Its copies or shards serve the new name too. */
   readonly like?: string | undefined;
 }
@@ -183,21 +185,29 @@ export class Files {
     const isBatched = options.batch && content instanceof Uint8Array &&
       content.length <= batchedBytesMax && encrypt === undefined && options.signal === undefined;
     const key = resume && !encrypt ? `at ${mtime}` : undefined;
-    const info = await this.#write(name, options, {
+    const answer = await this.#write(name, options, {
       query: { "chunk-size": chunkSize },
       sent: { body, onProgress, partBytes, key, usesBase: encrypt === undefined },
       batched: isBatched ? content : undefined,
     });
+    const info = await this.#infoOf(answer);
     if (isBatched) onProgress?.({ done: content.length, total: content.length });
     return info;
   }
 
   /** Gives a name to content that the pool has. This also restores deleted files for a while. */
   async link(name: string, cid: string, options: LinkOptions = {}): Promise<FileInfo> {
-    const { formerly } = options;
+    const { formerly, move, signal, patienceMs, onWait, unlessRenamed } = options;
     const old = formerly && await this.#hidden(formerly, checkOldName);
     const like = options.like && await this.#hidden(options.like, checkOldName);
-    return await this.#write(name, options, { query: { from: cid, formerly: old, like } });
+    const query = { from: cid, formerly: old, like, move: move ? "1" : undefined };
+    const answer = await this.#write(name, options, { query });
+    const file = await this.#infoOf(answer);
+    if (move && formerly && formerly !== file.name && !(answer as { moved?: boolean }).moved) {
+      const removal = { signal, patienceMs, onWait, unlessRenamed, cid, moved: file.name };
+      await this.delete(formerly, removal);
+    }
+    return file;
   }
 
   /** Opens a file and resolves before its content has come. */
@@ -321,18 +331,18 @@ export class Files {
           mtime: dateOf(file),
           mode: file.name.endsWith("/") ? mode ?? modeOf("folder", 0o755) : mode,
           formerly: file.name,
+          move: true,
           onlyIf: replace ? undefined : "absent",
         });
       } catch (error) {
         if (!isRenameOverQuota(error, { from: file.name, to: name })) throw error;
         const from = await this.#hidden(file.name, checkOldName);
         const to = await this.#hidden(name, checkName);
-        return void await moveAtNode(this.#connection, { ...call, from, to, replace });
+        await moveAtNode(this.#connection, { ...call, from, to, replace });
       }
-      await this.delete(file.name, { ...call, cid, moved: name.normalize("NFC") });
     };
     if (!from.endsWith("/")) {
-      // Unlike a POST, these two requests go on at another node when one fails.
+      // Unlike a POST, this PUT is repeated at another node when one fails.
       await rename(await this.info(from, call), to);
       return { files: 1, stayed: [] };
     }
@@ -386,7 +396,7 @@ export class Files {
       /** The content, if it may share a request. */
       readonly batched?: Uint8Array | undefined;
     },
-  ): Promise<FileInfo> {
+  ): Promise<unknown> {
     const attributes = { mtime: mtime?.toString(), mode: mode?.toString(8) };
     const form = { replicas: replicas?.toString(), need: need?.toString() };
     const given = Object.entries({ ...query, ...attributes, ...form })
@@ -410,7 +420,7 @@ export class Files {
       : sent
       ? this.#parts.put({ ...upload, ...call, ...sent, sendWhole, infoPath })
       : sendAlone({ headers });
-    return await this.#infoOf(await answer);
+    return await answer;
   }
 
   async #getDecrypted(

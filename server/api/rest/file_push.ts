@@ -29,6 +29,7 @@ import { chunksOf, urlOf } from "../http/plain_request.ts";
 import { type JsonResponse, jsonResponse } from "../http/responses.ts";
 import type { Services } from "../app/services.ts";
 import { renameCondition } from "./rename_condition.ts";
+import { notFound } from "../../../shared/files/entry_changes.ts";
 
 const chunkSizes: ReadonlyMap<string, number> = new Map([
   ["256KiB", chunkBytesDefault],
@@ -65,7 +66,8 @@ export async function pushFile(
         "Cannot use a request body together with the 'from' parameter",
       );
     }
-    return pushAnswer(await nameContent(pool, { cid: parseCid(from), query, options }));
+    const { moved, ...result } = await nameContent(pool, { cid: parseCid(from), query, options });
+    return pushAnswer({ ...result, info: { ...result.info, ...moved && { moved } } });
   }
   if (request.headers.has("content-range")) {
     throw new SkyringError(
@@ -89,13 +91,25 @@ async function nameContent(
     readonly query: URLSearchParams;
     readonly options: NameOptions;
   },
-): Promise<PushResult> {
+): Promise<PushResult & { readonly moved?: boolean }> {
   const formerly = query.get("formerly");
   const other = formerly ?? query.get("like");
   const source = other === null ? undefined : (await openIfThere(other, pool))?.info;
-  if (source?.cid !== cid) return await pool.adopt(cid, options);
+  const isMove = formerly !== null && query.get("move") === "1";
+  if (source === undefined && isMove) {
+    // A client repeats its request if the response was lost.
+    const { info } = await openIfThere(options.name, pool) ?? {};
+    if (info?.cid !== cid) throw notFound(formerly);
+    return { created: false, info, moved: true };
+  }
+  if (source === undefined || source.cid !== cid && !isMove) return await pool.adopt(cid, options);
   if (formerly === null) return await pool.copy(source, options);
-  return await pool.rename(source, { ...options, isClaimed: true });
+  const { name } = source;
+  // A folder marker needs the checks of a deletion, so its client sends one.
+  const moved = isMove && name !== options.name && !name.endsWith("/");
+  if (moved) await options.finalCheck?.(name);
+  const condition = { kind: "matches", cids: [cid] } as const;
+  return { ...await pool.rename({ name, condition }, { ...options, keepsCopy: !moved }), moved };
 }
 
 function pushOptions(

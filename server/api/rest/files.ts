@@ -74,6 +74,7 @@ export function routeFiles(app: App, services: Services): void {
       ...formQuery,
       from: text,
       formerly: text,
+      move: isOn,
       like: text,
       mtime: text,
       mode: text,

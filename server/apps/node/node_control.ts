@@ -40,6 +40,7 @@ import { makePolicies } from "./node_policies.ts";
 import { startAccountWork } from "../../engine/access/people/account_work.ts";
 import { BulkJobs } from "../../engine/jobs/bulk/bulk_jobs.ts";
 import { followJobs } from "../../engine/jobs/bulk/job_records.ts";
+import { createRenameSweep } from "../../engine/files/abandoned_renames.ts";
 
 export interface NodeControlOptions extends CommonParts {
   readonly health: NodeHealth;
@@ -245,12 +246,14 @@ function bulkJobsOf({ engines, network }: NodeControlOptions, jobs: Jobs): BulkJ
 
 function sweepBulkJobs(options: NodeControlOptions, bulkJobs: BulkJobs): void {
   const { workers, network, engines } = options;
+  const sweepRenames = createRenameSweep(engines.files);
   const step = async () => {
     const { member, readOnly } = network.consensus.status();
     if (!member || readOnly || !engines.sync.synced) {
       return { more: false, progress: "waiting until the pool is writable" };
     }
     const taken = await bulkJobs.sweep({ isOnDuty: isOnDuty(options) });
+    await sweepRenames();
     return { more: false, progress: taken === 0 ? "no job to take over" : `took over ${taken}` };
   };
   workers.start({ name: "jobs", everyMs: bulkSweepMs, step });

@@ -7,7 +7,6 @@ import type { Value } from "../../../shared/cluster/consensus/value.ts";
 import { owns } from "../../../shared/access/people/rights.ts";
 import {
   decodeEntry,
-  encodeEntry,
   type FileEntry,
   historyOf,
   pinDates,
@@ -34,11 +33,12 @@ import { linkContent } from "../blocks/link.ts";
 import { hasShards } from "../blocks/place.ts";
 import type { PullPorts } from "../blocks/pull.ts";
 import type { Catalog } from "../names/catalog.ts";
-import type { RecordEdit } from "../names/records.ts";
 import { changeOf } from "../names/request_mark.ts";
 import { conditionFailed, fileOf } from "./file_info.ts";
-import { changeRecord, type FileRecordsPorts, readRecord } from "./file_records.ts";
 import type { ChangeCaller, NameOptions } from "./pool.ts";
+import type { EntryEdit } from "./entry_edits.ts";
+import type { Histories } from "./history_changes.ts";
+import type { FileRecordsPorts } from "./file_records.ts";
 
 /** What policies ask of the pool. */
 export interface FormRules {
@@ -144,11 +144,14 @@ export async function storeInForm(
  * @throws {SkyringError} precondition_failed if the file was replaced meanwhile; as storeInForm()
  */
 export async function changeForm(
-  ports: FormPorts & FileRecordsPorts & { readonly sleptMs: () => number },
+  ports: FormPorts & FileRecordsPorts & {
+    readonly histories: Histories;
+    readonly sleptMs: () => number;
+  },
   { name, ...asked }: Asked & ChangeCaller & { readonly name: string },
 ): Promise<Value | undefined> {
   const sleptMs = ports.sleptMs();
-  const { file } = fileOf(name, (await readRecord(ports, name)).value);
+  const { file } = fileOf(name, (await ports.histories.renames.read(name)).value);
   const policy = ports.policies.policyFor(name);
   const wanted = allowedForm(name, { asked, source: file, policy, usualReplicas: ports.replicas });
   const to = formForSize(wanted, file.size);
@@ -158,18 +161,15 @@ export async function changeForm(
     await storeInForm(ports, { cid: file.cid, to, signal: asked.signal });
   }
   const fields = storedForm(wanted, { need: to.need, size: file.size, policy });
-  const edit: RecordEdit = (current) => {
-    const entry = decodeEntry(current);
+  const edit: EntryEdit = (entry) => {
     const now = entry.current;
     if (now === undefined) return undefined;
     const isStored = (now.need ?? 1) === to.need ||
       now.cid === file.cid && now.need === file.need;
-    return isStored
-      ? encodeEntry(pinDates({ ...entry, current: { ...now, ...fields } }))
-      : undefined;
+    return isStored ? pinDates({ ...entry, current: { ...now, ...fields } }) : undefined;
   };
   const change = changeOf({ ...asked, sleptMs }, `copies ${formText(wanted)}`);
-  const written = await changeRecord(ports, { name, edit, ...change });
+  const written = await ports.histories.change(name, { edit, ...change });
   if (!written.ok && written.value !== undefined) throw conditionFailed(name, written.value);
   return written.value;
 }

@@ -5,8 +5,9 @@ import { changeVersion, requireVersion } from "../../../shared/files/entry_chang
 import { decodeEntry } from "../../../shared/files/file_entry.ts";
 import { changeOf } from "../names/request_mark.ts";
 import { conditionFailed, knownOf } from "./file_info.ts";
-import { type EntryEdit, Histories } from "./history_changes.ts";
+import { Histories } from "./history_changes.ts";
 import type { Pool } from "./pool.ts";
+import type { EntryEdit } from "./entry_edits.ts";
 
 /** The part of the pool that changes headers alone. */
 export function createFileHeaders(histories: Histories): Pick<Pool, "setHeaders"> {

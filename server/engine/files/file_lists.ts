@@ -12,6 +12,8 @@ import { infoOf, knownOf, ownersUsable } from "./file_info.ts";
 import { isImpliedRecord } from "./folder_marks.ts";
 import type { ChangePorts, EntryPage, EntryQuery, FilePage, KnownFile, Pool } from "./pool.ts";
 import { nextTurn } from "../../platform/work/clock.ts";
+import type { LevelPage, LevelRow } from "../names/catalog_table.ts";
+import { hasLeft } from "./rename_settlement.ts";
 
 export interface FileListsPorts
   extends PullPorts, FreshPagePorts, Pick<ChangePorts, "assertReadable"> {
@@ -68,7 +70,9 @@ function knownFiles(ports: FileListsPorts, names: readonly string[]): KnownFile[
   return served(ports, names).flatMap((name) => {
     const value = ports.catalog.get(fileKey(name))?.value;
     const file = value && decodeCurrent(value.body);
-    return file === undefined ? [] : [knownOf(name, { file, value })];
+    return !value || !file || hasLeft(ports.catalog, value.body)
+      ? []
+      : [knownOf(name, { file, value })];
   });
 }
 
@@ -83,7 +87,7 @@ async function filesOf(
       ...range,
       words,
       hidden: hiddenIn(ports, range.prefix),
-      skips: isImpliedRecord,
+      skips: (row) => isImpliedRecord(row) || hasLeft(ports.catalog, row.body),
     })
     : { entries: listedNames(ports.catalog, served(ports, names)), next: null };
   const shown: { readonly name: string; readonly file: FileRecord; readonly at: number }[] = [];
@@ -108,7 +112,7 @@ function entriesOf(
   { prefix, delimiter = "", after, limit }: EntryQuery,
 ): Omit<EntryPage, "stale"> {
   const page = { prefix, delimiter, after, limit: limit + 1, hidden: hiddenIn(ports, prefix) };
-  const rows = limit === 0 ? [] : ports.catalog.level("file", page);
+  const rows = limit === 0 ? [] : liveRows(ports.catalog, page);
   const shown = rows.slice(0, limit);
   const items = shown.flatMap(({ name, common, changedAt, body }): EntryPage["items"] => {
     const file = decodeCurrent(body);
@@ -121,6 +125,15 @@ function entriesOf(
   });
   const last = rows.length > limit ? shown.at(-1) : undefined;
   return { items, next: last?.common ?? last?.name ?? null };
+}
+
+/** A full page of rows, without the old names of files whose renames have committed. */
+function liveRows(catalog: Catalog, page: LevelPage): LevelRow[] {
+  for (let { limit } = page;; limit *= 2) {
+    const rows = catalog.level("file", { ...page, limit });
+    const live = rows.filter(({ common, body }) => common !== null || !hasLeft(catalog, body));
+    if (live.length >= page.limit || rows.length < limit) return live;
+  }
 }
 
 function hiddenIn({ isOwn }: FileListsPorts, prefix: string): string | undefined {

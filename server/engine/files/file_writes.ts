@@ -10,8 +10,6 @@ import { assert } from "../../../shared/base/assert.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { toHex } from "../../../shared/base/hash.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
-import { sameBallot } from "../../../shared/cluster/consensus/ballot.ts";
-import type { Value } from "../../../shared/cluster/consensus/value.ts";
 import { flagAsRenamed, notFound, putVersion } from "../../../shared/files/entry_changes.ts";
 import {
   attributesOfVersion,
@@ -45,9 +43,8 @@ import { changeOf, isMarkOfRequest } from "../names/request_mark.ts";
 import type { Activity } from "./activity.ts";
 import { formFor, type FormPorts } from "./file_forms.ts";
 import { conditionFailed, formOfFile, holdsFor, infoOf, ownersUsable } from "./file_info.ts";
-import { assertFreeToUse, readRecord } from "./file_records.ts";
-import { type Claim, predecessorsOf, type RemovalPorts } from "./file_removal.ts";
-import type { EntryEdit } from "./history_changes.ts";
+import { assertFreeToUse } from "./file_records.ts";
+import { keepBucket, predecessorsOf, type RemovalPorts } from "./file_removal.ts";
 import { clashGuard } from "./name_clashes.ts";
 import {
   assertLockAllowed,
@@ -64,9 +61,12 @@ import type {
   Pool,
   PushOptions,
   PushResult,
+  RenameSource,
 } from "./pool.ts";
-import { requireCurrent } from "./pool_reads.ts";
 import { trimToQuota } from "./spare_versions.ts";
+import type { EntryEdit } from "./entry_edits.ts";
+import { type AtomicRename, attemptRename } from "./atomic_rename.ts";
+import { isArrival } from "../../../shared/files/move_leftovers.ts";
 
 export interface WritePorts
   extends
@@ -95,6 +95,8 @@ interface Stored {
   readonly brought?: readonly ExpiringVersion[] | undefined;
   /** Whether the file is new (the default), renamed or restored. This determines its ID. */
   readonly provenance?: Provenance | undefined;
+  /** The rename that the write commits. */
+  readonly rename?: AtomicRename | undefined;
   /** Whether content that the name had before gets its ETag and headers back. */
   readonly restoresLabels?: boolean;
   /** The name that it is renamed or copied from. */
@@ -102,7 +104,10 @@ interface Stored {
 }
 
 /** Content that the pool has already, and what comes along to its new name. */
-interface Source extends Pick<Stored, "brought" | "provenance" | "restoresLabels" | "origin"> {
+interface Source
+  extends
+    Pick<Stored, "brought" | "provenance" | "rename" | "restoresLabels" | "origin">,
+    Pick<FileRecord, "copyOf"> {
   readonly cid: Cid;
   /** The options of the write replace these fields. */
   readonly fields?: Pick<
@@ -116,11 +121,6 @@ interface Source extends Pick<Stored, "brought" | "provenance" | "restoresLabels
   /** The entry of its old name. */
   readonly entry?: FileEntry;
   readonly isCounted?: boolean;
-  /**
-   * A step that must finish before the file's record is written. To save time, it runs while the
-   * node checks that the file's blocks have enough copies.
-   */
-  readonly prepare?: (() => Promise<unknown>) | undefined;
 }
 
 interface CheckedWrite extends PushOptions {
@@ -131,7 +131,7 @@ interface CheckedWrite extends PushOptions {
 type Writes = Pick<Pool, "push" | "copy" | "rename" | "restore" | "adopt" | "join" | "checkWrite">;
 
 /** The part of the pool that writes files. `pool.open` finds the versions that buckets keep. */
-export function createFileWrites(ports: WritePorts, pool: Pick<Pool, "open">): Writes {
+export function createFileWrites(ports: WritePorts, pool: Pick<Pool, "open" | "peek">): Writes {
   // A restore, or a rename within a top folder, adds no content and must cost no versions.
   const trimmed = async (written: Promise<PushResult>): Promise<PushResult> => {
     const result = await written;
@@ -146,15 +146,26 @@ export function createFileWrites(ports: WritePorts, pool: Pick<Pool, "open">): W
     const like = formOfFile(source);
     return link(ports, { cid: source.cid, fields, like, origin, provenance }, options);
   };
+  const pushFile: Pool["push"] = (body, options) => trimmed(push(ports, body, options));
   const unlessClashing = clashGuard(ports.catalog);
   return {
-    push: (body, options) => trimmed(push(ports, body, options)),
+    push: pushFile,
     copy: (source, options) => trimmed(copy(source, options)),
 
-    async rename(from, options) {
-      const written = link(ports, await renamed(ports, from, options), options);
-      const isWithin = topFolderOf(from.name) === topFolderOf(options.name);
-      return await (isWithin ? written : trimmed(written));
+    async rename(source, options) {
+      const [from, to] = [source.name, options.name];
+      if (isOwnRecord(from)) throw ownNameRefused(from);
+      const written = attemptRename(ports, { ...options, from, to }, async (rename) => {
+        const content = await renamed(ports, { ...source, rename }, options);
+        if (rename.source && !options.keepsCopy) {
+          await keepBucket(ports, { ...pool, push: pushFile }, {
+            name: from,
+            value: rename.source,
+          });
+        }
+        return await link(ports, content, { ...options, skipsEarlyRead: true });
+      });
+      return await (topFolderOf(from) === topFolderOf(to) ? written : trimmed(written));
     },
 
     async restore(name, version, given = {}) {
@@ -164,9 +175,7 @@ export function createFileWrites(ports: WritePorts, pool: Pick<Pool, "open">): W
         return await unlessClashing(name, () => copy(info, options));
       }
       // The plan of an undo has checked its names.
-      if ("file" in version) {
-        return await link(ports, pastSource(ports, name, version), options);
-      }
+      if ("file" in version) return await restorePast(ports, version, options);
       const source = await earlierVersion(ports, version.cid, options);
       return await unlessClashing(name, () => link(ports, source, options));
     },
@@ -267,7 +276,7 @@ async function earlierVersion(
   cid: Cid,
   { name, mayRead }: NameOptions,
 ): Promise<Source> {
-  const entry = decodeEntry((await readRecord(ports, name)).last);
+  const entry = decodeEntry((await ports.histories.renames.read(name)).last);
   const earlier = await versionsFor(ports, { name, entry, mayRead });
   const known = [...historyOf(entry).filter((item) => item.kind === "file"), ...earlier]
     .find((version) => version.cid === cid);
@@ -287,35 +296,31 @@ async function earlierVersion(
 }
 
 /**
- * Describes the past version that an undo writes back. The restored file gets its old file ID,
+ * Writes back the past version that an undo has found. The restored file gets its old file ID,
  * unless a file under another name keeps that ID.
  */
-function pastSource(
+function restorePast(
   ports: WritePorts,
-  name: string,
-  { file, brought, movedFrom: other, endsNewName }: PastVersion,
-): Source {
-  // When undoing a rename, do not charge the file to the quota: it is already counted under the
-  // name that it is being moved back from.
-  const isCounted = other !== undefined;
-  const source = { cid: file.cid, fields: file, like: file, brought, origin: { other }, isCounted };
-  const entry = knownEntry(ports, other ?? name);
-  if (file.fileId !== (entry.current ?? entry.gone)?.fileId) return source;
-  if (other === undefined) return { ...source, provenance: { kind: "restored" } };
-  return endsNewName ? { ...source, ...identityOf(other, entry) } : source;
-}
-
-/** Returns the ID that a renamed file keeps. */
-function identityOf(
-  from: string,
-  entry: FileEntry,
-  move: Pick<PushOptions, "movesWithFolder"> = {},
-): Pick<Stored, "provenance"> {
-  const { current, changedAt } = entry;
-  return {
-    provenance: current &&
-      { ...move, kind: "renamed", from, fileId: fileIdOf(from, current, changedAt) },
-  };
+  { file, brought, movedFrom: from, endsNewName }: PastVersion,
+  options: NameOptions,
+): Promise<PushResult> {
+  const { cid, fileId } = file;
+  const source = { cid, fields: file, like: file, brought, origin: { other: from } };
+  if (from === undefined) {
+    const { current, gone } = knownEntry(ports, options.name);
+    const kind = fileId === (current ?? gone)?.fileId ? "restored" : "new";
+    return link(ports, { ...source, provenance: { kind } }, options);
+  }
+  // The undo deletes the new name in a later pass, which puts later edits into its trash.
+  return attemptRename(ports, { ...options, from, to: options.name, keepsCopy: true }, (rename) => {
+    const { current, changedAt } = decodeEntry(rename.source);
+    const takesId = endsNewName && current !== undefined && current.fileId === fileId;
+    const provenance = takesId &&
+      { kind: "renamed", from, fileId: fileIdOf(from, current, changedAt) } as const;
+    // The quota already counts the file under the name that it is being moved back from.
+    const counted = { ...source, isCounted: true };
+    return link(ports, provenance ? { ...counted, provenance, rename } : counted, options);
+  });
 }
 
 function knownEntry({ catalog }: WritePorts, name: string): FileEntry {
@@ -325,79 +330,53 @@ function knownEntry({ catalog }: WritePorts, name: string): FileEntry {
 /** The source of a rename, with the earlier versions of its old name. */
 async function renamed(
   ports: WritePorts,
-  from: Parameters<Pool["rename"]>[0],
-  { name, isClaimed, isUnconfirmed, movesWithFolder, signal }: Parameters<Pool["rename"]>[1],
+  { name: from, condition, rename }: RenameSource & { readonly rename: AtomicRename },
+  { name, keepsCopy, folderMoveStart, signal }: Parameters<Pool["rename"]>[1],
 ): Promise<Source> {
-  if (isOwnRecord(from.name)) throw ownNameRefused(from.name);
-  // Avoid a quorum read of the source file if the local catalog has the version to be renamed. With
-  // `isUnconfirmed`, the caller also got that version from the local catalog, so a quorum must
-  // confirm it later, before the new name is written.
-  const known = ports.catalog.get(fileKey(from.name))?.value;
-  const isKnown = !isClaimed && known !== undefined && known.stamp[0] === from.modifiedAt;
-  if (isUnconfirmed && !isKnown) throw conditionFailed(from.name, known);
-  const value = isKnown ? known : (await readRecord(ports, from.name)).value;
-  const entry = decodeEntry(value);
+  const entry = decodeEntry(rename.source);
   const { current: file, changedAt } = entry;
+  if (file === undefined) throw notFound(from);
+  if (!holdsFor(condition, { name: from, entry })) throw conditionFailed(from, rename.source);
   // What an earlier folder has left under this name stays there.
-  const brought = await versionsFor(ports, { name: from.name, entry, mayRead: () => false });
-  if (file === undefined) throw notFound(from.name);
-  if (file.cid !== from.cid) throw conditionFailed(from.name, value);
-  const storedAt = movesWithFolder ? file.storedAt ?? file.writtenAt ?? changedAt : undefined;
+  const brought = await versionsFor(ports, { name: from, entry, mayRead: () => false });
+  const movesWithFolder = folderMoveStart !== undefined;
   const fields = {
     ...labelsOfContent(file),
     mtime: file.mtime ?? changedAt,
     mode: file.mode,
-    storedAt,
+    storedAt: movesWithFolder ? file.storedAt ?? file.writtenAt ?? changedAt : undefined,
   };
   const same = { cid: file.cid, fields, entry, brought, author: contentAuthorOf(file) ?? "" };
-  const assertUnchanged = (decided: Value | undefined) => {
-    if (!isUnconfirmed || (decided && value && sameBallot(decided.version, value.version))) return;
-    throw conditionFailed(from.name, decided);
-  };
-  const confirm = async () => {
-    const { value: decided, stale } = await readRecord(ports, from.name);
-    requireCurrent({ name: from.name, stale });
-    assertUnchanged(decided);
-  };
-  const confirmed = { ...same, prepare: isUnconfirmed ? confirm : undefined };
   const counted = { fields: { ...fields, isRenamed: true }, isCounted: true };
-  if (from.name === name) {
+  const { copyOf } = file;
+  if (from === name) {
     // Clients change a file's mode by renaming it to its own name. The quota already counts a
     // renamed file's content, so charge it again only if versioning keeps the previous state.
     const isFree = file.isRenamed && !(await ports.buckets.settingsFor(name, signal)).versioning;
-    return { ...confirmed, ...isFree && counted };
+    return { ...same, ...isFree && counted, copyOf };
   }
-  const source = {
-    ...confirmed,
-    origin: { other: from.name },
-    ...identityOf(from.name, entry, { movesWithFolder }),
-  };
-  const isRepeated = isClaimed === true &&
-    !noteClaim(ports, file.cid, { from: from.name, to: name });
-  const isWithin = topFolderOf(from.name) === topFolderOf(name);
-  if (isRepeated || !isWithin || !await ports.buckets.quotas.countsRenames(name)) return source;
-  // The old name gets the flag first, so that the content counts once at every moment.
-  const flag = async () => {
-    const edit = (old: FileEntry) => flagAsRenamed(old, file.cid);
-    const written = await ports.histories.change(from.name, { edit, keepsTime: true });
-    assertUnchanged(written.ok ? written.before : written.value);
-  };
-  const prepare = file.isRenamed ? source.prepare : flag;
-  return { ...source, ...counted, prepare };
+  // If a client repeats a rename, the copy that it left must not displace the file's ID.
+  const isRepeated = copyOf && copyOf.fileId === decodeEntry(rename.target).current?.fileId;
+  const fileId = isRepeated ? copyOf.fileId : fileIdOf(from, file, changedAt);
+  const provenance = { kind: "renamed", from, fileId, movesWithFolder } as const;
+  const addsCopy = keepsCopy && !isRepeated && hasTwin(ports, entry);
+  const isFree = !addsCopy && topFolderOf(from) === topFolderOf(name) &&
+    await ports.buckets.quotas.countsRenames(name);
+  return { ...same, ...isFree && counted, origin: { other: from }, provenance, rename };
 }
 
-/** @returns false if a client has renamed this content before, and has not deleted the old name */
-function noteClaim({ claims, catalog }: WritePorts, cid: Cid, claim: Claim): boolean {
-  const has = (name: string) => decodeEntry(catalog.get(fileKey(name))?.value).current?.cid === cid;
-  const last = claims.get(cid);
-  const isOther = last !== undefined && (last.from !== claim.from || last.to !== claim.to);
-  if (isOther && has(last.from) && has(last.to)) return false;
-  claims.set(cid, claim);
-  return true;
+/**
+ * Whether a rename has left a copy of this file, or this is that copy. Only one is free of charge.
+ */
+function hasTwin(ports: WritePorts, { current: file, timeline }: FileEntry): boolean {
+  const other = file?.copyOf?.name ?? timeline?.find(isArrival)?.other;
+  const twin = other === undefined ? undefined : knownEntry(ports, other).current;
+  return twin?.cid === file?.cid && (file?.copyOf ?? twin?.copyOf) !== undefined;
 }
 
 function link(ports: WritePorts, source: Source, options: NameOptions): Promise<PushResult> {
-  const { cid, fields, like, entry, brought, provenance, isCounted, origin, author } = source;
+  const { cid, fields, like, entry, brought, provenance, rename, isCounted, origin, author } =
+    source;
   const knownSize = entry?.current?.cid === cid ? entry.current.size : undefined;
   // Jobs choose their names from a list, and an early refusal would spare them no upload.
   const checksLate = options.condition?.kind === "judged";
@@ -405,8 +384,7 @@ function link(ports: WritePorts, source: Source, options: NameOptions): Promise<
     const form = await formFor(ports, { ...options, cid, like, entry });
     const { signal } = options;
     const linking = { cid, size: knownSize, replicas: form.replicas, need: form.need, signal };
-    const [, linked, predecessors] = await allInOrder([
-      source.prepare?.(),
+    const [linked, predecessors] = await allInOrder([
       linkContent(ports, linking),
       predecessorsOf(ports, options.name),
     ]);
@@ -420,13 +398,14 @@ function link(ports: WritePorts, source: Source, options: NameOptions): Promise<
       writer: ports.nodeName,
       ...fields && { etag: fields.etag, headers: fields.headers, ...knownAttributes(fields) },
       storedAt: fields?.storedAt,
+      copyOf: source.copyOf,
       ...fields?.isRenamed && { isRenamed: true },
       ...author !== undefined && author !== (options.by ?? "") && { author },
       ...options.labels?.(),
       ...knownAttributes(options),
     };
     const restoresLabels = source.restoresLabels === true;
-    return { file, copies, brought, predecessors, provenance, origin, restoresLabels };
+    return { file, copies, brought, predecessors, provenance, rename, origin, restoresLabels };
   });
 }
 
@@ -471,7 +450,7 @@ async function assertMayWrite(ports: WritePorts, options: CheckedWrite): Promise
   if (condition === undefined || options.checksLate || holdsLocally) {
     await ports.records.assertDecidable(fileKey(name));
   } else {
-    const { value, last, stale, requests } = await ports.records.read(fileKey(name));
+    const { value, last, stale, requests } = await ports.histories.renames.read(name);
     // If another node has already made this change, its condition held at that time.
     const made = request !== undefined && requests.some((mark) => isMarkOfRequest(mark, request));
     const holds = stale || made || holdsFor(condition, { name, entry: decodeEntry(last) });
@@ -491,6 +470,7 @@ async function decideName(
     brought = [],
     predecessors: prefetched,
     provenance = { kind: "new" },
+    rename,
     restoresLabels,
     origin,
   }: Stored,
@@ -523,11 +503,12 @@ async function decideName(
   const { keyId, operation, isRoutine } = options;
   const cause = () => ({ ...origin, by, keyId, operation, isRoutine });
   const change = { edit, cause, provenance, wasChecked: true, ...changeOf(options, what) };
-  const written = await ports.histories.change(name, change);
+  // The old name gets the flag first, so that a quota counts the content once at every moment.
+  const prepare = file.isRenamed ? flagAsRenamed : undefined;
+  const written =
+    await (rename?.commit({ ...change, prepare }) ?? ports.histories.change(name, change));
   if (!written.ok) throw conditionFailed(name, written.value);
   const { fileId } = decodeEntry(written.value).current ?? {};
-  const from = provenance.kind === "renamed" ? provenance.from : undefined;
-  if (fileId) await ports.relocateLinks?.(ports.catalog, { fileId, name, from });
   const info = infoOf(name, {
     file: { ...file, fileId },
     value: written.value,

@@ -18,13 +18,7 @@ import {
   pinDates,
 } from "../../../shared/files/file_entry.ts";
 import { folded, foldsOf } from "../../../shared/files/file_history.ts";
-import {
-  fileIdBytes,
-  type Provenance,
-  type Relocation,
-  withDerivedId,
-  withFileId,
-} from "../../../shared/files/file_ids.ts";
+import { fileIdBytes, withDerivedId, withFileId } from "../../../shared/files/file_ids.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
 import {
   type CodedPart,
@@ -37,23 +31,22 @@ import {
 } from "../../../shared/files/kept_list.ts";
 import { assertHistory } from "../../../shared/files/history_invariants.ts";
 import { withLegacyFates } from "../../../shared/formats/v0_6/version_fates.ts";
-import type { Lineage } from "../../../shared/files/lineage.ts";
 import { type LinkedUntil, withLinkedVersions } from "../../../shared/files/linked_versions.ts";
 import { visibleVersions } from "../../../shared/files/past/moved_trash.ts";
-import type { LockRights } from "../../../shared/files/object_lock.ts";
 import { keepHeld } from "../../../shared/files/held_versions.ts";
-import type { Cause } from "../../../shared/files/timeline.ts";
 import { withTimeline } from "../../../shared/files/timeline_changes.ts";
 import { isOwnName } from "../../../shared/names/own_names.ts";
 import { blocksOf } from "../blocks/dag_blocks.ts";
 import { joinContent, type JoinedPart } from "../blocks/join.ts";
 import { fetchBlock, openDag, type PullPorts } from "../blocks/pull.ts";
 import { pushBytes } from "../blocks/push.ts";
-import type { Catalog } from "../names/catalog.ts";
-import type { ChangeOptions, RecordWrite } from "../names/records.ts";
+import type { RecordWrite } from "../names/records.ts";
 import type { Activity } from "./activity.ts";
-import { changeRecord, type FileRecordsPorts } from "./file_records.ts";
+import { changeRecord } from "./file_records.ts";
 import { randomBytes } from "../../platform/work/random.ts";
+import type { EntryEdit, HistoryChange } from "./entry_edits.ts";
+import { RenameSettlement, type SettlementPorts, underName } from "./rename_settlement.ts";
+import { sameBallot } from "../../../shared/cluster/consensus/ballot.ts";
 
 /** What holds ask of the pool (engine/jobs/undo/holds.ts). Times in ms since the epoch. */
 export interface HoldRules {
@@ -64,38 +57,13 @@ export interface HoldRules {
   isAny(): boolean;
 }
 
-export interface HistoryPorts extends PullPorts, FileRecordsPorts {
+export interface HistoryPorts extends PullPorts, SettlementPorts {
   readonly holds: HoldRules;
   /** Looks up when the last share link to a file version expires. Absent if links are unused. */
   readonly linkedUntil?: LinkedUntil;
-  /** Records a renamed file's new name in the share links that serve its current version. */
-  readonly relocateLinks?: (
-    catalog: Pick<Catalog, "getAny" | "whenCached">,
-    relocation: Relocation,
-  ) => Promise<void>;
-  readonly renames: { lineage(): Promise<Lineage>; intactLineage(): Lineage };
-  readonly catalog: Pick<Catalog, "getAny">;
   readonly activity: Pick<Activity, "countPush">;
   /** The fewest copies of a page. */
   readonly replicas: number;
-}
-
-/** Makes the next entry of a name from the present one; undefined refuses. It may run again. */
-export type EntryEdit = (entry: FileEntry, open: OpenPage) => FileEntry | undefined;
-
-interface HistoryChange extends Omit<ChangeOptions, "lock"> {
-  /** Called after `edit`. `takesVersions`: they leave with a rename, and are not given up. */
-  readonly cause?: () => Cause & {
-    readonly takesVersions?: boolean | undefined;
-    readonly movesWithFolder?: boolean | undefined;
-  };
-  readonly edit: EntryEdit;
-  /** Whether the file is new, renamed or restored (the default). This determines its file ID. */
-  readonly provenance?: Provenance | undefined;
-  /** For an admin who explicitly purges versions. */
-  readonly overridesHold?: boolean | undefined;
-  readonly lock?: Omit<LockRights, "open"> | undefined;
-  readonly wasChecked?: boolean;
 }
 
 type Opened = Map<Cid, readonly Version[]>;
@@ -115,14 +83,19 @@ class ClosedPage extends Error {
   }
 }
 
+/** Ends an edit of a record that is part of an unsettled rename. */
+class Unsettled extends Error {}
+
 /** The histories of a pool's names. Methods throw as those of Pool. */
 export class Histories {
+  readonly renames: RenameSettlement;
   readonly #ports: HistoryPorts;
   readonly #lists = new RecentMap<Cid, readonly Version[]>(cachedBytesMax);
   readonly #folding = new Map<string, Promise<void>>();
 
   constructor(ports: HistoryPorts) {
     this.#ports = ports;
+    this.renames = new RenameSettlement(ports, (name, change) => this.change(name, change));
   }
 
   /** The versions in a page. @throws {SkyringError} unavailable, corrupt */
@@ -141,7 +114,8 @@ export class Histories {
 
   /**
    * Edits a file's record, and keeps its file ID and version history up to date. Earlier versions
-   * that a hold protects after a mass change are kept, unless `overridesHold` is set.
+   * that a hold protects after a mass change are kept, unless `overridesHold` is set. A rename from
+   * or to this name is settled first.
    */
   async change(
     name: string,
@@ -151,6 +125,9 @@ export class Histories {
       cause,
       provenance = { kind: "restored" },
       overridesHold,
+      ifVersion,
+      endsMark,
+      isSilent,
       ...options
     }: HistoryChange,
   ): Promise<RecordWrite> {
@@ -163,8 +140,8 @@ export class Histories {
         this.#ports.renames.intactLineage();
     const newId = randomBytes(fileIdBytes).toString("hex");
     const finish = (before: FileEntry, after: FileEntry, now: number): FileEntry => {
-      if (lineage === undefined) return after;
-      const { takesVersions, movesWithFolder, ...why } = cause?.() ?? {};
+      if (lineage === undefined || isSilent) return after;
+      const { takesVersions, endedAt, ...why } = cause?.() ?? {};
       const time = { now, heldSince: this.#ports.holds.since(name) };
       const kept = takesVersions || overridesHold ? after : keepHeld(before, after, time);
       const identified = withFileId(before, kept, {
@@ -178,9 +155,7 @@ export class Histories {
       const dated = withTimeline(before, identified, {
         ...time,
         name,
-        folderMovedAt: movesWithFolder
-          ? lineage.timeOfMove({ from: name, to: why.other })
-          : undefined,
+        endedAt,
         cause: why,
         keepsTime: options.keepsTime === true,
       });
@@ -189,13 +164,19 @@ export class Histories {
       assertHistory(before, result, provenance);
       return result;
     };
+    let settled: string | undefined;
     for (let seen = noEntry;;) {
       try {
-        const change = { name, ...options, lock: { ...lock, open } };
+        const change = { name, keepsTime: isSilent, ...options, lock: { ...lock, open } };
         return await changeRecord(this.#ports, {
           ...change,
-          edit(_, last, stampMs) {
-            seen = decodeEntry(last);
+          edit: (_, last, stampMs) => {
+            if (ifVersion !== undefined && !sameBallot(last?.version ?? null, ifVersion)) return;
+            const { mark, receipt } = seen = decodeEntry(last);
+            if (endsMark !== undefined && mark?.id !== endsMark) return;
+            const isOpen = receipt && receipt.id !== settled && !this.renames.isCleared(receipt);
+            if (endsMark === undefined && (mark || isOpen)) throw new Unsettled();
+            if (mark || receipt) seen = { ...seen, mark: undefined, receipt: undefined };
             if (lineage !== undefined) {
               seen = withLegacyFates(withDerivedId(name, seen), { name, lineage });
             }
@@ -204,6 +185,11 @@ export class Histories {
           },
         });
       } catch (error) {
+        if (error instanceof Unsettled) {
+          await underName(name, this.renames.settle(name, seen));
+          settled = seen.receipt?.id;
+          continue;
+        }
         if (!(error instanceof ClosedPage)) throw error;
         opened.set(error.page.cid, await this.versionsOf(error.page));
         // A search may need many pages. They are all read before the deciders are asked again.

@@ -15,7 +15,7 @@ import { visibleVersions } from "../../../shared/files/past/moved_trash.ts";
 import { hiddenFrom } from "../../../shared/names/own_names.ts";
 import type { Catalog } from "../names/catalog.ts";
 import type { FreshCatalog } from "../names/fresh_page.ts";
-import { type FileRecordsPorts, readRecord } from "./file_records.ts";
+import type { FileRecordsPorts } from "./file_records.ts";
 import type { Clock } from "../../platform/work/clock.ts";
 import type { DeletedFile, PastVersions, Pool, TrashPage } from "./pool.ts";
 import { deletedVersionOf } from "../../../shared/files/file_versions.ts";
@@ -63,7 +63,7 @@ export function createPastFiles(
     async versions(name, mayRead): Promise<PastVersions> {
       await ports.assertReadable();
       await trashMoves.tryToFollow(name);
-      const { value, last, stale } = await readRecord(ports, name);
+      const { value, last, stale } = await ports.histories.renames.read(name);
       const entry = decodeEntry(last);
       const { current: file } = entry;
       const items = (await versionsFor(ports, { name, entry, mayRead }))

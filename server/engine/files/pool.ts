@@ -85,8 +85,8 @@ export interface ChangeCaller {
   readonly mayRead?: MayRead | undefined;
   /** True for the work of a lifecycle rule or an undo, which raises no hold. */
   readonly isRoutine?: boolean | undefined;
-  /** True if a file moves as part of a folder rename. */
-  readonly movesWithFolder?: boolean | undefined;
+  /** When the folder rename began, if a file moves as a part of one. */
+  readonly folderMoveStart?: number | undefined;
   /** Stays the same when a client repeats a change, through any node, so that it counts once. */
   readonly request?: string | undefined;
   /** Aborts when the client has disconnected. After that, nothing changes. */
@@ -152,6 +152,9 @@ export type WriteCondition =
 
 /** How content that the pool has gets a name. Labels and attributes replace those of the source. */
 export type NameOptions = Omit<PushOptions, "contentLength" | "digests">;
+
+/** The file to rename, and the condition that it must meet. */
+export type RenameSource = Pick<PushOptions, "name" | "condition">;
 
 /** What the catalog knows about a name. Nobody counts copies for it. */
 export type KnownFile = Omit<FileInfo, "replicas" | "stale">;
@@ -313,8 +316,8 @@ export interface RemoveOptions extends ChangeCaller {
   readonly condition?: WriteCondition | undefined;
   /**
    * Finishes a rename. The file skips the trash, but only if the new name has all its contents, and
-   * every user who could read it still can. Without `to`, it is the name that the client has just
-   * given the file through this node.
+   * every user who could read it still can. Without `to`, the file must be the copy that a rename
+   * has left.
    */
   readonly renamed?: { readonly to: string | undefined } | undefined;
   /** Removes a folder marker. It skips the trash if it is empty, and has never had content. */
@@ -420,14 +423,12 @@ export interface Pool extends IndexedReads, TrashViews {
   /** Gives an opened or listed file a second name, with its labels, date and mode. */
   copy(source: FileInfo, options: NameOptions): Promise<PushResult>;
   /**
-   * Gives a file its new name, with its labels, date, mode and earlier versions. remove() with
-   * `renamed` then deletes the old name. With `isClaimed`, a client sends that in a later request.
-   * `isUnconfirmed` means that `from` came from peek(): the rename confirms it with a quorum, and
-   * throws precondition_failed if the catalog was outdated.
+   * Renames a file atomically, with its ID, labels, date, mode and earlier versions. With
+   * `keepsCopy`, the old name keeps a copy with a new ID, until remove() with `renamed` deletes it.
    */
   rename(
-    from: Pick<FileInfo, "name" | "cid"> & Partial<Pick<FileInfo, "modifiedAt">>,
-    options: NameOptions & { readonly isClaimed?: boolean; readonly isUnconfirmed?: boolean },
+    source: RenameSource,
+    options: NameOptions & { readonly keepsCopy?: boolean },
   ): Promise<PushResult>;
   /** Makes a version that a name keeps, also in the trash, its present file again. */
   restore(

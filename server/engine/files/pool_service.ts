@@ -4,7 +4,6 @@
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { heldWords } from "../../../shared/jobs/undo/hold.ts";
-import { RecentMap } from "../../../shared/base/recent_map.ts";
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { requireVersion } from "../../../shared/files/entry_changes.ts";
 import { decodeEntry } from "../../../shared/files/file_entry.ts";
@@ -21,8 +20,7 @@ import { blockRows } from "./block_rows.ts";
 import { createFileHeaders } from "./file_headers.ts";
 import { fileOf, infoOf, ownersUsable } from "./file_info.ts";
 import { changeForm, type FormRules, prepare } from "./file_forms.ts";
-import { readRecord } from "./file_records.ts";
-import { type AccessRules, type Claim, createFileRemoval } from "./file_removal.ts";
+import { createFileRemoval } from "./file_removal.ts";
 import { createFileLists } from "./file_lists.ts";
 import type { FreshCatalog } from "../names/fresh_page.ts";
 import type { ChangePorts, OpenFile, Pool } from "./pool.ts";
@@ -37,6 +35,7 @@ import type { BucketRules } from "./new_versions.ts";
 import { TrashMoves } from "./trash_moves.ts";
 import { createVersionChanges } from "./version_changes.ts";
 import { createVersionLists } from "./version_lists.ts";
+import type { AccessRules } from "./atomic_rename.ts";
 
 export interface PoolPorts
   extends
@@ -56,13 +55,10 @@ export interface PoolPorts
   readonly timings: Readonly<Record<"push" | "pull" | "first_byte", Durations>>;
 }
 
-/** The renames by clients that a node remembers, until their second request comes. */
-const claimsMax = 1_000;
-
 /** Creates the pool on top of its engines. */
 export function createPool(given: PoolPorts): Pool {
   const histories = new Histories(given);
-  const base = { ...given, histories, claims: new RecentMap<Cid, Claim>(claimsMax) };
+  const base = { ...given, histories };
   const ports = { ...base, trashMoves: new TrashMoves(base) };
   const loadInner = (cid: Cid) => fetchBlock(ports, cid);
   const read = (name: string, versionId?: string) => readVersion(ports, { name, versionId });
@@ -88,7 +84,7 @@ export function createPool(given: PoolPorts): Pool {
 
   const pastFiles = { ...createPastFiles(ports), ...createTrashViews(ports) };
   const lists = createFileLists(ports);
-  const writes = createFileWrites(ports, { open });
+  const writes = createFileWrites(ports, { open, peek: lists.peek });
 
   return {
     ...writes,
@@ -188,7 +184,7 @@ async function readVersion(
   ports: PoolPorts & { readonly histories: Histories },
   { name, versionId }: { readonly name: string; readonly versionId: string | undefined },
 ): Promise<{ file: FileRecord; value: Value; stale: boolean }> {
-  const { value, last, stale } = await readRecord(ports, name).catch((error) => {
+  const { value, last, stale } = await ports.histories.renames.read(name).catch((error) => {
     // Without a majority, the catalog still knows the kept versions of a deleted file.
     const known = ports.catalog.getAny(fileKey(name))?.value;
     const isKept = versionId !== undefined && known !== undefined && hasVersions(known.body);

@@ -13,7 +13,7 @@ import type { Change, Edit, Outcome } from "../../../shared/cluster/consensus/co
 import { compareBallots, sameBallot } from "../../../shared/cluster/consensus/ballot.ts";
 import { registerKey } from "../../../shared/cluster/consensus/register_key.ts";
 import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
-import type { HybridClock } from "../../../shared/cluster/consensus/clock.ts";
+import { type HybridClock, stampIsPlausible } from "../../../shared/cluster/consensus/clock.ts";
 import type {
   Ballot,
   RecordKey,
@@ -211,7 +211,9 @@ export class Records {
       before = live(current);
       if (signal?.aborted) return undefined;
       wasProposed = true;
-      return { ...next, stamp: keepsTime && current ? stampBeside(current.stamp) : stamp };
+      // Voters would refuse to keep the stamp of a clock that was far ahead.
+      const isKept = keepsTime && current && stampIsPlausible(current.stamp, clock.wall());
+      return { ...next, stamp: isKept ? stampBeside(current.stamp) : stamp };
     };
     const { era } = this.#options.catalog;
     const change = { kind: "edit", edit: apply, request: mark } as const;

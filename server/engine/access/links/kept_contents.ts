@@ -21,7 +21,7 @@ import type { Catalog } from "../../names/catalog.ts";
 import type { FreshCatalog } from "../../names/fresh_page.ts";
 import { pagedVersionsKey } from "../../names/index/record_facts.ts";
 import { recordsByContent } from "../../files/indexed_reads.ts";
-import { followMoves, indexWaitMs } from "./moved_names.ts";
+import { followMoves } from "./linked_files.ts";
 
 /** A content behind a link. */
 export interface SoughtContent {
@@ -53,6 +53,8 @@ interface ContentPorts extends Pick<PoolPorts, "renames"> {
   readonly now: () => number;
 }
 
+/** How long a request waits for the file index, if recorded moves do not lead to the content. */
+const indexWaitMs = 5_000;
 const rememberedMax = 50_000;
 /** How long to wait before searching again for linked content that was not found. */
 const missMs = 5_000;
@@ -128,7 +130,7 @@ async function findName(ports: ContentPorts, sought: SoughtContent): Promise<str
   // recorded under the path that the file had at the time.
   const lineage = (await ports.renames.lineage()).concerning(sought.name, 0);
   const formerNames = new FormerNames(lineage, await readSubfolders(ports.catalog, lineage));
-  for await (const name of followMoves(ports.catalog, formerNames.of(sought.name))) {
+  for await (const { name } of followMoves(ports.catalog, formerNames.of(sought.name))) {
     if (await keeps(ports, { ...sought, name })) return name;
   }
   // Search the index by CID, and then by base name. A file in a versioned bucket can store its

@@ -46,8 +46,6 @@ const shape = v.object({
   fileId: v.optional(v.string()),
   /** The linked file's last known name, if it has moved. */
   location: v.optional(v.string()),
-  /** The old name of a rename that may be unfinished. See link_locations.ts. */
-  formerLocation: v.optional(v.string()),
   /** The versionKey() of each file version that the link is pinned to. Absent before 0.7.0. */
   versions: v.optional(v.array(v.string())),
   /** The link's expiry time, if it was changed. It overrides the time encoded in the link's ID. */

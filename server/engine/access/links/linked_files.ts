@@ -2,15 +2,31 @@
 // also tells file writes which versions to keep for links (shared/files/linked_versions.ts).
 
 import { decodeEntry, type FileEntry } from "../../../../shared/files/file_entry.ts";
-import { lastFileIdOf } from "../../../../shared/files/file_ids.ts";
+import { lastFileIdOf, type Relocation } from "../../../../shared/files/file_ids.ts";
 import { type ExpiringVersion, fileKey } from "../../../../shared/files/file_record.ts";
 import { type LinkedUntil, versionKey } from "../../../../shared/files/linked_versions.ts";
 import { Histories, type HistoryPorts } from "../../files/history_changes.ts";
 import { recordsByContent } from "../../files/indexed_reads.ts";
 import type { PoolPorts } from "../../files/pool_service.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
-import { locateFile, relocateLinks } from "./link_locations.ts";
-import { expiryOf, type LinkedFiles, linkKeys, linkRecords } from "./link_records.ts";
+import {
+  expiryOf,
+  type FollowedFile,
+  type LinkedFiles,
+  linkKeys,
+  type LinkRecord,
+  linkRecords,
+} from "./link_records.ts";
+import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
+import { hasFile } from "../../../../shared/files/timeline.ts";
+import { isRefusal } from "../../../../shared/base/errors.ts";
+import type { Catalog } from "../../names/catalog.ts";
+import { hasLeft } from "../../files/rename_settlement.ts";
+
+type Names = Pick<Catalog, "getAny" | "whenCached">;
+
+/** How many names a search visits. It normally ends at the first, because renames update links. */
+const linkedNamesMax = 256;
 
 /**
  * Creates the hooks through which file writes read and update links. `own` is a getter, because the
@@ -48,7 +64,7 @@ export function createLinkedFiles(ports: PoolPorts): LinkedFiles {
     refresh: () => ports.freshCatalog(),
     async nameOf(link) {
       const found = await locateFile(catalog, link);
-      return found?.cid === undefined ? undefined : found.name;
+      return found?.entry.current && found.name;
     },
     async updateRetention(cids, expiry) {
       await ports.freshCatalog();
@@ -79,4 +95,56 @@ export function createLinkedFiles(ports: PoolPorts): LinkedFiles {
       void Promise.allSettled([catalog.index.readComplete([""], work, Infinity)]);
     },
   };
+}
+
+/**
+ * Yields the names that a moved file may have now: first the `start` names, then every name that
+ * files were moved to from those. Unlike the file index, this works right after an upgrade.
+ */
+export async function* followMoves(
+  catalog: Names,
+  start: readonly string[],
+  namesMax = 16,
+): AsyncGenerator<{ readonly name: string; readonly entry: FileEntry }> {
+  const names = new Set(start);
+  for (const name of names.values().take(namesMax)) {
+    const value = (await catalog.whenCached(() => catalog.getAny(fileKey(name))))?.value;
+    const entry = decodeEntry(value);
+    if (value === undefined || !hasLeft(catalog, value.body)) yield { name, entry };
+    const moves = timelineOf(entry).filter((state) => !hasFile(state))
+      .map(({ other, keptAt }) => other ?? keptAt);
+    for (const next of [entry.mark?.to, entry.current?.copyOf?.name, ...moves]) {
+      if (next !== undefined) names.add(next);
+    }
+  }
+}
+
+/**
+ * Finds a link's file, even in the trash. The search starts at the link's recorded location,
+ * because an old backup or a rename by 0.7.0 may have left the same file ID under a second name.
+ */
+async function locateFile(catalog: Names, link: FollowedFile) {
+  const start = link.location ?? link.folder + link.name;
+  for await (const found of followMoves(catalog, [start], linkedNamesMax)) {
+    if (link.fileId && lastFileIdOf(found.name, found.entry) === link.fileId) return found;
+  }
+  return undefined;
+}
+
+/** Records a moved file's new name in its links, which outlive the old name's tombstone. */
+async function relocateLinks(
+  { own, catalog }: { readonly own: OwnRecords; readonly catalog: Names },
+  { fileId, name, from }: Relocation,
+): Promise<void> {
+  const links = [...own.localIndex(linkRecords).at(linkKeys.version + versionKey(fileId))];
+  for (const { id, value } of links) {
+    if (value.fileId !== fileId || (value.location ?? value.folder + value.name) === name) continue;
+    const found = await locateFile(catalog, value);
+    if (found?.name !== name && found?.name !== from) continue;
+    const edit = (link: LinkRecord): LinkRecord => ({ ...link, location: name });
+    await own.changeIfThere(linkRecords, { id, edit }).catch((error) => {
+      // The rename has committed, and the link still finds its file through the tombstone.
+      if (!isRefusal(error)) throw error;
+    });
+  }
 }

@@ -212,7 +212,6 @@ function guardedChanges(
       return await written(options, (checked) => pool.copy(source, checked));
     },
     async rename(from, options) {
-      // The old name hands over its versions, and is deleted next.
       allowed("read", allowed("delete", from.name));
       return await written(options, (checked) => pool.rename(from, checked));
     },

@@ -5,7 +5,7 @@ import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
 import type { FileEntry } from "../../../../shared/files/file_entry.ts";
 import { isImplied } from "../../../../shared/files/file_labels.ts";
 import type { KnownFile } from "../../files/pool.ts";
-import { link, nameTaken } from "./file_transfer.ts";
+import { nameTaken, targetOptions } from "./file_transfer.ts";
 import type { Transferred } from "./move_pages.ts";
 import { changeEach, isCounted, isFolder, isLater, type Work } from "./work.ts";
 
@@ -36,7 +36,7 @@ async function copyFile(
   };
   const condition = { kind: "judged", allows } as const;
   try {
-    await link(pool, { kind: "copy", file, to, condition, signal, unlocks });
+    await pool.copy(file, targetOptions({ to, condition, signal, unlocks }));
   } catch (error) {
     // A repeated page may exceed the quota with a file that it has already copied.
     if (hasCode(error, "full") && (await pool.peek(to))?.cid === file.cid) return;

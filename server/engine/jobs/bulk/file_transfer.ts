@@ -12,7 +12,6 @@ import {
 import { conditionHolds } from "../../files/file_info.ts";
 import type {
   ChangeCaller,
-  FileInfo,
   KnownFile,
   NameOptions,
   Pool,
@@ -54,46 +53,32 @@ export async function transferFile(
   const to = checkedTarget(given, false);
   if (from === to) return false;
   const condition = replaces ? undefined : { kind: "absent" } as const;
+  // A rename checks its source when it writes, so it needs no quorum read of a known name.
   const known = kind === "move" ? await pool.peek(from) : undefined;
-  if (known !== undefined && conditionHolds(required, known)) {
-    // Try the rename with the local catalog's entry first, which saves a round trip. If that entry
-    // is outdated or the target exists, nothing is written, and the quorum read below takes over.
-    const options = { ...targetOptions({ ...change, to, condition }), isUnconfirmed: true };
-    const written = await pool.rename(known, options).catch((error) => {
-      if (!hasCode(error, "precondition_failed", "not_found", "full")) throw error;
-    });
-    if (written !== undefined) {
-      await removeOldName(pool, { ...change, file: known, movedTo: to });
-      return true;
-    }
-  }
-  const { info: file } = await pool.open(from);
-  requireCurrent(file);
-  if (file.name === to) return false; // It was requested in another Unicode form.
-  if (!conditionHolds(required, file)) {
-    const text = `Cannot ${kind} ${from}: it has changed in the meantime`;
-    throw new SkyringError("precondition_failed", text, { data: { name: from, cid: file.cid } });
-  }
+  const opened = known ? undefined : (await pool.open(from)).info;
+  if (opened !== undefined) requireCurrent(opened);
+  const name = (known ?? opened)?.name ?? from;
+  if (name === to) return false; // It was requested in another Unicode form.
+  if (opened && !conditionHolds(required, opened)) throw sourceChanged(kind, opened);
+  const target = targetOptions({ ...change, to, condition });
   try {
-    await link(pool, { ...change, kind, file, to, condition });
+    if (kind === "copy" && opened) await pool.copy(opened, target);
+    else await pool.rename({ name, condition: guarded(change, required) }, target);
   } catch (error) {
-    const isTaken = hasCode(error, "precondition_failed") && error.data["name"] === to;
-    throw condition && isTaken ? nameTaken(to) : error;
+    if (!hasCode(error, "precondition_failed")) throw error;
+    if (error.data["name"] === to) throw condition ? nameTaken(to) : error;
+    throw required ? sourceChanged(kind, { name, cid: String(error.data["cid"]) }) : error;
   }
-  if (kind === "move") await removeOldName(pool, { ...change, file, movedTo: to });
   return true;
 }
 
-/** Writes the new name of a file. */
-export async function link(
-  pool: Pool,
-  { kind, file, ...target }: Target & Pick<FileTransfer, "kind"> & { readonly file: FileInfo },
-): Promise<void> {
-  const options = targetOptions(target);
-  await (kind === "move" ? pool.rename(file, options) : pool.copy(file, options));
+function sourceChanged(verb: string, { name, cid }: { name: string; cid: string }): SkyringError {
+  const text = `Cannot ${verb} ${name}: it has changed in the meantime`;
+  return new SkyringError("precondition_failed", text, { data: { name, cid } });
 }
 
-function targetOptions({ to, condition, unlocks, ...caller }: Target): NameOptions {
+/** The options for writing the new name of a moved or copied file. */
+export function targetOptions({ to, condition, unlocks, ...caller }: Target): NameOptions {
   return {
     ...caller,
     name: checkedTarget(to, isFolder(to)),
@@ -104,7 +89,7 @@ function targetOptions({ to, condition, unlocks, ...caller }: Target): NameOptio
 }
 
 /**
- * Deletes the old name of a moved file, unless its record has changed since it got the new one.
+ * Deletes a folder marker, or a file that `movedTo` already has, unless its record has changed.
  * Equal content is not enough, because somebody may have moved the file back.
  */
 export async function removeOldName(

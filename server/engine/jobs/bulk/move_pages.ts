@@ -1,24 +1,12 @@
-// Moves one page of files. A file gets its new name before it loses the old one, so it is never
-// without a name. Both steps work out from the records what is left to do, so they can be repeated
-// by any node, whatever people have done to either name in between.
+// Moves one page of files, each by an atomic rename. A repeated page finds only those that are
+// left.
 
-import { hasCode, undefinedIf } from "../../../../shared/base/errors.ts";
+import { hasCode } from "../../../../shared/base/errors.ts";
 import { blockBytesMax } from "../../../../shared/base/limits.ts";
-import { decodeEntry, type FileEntry } from "../../../../shared/files/file_entry.ts";
 import { isImplied } from "../../../../shared/files/file_labels.ts";
-import { fileKey } from "../../../../shared/files/file_record.ts";
-import {
-  changedAtOf,
-  hasArrived,
-  isChangedAfter,
-  type MoveTimes,
-  wasMovedEarlier,
-  wasRemovedAfterMove,
-  wasRemovedByOthers,
-} from "../../../../shared/files/later_changes.ts";
-import type { FileInfo, KnownFile, Pool } from "../../files/pool.ts";
-import { readRange } from "../../names/catalog_scan.ts";
-import { link, nameTaken, removeOldName } from "./file_transfer.ts";
+import { isChangedAfter } from "../../../../shared/files/later_changes.ts";
+import type { FileInfo, KnownFile } from "../../files/pool.ts";
+import { nameTaken, removeOldName, targetOptions } from "./file_transfer.ts";
 import {
   changeEach,
   currentOf,
@@ -29,6 +17,10 @@ import {
   type Pair,
   type Work,
 } from "./work.ts";
+import { latestTwin } from "../../../../shared/formats/v0_7/unfinished_moves.ts";
+import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
+import { hasFile } from "../../../../shared/files/timeline.ts";
+import { conflictName } from "../../../../shared/sync/conflict_name.ts";
 
 /** A file with its new name. */
 export interface Transferred {
@@ -39,11 +31,21 @@ export interface Transferred {
 }
 
 /** A move that has begun. */
-export interface Move extends MoveTimes {
+export interface Move {
+  /** When the move was first requested, in ms since the epoch. */
+  readonly startedAt: number;
+  /** Files that were written after this time are never replaced. */
+  readonly begunAt: number;
   /** Whether files that had a new name before the move become earlier versions. */
   readonly replaces: boolean;
-  /** Whether a whole folder is being moved, rather than individually selected files. */
-  readonly isOfFolder: boolean;
+  /** The folder that is being moved; undefined for individually selected files. */
+  readonly folder?: string;
+}
+
+/** A file to move, with the file that has its new name now. */
+interface Placed extends Transferred {
+  readonly there: KnownFile | undefined;
+  readonly move: Move;
 }
 
 /** How many files are moved at once. It is high because each batch costs several round trips. */
@@ -59,155 +61,87 @@ export function withTargets(files: readonly FileInfo[], pair: Pair): Transferred
   return files.map((file) => ({ name: file.name, file, to: newNameOf(file.name, pair) }));
 }
 
-/** Gives files their new names. @returns those that no longer need their old ones */
-export async function linkPage(
+/** Renames files, and calls `onMoved` for each that is no folder marker. */
+export async function movePage(
   work: Work,
-  { items, move, onLinked }: {
+  { items, move, onMoved = () => work.tally.files++ }: {
     readonly items: readonly Transferred[];
     readonly move: Move;
-    readonly onLinked?: (file: FileInfo) => void;
+    readonly onMoved?: () => void;
   },
-): Promise<Transferred[]> {
-  const { items: targets } = await work.pool.find(items.map(({ to }) => to));
+): Promise<void> {
+  const { pool } = work;
+  const { items: targets } = await pool.find(items.map(({ to }) => to));
   const found = new Map(targets.map((target) => [target.name, target]));
-  const linked: Transferred[] = [];
   const bytes = items.reduce((sum, { file }) => sum + Math.min(file.size, blockBytesMax), 0);
   const concurrency = bytes > bufferedBytesMax ? bufferedBytesMax / blockBytesMax : filesAtOnce;
   await changeEach({ ...work, concurrency }, items, async (item) => {
     try {
-      await linkFile(work, { ...item, move, there: found.get(item.to) });
+      await moveFile(work, { ...item, move, there: found.get(item.to) });
     } catch (error) {
       // Somebody has removed the old name since it was listed.
       if (hasCode(error, "not_found") && error.data["name"] === item.name) return;
-      if (!hasCode(error, "precondition_failed")) throw error;
+      if (!hasCode(error, "precondition_failed", "exists")) throw error;
       // One of the names has just changed, or the catalog lacks the last writes before a crash.
-      const file = await currentOf(work.pool, item.name);
+      const file = await currentOf(pool, item.name);
       if (file === undefined) return;
-      item = { ...item, file };
-      await linkFile(work, { ...item, move, there: await currentOf(work.pool, item.to) });
+      await moveFile(work, { ...item, file, move, there: await currentOf(pool, item.to) });
     }
-    linked.push(item);
-    onLinked?.(item.file);
+    if (isCounted(item.file)) onMoved();
   });
-  return linked;
-}
-
-/** Deletes the old names of files, after it has made sure that each has its new one. */
-export async function finishPage(
-  work: Work,
-  page: { readonly items: readonly Transferred[]; readonly move: Move },
-): Promise<void> {
-  const { pool, signal, unlocks, tally } = work;
-  const linked = await linkPage(work, page);
-  await changeEach({ ...work, concurrency: filesAtOnce }, linked, async ({ file, to }) => {
-    // followRemovals() tells these deletions from those of people by their other name.
-    await removeOldName(pool, {
-      file,
-      movedTo: to,
-      otherName: to,
-      signal,
-      unlocks,
-      movesWithFolder: page.move.isOfFolder,
-    });
-    if (isCounted(file)) tally.files++;
-  });
-}
-
-/**
- * Puts the new names of files into the trash if somebody deleted or moved them under their old
- * names during the move. @returns the next `after`
- */
-export async function followRemovals(
-  work: Work,
-  { after, move, ...pair }: Pair & { readonly after: string | undefined; readonly move: MoveTimes },
-): Promise<string | null> {
-  const { pool, names, signal } = work;
-  if (after === undefined) await pool.find([]); // This brings the catalog up to date.
-  const range = { prefix: pair.from, after: after === undefined ? undefined : fileKey(after) };
-  const { entries, next } = readRange(names.catalog, { ...range, kind: "file" });
-  const removed = entries.flatMap(({ key: { name: from }, value }) => {
-    const name = newNameOf(from, pair);
-    const isRemoved = !isFolder(from) &&
-      wasRemovedByOthers(decodeEntry(value), { ...move, to: name }) &&
-      hasArrived(entryOf(names, name), from, move);
-    return isRemoved ? [{ name, from }] : [];
-  });
-  await changeEach(work, removed, async ({ name, from }) => {
-    const allows = (_: unknown, entry?: FileEntry): boolean =>
-      entry !== undefined && hasArrived(entry, from, move);
-    const condition = guarded(work, { kind: "judged", allows });
-    const removal = undefinedIf("not_found", pool.remove(name, { signal, condition }));
-    await undefinedIf("precondition_failed", removal);
-  });
-  return next?.name ?? null;
 }
 
 /** @throws {SkyringError} exists if the new name has a file that must not be replaced */
-async function linkFile(
-  work: Work,
-  { file, to, there, move }: Transferred & {
-    readonly there: KnownFile | undefined;
-    readonly move: Move;
-  },
-): Promise<void> {
+async function moveFile(work: Work, given: Placed): Promise<void> {
   const { pool, signal, unlocks } = work;
-  if (isImplied(file) || there !== undefined && isFolder(to) && !isImplied(there)) return;
-  if (there !== undefined && !isFolder(to) && await isLinked(work, { file, there, move })) return;
-  const namedAt = changedAtOf(entryOf(work.names, file.name), work.names.now());
-  let wasRemoved = false;
-  const allows = (current: KnownFile | undefined, entry?: FileEntry): boolean => {
-    wasRemoved = entry !== undefined && wasRemovedAfterMove(entry, { ...file, ...move, namedAt });
-    return !wasRemoved && (current?.cid === there?.cid || isImplied(current));
-  };
-  const condition = { kind: "judged", allows } as const;
-  try {
-    await link(pool, {
-      kind: "move",
-      file,
-      to,
-      condition,
-      signal,
-      unlocks,
-      movesWithFolder: move.isOfFolder,
-    });
-  } catch (error) {
-    // The file has had its new name, so only the old one is left to delete.
-    if (!wasRemoved || !hasCode(error, "precondition_failed")) throw error;
+  const item = asConflictCopy(work, given) ?? given;
+  const { name, file, to, there, move } = item;
+  const folderMoveStart = move.folder === undefined ? undefined : move.startedAt;
+  const change = { signal, unlocks, folderMoveStart };
+  // The folder's own marker stays until the end, because it shows that the move is unfinished.
+  const keepsCopy = name === move.folder;
+  if (isRedundant(work, item)) {
+    if (!keepsCopy) await removeOldName(pool, { ...change, file, movedTo: to, otherName: to });
+    return;
+  }
+  const allows = (current?: KnownFile) => current?.cid === there?.cid || isImplied(current);
+  const target = targetOptions({ ...change, to, condition: { kind: "judged", allows } });
+  await pool.rename({ name, condition: guarded(work) }, { ...target, keepsCopy });
+}
+
+/**
+ * Finds another new name for a file that was saved under a name that has already moved. Left in the
+ * old folder, it would be out of its author's reach.
+ */
+function asConflictCopy({ names }: Work, item: Placed): Placed | undefined {
+  const { name, file, there, move } = item;
+  if (there === undefined || there.cid === file.cid || move.folder === undefined) return undefined;
+  const hasMoved = timelineOf(entryOf(names, name)).some((state) =>
+    !hasFile(state) && state.other === item.to && state.from >= move.startedAt
+  );
+  if (!hasMoved) return undefined;
+  const day = new Date(file.modifiedAt).toISOString().slice(0, 10);
+  const path = name.slice(move.folder.length).normalize("NFC");
+  for (let number = 1;; number++) {
+    const to = item.to.slice(0, -path.length) + conflictName(path, { machine: "", day, number });
+    if (entryOf(names, to).current === undefined) return { ...item, to, there: undefined };
   }
 }
 
 /**
- * Whether the file at the new name is this file, or a later version of it. If not, it may be
- * replaced. @throws {SkyringError} exists if it is another file, which must stay
+ * Whether the new name needs nothing from the old one. If it does, its file may be replaced.
+ * @throws {SkyringError} exists if the new name has another file, which must stay
  */
-async function isLinked(
-  { pool, names }: Work,
-  { file, there, move }: {
-    readonly file: FileInfo;
-    readonly there: KnownFile;
-    readonly move: Move;
-  },
-): Promise<boolean> {
-  const target = entryOf(names, there.name);
+function isRedundant({ names }: Work, { name: from, file, to, there, move }: Placed): boolean {
+  if (isImplied(file)) return true;
+  if (there === undefined || isImplied(there)) return false;
+  if (isFolder(to)) return true;
+  const target = entryOf(names, to);
+  const twin = latestTwin(entryOf(names, from), target, { ...move, from });
+  if (twin !== undefined) return twin === "target";
   const isLater = isChangedAfter(target, { at: move.begunAt, now: names.now() });
-  const mayBeLinked = isLater ||
-    hasArrived(target, file.name, move) &&
-      !wasMovedEarlier(entryOf(names, file.name), target, { ...move, to: there.name });
-  if (mayBeLinked && there.cid === file.cid) return true;
-  // An earlier pass may have linked this file, and one of its two names has changed since.
-  const hasOldChanged = mayBeLinked && await hasHeld(pool, file.name, there);
-  // Each name has held the other's content if an earlier version was restored. Clocks decide which
-  // name is newer only if both have changed since the file was linked.
-  const isOldNewer = hasOldChanged &&
-    (hasArrived(target, file.name, move) || file.modifiedAt > there.modifiedAt);
-  if (mayBeLinked && !isOldNewer && await hasHeld(pool, there.name, file)) return true;
-  if (hasOldChanged || move.replaces && !mayBeLinked) return false;
-  throw nameTaken(there.name);
-}
-
-/** Whether a name had this content before. */
-async function hasHeld(pool: Pool, name: string, { cid }: KnownFile): Promise<boolean> {
-  return (await pool.versions(name)).items.some((version) => version.cid === cid);
+  if (isLater ? there.cid !== file.cid : !move.replaces) throw nameTaken(to);
+  return isLater;
 }
 
 /** The name that a file gets when its folder moves. */

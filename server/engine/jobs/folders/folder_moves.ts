@@ -2,21 +2,20 @@
 //
 //   1. mark both folders                           the new name is taken
 //   2. copy settings, policies and permissions     both names are open to the same people
-//   3. give all files their new names
+//   3. rename each file atomically                 every file has exactly one of its two names
 //   4. commit                                      the move finishes, whatever happens to its user
 //   5. move keys and links, revoke the rest        only the new name is open, and it has all files
-//   6. delete the old names
-//   7. delete what others removed under an old name, and move what they added there
-//   8. purge the old names in a bucket that keeps versions
-//   9. remove the old settings and marker          the old name is free, and nothing is on it
-//  10. move the trash                              the new name has the folder's deleted files
+//   6. move what others added under the old name
+//   7. purge the old names in a bucket that keeps versions
+//   8. remove the old settings and marker          the old name is free, and nothing is on it
+//   9. move the trash                              the new name has the folder's deleted files
 //
 // Each pass can be repeated. So if the job is cancelled, or was started by release 0.5.0, the same
 // request finishes the move from any point.
 
 import { isRefusal, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { counted, whole } from "../../../../shared/base/words.ts";
-import { isChangedAfter, type MoveTimes } from "../../../../shared/files/later_changes.ts";
+import { isChangedAfter } from "../../../../shared/files/later_changes.ts";
 import {
   addFailure,
   beginFolder,
@@ -26,7 +25,7 @@ import {
 import { may } from "../../../../shared/access/people/rights.ts";
 import { isTemporary } from "../bulk/bulk_run.ts";
 import { reportLateFiles } from "../bulk/delete_passes.ts";
-import { assertNotOwn, removeOldName } from "../bulk/file_transfer.ts";
+import { assertNotOwn, checkedTarget, removeOldName } from "../bulk/file_transfer.ts";
 import {
   dropImplied,
   markAsBegun,
@@ -36,10 +35,8 @@ import {
   unmark,
 } from "../bulk/move_marks.ts";
 import {
-  finishPage,
-  followRemovals,
-  linkPage,
   type Move,
+  movePage,
   newNameOf,
   type Transferred,
   withTargets,
@@ -50,13 +47,11 @@ import {
   entryOf,
   failureOf,
   hasFolder,
-  isCounted,
   isFolder,
   isLater,
   listPage,
   type Pair,
 } from "../bulk/work.ts";
-import type { FileInfo } from "../../files/pool.ts";
 import { assertMay } from "../../access/people/guarded_pool.ts";
 import {
   checkRename,
@@ -75,6 +70,7 @@ import {
   type TransferPlan,
   type TransferRequest,
 } from "./transfers.ts";
+import { filePages } from "../../files/pool_reads.ts";
 
 /** What to move. */
 export interface MoveRequest extends TransferRequest {
@@ -116,20 +112,12 @@ interface Moving {
 /** The checks and passes of a move. A 409 has `data.obstacles` if a confirmation would help. */
 export const moveKind: OperationKind<MoveRequest, MovePlan> = {
   verb: "moved",
-  doneOf: ({ linked, files }) => Math.floor((Math.max(linked, files) + files) / 2),
 
-  progressNote({ linked, files }, total) {
-    if (linked <= files) return undefined;
-    return `new names: ${whole(linked)} of ${counted(total, "file")}; old names removed: ` +
-      whole(files);
-  },
-
-  cancellationNote({ linked, files }, { folders, total }) {
+  cancellationNote({ files }, { folders, total }) {
     if (folders.length === 0) return undefined;
-    const renamed = Math.min(total, Math.max(linked, files));
-    return `the rename is unfinished, with at least ${whole(renamed)} of ` +
-      `${counted(total, "file")} under the new name. Every file has its old name, its new name ` +
-      "or both. To finish, run the same mv command again";
+    return `the rename is unfinished, with at least ${whole(Math.min(total, files))} of ` +
+      `${counted(total, "file")} under the new name, and the rest under the old one. To finish, ` +
+      "run the same mv command again";
   },
 
   async plan(check, request) {
@@ -226,12 +214,8 @@ async function moveFiles(
     const text = `Cannot move ${item.name}: it was written after the move started`;
     return Promise.reject(new SkyringError("precondition_failed", text));
   });
-  const { startedAt } = plan;
-  const times = { startedAt, markedAt: startedAt, begunAt: work.tally.begunAt };
-  await finishPage(work, {
-    items: unchanged,
-    move: { ...times, replaces: replacesFiles(plan), isOfFolder: false },
-  });
+  const times = { startedAt: plan.startedAt, begunAt: work.tally.begunAt };
+  await movePage(work, { items: unchanged, move: { ...times, replaces: replacesFiles(plan) } });
 }
 
 function folderPasses(moving: Moving): Pass[] {
@@ -249,19 +233,16 @@ function folderPasses(moving: Moving): Pass[] {
   return [
     step(() => begin(moving), { commits: true }),
     pass(async () => await rename?.copyAttachments()),
-    pass((page) => linkNames(moving, page)),
+    pass((page) => moveContents(moving, page)),
     pass(async () => {
       // The markers stay, so the same request continues once the cause is removed.
       tally.skipsFolder = hasFolderFailed(tally);
       if (!tally.skipsFolder) await rename?.commit();
     }, { commits: true }),
     pass(async () => await rename?.releaseAccess(), mustFinish),
-    pass((page) => finishNames(moving, page), mustFinish),
-    pass((page) => followRemovals(work, { ...folder, ...page }), mustFinish),
-    pass(
-      async (page) => hasFolderFailed(tally) ? null : await finishNames(moving, page),
-      mustFinish,
-    ),
+    // Checkpoints store the index of a pass, and nodes of 0.7.0 had two more passes here.
+    ...Array<Pass>(2).fill(step(() => Promise.resolve(), { isCleanup: true })),
+    pass((page) => moveLateFiles(moving, page), mustFinish),
     pass(
       async ({ after }) => hasFolderFailed(tally) ? null : await rename?.dropVersions(after),
       mustFinish,
@@ -283,6 +264,9 @@ async function begin({ work, plan, folder, rename }: Moving): Promise<void> {
   if (folder.resumesFrom !== undefined || ids.every((id) => id === folder.id)) return;
   try {
     await checkFolderPair(pool, { ...plan, ...folder });
+    if (folder.rename?.hasAttachments) await checkNewNames(work, folder);
+    tally.skipsFolder = hasFolderFailed(tally);
+    if (tally.skipsFolder) return;
     await rename?.begin();
     await markAsBegun(pool, folder);
   } catch (error) {
@@ -294,6 +278,17 @@ async function begin({ work, plan, folder, rename }: Moving): Promise<void> {
   }
 }
 
+/** Reports files whose new names are invalid, before they can leave a rename half done. */
+async function checkNewNames(work: FolderWork, pair: Pair): Promise<void> {
+  for await (const files of filePages(work.pool, { prefix: pair.from })) {
+    await changeEach(
+      work,
+      withTargets(files, pair),
+      ({ to }) => Promise.resolve(checkedTarget(to, isFolder(to))),
+    );
+  }
+}
+
 /** The times of the move; undefined if somebody else has finished it, or has made it impossible. */
 async function activeMove({ work, plan, folder, rename }: Moving): Promise<Move | undefined> {
   const { pool, tally, ports } = work;
@@ -302,12 +297,12 @@ async function activeMove({ work, plan, folder, rename }: Moving): Promise<Move 
   const { source, target, ids } = await readMarks(pool, folder, id);
   // A client may have written the new marker again, without the id.
   if (source !== undefined && ids[0] === id && target !== undefined && (ids[1] ?? id) === id) {
-    const times: MoveTimes = {
+    return {
       startedAt: resumesFrom ?? folder.startedAt ?? plan.startedAt,
       begunAt: resumesFrom ?? tally.begunAt,
-      markedAt: source.modifiedAt,
+      replaces: replacesFiles(plan),
+      folder: from,
     };
-    return { ...times, replaces: replacesFiles(plan), isOfFolder: true };
   }
   const isFinished = ids[0] !== id && (await rename?.isCommitted() ?? true);
   if (!isFinished) await rename?.revokeStaleCopies();
@@ -328,14 +323,14 @@ async function activeMove({ work, plan, folder, rename }: Moving): Promise<Move 
  * A file that cannot move stops the rename only if the folder has attachments, and never because
  * somebody took its new name after the start. Otherwise the later pass reports it.
  */
-async function linkNames(
+async function moveContents(
   { work, folder }: Moving,
   { after, move }: { readonly after: string | undefined; readonly move: Move },
 ): Promise<string | null> {
   const { files, next } = await listPage(work, { folder: folder.from, after });
   const tally = newTally(work.tally.begunAt);
-  const onLinked = (file: FileInfo): void => void (work.tally.linked += Number(isCounted(file)));
-  await linkPage({ ...work, tally }, { items: withTargets(files, folder), move, onLinked });
+  const onMoved = () => work.tally.files++;
+  await movePage({ ...work, tally }, { items: withTargets(files, folder), move, onMoved });
   if (folder.rename?.hasAttachments || tally.isStopped) {
     const since = { at: move.begunAt, now: work.names.now() };
     for (const failure of tally.failures) {
@@ -349,13 +344,13 @@ async function linkNames(
   return next;
 }
 
-async function finishNames(
+async function moveLateFiles(
   { work, folder }: Moving,
   { after, move }: { readonly after: string | undefined; readonly move: Move },
 ): Promise<string | null> {
   const { files, next } = await listPage(work, { folder: folder.from, after });
   const items = withTargets(files.filter(({ name }) => name !== folder.from), folder);
-  await finishPage(work, { items, move });
+  await movePage(work, { items, move });
   return next;
 }
 

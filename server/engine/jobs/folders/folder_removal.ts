@@ -163,14 +163,15 @@ async function keepOpenFolders(pool: Pool, attached: readonly Attachment[]): Pro
   }
 }
 
-/** The files and permissions of such a folder would live on under its new name. */
+/** The files and permissions of such a folder would live on under its other name. */
 async function assertNotMoving(ports: FolderPorts, folder: string): Promise<void> {
   if ((await ports.pool.peek(folder))?.headers?.[moveHeader] === undefined) return;
-  const to = (await otherNamesOf(ports, folder.normalize("NFC"))).find(({ isNew }) => isNew)
-    ?.folder;
-  if (to === undefined) return;
-  const target = may(ports.caller, "read", to) ? ` to ${to}` : "";
-  const text = `Cannot delete ${folder}: its rename${target} is unfinished. Wait for the rename ` +
+  const other = (await otherNamesOf(ports, folder.normalize("NFC")))
+    .find(({ isNew, hasAllFiles }) => isNew || !hasAllFiles);
+  if (other === undefined) return;
+  const direction = other.isNew ? "to" : "from";
+  const where = may(ports.caller, "read", other.folder) ? ` ${direction} ${other.folder}` : "";
+  const text = `Cannot delete ${folder}: its rename${where} is unfinished. Wait for the rename ` +
     "to finish or run it again, then delete the renamed folder";
   throw new SkyringError("conflict", text, { data: { name: folder } });
 }

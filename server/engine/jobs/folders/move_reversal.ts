@@ -3,7 +3,7 @@
 //
 // - Finished: the folder moves back as a whole, with its permissions, links, settings and trash.
 // - Cancelled after the commit: the move is finished first, and then reversed.
-// - Cancelled before the commit: the new names and the copied access and settings are removed.
+// - Cancelled before the commit: the moved files go back, and the copied attachments are removed.
 //
 // For single files, or a folder that was merged into another, only the moved files go back.
 //
@@ -120,8 +120,13 @@ function isWhole({ state, isMerge }: Item): boolean {
   return !isMerge && (state === "moved" || state === "committed");
 }
 
+/** Whether the move created its destination, so that files written there since go back too. */
+function takesAll({ state, isMerge }: Item): boolean {
+  return !isMerge && state !== "other";
+}
+
 function destinationsOf({ items, since }: Pick<ReversalPlan, "items" | "since">): Destination[] {
-  return items.map((item) => ({ ...item, since, isWhole: isWhole(item) }));
+  return items.map((item) => ({ ...item, since, isWhole: takesAll(item) }));
 }
 
 function reversed({ from, to }: Pair): Pair {
@@ -190,13 +195,14 @@ function folderPasses(
   work: FolderWork,
   { plan, item }: { readonly plan: ReversalPlan; readonly item: Item },
 ): Pass[] {
+  const isUnfinished = item.state === "uncommitted" || item.state === "committed";
   const page: Pass["page"] = async (after) => {
     const { files, next } = await listPage(work, { folder: item.to, after });
-    const due = files.filter(({ name }) => name !== item.to || !item.isMerge);
+    // The marker of an unfinished move stays until abandon(), to show that the folder is split.
+    const due = files.filter(({ name }) => name !== item.to || !(item.isMerge || isUnfinished));
     await changeEach(work, due, (file) => returnFile(work, { plan, item, file }));
     return next;
   };
-  const isUnfinished = item.state === "uncommitted" || item.state === "committed";
   return [{ page }, ...isUnfinished ? [step(() => abandon(work, item))] : []];
 }
 
@@ -236,18 +242,18 @@ async function returnFile(
     item.state !== "other" && !state.isCopy && state.from >= plan.since &&
       state.other === renamed(file.name, reversed(item))
   );
-  const to = arrival?.other;
-  if (arrival === undefined || to === undefined) return;
+  const to = arrival?.other ?? (takesAll(item) ? renamed(file.name, reversed(item)) : undefined);
+  if (to === undefined) return;
   const origin = timelineOf(entryOf(names, to));
-  const hasLeft = origin.some((state) =>
-    !hasFile(state) && state.other === file.name && state.from >= arrival.from
-  );
-  const isDuplicate = origin[0]?.content === shortCid(file.cid) ||
-    !hasLeft && arrival === states[0];
+  // A move by 0.7.0 may not have deleted the old name yet.
+  const isDuplicate = arrival === states[0] &&
+    !origin.some((state) =>
+      !hasFile(state) && state.other === file.name && state.from >= (arrival?.from ?? 0)
+    );
   if (isFolder(to)) await keepFolder(to.slice(0, -1), pool);
   if (isDuplicate || isFolder(to)) await removeOldName(pool, { file, movedTo: to, signal });
   else {
-    const replaces = origin[0]?.content === arrival.content;
+    const replaces = [arrival?.content, shortCid(file.cid)].includes(origin[0]?.content ?? noFile);
     await transferFile(pool, { kind: "move", from: file.name, to, replaces, signal });
   }
   if (isCounted(file)) tally.files++;

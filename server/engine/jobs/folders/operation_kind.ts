@@ -61,10 +61,6 @@ export interface OperationKind<Request, Planned extends Plan> {
   plan(ports: CheckPorts, request: Request): Promise<Planned>;
   /** The same plan must give the same passes on every node. */
   passes(work: FolderWork, plan: Planned): Pass[];
-  /** The progress in files, if that is not the number of finished ones. */
-  doneOf?(tally: Tally): number;
-  /** The progress in words, while the number of finished files does not describe it. */
-  progressNote?(tally: Tally, total: number): string | undefined;
   /** What a cancellation leaves behind and how to finish, if a count does not explain that. */
   cancellationNote?(tally: Tally, plan: Planned): string | undefined;
   remarks?(

@@ -347,10 +347,8 @@ function reporterOf(
       run.report({ note: `${kind.verb} ${files}; none remain`, blocks });
       return blocks;
     }
-    const done = kind.doneOf?.(tally) ?? tally.files;
-    const blocks = { done, total: Math.max(done, plan.total) };
-    const note = isComplete ? undefined : kind.progressNote?.(tally, blocks.total);
-    run.report({ note: note ?? `${kind.verb} ${count()}`, blocks });
+    const blocks = { done: tally.files, total: Math.max(tally.files, plan.total) };
+    run.report({ note: `${kind.verb} ${count()}`, blocks });
     return blocks;
   };
 }

@@ -11,6 +11,7 @@ import { isOwnRecord } from "../../../../shared/names/own_names.ts";
 import type { Arrival } from "../../../../shared/names/recent_changes.ts";
 import { isFinderFile } from "../../../../shared/files/file_kind.ts";
 import { folderPart, kinds, type Tree, trees } from "./index_tables.ts";
+import { markedFilesKey } from "../../../../shared/files/rename_marks.ts";
 
 /** A file record as the index stores it. */
 export interface IndexedRecord {
@@ -85,6 +86,7 @@ export function factsOf(record: IndexedRecord, cutoff: number): RecordFacts {
   // them.
   if (current && (current.size > 0 || !isOwnRecord(name))) keys.push(current.cid);
   if (current && current.blocks > linksMaxOf(current.chunkBytes)) keys.push(deepFilesKey);
+  if (entry.mark !== undefined) keys.push(markedFilesKey);
   for (const item of objectVersions) {
     if (item.kind !== "marker") keys.push(item.kind === "file" ? item.cid : pagedVersionsKey(name));
   }

@@ -11,6 +11,7 @@ import { renamesBetween } from "../../jobs/folders/rename_records.ts";
 import type { Catalog } from "../../names/catalog.ts";
 import type { ChangeLog } from "../../names/change_log.ts";
 import type { FreshCatalog } from "../../names/fresh_page.ts";
+import { hasLeft } from "../../files/rename_settlement.ts";
 
 const position = v.object({ epoch: text, seq: count });
 
@@ -39,7 +40,7 @@ export type SourcePage = NonNullable<v.InferOutput<typeof sourcePage>>;
 
 export interface ChangeSourcePorts {
   readonly changeLog: ChangeLog;
-  readonly catalog: Pick<Catalog, "isSaved">;
+  readonly catalog: Pick<Catalog, "isSaved" | "getAny">;
   readonly freshCatalog: FreshCatalog;
   readonly assertReadable: () => Promise<void>;
 }
@@ -65,7 +66,7 @@ export async function readChanges(
   if (!changeLog.covers(after)) return null;
   const end = Math.min(head.seq, after.seq + entriesPerRequestMax);
   const { names, renames, seq } = await scanLog(changeLog, { ...request, start: after.seq, end });
-  const items = names.size === 0 ? [] : await readCurrentStates(changeLog, [...names]);
+  const items = names.size === 0 ? [] : await readCurrentStates(ports, [...names]);
   // Check the position again, since the log may have been trimmed or reset during the scan.
   if (!changeLog.covers(after)) return null;
   const page = { items, renames, position: { ...head, seq }, more: seq < head.seq, stale };
@@ -108,14 +109,14 @@ async function scanLog(
 }
 
 async function readCurrentStates(
-  changeLog: ChangeLog,
+  { changeLog, catalog }: ChangeSourcePorts,
   names: readonly string[],
 ): Promise<SourcePage["items"]> {
   const rows = new Map((await changeLog.readFiles(names)).map((row) => [row.name, row]));
   return names.map((name) => {
     const row = rows.get(name);
     const file = row && decodeCurrent(row.body);
-    if (row === undefined || file === undefined || isImpliedRecord(row)) {
+    if (!row || !file || isImpliedRecord(row) || hasLeft(catalog, row.body)) {
       return { name, file: null };
     }
     return { name, file: knownOf(name, { file, value: { stamp: [row.changedAt, 0] } }) };

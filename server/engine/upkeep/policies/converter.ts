@@ -14,7 +14,8 @@ import {
   converted,
 } from "../../../../shared/upkeep/policies/conversion.ts";
 import { type FormPorts, storeInForm } from "../../files/file_forms.ts";
-import { type EntryEdit, Histories, type HistoryPorts } from "../../files/history_changes.ts";
+import { Histories, type HistoryPorts } from "../../files/history_changes.ts";
+import type { EntryEdit } from "../../files/entry_edits.ts";
 
 export interface ConverterPorts extends HistoryPorts, Pick<FormPorts, "policies"> {
   readonly keepVersionsMs: number;

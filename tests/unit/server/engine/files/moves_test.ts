@@ -47,7 +47,7 @@ function withBench(use: (bench: Bench) => Promise<void>): Promise<void> {
   });
 }
 
-Deno.test("a move keeps a file that is moved back before its old name is deleted", async () => {
+Deno.test("a move keeps a file that is moved back while the job runs", async () => {
   for (const [from, to] of [["a/1", "b/1"], ["a/", "b/"]] as const) {
     await withBench(async ({ put, all, pool, ports }) => {
       await put("a/1", "only copy");
@@ -55,11 +55,12 @@ Deno.test("a move keeps a file that is moved back before its old name is deleted
         fixtureNode(ports, { pool: used }).operations
           .run(tokenHolder, { kind: "move", pairs: [pair], onTaken: "replace" });
       let back: Promise<unknown> | undefined;
-      const remove: Pool["remove"] = async (name, options) => {
+      const rename: Pool["rename"] = async (source, options) => {
+        const result = await pool.rename(source, options);
         await (back ??= move(pool, { from: to, to: from }));
-        return await pool.remove(name, options);
+        return result;
       };
-      await move({ ...pool, remove }, { from, to });
+      await move({ ...pool, rename }, { from, to });
       assert.deepEqual((await all()).filter((line) => line.includes("1")), ["a/1=only copy"]);
     });
   }

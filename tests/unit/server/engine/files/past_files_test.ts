@@ -25,7 +25,7 @@ Deno.test("a replaced and a deleted file come back, and an emptied trash stays e
     await pool.restore("a/one", { cid: first }, { replicas: 1 });
     assert.deepEqual(await sizes("a/one"), [2], "the wrong version stays, too");
     await pool.setReplicas("a/one", 1);
-    await pool.rename({ name: "a/one", cid: first }, { name: "b", isClaimed: true });
+    await pool.rename({ name: "a/one" }, { name: "b", keepsCopy: true });
     await pool.remove("a/one", { renamed: { to: undefined } });
     assert.deepEqual(await sizes("b"), [2], "versions follow a renamed file");
     assert.deepEqual(await pool.trashSize(""), { files: 0, bytes: 0 });

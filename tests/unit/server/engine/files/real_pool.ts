@@ -32,7 +32,11 @@ import { Holds } from "../../../../../server/engine/jobs/undo/holds.ts";
 import { ChangeLog, changeLogMigrations } from "../../../../../server/engine/names/change_log.ts";
 import { cacheStatements } from "../../../../../server/platform/disk/sqlite_statement.ts";
 import { createBufferPool } from "../../../../../server/engine/blocks/buffer_pool.ts";
-import { chunkBytesDefault, chunkBytesLarge } from "../../../../../shared/base/limits.ts";
+import {
+  chunkBytesDefault,
+  chunkBytesLarge,
+  requestMarksMax,
+} from "../../../../../shared/base/limits.ts";
 
 /** As on a node. A new chunk for each small upload would cause frequent full collections. */
 const buffers = createBufferPool([chunkBytesDefault, chunkBytesLarge]);
@@ -148,11 +152,22 @@ function recordsOf(
       if (change.kind !== "edit") {
         return Promise.resolve({ kind: "ok", value: last, version: last?.version });
       }
+      if (change.request !== undefined && last?.requests?.includes(change.request)) {
+        return Promise.resolve({ kind: "ok", value: last, version: undefined });
+      }
       const written = change.edit(last);
       if (written === undefined) return Promise.resolve({ kind: "failed", value: last });
       const version = [1, ++round, asNodeId("a"), 1] as const;
       const stamp = [forcedStamp?.() ?? written.stamp[0], written.stamp[1]] as const;
-      const value = { ...written, stamp, version, n: (last?.n ?? 0) + 1, recent: [version] };
+      const requests = [last?.requests ?? [], change.request ?? []].flat().slice(-requestMarksMax);
+      const value = {
+        ...written,
+        ...requests.length > 0 && { requests },
+        stamp,
+        version,
+        n: (last?.n ?? 0) + 1,
+        recent: [version],
+      };
       registers.set(name, value);
       return Promise.resolve({ kind: "ok", value, version });
     },

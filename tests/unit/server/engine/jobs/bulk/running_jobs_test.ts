@@ -16,7 +16,7 @@ const pairs = [{ from: "top/a/", to: "top/b/" }];
 const move = { kind: "move", pairs, onTaken: "refuse" } as const;
 const six = ["1", "2", "3", "4", "5", "6"];
 
-/** Runs an operation, and `act` just before it deletes one name. @returns the names that failed */
+/** Runs an operation, and `act` just before it frees one name. @returns the names that failed */
 async function runWith(
   { pool, ports }: Bench,
   operation: Operation,
@@ -27,7 +27,11 @@ async function runWith(
     if (name === `top/${before}`) await (acted ??= act());
     return await pool.remove(name, options);
   };
-  const { operations } = fixtureNode(ports, { pool: { ...pool, remove } });
+  const rename: Pool["rename"] = async (source, options) => {
+    if (source.name === `top/${before}`) await (acted ??= act());
+    return await pool.rename(source, options);
+  };
+  const { operations } = fixtureNode(ports, { pool: { ...pool, remove, rename } });
   return (await operations.run(tokenHolder, operation)).stayed.map(({ name }) => name);
 }
 
@@ -49,11 +53,14 @@ function nodeThatIsCut({ ports: all }: Bench, method: "remove" | "giveUp") {
   return { ...fixtureNode(ports, parts), line };
 }
 
-Deno.test("a move includes or reports what is written under old names that it has freed", async () => {
+Deno.test("a move includes what is written under old names that it has freed", async () => {
   const bench = await poolWith(six);
   const act = () => Promise.all([bench.put("a/1", "edited"), bench.put("a/0", "new")]);
-  assert.deepEqual(await runWith(bench, move, { before: "a/5", act }), ["top/a/1"]);
-  assert.deepEqual((await bench.all()).slice(0, 3), ["a/1=edited", "b/0=new", "b/1=1"]);
+  assert.deepEqual(await runWith(bench, move, { before: "a/5", act }), []);
+  assert.match(
+    (await bench.all()).join(),
+    /^b\/0=new,b\/1=1,b\/1 \(conflict [\d-]+\)=edited,b\/2=/,
+  );
 });
 
 Deno.test("a moved file stays when another one takes its old name and leaves again", async () => {
@@ -134,7 +141,7 @@ for (
       return cancelled;
     });
     assert.match(job?.note ?? "", note);
-    assert.deepEqual(job?.blocks, { done: kind === "copy" ? 4 : 2, total: 6 });
+    assert.deepEqual(job?.blocks, { done: 4, total: 6 });
     await followed;
   });
 }

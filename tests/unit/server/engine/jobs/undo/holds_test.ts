@@ -311,7 +311,7 @@ Deno.test("a quota evicts a version from both names of an unfinished rename", as
   for (const text of ["a", "b", "c"]) await put("docs/old", text.padEnd(1_000));
   await put("docs/other", "d".padEnd(1_000));
   await settings(given, { quota: 1_500 });
-  await pool.rename((await pool.open("docs/old")).info, { name: "docs/renamed" });
+  await pool.rename({ name: "docs/old" }, { name: "docs/renamed", keepsCopy: true });
   await put("docs/other", "e".padEnd(1_000));
   const counts = ["old", "renamed", "other"]
     .map(async (name) => (await pool.versions(`docs/${name}`)).items.length);
