@@ -33,7 +33,7 @@ export function folderRows(folder: FolderInfo): string[][] {
       rename.hasJob
         ? "a background job will finish the rename; see skyring jobs"
         : "to finish the rename, run the same mv command again",
-      ...name === rename.to ? [`keys and links may still be listed under ${rename.from}`] : [],
+      ...name === rename.to ? [`links may still be listed under ${rename.from}`] : [],
     ],
     attached: [...here, ...hasHidden ? [hiddenText] : within.length === 0 ? ["nothing"] : []],
     below: within.filter((item) => item.folder !== name).map(attachmentLine),

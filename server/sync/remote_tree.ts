@@ -226,8 +226,10 @@ function modeInTree(name: string, file: KnownFile): number | undefined {
   return isFolder(name) && kindOf(file) !== "folder" ? modeOf("folder", 0o755) : file.mode;
 }
 
-function requireComplete({ stale }: { readonly stale: boolean }): void {
+function requireComplete({ stale, isRenaming }: Pick<ChangePage, "stale" | "isRenaming">): void {
   if (!stale) return;
-  const text = "Cannot compare: some nodes are not responding, so the file list may be incomplete";
+  const text = isRenaming
+    ? "Cannot compare: the pool's folder is being renamed. If that was cancelled, finish or undo it"
+    : "Cannot compare: some nodes are not responding, so the file list may be incomplete";
   throw new SkyringError("no_quorum", text, { retriable: true });
 }

@@ -32,5 +32,13 @@ export const changesAnswer = answer(
     ),
     cursor: v.pipe(text, v.description("The cursor for the next request")),
     more: v.pipe(v.boolean(), v.description("Whether more changes are available now")),
+    isRenaming: v.optional(
+      v.pipe(
+        v.boolean(),
+        v.description(
+          "True if an unfinished rename has some of the prefix's files under another name",
+        ),
+      ),
+    ),
   }),
 );

@@ -33,6 +33,7 @@ import { fixtureJobs, withRealJobs } from "./fixture_undo.ts";
 import { ChangeFeed } from "../../server/engine/team/changes/change_feed.ts";
 import { Presence } from "../../server/engine/team/computers/presence.ts";
 import { passwordCost } from "../../server/engine/access/auth/passwords.ts";
+import { isSplit } from "../../server/engine/jobs/folders/split_folders.ts";
 
 // A hash names its own cost, so a low one runs the same code. Node processes use the real cost.
 Object.assign(passwordCost, { N: 2 ** 9, p: 1 });
@@ -242,7 +243,7 @@ export function createFixture(
     wanted: () => ({ items: [], next: null }),
     holds: (cid) => pool.holds(cid),
     providers: () => Promise.resolve([{ id: "12D3KooWB", addresses: ["/ip4/127.0.0.1/tcp/1"] }]),
-    ...wholePoolServices(ports),
+    ...wholePoolServices(ports, own),
     shareKey: () => new Uint8Array(32).fill(7),
     accessKeys: () => [new Uint8Array(32).fill(8)],
     nodeActions: withRealJobs(createFakeActions(), { jobs, catalog: ports.catalog }),
@@ -271,6 +272,7 @@ export function createFixture(
 /** The services that a node builds on the pool that reaches every name. */
 function wholePoolServices(
   ports: FixturePool["ports"],
+  own: OwnRecords,
 ): Pick<Services, "links" | "changes" | "certificates" | "presence"> {
   const pool = createPool({ ...ports, isOwn: true });
   const findContents = createFindContents({ ...ports, kept: pool.kept });
@@ -281,6 +283,7 @@ function wholePoolServices(
       ...ports,
       self: asNodeId(node.id),
       signingKey: () => new Uint8Array(32).fill(7),
+      isSplit: (prefixes) => isSplit(own, prefixes),
       offlineSince: () => 0,
       readPeer: () => Promise.reject(new SkyringError("unreachable", "Cannot dial: no network")),
     }),

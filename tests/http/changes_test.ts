@@ -109,6 +109,7 @@ Deno.test("a cursor expires only after its issuer has been unreachable for two m
       ...ports,
       self: asNodeId(self),
       signingKey: () => new Uint8Array(32),
+      isSplit: () => Promise.resolve(false),
       offlineSince: () => state.offlineSince,
       readPeer: () => Promise.reject(new SkyringError("timeout", "Cannot read: no response")),
     });
@@ -162,6 +163,7 @@ Deno.test("a log that may lack recent changes cannot rule out a rename", async (
     ...createPoolPorts(Date.now),
     self: asNodeId("a"),
     signingKey: () => new Uint8Array(32),
+    isSplit: () => Promise.resolve(false),
     offlineSince: () => undefined,
     readPeer: () => Promise.resolve(null),
     freshCatalog: () => Promise.resolve(isFresh),

@@ -51,10 +51,12 @@ export interface ChangePage {
   readonly more: boolean;
   /** Whether recent changes may be missing. A later page will have them. */
   readonly stale: boolean;
+  /** True if the page is stale because the folder is being renamed, and lacks some files. */
+  readonly isRenaming?: boolean | undefined;
 }
 
 const pageShape = v.object({
-  ...fieldsOf(changesAnswer, ["renames", "cursor", "more"]).entries,
+  ...fieldsOf(changesAnswer, ["renames", "cursor", "more", "isRenaming"]).entries,
   items: v.array(v.object({ name: v.string(), file: v.unknown() })),
 });
 /** The time that a node gets to respond to a long poll, in addition to the requested `waitMs`. */

@@ -10,6 +10,7 @@ import type { LinkMaker } from "../../engine/access/links/new_links.ts";
 import { withAudit } from "../../engine/access/people/pending_commands.ts";
 import { servicesOf } from "../app/caller_services.ts";
 import type { Services } from "../app/services.ts";
+import { findSplit } from "../../engine/jobs/folders/split_folders.ts";
 
 /** The ports of links. */
 export function linkPortsOf(services: Services): LinkPorts {
@@ -38,7 +39,16 @@ export function linkPortsOf(services: Services): LinkPorts {
     return restored === undefined ? shareKey() : Buffer.from(restored, "base64");
   };
   const isUser = async (name: string) => (await accounts.directory()).users.has(name);
-  return { ...links, own, isUser, keyOf, now, rightsOf, audited };
+  return {
+    ...links,
+    own,
+    isUser,
+    keyOf,
+    now,
+    rightsOf,
+    audited,
+    findSplit: (name) => findSplit(own, name),
+  };
 }
 
 /** The caller as the maker of a link. */

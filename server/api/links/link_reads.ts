@@ -11,11 +11,12 @@ import type { OpenFile } from "../../engine/files/pool.ts";
 import { linkPath } from "../../engine/access/links/link_grant.ts";
 import { fileOfLink, filesOfLink } from "../../engine/access/links/open_link.ts";
 import {
-  archiveFilesMax,
-  filesUnder,
-  lastPart,
-  type PickedFile,
-} from "../../engine/access/links/picked_files.ts";
+  allLinkedFiles,
+  type LinkedPath,
+  listLinkedFolder,
+  openLinkedFile,
+} from "../../engine/access/links/linked_folder.ts";
+import { lastPart, type PickedFile } from "../../engine/access/links/picked_files.ts";
 import { contentHeaders } from "../http/media_types.ts";
 import { previewKind } from "../http/previews.ts";
 import { encodeCursor, pageLimitMax, pageOf, queryInteger } from "../http/requests.ts";
@@ -43,11 +44,10 @@ export async function answerRead(visit: LinkVisit): Promise<Response> {
     if (name.endsWith("/")) return await answerList(visit);
     return await answerFile(visit, await fileOfLink(ports, { link, signal }));
   }
-  if (name === "" || name.endsWith("/")) return await answerFolder(visit, record.folder);
-  const file = await maker.pool.open(record.folder + name).catch((error) => {
-    // The error of the pool has the names of the folders above.
-    throw error instanceof SkyringError && error.code === "not_found" ? missing(name) : error;
-  });
+  const path = { ports, maker, top: record.folder, name };
+  if (name === "" || name.endsWith("/")) return await answerFolder(visit, path);
+  const file = await openLinkedFile(path);
+  if (file === undefined) throw missing(name);
   return await answerFile(visit, file);
 }
 
@@ -99,21 +99,15 @@ async function answerList(visit: LinkVisit): Promise<Response> {
   return listPage(visit, { title, links, above: [], next: null, isWhole: true });
 }
 
-async function answerFolder(visit: LinkVisit, top: string): Promise<Response> {
-  const { request, link: { maker: { pool } }, name, root } = visit;
+async function answerFolder(visit: LinkVisit, path: LinkedPath): Promise<Response> {
+  const [{ request, root }, { maker: { pool }, top, name }] = [visit, path];
   const folder = top + name;
   const title = lastPart(folder);
   const { after } = pageOf(request.url);
-  const { items, next } = await pool.entries({
-    prefix: folder,
-    delimiter: "/",
-    after: after && folder + after,
-    limit: pageLimitMax,
-    fresh: after === undefined,
-  });
-  if (items.length === 0 && name !== "" && after === undefined) throw missing(name);
+  const { rows, next, isSplit } = await listLinkedFolder(path, { after, limit: pageLimitMax });
+  if (rows.length === 0 && name !== "" && after === undefined) throw missing(name);
   if (!isLinkVisit(request)) {
-    const files = await filesUnder(pool, { picks: [folder], folder, limit: archiveFilesMax });
+    const files = await allLinkedFiles(path);
     // These CIDs came from the maker's own list.
     return answerArchive(visit, { files, title });
   }
@@ -122,7 +116,7 @@ async function answerFolder(visit: LinkVisit, top: string): Promise<Response> {
   );
   const view = { title, above: foldersAbove(visit), isWhole: next === null && after === undefined };
   // Entries come in the order of bytes, so a folder of several pages is sorted as a whole.
-  if (!view.isWhole && after === undefined) {
+  if (!view.isWhole && after === undefined && !isSplit) {
     const asked = new URL(request.url).searchParams.get("from") ?? "0";
     const from = queryInteger(asked, { name: "from", min: 0, max: 2 ** 31 });
     const [level, to] = [await pool.level(folder, { from, limit: sortedRows }), from + sortedRows];
@@ -131,12 +125,10 @@ async function answerFolder(visit: LinkVisit, top: string): Promise<Response> {
     const next = to < level.folderCount + level.fileCount ? `?from=${to}` : null;
     if (level.isWhole) return listPage(visit, { ...view, links, next });
   }
-  const links = items
-    .map((one) =>
-      one.kind === "file" ? rowOf(one.info.name, one.info.size) : rowOf(one.prefix, null)
-    )
-    .filter(({ name }) => name !== "");
-  const cursor = encodeCursor(next?.slice(folder.length) ?? null);
+  const links = rows.filter(({ name }) => name !== "").map(({ name, size }) =>
+    rowOf(folder + name, size)
+  );
+  const cursor = encodeCursor(next);
   return listPage(visit, { ...view, links, next: cursor && `?cursor=${cursor}` });
 }
 

@@ -12,9 +12,9 @@ export const routeDetails: Readonly<Record<Operation["at"], string>> = {
   "PUT /api/files/*": `For the erasure code k+m, "need" is k and "replicas" is m+1. Without "need",
     "replicas" is a number of full copies, unless it equals the storage policy's own value, in which
     case the policy applies. ?from=CID&like=OTHER copies a file, and stores it like the file OTHER.
-    ?from=CID&formerly=OLD&move=1 renames OLD atomically if it has that content, and then answers with
-    "moved". Without move=1, OLD keeps a copy with a new ID, which you must delete; a second such copy
-    counts toward the quota.`,
+    ?from=CID&formerly=OLD&move=1 renames OLD atomically if it has that content, and answers with
+    "moved". Without move=1, OLD keeps a copy with a new ID, which you must delete; a second such
+    copy counts toward the quota.`,
   "PATCH /api/files/*": `If the conversion times out after a minute, repeat the request to resume
     it.`,
   "GET /api/files/*": `"at" selects an earlier time. ?view=thumbnail returns a small JPEG or PNG, or

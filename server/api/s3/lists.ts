@@ -13,6 +13,8 @@ import { xmlAnswer } from "./s3_answers.ts";
 import { S3Error } from "./s3_error.ts";
 import { countOf, type S3Ports, type S3Request } from "./s3_request.ts";
 import { element, text } from "../http/xml.ts";
+import { folderIsSplit } from "../../../shared/jobs/folders/folder_split.ts";
+import { isSplit } from "../../engine/jobs/folders/split_folders.ts";
 
 const keysMax = 1_000;
 
@@ -136,6 +138,8 @@ async function pageOf(
   const query = listQueryOf(request, after);
   const page = await ports.pool.entries(entryQueryOf(request, query));
   requireWhole(page);
+  // A program that mirrors the folder would delete its copies of the files that have moved.
+  if (await isSplit(ports.own, [`${request.bucket}/${query.prefix}`])) throw folderIsSplit();
   if (page.items.length === 0) await requireBucket(request.bucket, ports);
   return { ...page, query };
 }

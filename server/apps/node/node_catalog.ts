@@ -101,6 +101,7 @@ export async function makeCatalog(options: EngineParts): Promise<NodeCatalog> {
     sync,
     settle,
     catalog,
+    fetchRecord: (key) => records.read(key),
     streams: host.streams,
     settledEpoch: () => options.network.consensus.status().settledEpoch,
   });

@@ -62,6 +62,7 @@ import { ChangeLog } from "../../engine/names/change_log.ts";
 import { isGone } from "../../../shared/cluster/membership/status.ts";
 import { waitUntilResumed } from "../../engine/cluster/membership/netmap.ts";
 import { Presence, presenceChannelLimits } from "../../engine/team/computers/presence.ts";
+import { isSplit } from "../../engine/jobs/folders/split_folders.ts";
 
 export interface NodeEngines extends NodeCatalog {
   readonly store: BlockStore;
@@ -167,7 +168,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     poolRecords: createPoolRecords({ ...files, pool, useFeature }),
     sets: createSets({ ...service, workers, writable, channel }),
     keys: createKeys({ ...service, members }),
-    changes: await makeChangeFeed(options, service),
+    changes: await makeChangeFeed(options, { ...service, isSplit: (names) => isSplit(own, names) }),
     presence: makePresence(options, named),
     holdersOf: (cids) => sourcesOf(ports, cids),
   };
@@ -175,7 +176,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
 
 async function makeChangeFeed(
   { disk, network: { self, host, netmap, shareKey } }: EngineParts,
-  names: NodeCatalog & Pick<ChangeFeedPorts, "assertReadable">,
+  names: NodeCatalog & Pick<ChangeFeedPorts, "assertReadable" | "isSplit">,
 ): Promise<ChangeFeed> {
   const { catalog } = names;
   const source = { ...names, changeLog: new ChangeLog(disk.database, disk.runs) };
@@ -255,7 +256,7 @@ async function makeActivity({ config: { keepMs }, seat }: EngineParts): Promise<
 
 async function makeRepair(
   { config, network: { host, netmap, healthFile }, workers, ...options }: EngineParts,
-  { named: { catalog, sync }, blocks: { watched, ports }, activity }: {
+  { named: { catalog, records, sync }, blocks: { watched, ports }, activity }: {
     readonly named: NodeCatalog;
     readonly blocks: Pick<NodeBlocks, "watched" | "ports">;
     readonly activity: Activity;
@@ -294,6 +295,7 @@ async function makeRepair(
     stateOf: netmap.stateOf,
     lacksNothing: netmap.lacksNothing,
     compareWith: (peer, signal) => sync.compareWith(peer, signal),
+    fetchRecord: (key) => records.read(key),
     compare: () => sync.wake(),
     synced: () => sync.synced,
     quietMs: options.quietMs,

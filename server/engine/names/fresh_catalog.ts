@@ -17,8 +17,9 @@ import { createFreshness, type QueryResult } from "./catalog_freshness.ts";
 import type { CatalogRecovery } from "./catalog_recovery.ts";
 import type { CatalogSync, CatalogSyncOptions } from "./catalog_sync.ts";
 import type { FreshCatalog } from "./fresh_page.ts";
+import { type RenameTargetPorts, RenameTargets } from "./rename_targets.ts";
 
-interface FreshCatalogPorts extends Pick<CatalogSyncOptions, "settle"> {
+interface FreshCatalogPorts extends Pick<CatalogSyncOptions, "settle">, RenameTargetPorts {
   readonly netmap: Netmap;
   readonly reach: Reach;
   readonly streams: Pick<StreamPort, "timing" | "onPeer">;
@@ -29,7 +30,7 @@ interface FreshCatalogPorts extends Pick<CatalogSyncOptions, "settle"> {
   readonly settledEpoch: () => number;
   readonly log: Log;
   readonly sync: CatalogSync;
-  readonly catalog: Pick<Catalog, "settled" | "failures" | "era">;
+  readonly catalog: RenameTargetPorts["catalog"] & Pick<Catalog, "settled" | "failures" | "era">;
 }
 
 /** Creates the FreshCatalog of a node. */
@@ -83,6 +84,7 @@ export function createFreshCatalog(ports: FreshCatalogPorts): FreshCatalog {
     const maySkip = netmap.aliveOthers().some((id) =>
       timing.distanceMs(id) > 0 && coverage.has(id)
     );
+    using targets = new RenameTargets(ports);
     let isFresh = await refresh();
     if (!isFresh && maySkip) {
       // The refresh may have failed because it skipped distant members, and the other nodes did not
@@ -90,7 +92,10 @@ export function createFreshCatalog(ports: FreshCatalogPorts): FreshCatalog {
       coverage.clear();
       isFresh = await refresh();
     }
-    if (await isNeeded?.() ?? true) await catalog.settled();
+    if (await isNeeded?.() ?? true) {
+      await catalog.settled();
+      isFresh &&= await targets.fetch();
+    }
     return isFresh && failures === catalog.failures && !lacksOffers;
   };
 }

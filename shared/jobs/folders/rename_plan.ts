@@ -120,10 +120,11 @@ export function changesOfCopies(
     new Set(attachedWithin(items, folder).map((item) => hash(item, folder)));
   const [known, old, present] = [new Set(copied), hashesIn(source, from), hashesIn(target, to)];
   const missing = moves.filter((item) =>
-    !["link", "file-link", "user-key"].includes(item.kind) && !known.has(hash(item, from))
+    !["link", "file-link"].includes(item.kind) && !known.has(hash(item, from))
   );
   const stale = attachedWithin(hasAllFiles ? [] : target, to).filter((item) =>
-    (isRight(item) || item.kind === "stored-key") && known.has(hash(item, to)) &&
+    (isRight(item) || item.kind === "stored-key" || item.kind === "user-key") &&
+    known.has(hash(item, to)) &&
     !old.has(hash(item, to))
   );
   const added = hashesIn(missing, from).difference(present);

@@ -27,7 +27,7 @@ export function jobProblems(
   ).map(({ from, to }) =>
     problem("rename_unfinished", {
       files: [from, to],
-      message: `The rename of ${from} to ${to} is unfinished, so its files are split between them.`,
+      message: `The rename of ${from} to ${to} is unfinished, so each name may lack files.`,
       action: "Run the same rename again to finish it, with `skyring mv` or in the dashboard.",
     })
   );

@@ -216,6 +216,7 @@ function repairOf(
     monotonic: () => performance.now(),
     checkMark: { lastAt: () => checkedAt, note: (at) => Promise.resolve(void (checkedAt = at)) },
     lastCheckOf: () => checkedAt,
+    fetchRecord: () => Promise.resolve({ stale: true }),
     compareWith: catchUp,
     compare: () => void catchUp(),
     synced: () => true,

@@ -8,7 +8,7 @@
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import { RecentMap } from "../../../../shared/base/recent_map.ts";
-import { decodeEntry, historyOf } from "../../../../shared/files/file_entry.ts";
+import { decodeEntry, type FileEntry, historyOf } from "../../../../shared/files/file_entry.ts";
 import { fileKey } from "../../../../shared/files/file_record.ts";
 import { retainedFrom, versionKey } from "../../../../shared/files/linked_versions.ts";
 import { FormerNames } from "../../../../shared/files/past/former_names.ts";
@@ -21,7 +21,9 @@ import type { Catalog } from "../../names/catalog.ts";
 import type { FreshCatalog } from "../../names/fresh_page.ts";
 import { pagedVersionsKey } from "../../names/index/record_facts.ts";
 import { recordsByContent } from "../../files/indexed_reads.ts";
-import { followMoves } from "./linked_files.ts";
+import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
+import { hasFile } from "../../../../shared/files/timeline.ts";
+import { hasLeft } from "../../files/rename_settlement.ts";
 
 /** A content behind a link. */
 export interface SoughtContent {
@@ -98,7 +100,8 @@ export function createFindContents(ports: ContentPorts): FindContents {
     const mine = searches.then(() => search(open));
     searches = Promise.allSettled([mine]);
     await mine;
-    const after = await Promise.all(sought.map(isKept));
+    // A file that was found before the search may have been renamed since, and still counts.
+    const after = await Promise.all(sought.map((one, at) => states[at] ?? isKept(one)));
     return sought.filter((_, at) => after[at]);
   };
 }
@@ -142,4 +145,26 @@ async function findName(ports: ContentPorts, sought: SoughtContent): Promise<str
     }
   }
   return undefined;
+}
+
+/**
+ * Yields the names that a moved file may have now: first the `start` names, then every name that
+ * files were moved to from those. Unlike the file index, this works right after an upgrade.
+ */
+export async function* followMoves(
+  catalog: Pick<Catalog, "getAny" | "whenCached">,
+  start: readonly string[],
+  namesMax = 16,
+): AsyncGenerator<{ readonly name: string; readonly entry: FileEntry }> {
+  const names = new Set(start);
+  for (const name of names.values().take(namesMax)) {
+    const value = (await catalog.whenCached(() => catalog.getAny(fileKey(name))))?.value;
+    const entry = decodeEntry(value);
+    if (value === undefined || !hasLeft(catalog, value.body)) yield { name, entry };
+    const moves = timelineOf(entry).filter((state) => !hasFile(state))
+      .map(({ other, keptAt }) => other ?? keptAt);
+    for (const next of [entry.mark?.to, entry.current?.copyOf?.name, ...moves]) {
+      if (next !== undefined) names.add(next);
+    }
+  }
 }

@@ -13,6 +13,7 @@ import type { OwnRecords } from "../../files/own/own_records.ts";
 import type { FindContents } from "./kept_contents.ts";
 import { topOf } from "../../../../shared/jobs/folders/attachment.ts";
 import { expiryOfId } from "./link_grant.ts";
+import type { FolderSplit } from "../../../../shared/jobs/folders/folder_split.ts";
 
 /** A record names at most this many of the picked files and folders. */
 export const linkNamesMax = 3;
@@ -186,6 +187,8 @@ export interface LinkPorts extends LinkEngine {
   readonly keyOf: (id: string) => Promise<Uint8Array>;
   readonly now: () => number;
   readonly isUser: (name: string) => Promise<boolean>;
+  /** The unfinished rename of a folder that contains this name, if any. */
+  readonly findSplit: (name: string) => Promise<FolderSplit | undefined>;
   /** Runs the write that creates, changes or revokes a link, and records it in the audit log. */
   readonly audited: (
     link: { readonly verb: "create" | "change" | "end"; readonly id: string } & LinkRecord,

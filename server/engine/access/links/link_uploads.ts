@@ -263,7 +263,10 @@ export class LinkUploads {
       const name = allowed(
         checkName(number === 1 ? wanted : wanted.replace(/(\.[^./]+)?$/, ` (${mark})$1`)),
       );
-      if (await facts.isTaken(name) || this.#claimed.has(name)) continue;
+      if (await facts.isTaken(name)) continue;
+      // In a folder that is being renamed, the file of this name may have moved already.
+      const split = await this.#ports.findSplit(name);
+      if (split && await facts.isTaken(split.other) || this.#claimed.has(name)) continue;
       this.#claimed.add(name);
       return name;
     }

@@ -17,11 +17,9 @@ import {
   type LinkRecord,
   linkRecords,
 } from "./link_records.ts";
-import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
-import { hasFile } from "../../../../shared/files/timeline.ts";
 import { isRefusal } from "../../../../shared/base/errors.ts";
 import type { Catalog } from "../../names/catalog.ts";
-import { hasLeft } from "../../files/rename_settlement.ts";
+import { followMoves } from "./kept_contents.ts";
 
 type Names = Pick<Catalog, "getAny" | "whenCached">;
 
@@ -95,28 +93,6 @@ export function createLinkedFiles(ports: PoolPorts): LinkedFiles {
       void Promise.allSettled([catalog.index.readComplete([""], work, Infinity)]);
     },
   };
-}
-
-/**
- * Yields the names that a moved file may have now: first the `start` names, then every name that
- * files were moved to from those. Unlike the file index, this works right after an upgrade.
- */
-export async function* followMoves(
-  catalog: Names,
-  start: readonly string[],
-  namesMax = 16,
-): AsyncGenerator<{ readonly name: string; readonly entry: FileEntry }> {
-  const names = new Set(start);
-  for (const name of names.values().take(namesMax)) {
-    const value = (await catalog.whenCached(() => catalog.getAny(fileKey(name))))?.value;
-    const entry = decodeEntry(value);
-    if (value === undefined || !hasLeft(catalog, value.body)) yield { name, entry };
-    const moves = timelineOf(entry).filter((state) => !hasFile(state))
-      .map(({ other, keptAt }) => other ?? keptAt);
-    for (const next of [entry.mark?.to, entry.current?.copyOf?.name, ...moves]) {
-      if (next !== undefined) names.add(next);
-    }
-  }
 }
 
 /**

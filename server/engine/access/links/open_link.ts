@@ -19,6 +19,7 @@ import {
   type MakerRights,
 } from "./link_records.ts";
 import type { PickedFile } from "./picked_files.ts";
+import { folderIsSplit } from "../../../../shared/jobs/folders/folder_split.ts";
 
 /** A link that has not ended. Its password is not checked yet. */
 export interface OpenLink extends Grant {
@@ -129,7 +130,7 @@ async function isInForeignHome(
 }
 
 async function stillKept<File extends Pick<PickedFile, "cid" | "name">>(
-  { findContents }: LinkPorts,
+  { findContents, findSplit }: LinkPorts,
   { link: { id, record, maker }, files }: { link: OpenLink; files: readonly File[] },
 ): Promise<File[]> {
   const mayRead = (name: string) => maker.may("read", name);
@@ -138,6 +139,10 @@ async function stillKept<File extends Pick<PickedFile, "cid" | "name">>(
     { file, linkId: id, cid: file.cid, name: folder + file.name, versions, since, mayRead }
   ));
   const kept = await findContents(sought);
+  for (const { name } of new Set(sought).difference(new Set(kept))) {
+    const split = await findSplit(name);
+    if (split !== undefined && mayRead(name) && !mayRead(split.other)) throw folderIsSplit();
+  }
   if (kept.length > 0) return kept.map(({ file }) => file);
   throw linkRefused(sought.some(({ name }) => mayRead(name)) ? "deleted" : "ended");
 }

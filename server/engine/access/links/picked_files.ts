@@ -44,12 +44,25 @@ export async function filesUnder(
     readonly first?: readonly PickedFile[];
   },
 ): Promise<PickedFile[]> {
-  const files = [...first];
-  for await (const some of pickedFiles(pool, picks)) {
-    files.push(...some.map((file) => pickedFrom(folder, file)));
-    assertAtMost(files.length, limit);
-  }
-  return files;
+  const list = async () => {
+    const files = [...first];
+    for await (const some of pickedFiles(pool, picks)) {
+      files.push(...some.map((file) => pickedFrom(folder, file)));
+      assertAtMost(files.length, limit);
+    }
+    return files;
+  };
+  const earlier = await list();
+  if (earlier.length < pageFiles) return earlier;
+  // A listing of several pages misses a file that is renamed to a page that it has already read.
+  // One rename cannot hide a file from two listings.
+  const files = await list();
+  const names = new Set(files.map(({ name }) => name));
+  const ids = new Set(files.map(({ fileId }) => fileId));
+  return [
+    ...files,
+    ...earlier.filter(({ name, fileId }) => !names.has(name) && !ids.has(fileId)),
+  ];
 }
 
 function assertAtMost(count: number, limit: number): void {

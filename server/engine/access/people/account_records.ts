@@ -33,6 +33,8 @@ const key = v.looseObject({
   access,
   folder: v.optional(v.string()),
   grants: v.optional(v.array(keyGrantShape)),
+  /** Whether `grants` replace `folder` only until an unfinished rename leaves one name again. */
+  hadFolder: v.optional(v.boolean()),
   /** None if the admin token made it, or its user in the dashboard. */
   maker: v.optional(makerShape),
   expiresAt: v.optional(v.number()),

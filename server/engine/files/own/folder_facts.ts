@@ -53,6 +53,13 @@ export class FolderFacts {
     return await this.#firstIn(folder, { fresh: true }) !== undefined;
   }
 
+  /** Whether the local catalog shows the markers of both folders with the ID of one move. */
+  async haveSameMove({ from, to }: Readonly<Record<"from" | "to", string>>): Promise<boolean> {
+    const idOf = async (folder: string) => (await this.#pool.peek(folder))?.headers?.[moveHeader];
+    const id = await idOf(from);
+    return id !== undefined && id === await idOf(to);
+  }
+
   /** Whether a file or a folder has this name, which is given without a trailing slash. */
   async isTaken(name: string): Promise<boolean> {
     const { items } = await this.#pool.find([name]);

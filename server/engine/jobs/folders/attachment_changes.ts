@@ -1,6 +1,7 @@
 // Copies, moves and ends attachments in the records that hold them. Each change can be repeated, so
 // an order that broke off does the same again. Nothing here checks the caller's rights.
 
+import { isRefusal } from "../../../../shared/base/errors.ts";
 import { bucketRecords } from "../../../../shared/files/buckets/bucket_settings.ts";
 import {
   type Attachment,
@@ -17,6 +18,7 @@ import {
 import {
   asGrant,
   folderOfGrant,
+  grantsFeature,
   type KeyGrant,
 } from "../../../../shared/access/people/key_grants.ts";
 import { policyIdOf, policyRecords } from "../../../../shared/upkeep/policies/policy.ts";
@@ -30,10 +32,11 @@ import { linkRecords, linksFeature } from "../../access/links/link_records.ts";
 import {
   groupRecords,
   keyUseRecords,
+  type StoredKey,
   type StoredUser,
   userRecords,
 } from "../../access/people/account_records.ts";
-import { type Caller, owns } from "../../../../shared/access/people/rights.ts";
+import { actionsOf, type Caller, owns } from "../../../../shared/access/people/rights.ts";
 import { PolicyStore } from "../../upkeep/policies/policy_store.ts";
 import { type FolderPorts, keyPortsFor } from "./attachments.ts";
 
@@ -61,6 +64,11 @@ export async function copyAttachments(
     if (item.kind === "storage-policy") await copyPolicy(ports, { from: item.folder, to: folder });
     else if (item.kind === "stored-key") {
       await editStoredKey(ports, item, (name) => [name, renamed(name, pair)]);
+    } else if (item.kind === "user-key") {
+      // Without the feature, the key gets the new name only when all files have moved.
+      if (await enableGrants(ports)) {
+        await changeUserKey(ports, item, (name) => [name, renamed(name, pair)]);
+      }
     } else if (item.kind === "user-right" || item.kind === "group-right") {
       await editGrants(
         ports,
@@ -85,7 +93,7 @@ export async function releaseAccess(
     readonly isReusedName?: boolean;
   },
 ): Promise<void> {
-  const move = to === undefined ? undefined : (name: string) => renamed(name, { from, to });
+  const move = (name: string) => to === undefined ? [] : [renamed(name, { from, to })];
   // A link works by its maker's rights, so it must leave the old name before they do.
   const links = items.filter(({ kind }) => kind === "link" || kind === "file-link");
   if (to === undefined) await revokeLinks(ports, links);
@@ -177,9 +185,6 @@ async function editUserIfThere(
   });
 }
 
-/** Gives a name below a renamed folder its new name; undefined if the attachment ends. */
-type Move = ((name: string) => string) | undefined;
-
 /** Gives the grants in one folder other prefixes, or none. */
 function withPrefixes<One extends KeyGrant>(
   grants: readonly One[],
@@ -197,20 +202,46 @@ function withPrefixes<One extends KeyGrant>(
 }
 
 /** A key that loses its last folder is revoked. */
-async function changeUserKey(ports: FolderPorts, item: Attachment, move: Move): Promise<void> {
-  const edit = (prefix: string) => move === undefined ? [] : [move(prefix)];
+async function changeUserKey(
+  ports: FolderPorts,
+  item: Attachment,
+  edit: (prefix: string) => string[],
+): Promise<void> {
   let isKept = true;
   await editUserIfThere(ports, item.users?.[0] ?? "", (user) => {
-    const keys = user.keys.flatMap((key) => {
-      if (key.id !== item.id) return [key];
-      if (key.folder !== undefined) return edit(key.folder).map((folder) => ({ ...key, folder }));
-      const grants = key.grants && withPrefixes(key.grants, { folder: item.folder, edit });
-      return grants?.length === 0 ? [] : [{ ...key, ...grants && { grants } }];
-    });
+    const keys = user.keys.flatMap((key) =>
+      key.id === item.id ? withFolders(key, { folder: item.folder, edit }) ?? [] : key
+    );
     isKept = keys.some(({ id }) => id === item.id);
     return { ...user, keys };
   });
   if (!isKept) await ports.own.remove(keyUseRecords, item.id);
+}
+
+/** A key's `folder` has room for one name, so the key has `grants` for as long as it needs two. */
+function withFolders(
+  key: StoredKey,
+  { folder, edit }: { readonly folder: string; readonly edit: (prefix: string) => string[] },
+): StoredKey | undefined {
+  const { folder: only, grants: given, hadFolder, ...rest } = key;
+  if (only === undefined && given === undefined) return key;
+  const actions = [...actionsOf({ folder, access: key.access })];
+  const grants = only === undefined
+    ? withPrefixes(given ?? [], { folder, edit })
+    : edit(only).map((prefix) => ({ prefix, actions }));
+  const [first, second] = grants;
+  if (first === undefined) return undefined;
+  if (only === undefined && !hadFolder) return { ...rest, grants };
+  // As a grant, a top folder with a star in its name would become a pattern.
+  return second === undefined || asGrant(first).isPattern
+    ? { ...rest, folder: first.prefix }
+    : { ...rest, grants, hadFolder: true };
+}
+
+/** @returns false if the pool cannot store keys with grants now */
+function enableGrants({ links }: FolderPorts): Promise<boolean> {
+  return links.useFeature(grantsFeature, new AbortController().signal)
+    .then(() => true, (error) => isRefusal(error) ? false : Promise.reject(error));
 }
 
 async function revokeLinks(ports: FolderPorts, links: readonly Attachment[]): Promise<void> {

@@ -1,10 +1,10 @@
 // Moves files and folders for all APIs. The passes of one folder, and what holds after each:
 //
 //   1. mark both folders                           the new name is taken
-//   2. copy settings, policies and permissions     both names are open to the same people
+//   2. copy settings, permissions and keys         both names are open to the same people
 //   3. rename each file atomically                 every file has exactly one of its two names
 //   4. commit                                      the move finishes, whatever happens to its user
-//   5. move keys and links, revoke the rest        only the new name is open, and it has all files
+//   5. move links, and revoke the rest             only the new name is open, and it has all files
 //   6. move what others added under the old name
 //   7. purge the old names in a bucket that keeps versions
 //   8. remove the old settings and marker          the old name is free, and nothing is on it

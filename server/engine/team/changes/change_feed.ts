@@ -230,7 +230,7 @@ function viewOf(caller: Caller, asked: string): { prefixes: string[]; scope: str
 }
 
 function visiblePart(
-  { items, renames, more, stale }: SourcePage,
+  { items, renames, more, stale, isRenaming }: SourcePage,
   { caller, prefixes }: { readonly caller: Caller; readonly prefixes: readonly string[] },
 ): Omit<ChangePage, "cursor"> {
   const shown = (prefix: string): string | null =>
@@ -243,5 +243,6 @@ function visiblePart(
       .filter(({ from, to }) => isInView(from) || isInView(to)),
     more,
     stale,
+    ...isRenaming && { isRenaming },
   };
 }

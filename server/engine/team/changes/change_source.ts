@@ -33,6 +33,7 @@ export const sourcePage = v.nullable(v.object({
   position,
   more: v.boolean(),
   stale: v.boolean(),
+  isRenaming: changesAnswer.entries.isRenaming,
 }));
 
 export type SourceRequest = v.InferOutput<typeof sourceRequest>;
@@ -42,6 +43,8 @@ export interface ChangeSourcePorts {
   readonly changeLog: ChangeLog;
   readonly catalog: Pick<Catalog, "isSaved" | "getAny">;
   readonly freshCatalog: FreshCatalog;
+  /** Whether an unfinished rename has some of the files of these prefixes under another name. */
+  readonly isSplit: (prefixes: readonly string[]) => Promise<boolean>;
   readonly assertReadable: () => Promise<void>;
 }
 
@@ -69,7 +72,12 @@ export async function readChanges(
   const items = names.size === 0 ? [] : await readCurrentStates(ports, [...names]);
   // Check the position again, since the log may have been trimmed or reset during the scan.
   if (!changeLog.covers(after)) return null;
-  const page = { items, renames, position: { ...head, seq }, more: seq < head.seq, stale };
+  // A file may have left its name since `head`, and its new name is then on the next page.
+  const last = items.some(({ file }) => file === null) ? await changeLog.head() : head;
+  // The files that have moved look deleted. No release of `sync` acts on a stale page.
+  const isRenaming = !request.onlyRenames && await ports.isSplit(request.prefixes);
+  const doubts = isRenaming ? { stale: true, isRenaming } : { stale };
+  const page = { items, renames, position: { ...head, seq }, more: seq < last.seq, ...doubts };
   return v.parse(sourcePage, page); // This removes the fields of a file that the API does not have.
 }
 

@@ -28,8 +28,10 @@ import type { ReferenceSweep } from "./references/reference_sweep.ts";
 import type { References } from "./references/references.ts";
 import { settledBefore, type SettlementPorts } from "./settlement.ts";
 import { type BlockSource, UnusedWalk, type UnusedWalkPorts } from "./unused_walk.ts";
+import { type RenameTargetPorts, RenameTargets } from "../../names/rename_targets.ts";
 
-export interface CollectOptions extends SettlementPorts, UnusedWalkPorts {
+export interface CollectOptions
+  extends SettlementPorts, UnusedWalkPorts, Pick<RenameTargetPorts, "fetchRecord"> {
   readonly store: VerifiableStore;
   readonly references: References;
   readonly sweep: Pick<ReferenceSweep, "isFilled" | "caughtUp" | "unknownFiles" | "watchedSince">;
@@ -100,6 +102,7 @@ export class Collector {
       const text = "Cannot collect: this node is still rebuilding its file catalog";
       throw new SkyringError("unavailable", text, { retriable: true });
     }
+    using targets = new RenameTargets(this.#options);
     const touchedBefore = await settledBefore(this.#options, signal);
     const isCurrent = await sweep.caughtUp(signal);
     // On a full disk the table may be unable to follow, and that is when space is needed most.
@@ -119,7 +122,7 @@ export class Collector {
       throw new SkyringError("unavailable", text, { retriable: true });
     }
     const at = clock.now();
-    const collected = await this.#collect(source, { touchedBefore, signal });
+    const collected = await this.#collect(source, { touchedBefore, targets, signal });
     if (collected.keptBytes > 0) this.#order = { at, dueAt: at + followUpMs };
     return collected;
   }
@@ -129,7 +132,7 @@ export class Collector {
     const { brake, store, clock } = this.#options;
     if (!brake.doubts()) return false;
     const [held, unreferenced] = [{ blocks: 0, bytes: 0 }, { blocks: 0, bytes: 0 }];
-    for await (const page of this.#walk.unusedOf(this.#held(), signal)) {
+    for await (const page of this.#walk.unusedOf(this.#held(), { signal })) {
       unreferenced.blocks += page.length;
       for (const cid of page) unreferenced.bytes += store.sizeOf(cid) ?? 0;
     }
@@ -200,9 +203,10 @@ export class Collector {
       ...order,
       dueAt: clock.now() + Math.max(followUpAgainMs, waitedMs / 8),
     };
+    using targets = new RenameTargets(this.#options);
     if (await settledBefore(this.#options, signal) < order.at) return;
     await brake.countNames(signal);
-    await this.#collect(this.#unusedBy(order.at), { touchedBefore: order.at, signal });
+    await this.#collect(this.#unusedBy(order.at), { touchedBefore: order.at, targets, signal });
     const isHeld = references.rows.unusedBy(order.at, undefined, collectPageBlocks)
       .some(({ cid }) => holds.isHeld(slotOfCid(cid), monotonic()));
     if (this.#order === next && !isHeld) this.#order = undefined;
@@ -217,10 +221,11 @@ export class Collector {
       (await references.rows.whenCached(() => references.rows.unusedBy(dueBy, undefined, 1)))
         .length === 0
     ) return;
+    using targets = new RenameTargets(this.#options);
     const touchedBefore = Math.min(dueBy, await settledBefore(this.#options, signal));
     await this.#withRest(async () => {
       await brake.countNames(signal);
-      return await this.#collect(this.#unusedBy(dueBy), { touchedBefore, signal });
+      return await this.#collect(this.#unusedBy(dueBy), { touchedBefore, targets, signal });
     });
   }
 
@@ -260,12 +265,16 @@ export class Collector {
 
   async #collect(
     source: BlockSource,
-    { touchedBefore, signal }: { readonly touchedBefore: number; readonly signal: AbortSignal },
+    { touchedBefore, targets, signal }: {
+      readonly touchedBefore: number;
+      readonly targets: RenameTargets;
+      readonly signal: AbortSignal;
+    },
   ): Promise<CollectedNow> {
     const { store, references, writable, rebuilding, brake } = this.#options;
     let [blocks, freedBytes, keptBytes] = [0, 0, 0];
     if (brake.doubts()) throw namesInDoubt();
-    for await (const unused of this.#walk.unusedOf(source, signal)) {
+    for await (const unused of this.#walk.unusedOf(source, { signal, targets })) {
       await brake.counted();
       if (rebuilding() || brake.doubts()) throw namesInDoubt();
       if (!writable()) throw notWritable();

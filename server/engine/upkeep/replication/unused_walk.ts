@@ -21,6 +21,7 @@ import {
   type WalkPorts,
 } from "./references/content_walk.ts";
 import { scanCatalog } from "../../names/catalog_scan.ts";
+import type { RenameTargets } from "../../names/rename_targets.ts";
 
 export interface UnusedWalkPorts extends WalkPorts {
   readonly catalog: Pick<
@@ -64,11 +65,15 @@ export class UnusedWalk {
 
   /**
    * Lists the blocks of `source` that no record has, in pages. Without any block it walks nothing,
-   * and with too many for the memory it walks once for each part.
+   * and with too many for the memory it walks once for each part. A caller that deletes the
+   * blocks must pass `targets`, started before it settled the writes.
    * @throws {SkyringError} unavailable: an inner block is missing, or the catalog was emptied; the
    * signal's reason
    */
-  async *unusedOf(source: BlockSource, signal: AbortSignal): AsyncGenerator<readonly Cid[]> {
+  async *unusedOf(
+    source: BlockSource,
+    { signal, targets }: { readonly signal: AbortSignal; readonly targets?: RenameTargets },
+  ): AsyncGenerator<readonly Cid[]> {
     const parts = Math.max(1, Math.ceil(source.count / suspectsMax));
     for (let part = 0; part < parts; part++) {
       const round: Round = { suspects: new Suspects(), changed: new Map(), signal };
@@ -82,7 +87,12 @@ export class UnusedWalk {
         await this.#walkAll(round);
         for (const page of source.pages()) {
           await this.#turn(signal);
-          for (let left = catchUpsMax; left > 0 && round.changed.size > 0; left--) {
+          for (let left = catchUpsMax; left > 0; left--) {
+            if (await targets?.fetch() === false) {
+              const text = "Cannot collect: the new name of a renamed file is unavailable";
+              throw new SkyringError("unavailable", text, { retriable: true });
+            }
+            if (round.changed.size === 0) break;
             await this.#walk([], round);
           }
           yield page.filter((cid) => round.suspects.isUnmet(cid));

@@ -114,7 +114,7 @@ Deno.test("a reused request key neither blocks a name nor deletes a later file",
 
 Deno.test("a failure to settle a rename does not reveal its other name", async () => {
   const { pool, node } = createBench();
-  await put(pool, "Private/x", "text");
+  for (const name of ["Private/", "Private/x"]) await put(pool, name, "");
   await assert.rejects(node(crashAfter(2)).rename({ name: "Private/x" }, { name: "b" }), crash);
   const details = { data: { name: "Private/x" }, retriable: true };
   const cutOff = node((kind) => {
@@ -129,6 +129,8 @@ Deno.test("concurrent renames that crash lose no content, and give no ID two nam
   for (let seed = 0; seed < 300; seed++) {
     const prng = createPrng(seed);
     const names = ["A", "B", "C"].map((folder) => `${folder}${seed}/x`);
+    // Otherwise, writing the markers of these buckets would use up the writes before a crash.
+    for (const name of names) await put(pool, name.slice(0, -1), "");
     const stored = [await put(pool, names[0]!, "a"), await put(pool, names[2]!, "c")];
     const request = (used: Pool, index: number): Promise<unknown> => {
       const at = prng.int(3);

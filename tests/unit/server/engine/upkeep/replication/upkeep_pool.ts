@@ -250,6 +250,7 @@ function makeNode(
     keepMs: 3_600_000,
     keepVersionsMs: 30 * 86_400_000,
     quietMs: () => state.quietMs,
+    fetchRecord: () => Promise.resolve({ stale: true }),
     compareWith: (peer) => parts.compare(peer),
     compare: () => undefined,
     bytesPerSecond: Infinity,

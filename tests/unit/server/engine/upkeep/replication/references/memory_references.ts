@@ -52,8 +52,11 @@ export class MemoryCatalog {
     return entry;
   }
 
-  onChange(listener: (changes: readonly CatalogChange[]) => void): void {
+  onChange(listener: (changes: readonly CatalogChange[]) => void): Disposable {
     this.listeners.push(listener);
+    const remove = () =>
+      this.listeners.splice(0, Infinity, ...this.listeners.filter((one) => one !== listener));
+    return { [Symbol.dispose]: remove };
   }
 
   whenCached<Result>(reads: () => Result): Result {

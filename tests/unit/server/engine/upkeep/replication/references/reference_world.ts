@@ -54,6 +54,8 @@ export class ReferenceWorld {
   readonly inner = new Map<Cid, Uint8Array>();
   /** Runs whenever the node lets other work have a turn. */
   onTurn: () => void = nothing;
+  /** Runs when the node reads a record from a quorum. */
+  onFetch: () => { stale: boolean } = () => ({ stale: true });
   /** After so many writes, the table's file takes no more, as if the process had died. */
   writesLeft = Infinity;
   hasInner = true;
@@ -215,6 +217,7 @@ export class ReferenceWorld {
       talk: { ask: () => Promise.resolve(undefined) },
       activity: { oldestPushMs: () => 0 },
       quietMs: () => 0,
+      fetchRecord: () => Promise.resolve(this.onFetch()),
       compareWith: () => Promise.resolve(),
     };
   }

@@ -1,0 +1,28 @@
+// What a folder link may show while a rename has split a folder between two names.
+
+import { SkyringError } from "../../base/errors.ts";
+import type { RenameFacts } from "./rename_plan.ts";
+
+/** An unfinished rename, as it affects one prefix. */
+export interface FolderSplit extends Pick<RenameFacts, "from" | "targetHeld"> {
+  /** The corresponding prefix under the folder's other name. */
+  readonly other: string;
+  /** Whether the rename has committed. Links still point to the old name for a moment. */
+  readonly hasAllMoved: boolean;
+}
+
+/**
+ * Whether a link to the folder `top` also opens the other name. It must either move there or
+ * contain it, and that name must have nothing but the renamed files.
+ */
+export function coversOtherName(top: string, { from, other, targetHeld }: FolderSplit): boolean {
+  return targetHeld === "nothing" && !from.startsWith(other) &&
+    (top.startsWith(from) || other.startsWith(top));
+}
+
+/** The error for a listing that would be incomplete. It names no folder, since visitors see it. */
+export function folderIsSplit(): SkyringError {
+  const text =
+    "Cannot list the folder: it is being renamed; try again when the rename has finished";
+  return new SkyringError("not_ready", text, { retriable: true });
+}
