@@ -159,9 +159,6 @@ Deno.test("Undo of many selected files skips a name that another file has taken"
  * Cases in which a move of anna/p/ to team/offers/p/ cannot be fully undone, because the undo must
  * not purge team/offers/p/a. Each case is set up before or during the move.
  */
-/** Makes the move a merge, whose undo takes back only the files that it brought. */
-const createTarget = ({ bob }: Office) => put(bob, { "team/offers/p/other": "other" });
-
 const hindrances: Record<
   string,
   Partial<Record<"before" | "during", (office: Office) => Promise<unknown>>>
@@ -179,17 +176,10 @@ const hindrances: Record<
         lock: { retention: { mode: "COMPLIANCE", days: 1 } },
       }),
   },
-  "a colleague renamed it": {
-    before: createTarget,
-    during: ({ bob }) => move(bob, "team/offers/p/a", "team/offers/p/z"),
+  "a colleague moved it out": {
+    during: ({ bob }) => move(bob, "team/offers/p/a", "team/offers/z"),
   },
-  "it became an earlier version of a colleague's file": {
-    before: createTarget,
-    async during({ bob }) {
-      await bob("DELETE /api/files/team/offers/p/a");
-      await put(bob, { "team/offers/p/a": "his" });
-    },
-  },
+  "a colleague deleted it": { during: ({ bob }) => bob("DELETE /api/files/team/offers/p/a") },
 };
 
 for (const [why, { before, during }] of Object.entries(hindrances)) {
@@ -199,7 +189,7 @@ for (const [why, { before, during }] of Object.entries(hindrances)) {
       await put(anna, { "anna/p/a": "private", "anna/p/e": "e" });
       await before?.(office);
       const isStalled = stall(office, "rename");
-      const body = { from: "anna/p/", to: "team/offers/p/", confirm: true, replace: true };
+      const body = { from: "anna/p/", to: "team/offers/p/", confirm: true };
       const { id } = (await anna("POST /api/moves?wait=1500", { body })).json.job;
       await until(
         "the job",
