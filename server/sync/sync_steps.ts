@@ -3,10 +3,9 @@
 // next round. A local file is hashed just before it is replaced or deleted.
 
 import { basename, dirname } from "node:path";
-import { hasCode } from "../../shared/base/errors.ts";
+import { hasCode, undefinedIf } from "../../shared/base/errors.ts";
 import { chunkBytesOf } from "../../shared/blocks/file_layout.ts";
 import { kindOf } from "../../shared/files/file_attributes.ts";
-import { isRenameOverQuota } from "../../shared/files/quota.ts";
 import { renameKeys } from "../../shared/sync/folder_renames.ts";
 import {
   bare,
@@ -39,6 +38,7 @@ import type { Pass } from "./sync_pass.ts";
 import { requirePresent, requireSameRoot } from "./sync_root.ts";
 import type { SyncState } from "./sync_state.ts";
 import type { Survey } from "./sync_survey.ts";
+import type { LinkOptions } from "../../web/client/files.ts";
 
 /** What all steps of a round share. */
 export interface Round extends Pass {
@@ -213,19 +213,24 @@ function modeToSend({ survey, common }: Round, step: { name: string; from: strin
 
 /** New content goes to names in NFC, so a file in another form is renamed before it is changed. */
 async function composedName(round: Round, name: string): Promise<string> {
-  const { command, folder, survey } = round;
+  const { folder, survey } = round;
   const [whole, file] = [`${folder}/${name}`, survey.there.get(name)];
   if (file === undefined || file.name === whole) return whole;
-  const { cid, mode } = file;
-  const options = {
-    formerly: file.name,
-    onlyIf: "absent",
-    mode,
-    ...round.remote.condition,
-  } as const;
-  stored(round, await command.client.files.link(whole, cid, options));
-  await deleteInPool(round, { ...file, moved: whole });
+  await renameInPool(round, file, { to: whole, onlyIf: "absent", mode: file.mode });
   return whole;
+}
+
+/** Renames a file atomically, unless its content has changed since it was listed. */
+async function renameInPool(
+  round: Round,
+  { name: formerly, cid }: KnownFile,
+  { to, ...options }: LinkOptions & { readonly to: string },
+): Promise<KnownFile> {
+  const { command: { client }, remote } = round;
+  const move = { ...options, ...remote.condition, formerly, move: true };
+  const file = stored(round, await client.files.link(to, cid, move));
+  remote.record({ name: formerly, file: null });
+  return file;
 }
 
 async function push(round: Round, name: string): Promise<string> {
@@ -449,81 +454,44 @@ async function moveThere(
   round: Round,
   { name, from, isEdited }: Move & { readonly isEdited: boolean },
 ): Promise<string> {
-  const { command: { client }, survey, common, folder } = round;
+  const { survey, common, folder } = round;
   const [local, old] = [sideOf(survey.here, name), sideOf(survey.there, from)];
   const { cid } = old;
   const base = sideOf(common, from);
   const attributes = isEdited
     ? { mtime: old.mtime, mode: old.mode }
     : { mtime: local.mtime, mode: modeToSend(round, { name, from }) };
-  const options = {
-    ...attributes,
-    formerly: old.name,
-    onlyIf: "absent",
-    ...round.remote.condition,
-  } as const;
-  const [to, report] = [`${folder}/${name}`, `renamed ${from} to ${name} in the pool`];
-  let file: KnownFile | undefined;
-  try {
-    file = await client.files.link(to, cid, options);
-  } catch (error) {
-    if (isRenameOverQuota(error, { from: old.name, to })) {
-      await moveUnconditionally(round, { name, from });
-      return report;
-    }
-    if (!hasCode(error, "unavailable")) throw error;
-  }
-  if (file !== undefined) stored(round, file);
-  // If the pool has lost blocks of the content, the file is sent again.
-  if (file === undefined) await push(round, name);
-  else if (isEdited) common.set(name, { ...base, ctime: undefined, modifiedAt: file.modifiedAt });
+  const options = { ...attributes, to: `${folder}/${name}`, onlyIf: "absent" } as const;
+  const file = await undefinedIf("unavailable", renameInPool(round, old, options));
+  if (file === undefined) {
+    // The pool has lost blocks of the content, so the file is sent again.
+    await push(round, name);
+    await deleteInPool(round, old);
+  } else if (isEdited) common.set(name, { ...base, ctime: undefined, modifiedAt: file.modifiedAt });
   else note(round, { name, local, file, hash: base.hash ?? cid });
-  await deleteInPool(round, { ...old, moved: file?.name ?? false });
   common.delete(from);
-  return report;
+  return `renamed ${from} to ${name} in the pool`;
 }
 
 /** Renames a file in the pool, or finishes an interrupted rename, and transfers its sync state. */
 async function moveEarly(round: Round, { name, from, replaces }: Step & Move): Promise<string> {
-  const { command: { client }, survey: { there }, common, folder, remote } = round;
+  const { survey: { there }, common, folder } = round;
   const [base, report] = [sideOf(common, from), `renamed ${from} to ${name} in the pool`];
+  const old = there.get(from);
   let file = there.get(name);
   if (file === undefined || file.id !== base.id || file.cid !== base.cid) {
     const isTaken = replaces === undefined && round.state.database.remote.has(name);
     if (isTaken) throw changedMeanwhile(name);
-    const { name: formerly, cid, mtime, mode } = sideOf(there, from);
     const to = replaces ? await composedName(round, name) : `${folder}/${name}`;
     const onlyIf = replaces ? { cid: replaces } : "absent" as const;
-    try {
-      const options = { formerly, onlyIf, mtime, mode, ...remote.condition };
-      file = stored(round, await client.files.link(to, cid, options));
-    } catch (error) {
-      // If the pool has lost blocks of the content, the next round sends the file again.
-      if (hasCode(error, "unavailable")) return await moveToTrash(round, from);
-      if (replaces || !isRenameOverQuota(error, { from: formerly, to })) throw error;
-      await moveUnconditionally(round, { name, from });
-      return report;
-    }
-  }
-  const old = there.get(from);
-  if (old?.cid === base.cid) await deleteInPool(round, { ...old, moved: file.name });
+    const options = { to, onlyIf, mtime: old?.mtime, mode: old?.mode };
+    file = await undefinedIf("unavailable", renameInPool(round, sideOf(there, from), options));
+    // If the pool has lost blocks of the content, the next round sends the file again.
+    if (file === undefined) return await moveToTrash(round, from);
+  } else if (old?.cid === base.cid) await deleteInPool(round, { ...old, moved: file.name });
   common.set(name, { ...base, ctime: undefined, id: file.id, modifiedAt: file.modifiedAt });
   common.delete(from);
   return report;
-}
-
-/**
- * Renames the file even if its content in the pool has changed. Transfers its sync state, so that
- * sync then detects an edit on either side.
- */
-async function moveUnconditionally(round: Round, { name, from }: Move): Promise<void> {
-  const { command: { client }, survey, common, folder, remote } = round;
-  const [old, to] = [sideOf(survey.there, from), `${folder}/${name}`];
-  await client.files.move(old.name, to, remote.condition);
-  common.set(name, { ...sideOf(common, from), ctime: undefined });
-  common.delete(from);
-  remote.record({ name: old.name, file: null });
-  stored(round, { ...old, name: to });
 }
 
 function respell(round: Round, { name, from }: Move): string {

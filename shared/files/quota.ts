@@ -3,7 +3,6 @@
 // those that it frees, are left. Earlier versions and the trash do not count; they have a limit of
 // the same size, and the oldest make room (engine/files/spare_versions.ts).
 
-import { hasCode } from "../base/errors.ts";
 import { isOwnName, ownFolders } from "../names/own_names.ts";
 import { type FileEntry, historyOf } from "./file_entry.ts";
 import type { FileRecord } from "./file_record.ts";
@@ -13,19 +12,6 @@ import { spareVersions } from "./file_versions.ts";
 export function topFolderOf(name: string): string | undefined {
   const end = name.indexOf("/");
   return end > 0 ? name.slice(0, end) : undefined;
-}
-
-/**
- * Whether a quota rejected the first request of a rename that adds no bytes to its folder. A node
- * exempts only one unfinished rename of each content, and counts further ones as copies.
- * `POST /api/moves` is always exempt, because the node itself deletes the old name.
- */
-export function isRenameOverQuota(
-  error: unknown,
-  { from, to }: { readonly from: string; readonly to: string },
-): boolean {
-  return hasCode(error, "full") && error.data["quota"] !== undefined && !from.endsWith("/") &&
-    topFolderOf(from) === topFolderOf(to.normalize("NFC"));
 }
 
 /** The top folder whose quota a name counts for. A part counts for the folder of its upload. */

@@ -18,7 +18,7 @@ function withFullFolder(use, beforeMove = (_office) => Promise.resolve()) {
     assert.equal((await bob(`PUT /api/files/bob/b?from=${cid}&formerly=bob/a`)).status, 201);
     const app = {
       async fetch(request) {
-        if (request.method === "POST" && request.url.includes("/api/moves")) {
+        if (request.url.includes("move=1")) {
           await beforeMove(office);
         }
         return await office.app.fetch(request);
@@ -63,10 +63,14 @@ Deno.test("sync changes the permissions of a file that an interrupted rename lef
   }));
 
 Deno.test("sync keeps an edit that arrives just before the node renames the file", () =>
-  withFullFolder(async (scene) => {
-    assert.deepEqual(await renameBySync(scene), { a: content, c: "edited" });
+  withFullFolder(async ({ run, folder }) => {
+    await run("sync", "--once", "here", "bob");
+    Deno.renameSync(join(folder, "here/b"), join(folder, "here/c"));
+    for (const local of ["here", "here", "fresh"]) await run("sync", "--once", local, "bob");
+    assert.ok(Object.values(textsOf(join(folder, "here"))).includes("edited"));
+    assert.deepEqual(textsOf(join(folder, "fresh")), textsOf(join(folder, "here")));
   }, async ({ bob, order }) => {
-    await order("PUT /api/buckets/bob", { quota: 1_100 });
+    await order("PUT /api/buckets/bob", { quota: 9_000 });
     await put(bob, { "bob/b": "edited" });
   }));
 

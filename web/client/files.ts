@@ -13,7 +13,6 @@ import {
   foldName,
 } from "../../shared/base/name.ts";
 import { dateOf, type FileAttributes, kindOf, modeOf } from "../../shared/files/file_attributes.ts";
-import { isRenameOverQuota } from "../../shared/files/quota.ts";
 import { streamOf } from "../../shared/peer/byte_stream.ts";
 import type { Ask, CallOptions, Connection } from "./connection.ts";
 import { changedDownload, type OldCopy } from "./changed_leaves.ts";
@@ -324,22 +323,16 @@ export class Files {
     const rename = async (file: FileInfo, name: string) => {
       const { cid, mode } = file;
       if (name.normalize("NFC") === file.name) return;
-      try {
-        await this.link(name, cid, {
-          ...call,
-          replicas: Math.max(1, file.replicas.wanted),
-          mtime: dateOf(file),
-          mode: file.name.endsWith("/") ? mode ?? modeOf("folder", 0o755) : mode,
-          formerly: file.name,
-          move: true,
-          onlyIf: replace ? undefined : "absent",
-        });
-      } catch (error) {
-        if (!isRenameOverQuota(error, { from: file.name, to: name })) throw error;
-        const from = await this.#hidden(file.name, checkOldName);
-        const to = await this.#hidden(name, checkName);
-        await moveAtNode(this.#connection, { ...call, from, to, replace });
-      }
+
+      await this.link(name, cid, {
+        ...call,
+        replicas: Math.max(1, file.replicas.wanted),
+        mtime: dateOf(file),
+        mode: file.name.endsWith("/") ? mode ?? modeOf("folder", 0o755) : mode,
+        formerly: file.name,
+        move: true,
+        onlyIf: replace ? undefined : "absent",
+      });
     };
     if (!from.endsWith("/")) {
       // Unlike a POST, this PUT is repeated at another node when one fails.
