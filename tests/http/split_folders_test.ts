@@ -110,7 +110,7 @@ for (const [end, kept, freed] of [["finished", to, from], ["undone", from, to]] 
           assert.equal(Deno.statSync(join(folder, "c.txt")).nlink, 2);
           // An edit that was uploaded after its file had moved is kept beside that file.
           const copy = (await office.names()).find((name) => name.startsWith(`${to}a (conflict `));
-          const edited = below !== "" && end === "finished" ? copy! : `${kept}a.txt`;
+          const edited = below !== "" && end === "finished" ? copy : `${kept}a.txt`;
           assert.equal((await office.bob(`GET /api/files/${encodeURI(edited)}`)).text, "edited");
           const expected = [
             edited,

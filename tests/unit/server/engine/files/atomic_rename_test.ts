@@ -131,10 +131,10 @@ Deno.test("concurrent renames that crash lose no content, and give no ID two nam
     const names = ["A", "B", "C"].map((folder) => `${folder}${seed}/x`);
     // Otherwise, writing the markers of these buckets would use up the writes before a crash.
     for (const name of names) await put(pool, name.slice(0, -1), "");
-    const stored = [await put(pool, names[0]!, "a"), await put(pool, names[2]!, "c")];
+    const stored = [await put(pool, names[0], "a"), await put(pool, names[2], "c")];
     const request = (used: Pool, index: number): Promise<unknown> => {
       const at = prng.int(3);
-      const [name, to] = [names[at]!, names[(at + 1 + prng.int(2)) % 3]!];
+      const [name, to] = [names[at], names[(at + 1 + prng.int(2)) % 3]];
       return [
         () => used.rename({ name }, { name: to }),
         () => used.rename({ name }, { name: to, condition: { kind: "absent" } }),
@@ -143,7 +143,7 @@ Deno.test("concurrent renames that crash lose no content, and give no ID two nam
             .then(() => used.remove(name, { renamed: { to } })),
         async () => stored.push(await put(used, name, `text ${index}`)),
         () => used.remove(name),
-      ][prng.int(index < 2 ? 3 : 5)]!();
+      ][prng.int(index < 2 ? 3 : 5)]();
     };
     // Each request stops before every read or write, and the seed picks the one that continues.
     const waiting: (() => void)[] = [];
@@ -157,7 +157,7 @@ Deno.test("concurrent renames that crash lose no content, and give no ID two nam
     });
     while (running > 0) {
       await new Promise((resume) => setImmediate(resume));
-      if (waiting.length > 0) waiting.splice(prng.int(2) ? -1 : prng.int(waiting.length), 1)[0]!();
+      if (waiting.length > 0) waiting.splice(prng.int(2) ? -1 : prng.int(waiting.length), 1)[0]();
     }
     for (const error of await Promise.all(errors)) {
       if (error !== crash && !hasCode(error, "not_found", "precondition_failed")) {
