@@ -1,5 +1,5 @@
-// Deletes one name, and what that leaves behind: the file in the trash unless it was really renamed
-// (shared/files/renames.ts), and a marker, so that a bucket outlives its last file.
+// Deletes one name. The file goes to the trash unless another name has taken it over, and its
+// bucket gets a marker, so that it outlives its last file.
 
 import { isRefusal, undefinedIf } from "../../../shared/base/errors.ts";
 import { hasVersions, type Value } from "../../../shared/cluster/consensus/value.ts";
