@@ -10,13 +10,14 @@ import { Crash } from "./crash.ts";
 import type { Dice } from "./dice.ts";
 import { fileSteps } from "./file_steps.ts";
 import { folderSteps } from "./folder_steps.ts";
+import { checkSplitFolder, checkUniqueIds } from "./identity_checks.ts";
 import { type Content, copyOf, type Model, token, topOf } from "./model.ts";
-import { entryOf, filesBelow, place } from "./model_files.ts";
+import { bringPast, entryOf, filesBelow, place, putFile, versionsToMove } from "./model_files.ts";
 import type { Allowed } from "./model_past.ts";
 import { peopleSteps } from "./people_steps.ts";
 import { shareSteps } from "./share_steps.ts";
 import { type Act, filePath, type Step, Violation } from "./step.ts";
-import { contentsIn, earlierOf, surveyFiles } from "./survey.ts";
+import { contentsIn, earlierOf, listFiles } from "./survey.ts";
 import { undoSteps } from "./undo_steps.ts";
 import { versionSteps } from "./version_steps.ts";
 import { Visitor } from "./visitor.ts";
@@ -74,10 +75,16 @@ interface Plot {
   /** An ordinary step elsewhere in the pool. */
   readonly other?: Act | undefined;
   readonly later?: LaterChange | undefined;
+  /** In a rename, the IDs of the contents that each file must take along, by its old name. */
+  readonly versions?: ReadonlyMap<string, readonly string[]> | undefined;
 }
 
 /** Which parts of a plot took place. The node does not crash if the act needs too few writes. */
-type Course = Partial<Pick<Plot, "other" | "later">> & { readonly isMissed: boolean };
+type Course = Partial<Pick<Plot, "other" | "later">> & {
+  readonly isMissed: boolean;
+  /** The name of the later change, if a rename has moved it as a conflict copy. */
+  readonly conflictCopy?: string | undefined;
+};
 
 export const crashSteps: Step[] = [
   ...[...folderSteps, ...undoSteps, ...versionSteps, ...shareSteps, ...peopleSteps],
@@ -132,6 +139,10 @@ export const crashSteps: Step[] = [
           // A file that stays under its old name keeps its versions there.
           if (contents.some(Boolean)) entry.departed.clear();
         }
+        const { later, conflictCopy } = course;
+        if (conflictCopy === undefined || later?.content === undefined) return;
+        putFile(model, conflictCopy, later.content);
+        bringPast(model, { from: later.name, to: conflictCopy });
       },
       allows: () => new Map([...act.allows?.() ?? [], ...course.later?.allowed ?? []]),
     };
@@ -156,7 +167,8 @@ function plotOf(model: Model, { step, dice }: { step: Step; dice: Dice }): Plot 
   const mayChange = withLaterChanges.includes(step) && mayJoin && act.way !== "dav" &&
     settings.every((one) => one === undefined) && dice.chance("later change", 0.85);
   // Records and markers need about this many writes, so that most crashes are inside the act.
-  const overhead = act.renames ? 7 : isJob ? 2 : possible.includes("sweep") ? 4 : 0;
+  const marks = filesBelow(model, act.names[0]).size;
+  const overhead = act.renames ? 7 + marks : isJob ? 2 : possible.includes("sweep") ? 4 : 0;
   const writes = dice.pick("writes", Array(changesOf(model, act) + overhead).keys().drop(1));
   if (writes === undefined) return;
   const later = mayChange ? laterChange(model, { act, dice }) : undefined;
@@ -167,6 +179,7 @@ function plotOf(model: Model, { step, dice }: { step: Step; dice: Dice }): Plot 
     ending,
     isJob,
     writes,
+    versions: act.renames && versionsToMove(model, act.renames),
     other: isJob ? otherAct(model, { act, dice: dice.fork("other") }) : undefined,
     later: takesTarget && writes < writesUntilMarked ? undefined : later,
   };
@@ -207,14 +220,15 @@ function laterChange(
   act.apply(after);
   const [usual, before] = [after, model].map((one) => filesBelow(one).get(counterpart));
   const allowed = new Map([[name, [content]]]);
-  if (act.renames) {
-    // A deletion under one name applies to both, unless it hit a file that was there before.
-    const isSameFile = name === source || !filesBelow(model).has(target);
-    const others = content ? [usual, before, content] : name === source ? [before] : [];
-    allowed.set(counterpart, [...others, undefined, ...isSameFile ? [] : [before]]);
-    // A file that is written under the old name may follow its folder.
-    if (content && name === source) allowed.set(name, [content, undefined]);
-    if (!content && !isSameFile) allowed.set(name, [undefined, before]);
+  if (act.renames && name === source) {
+    // A write changes the file before it moves, or else adds a new one. checkKept() tells which.
+    allowed.set(source, [undefined, content]);
+    allowed.set(target, content ? [content, usual] : [before]);
+  } else if (act.renames) {
+    // A file stays behind only if a write has taken its new name.
+    allowed.set(source, content ? [undefined, before] : [undefined]);
+    // In a merge, a deletion may hit the file that was about to be replaced.
+    if (!content && filesBelow(model).has(target)) allowed.set(target, [undefined, before]);
   } else if (counterpart !== source) {
     allowed.set(target, [usual, before, content ?? before]);
   }
@@ -232,6 +246,7 @@ export async function playCrash(
   const { stage, who, lines } = visitor;
   const { act, writes } = plot;
   const node = stage.pool.nodes.find(({ url }) => url === visitor.url) ?? stage.pool.node(0);
+  const before = act.renames ? await listFiles(visitor.admin) : [];
   using crash = Crash.after(node, writes);
   const { signal } = crash;
   const result = await act.perform(new Visitor(stage, { ...visitor, signal })).catch((error) => {
@@ -249,12 +264,19 @@ export async function playCrash(
   await stage.settled();
   const { url } = stage.pool.running[0] ?? node;
   const as = (who: typeof token) => new Visitor(stage, { who, url, lines, heard: visitor.heard });
+  for (const { url } of stage.pool.running) {
+    const admin = new Visitor(stage, { who: token, url });
+    if (act.renames) {
+      await checkSplitFolder(admin, { ...act.renames, before, versions: plot.versions });
+    } else checkUniqueIds(await listFiles(admin));
+  }
   if (plot.other !== undefined && !(await plot.other.perform(as(plot.other.who))).ok) {
     throw new Violation("result", `after the crash, nobody ${plot.other.says}`);
   }
   // Without a record in the pool the operation is over, and only a repeat can finish it.
   const isOpen = (plot.isJob ? crash.openJobs : crash.openCommands).size > 0;
-  const later = isOpen && plot.later && await change(as(token), plot.later) || undefined;
+  const changed = isOpen && plot.later && await change(as(token), plot.later) || undefined;
+  const later = changed && plot.later;
   const ending = isOpen ? plot.ending : "repeat";
   resume?.();
   if (ending === "repeat") await act.perform(as(who));
@@ -265,15 +287,21 @@ export async function playCrash(
   if (!node.isRunning) await node.start();
   await stage.settled();
   await untilJobsEnd(as(token), crash);
-  if (later !== undefined) await checkKept(as(token).admin, later);
-  return { other: plot.other, later, isMissed: ending !== plot.ending || later !== plot.later };
+  const source = before.find(({ name }) =>
+    name.startsWith(act.renames?.from ?? "") && later?.allowed.has(name)
+  );
+  const ids = { written: changed?.id, moved: source?.id };
+  const conflictCopy = later && await checkKept(as(token).admin, later, ids);
+  const isMissed = ending !== plot.ending || later !== plot.later;
+  return { other: plot.other, later, conflictCopy, isMissed };
 }
 
-/** @returns undefined if the file to delete is not there */
-async function change(admin: Visitor, later: LaterChange): Promise<LaterChange | undefined> {
+/** @returns the ID of a written file; undefined if the file to delete is not there */
+async function change(admin: Visitor, later: LaterChange): Promise<{ id?: string } | undefined> {
   const { name, content: body } = later;
   const { ok, status, text } = await admin.api(body ? "PUT" : "DELETE", filePath(name), { body });
-  if (ok || status === 404 && body === undefined) return ok ? later : undefined;
+  if (ok) return body ? JSON.parse(text) : {};
+  if (status === 404 && body === undefined) return;
   throw new Violation("result", `after the crash, the admin cannot change ${name}: ${text}`);
 }
 
@@ -318,15 +346,33 @@ async function untilJobsEnd({ stage }: Visitor, crash: Crash): Promise<void> {
   });
 }
 
-/** The later change is still current, and the file that was about to move is not lost. */
-async function checkKept(admin: Visitor, { allowed, content, original }: LaterChange) {
-  const names = [...allowed.keys()];
-  const rows = (await surveyFiles(admin)).files.filter(({ name }) => allowed.has(name));
+/**
+ * The later change is still current, and the file that was about to move is not lost.
+ * @returns the name of the written file, if it has become a conflict copy
+ */
+async function checkKept(
+  admin: Visitor,
+  { name, allowed, content, original }: LaterChange,
+  ids: Readonly<Record<"written" | "moved", string | undefined>>,
+): Promise<string | undefined> {
+  const [names, files] = [[...allowed.keys()], await listFiles(admin)];
+  const rows = files.filter(({ name }) => allowed.has(name));
   const earlier = await Promise.all(names.map((name) => earlierOf(admin, name)));
-  for (
-    const [one, places] of [[content, rows], [original, [...rows, ...earlier.flat()]]] as const
-  ) {
-    if (one === undefined || (await contentsIn(admin, places)).includes(one.id)) continue;
-    throw new Violation("kept", `neither of ${names} has ${one.id}`);
+  if (original && !(await contentsIn(admin, [...rows, ...earlier.flat()])).includes(original.id)) {
+    throw new Violation("kept", `neither of ${names} has ${original.id}`);
   }
+  if (content === undefined) return;
+  if (ids.moved !== undefined && !rows.some(({ id }) => id === ids.moved)) {
+    throw new Violation("identity", `neither of ${names} has the ID of the renamed file`);
+  }
+  const written = files.find(({ id }) => id === ids.written);
+  if (written === undefined || (await contentsIn(admin, [written]))[0] !== content.id) {
+    throw new Violation("kept", `the file that was written to ${name} has lost ${content.id}`);
+  }
+  if (allowed.has(written.name)) return;
+  const taken = written.name.replace(/ \(conflict [\d -]+\)(?=[^(]*$)/, "");
+  if (taken !== name && rows.some(({ name, id }) => name === taken && id === ids.moved)) {
+    return written.name;
+  }
+  throw new Violation("result", `the file that was written to ${name} is now ${written.name}`);
 }

@@ -41,7 +41,7 @@ export async function checkEvictions(
 ): Promise<void> {
   const { model } = scene;
   const after = await surveySpares(scene, top);
-  // Both names of an unfinished rename list the same versions, which are stored once.
+  // A renamed file and the copy under its old name list the same versions, which are stored once.
   const sizes = new Map(after.map(({ id, size }) => [id, size]));
   const bytes = sizes.values().reduce((sum, size) => sum + size, 0);
   const quota = model.buckets.get(top)?.quota ?? Infinity;

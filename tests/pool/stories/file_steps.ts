@@ -11,15 +11,7 @@ import {
   readableContents,
   topOf,
 } from "./model.ts";
-import {
-  bringPast,
-  deleteFile,
-  entryOf,
-  moveFile,
-  putFile,
-  usage,
-  writeNewName,
-} from "./model_files.ts";
+import { deleteFile, entryOf, moveFile, putFile, usage, writeNewName } from "./model_files.ts";
 import { followedFiles, forgetLinks, linkSituations } from "./model_links.ts";
 import { allOf, allWays, byQuota, cidOf, filePath, pickActor, pickFile } from "./step.ts";
 import {
@@ -50,17 +42,12 @@ const copy: Step = {
     const { who, way } = actor;
     const replace = way === "s3" || way !== "dashboard" && dice.chance("replace", 0.8);
     const variant = way === "api" && dice.chance("lie", 0.3) ? "called a rename" : undefined;
+    const moves = variant && may(model, who, "write", from) ? { from, to } : undefined;
     const apply = (model: Model) => {
       // Who has only the CID gets the bytes, and not the labels of a source that they cannot read.
       const isLabelled = content.isLabelled && (way !== "api" || may(model, who, "read", from));
-      if (variant && may(model, who, "write", from)) {
-        return writeNewName(model, { from, to, isFinished: false });
-      }
-      if (variant) { for (const name of [from, to]) forgetLinks(model, name); }
-      putFile(model, to, { ...content, isLabelled });
-      if (!variant) return;
-      bringPast(model, { from, to });
-      entryOf(model, to).unfinishedRename = content.id;
+      if (moves) writeNewName(model, moves);
+      else putFile(model, to, { ...content, isLabelled });
     };
     // The API copies by CID, and so also from another name that has this content.
     const mayHaveIt = way === "api" && readableContents(model, who).has(content.id);
@@ -84,11 +71,11 @@ const copy: Step = {
       return await visitor.api("PUT", path, { headers: replace ? {} : { "if-none-match": "*" } });
     };
     const says = `copies ${from} to ${to}`;
-    return { ...actor, says, names: [from, to], variant, outcome, perform, apply };
+    return { ...actor, says, names: [from, to], moves, variant, outcome, perform, apply };
   },
 };
 
-const move: Step = {
+export const move: Step = {
   name: "move",
   weight: 9,
   plan(model, dice) {
@@ -113,6 +100,7 @@ const move: Step = {
     );
     // Clients of earlier releases give the new name, and then delete the old one.
     const isSplit = way === "api" && outcome === "done" && dice.chance("split", 0.4);
+    const isPut = way === "api" && !isSplit && dice.chance("put", 0.5);
     // Predict whether the quota may count this file twice. Some clients rename by creating the new
     // name and then deleting the old one, and the pool normally counts the file once. But if an
     // earlier rename of the same content skipped the deletion, the pool may count both names.
@@ -123,25 +111,32 @@ const move: Step = {
       if (way === "sync") return await bySync(visitor, { from, to });
       if (way === "cli") return await visitor.cli("mv", replace && "--force", from, to);
       if (way === "dav") return await transferByDav(visitor, { method: "MOVE", from, to, replace });
-      if (way === "api" && !isSplit) {
+      if (way === "api" && !isSplit && !isPut) {
         return await visitor.json("POST", "/api/moves", { from, to, replace });
       }
       const cid = await cidOf(visitor, from);
+      if (isPut) {
+        const path = filePath(to, { from: cid, formerly: from, move: "1" });
+        return await visitor.api("PUT", path, { headers: replace ? {} : { "if-none-match": "*" } });
+      }
       if (!isSplit) return await visitor.form("/ui/file/rename", { name: from, cid, to });
       const named = await visitor.api("PUT", filePath(to, { from: cid, formerly: from }));
       return named.ok ? await visitor.api("DELETE", filePath(from, { moved: "1", to })) : named;
     };
-    const variant = isSplit ? "in two requests" : undefined;
+    const variant = isSplit ? "in two requests" : isPut ? "in one PUT" : undefined;
     const act = { ...actor, says: `moves ${from} to ${to}`, names: [from, to], variant };
     const situations = {
       ...linkSituations(model, { name: from, verb: "moved" }),
       "a client renames in a full folder after an unfinished rename": !fitsTwice &&
         (way === "cli" || way === "sync"),
+      "a file is renamed in one PUT": isPut,
+      "a file is renamed in two requests": isSplit,
       "sync renames a file": way === "sync",
       "a locked file is renamed": (model.files.get(from)?.present?.lockedUntil ?? 0) > model.now,
     };
     return {
       ...act,
+      moves: { from, to },
       situations,
       outcome: fitsTwice || !isSplit ? outcome : "either",
       perform,
@@ -150,24 +145,27 @@ const move: Step = {
   },
 };
 
-const beginRename: Step = {
+export const beginRename: Step = {
   name: "leave a rename unfinished",
   weight: 1,
   plan(model, dice) {
     const [from] = pickFile(model, dice) ?? [];
     if (from === undefined) return;
-    const to = pickNewName(model, dice, from);
+    const earlier = model.files.get(from)?.present?.copyOf?.name;
+    const to = earlier && dice.chance("repeat", 0.4) ? earlier : pickNewName(model, dice, from);
     const isAllowed = (who: Credential) => [from, to].every((one) => may(model, who, "write", one));
     const actor = pickActor(model, dice, { ways: ["api"], isAllowed, isFit: isAllowed });
-    const apply = (model: Model) => writeNewName(model, { from, to, isFinished: false });
+    const apply = (model: Model) => writeNewName(model, { from, to });
     return actor && {
       ...actor,
       says: `renames ${from} to ${to}, but never deletes the old name`,
       names: [from, to],
+      moves: { from, to },
       outcome: byQuota(model, apply) === "done" ? "done" : "either",
       situations: {
         "the rename of a followed file is left unfinished": !model.files.get(to)?.present &&
-          followedFiles(model).some(({ name, original }) => name === from && !original),
+          followedFiles(model).some(({ name }) => name === from),
+        "the first request of a rename is repeated": to === earlier,
       },
       perform: async (visitor) =>
         visitor.api("PUT", filePath(to, { from: await cidOf(visitor, from), formerly: from })),
@@ -188,7 +186,7 @@ const changeMode: Step = {
     const mode = (0o100600 + model.step % 0o100).toString(8);
     const { versioning, quota = Infinity } = model.buckets.get(topOf(name)) ?? {};
     const { most } = usage(model, topOf(name));
-    const { isRenamed = false } = model.files.get(name)?.present ?? {};
+    const { isRenamed = false, copyOf } = model.files.get(name)?.present ?? {};
     // Only the version that a bucket keeps needs quota.
     const isFull = lacksQuotaForVersion(model, { name, size: content.size });
     const mustFit = versioning === undefined || most + content.size <= quota;
@@ -208,7 +206,7 @@ const changeMode: Step = {
         ),
       apply(model) {
         putFile(model, name, content);
-        Object.assign(entryOf(model, name).present ?? {}, { isRenamed });
+        Object.assign(entryOf(model, name).present ?? {}, { isRenamed, copyOf });
       },
     };
   },
@@ -241,10 +239,8 @@ const remove: Step = {
     const outcome = allOf(isAllowed(who), variant === undefined || "either");
     const apply = (model: Model) => {
       // This may complete an unfinished rename, which leaves nothing in the trash.
-      const mayFinish = variant &&
-        [...model.files].some(([other, { present, unfinishedRename }]) =>
-          other !== name && unfinishedRename === content?.id && present?.content.id === content?.id
-        );
+      const original = model.files.get(model.files.get(name)?.present?.copyOf?.name ?? "");
+      const mayFinish = variant && original?.placed.has(content?.id ?? "");
       if (mayFinish) forgetLinks(model, name);
       deleteFile(model, name);
       if (mayFinish) Object.assign(entryOf(model, name), { expiring: [], deleted: undefined });
@@ -298,5 +294,5 @@ const keepOneCopy: Step = {
 export const fileSteps = [copy, move, beginRename, changeMode, remove, keepOneCopy];
 
 function hasUnfinishedRename({ files }: Model, { id }: Content): boolean {
-  return files.values().some(({ unfinishedRename }) => unfinishedRename === id);
+  return files.values().some(({ present }) => present?.copyOf && present.content.id === id);
 }

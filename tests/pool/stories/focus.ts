@@ -25,6 +25,8 @@ export const subjects: readonly Subject[] = [{
   weights: {
     "follow a file with a link": 2,
     "leave a rename unfinished": 3,
+    "move, with a crash": 1,
+    "leave a rename unfinished, with a crash": 0.3,
     "delete": 4,
     "restore from the trash": 4,
     "move": 2,
@@ -60,6 +62,7 @@ export const subjects: readonly Subject[] = [{
   opening: ["write", "set versioning"],
   weights: {
     "move a file, and press Undo": 4,
+    "move, with a crash": 0.5,
     "set versioning": 2,
     "move": 2,
     "write": 2,

@@ -3,6 +3,7 @@
 
 import assert from "node:assert/strict";
 import { Histories } from "../../../server/engine/files/history_changes.ts";
+import { FolderRename } from "../../../server/engine/jobs/folders/folder_renames.ts";
 import { until } from "../../e2e/until.ts";
 import { Dice } from "./dice.ts";
 import { byAttachments, pickFilled, renameFolder } from "./folder_steps.ts";
@@ -71,7 +72,7 @@ function cancelMove(when: "before" | "after"): Step {
         names: [from, to, ...targets],
         outcome: "done",
         async perform(visitor) {
-          using stall = stallWrite(dice.pick("stalled", when === "before" ? targets : sources));
+          using stall = stallWrite(when === "before" ? dice.pick("stalled", targets) : from, when);
           const { text } = await visitor.json("POST", "/api/moves?wait=1500", { from, to });
           const page = await until("the stalled job", async () => {
             const page = await visitor.api("GET", `/ui/job?id=${JSON.parse(text).job.id}`);
@@ -92,13 +93,23 @@ function cancelMove(when: "before" | "after"): Step {
   };
 }
 
-/** Makes the next write to the file `stalled` hang until the job that writes it is cancelled. */
-function stallWrite(stalled: string | undefined): Disposable & { isReached(): boolean } {
-  const { change } = Histories.prototype;
-  const restore = () => void (Histories.prototype.change = change);
+/** Makes a write to `stalled`, before or after a move's commit, hang until its job is cancelled. */
+function stallWrite(
+  stalled: string | undefined,
+  when: "before" | "after",
+): Disposable & { isReached(): boolean } {
+  const [{ change }, { commit }] = [Histories.prototype, FolderRename.prototype];
+  const restore = () => {
+    Histories.prototype.change = change;
+    FolderRename.prototype.commit = commit;
+  };
+  let isDue = when === "before";
+  FolderRename.prototype.commit = function (this: FolderRename) {
+    return commit.call(this).finally(() => isDue = true);
+  };
   Histories.prototype.change = function (this: Histories, name, options) {
     const { signal } = options;
-    if (name !== stalled || signal === undefined) return change.call(this, name, options);
+    if (!isDue || name !== stalled || signal === undefined) return change.call(this, name, options);
     restore();
     return new Promise((_, reject) =>
       signal.addEventListener("abort", () => reject(signal.reason))

@@ -28,6 +28,8 @@ export interface Version {
   author?: string | undefined;
   /** It took part in a rename, so a quota may count it together with identical files. */
   isRenamed?: boolean;
+  /** Set on the copy that the first of a rename's two requests leaves under the old name. */
+  copyOf?: { readonly name: string; readonly fileId: string | undefined } | undefined;
 }
 
 /** The files after a step. */
@@ -65,11 +67,9 @@ export interface Entry {
   deletedBy?: string | undefined;
   /** The step that deleted it under this name, and its audience then (see `audienceOf()`). */
   deletion?: { readonly step: number; readonly audience: string[] } | undefined;
-  /** Set by the first rename. Equal for both names of an unfinished one. */
+  /** Identifies its file, from that file's first rename. */
   fileId?: string | undefined;
   isEmptied?: boolean;
-  /** The content ID of a file that a client renamed to this name without deleting the old name. */
-  unfinishedRename?: string;
   /** A file was once renamed to this name. */
   hasArrival?: boolean;
   /** Its last file was deleted while its bucket had versioning, on or suspended. */
@@ -89,10 +89,6 @@ export interface Entry {
 export interface FollowedFile {
   /** Its name, even in the trash. Undefined once another file has taken its place. */
   name: string | undefined;
-  /** The old name of an unfinished rename. */
-  original?: string | undefined;
-  /** The ID of the content that it had when it was deleted. */
-  lastServed?: string | undefined;
   isUnknown?: boolean;
 }
 

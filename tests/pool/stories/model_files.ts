@@ -11,7 +11,7 @@ import {
   parentOf,
   topOf,
 } from "./model.ts";
-import { followDeletion, followRename, followWrite, forgetLinks } from "./model_links.ts";
+import { followRename, followWrite, forgetLinks } from "./model_links.ts";
 
 /** Earlier versions and the trash last 30 days. The model claims a day less. */
 export const keepMs = 29 * dayMs;
@@ -74,32 +74,34 @@ export function place({ placed, departed }: Entry, content: Content): void {
 export function deleteFile(model: Model, name: string): void {
   const entry = entryOf(model, name);
   const content = entry.present?.content;
-  followDeletion(model, name);
   retire(model, name);
   entry.deleted = content;
   entry.deletion = { step: model.step, audience: audienceOf(model, name) };
 }
 
-/** A file takes its earlier versions along, but not its bucket's or those of an earlier folder. */
 export function moveFile(model: Model, { from, to }: Pair): void {
-  const [source, target] = [entryOf(model, from), entryOf(model, to)];
+  const source = entryOf(model, from);
   if (source.present === undefined) return;
-  writeNewName(model, { from, to, isFinished: true });
-  target.expiring.push(...ownVersionsOf(source));
+  writeNewName(model, { from, to });
+  source.present.copyOf = undefined;
   retire(model, from);
   source.expiring = [];
   source.movedTo = to;
 }
 
-/** The first half of a rename. Unless `isFinished`, the client never deletes the old name. */
-export function writeNewName(model: Model, rename: Pair & { readonly isFinished: boolean }): void {
+/**
+ * The first of a rename's two requests: the file moves, and its old name keeps a separate copy. A
+ * file takes its earlier versions along, but not its bucket's or those of an earlier folder.
+ */
+export function writeNewName(model: Model, rename: Pair): void {
   const [source, target] = [entryOf(model, rename.from), entryOf(model, rename.to)];
   if (source.present === undefined) return;
   followRename(model, rename);
   store(model, rename.to, source.present.content);
   bringPast(model, rename);
+  target.expiring.push(...ownVersionsOf(source));
   for (const version of [source.present, target.present]) if (version) version.isRenamed = true;
-  if (!rename.isFinished) target.unfinishedRename = source.present.content.id;
+  source.present.copyOf = { name: rename.to, fileId: target.fileId };
 }
 
 /** A name without a file takes its trash along when its folder is renamed. */
@@ -109,7 +111,7 @@ export function moveTrash(model: Model, { from, to }: Pair): void {
   // Of two deleted files with one name, the model does not work out which a restore brings back.
   const isSure = !isVersioned && target.placed.size === 0;
   if (!isVersioned && source.movedTo === undefined) target.expiring.push(...ownVersionsOf(source));
-  if (isSure && source.deleted) followRename(model, { from, to, isFinished: true });
+  if (isSure && source.deleted) followRename(model, { from, to });
   else for (const name of target.present ? [from] : [from, to]) forgetLinks(model, name);
   target.deletion = undefined;
   target.deleted = isSure ? source.deleted : undefined;
@@ -123,6 +125,23 @@ export function moveTrash(model: Model, { from, to }: Pair): void {
 export function bringPast(model: Model, { from, to }: Pair): void {
   entryOf(model, to).hasArrival = true;
   for (const content of entryOf(model, from).placed.values()) place(entryOf(model, to), content);
+}
+
+/** The IDs of the contents that each file of a folder must take along in a rename, by old name. */
+export function versionsToMove(model: Model, { from, to }: Pair): Map<string, string[]> {
+  return new Map(
+    filesBelow(model, from).keys().map((name) => {
+      const [source, target] = [
+        entryOf(model, name),
+        model.files.get(to + name.slice(from.length)),
+      ];
+      const mayBeThinned = source.placed.size + (target?.placed.size ?? 0) > expiringMax;
+      const versions = mayBeThinned
+        ? []
+        : ownVersionsOf(source).filter(({ until }) => model.now < until);
+      return [name, versions.map(({ content }) => content.id)];
+    }),
+  );
 }
 
 function ownVersionsOf({ expiring, departed }: Entry): Entry["expiring"] {

@@ -1,4 +1,4 @@
-// Where a link that follows a file points after each write, deletion and rename. Call these
+// Where a link that follows a file points after each write and rename. Call these
 // functions before the model's files change.
 // Source: docs/links.md, docs/internals/history.md
 
@@ -25,7 +25,7 @@ export function servedBy(model: Model, link: Credential): Content | undefined {
 /** Stops predicting the links of a name, after a change that may or may not keep its file ID. */
 export function forgetLinks(model: Model, name: string): void {
   for (const file of followedFiles(model)) {
-    if (file.name === name || file.original === name) file.isUnknown = true;
+    if (file.name === name) file.isUnknown = true;
   }
 }
 
@@ -35,101 +35,66 @@ export function followWrite(
   { name, content, isRestore }: { name: string; content: Content; isRestore: boolean },
 ): void {
   const entry = model.files.get(name);
-  if (entry === undefined) return;
-  if (!entry.present && !isRestore) {
-    // Writing a name's earlier content counts as a restore in some APIs.
-    if (entry.placed.has(content.id)) return forgetLinks(model, name);
-    entry.fileId = undefined;
-    return detach(model, name);
-  }
-  for (const file of followedFiles(model)) {
-    const isInTrash = file.name !== undefined && !contentAt(model, file.name);
-    if (!isInTrash) continue;
-    if (file.original === name) returnIfEqual(file, content);
-    else if (thirdNames(model, file).includes(name)) {
-      file.isUnknown = content.id === file.lastServed;
-    }
-  }
+  if (entry === undefined || entry.present || isRestore) return;
+  // Writing a name's earlier content counts as a restore in some APIs.
+  if (entry.placed.has(content.id)) return forgetLinks(model, name);
+  detach(model, name);
 }
 
-export function followDeletion(model: Model, name: string): void {
-  for (const file of followedFiles(model).filter((file) => file.name === name)) {
-    file.lastServed = contentAt(model, name)?.id;
-    file.isUnknown = thirdNames(model, file).some((one) =>
-      contentAt(model, one)?.id === file.lastServed
-    );
-    returnIfEqual(file, contentAt(model, file.original));
-  }
+/**
+ * Whether a rename keeps the ID of the file that it replaces. Editors save by renaming a draft over
+ * the document, and clients may repeat the first of a rename's two requests.
+ */
+export function keepsTargetId({ files }: Model, { from, to }: Pair): boolean {
+  const [original, target] = [files.get(from)?.present?.copyOf, files.get(to)];
+  return target?.present !== undefined &&
+    (parentOf(from) === parentOf(to) ||
+      original !== undefined && original.fileId === target.fileId);
 }
 
-/** Both names must have entries. An unfinished rename leaves the file under `from` too. */
-export function followRename(
-  model: Model,
-  { from, to, isFinished }: Pair & { readonly isFinished: boolean },
-): void {
+/** Both names must have entries. The old name loses its ID and links, even if it keeps a copy. */
+export function followRename(model: Model, { from, to }: Pair): void {
   const [source, target] = [model.files.get(from), model.files.get(to)];
   if (source === undefined || target === undefined) return;
-  const fileId = source.fileId ??= `${from} ${model.step}`;
-  if (isFinished) source.fileId = undefined;
-  // The manual does not say which file survives a rename between two names with one ID.
-  if (target.fileId === fileId) return [from, to].forEach((name) => forgetLinks(model, name));
-  // Editors save by renaming a draft over the document, which keeps its ID.
-  if (target.present && parentOf(from) === parentOf(to)) {
-    return isFinished ? detach(model, from) : undefined;
+  if (!keepsTargetId(model, { from, to })) {
+    detach(model, to);
+    target.fileId = source.fileId;
+    for (const file of followedFiles(model)) if (file.name === from) file.name = to;
   }
-  detach(model, to);
-  target.fileId = fileId;
-  for (const file of followedFiles(model)) {
-    if (file.original === from && isFinished) file.original = to;
-    if (file.name !== from) continue;
-    file.name = to;
-    if (source.present && !contentAt(model, file.original)) {
-      file.original = isFinished ? undefined : from;
-    }
-  }
+  target.fileId ??= `${to} ${model.step}`;
+  detach(model, from);
 }
 
-/** The situations that `verb` reaches if it is applied to a name that a link depends on. */
+/** The situations that `verb` reaches if it is applied to a followed file, or to its old name. */
 export function linkSituations(
   model: Model,
   { name, verb }: { name: string; verb: "deleted" | "restored" | "moved" | "written" },
 ): Record<string, boolean> {
-  const files = followedFiles(model);
-  const linked = files.find((file) => file.name === name);
-  const left = files.find((file) => file.original === name && file.name !== undefined);
-  const [own, original] = [contentAt(model, name), contentAt(model, linked?.original)];
-  const isLeft = left !== undefined && (verb === "restored") !== !!contentAt(model, left.name);
+  const isFollowed = followedFiles(model).some((file) => file.name === name);
+  const copies = copiesOfFollowed(model);
   return {
-    [`the old name of a link's unfinished rename is ${verb}`]: isLeft,
-    ...verb === "deleted"
-      ? {
-        "a link returns to the old name": !!original && original.id === own?.id,
-        "a link does not return to a different file": !!original && original.id !== own?.id,
-        "both names of a link's file are deleted": !!linked?.original && !original,
-      }
-      : { [`a followed file is ${verb}`]: linked !== undefined },
+    [`a followed file is ${verb}`]: isFollowed,
+    ...verb !== "restored" &&
+      { [`the copy under a followed file's old name is ${verb}`]: copies.has(name) },
+    ...verb === "deleted" &&
+      { "a followed file is deleted, and its copy stays": [...copies.values()].includes(name) },
   };
 }
 
-/** A link whose file is deleted returns to the old name only if that has the same content. */
-function returnIfEqual(file: FollowedFile, content: Content | undefined): void {
-  if (content === undefined || content.id !== file.lastServed) return;
-  [file.name, file.original] = [file.original, undefined];
-}
-
-/** Further names with the file's ID. A link may return to any with the same content. */
-function thirdNames({ files }: Model, { name = "", original }: FollowedFile): string[] {
-  const { fileId } = files.get(name) ?? {};
-  return [...files.keys()].filter((one) =>
-    fileId !== undefined && files.get(one)?.fileId === fileId && one !== name && one !== original
+/** Maps each copy that a rename has left of a followed file to that file's name. */
+function copiesOfFollowed(model: Model): Map<string, string> {
+  return new Map(
+    followedFiles(model).flatMap(({ name }) =>
+      [...model.files].flatMap(([copy, { present }]) =>
+        name !== undefined && present?.copyOf?.name === name ? [[copy, name] as const] : []
+      )
+    ),
   );
 }
 
 function detach(model: Model, name: string): void {
-  for (const file of followedFiles(model)) {
-    if (file.name === name) file.name = undefined;
-    if (file.original === name) file.original = undefined;
-  }
+  Object.assign(model.files.get(name) ?? {}, { fileId: undefined });
+  for (const file of followedFiles(model)) if (file.name === name) file.name = undefined;
 }
 
 function contentAt({ files }: Model, name = ""): Content | undefined {

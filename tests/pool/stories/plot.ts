@@ -22,6 +22,7 @@ import { addPoint } from "./model_past.ts";
 import { prologue } from "./office.ts";
 import { peopleSteps } from "./people_steps.ts";
 import { poolSteps } from "./pool_steps.ts";
+import { renameCrashSteps } from "./rename_crash_steps.ts";
 import { revertSteps } from "./revert_steps.ts";
 import { shareSteps } from "./share_steps.ts";
 import type { Act, Step } from "./step.ts";
@@ -47,6 +48,7 @@ export const allSteps: readonly Step[] = [
   ...bucketSteps,
   ...poolSteps,
   ...crashSteps,
+  ...renameCrashSteps,
   ...fullPoolSteps,
 ];
 

@@ -27,7 +27,7 @@ export interface Venue extends Readonly<Record<"admin" | "bob" | "carl", Ask>> {
 }
 
 const merging = { replace: true, confirm: true };
-/** A folder rename performs about this many writes as fixed overhead, plus two writes per file. */
+/** A folder rename performs about this many writes as fixed overhead, plus three per file. */
 const writesPerRename = 9;
 
 /** Runs each request under one of three clocks, as if three nodes served them. */
@@ -99,7 +99,7 @@ export class PoolVenue implements Venue {
     const [crashes, isMissed] = [dice.chance("crash", 0.2), dice.chance("missed", 0.08)];
     if (crashes || isMissed) await stage.settled();
     if (crashes) {
-      const writes = dice.pick("writes", Array(2 * files + writesPerRename).keys().drop(1)) ?? 1;
+      const writes = dice.pick("writes", Array(3 * files + writesPerRename).keys().drop(1)) ?? 1;
       const ending = dice.oneOf("ending", ["restart", "takeover", "repeat"]);
       say(`(crash after ${writes} writes, ${ending})`);
       const perform = (bob: Visitor) => bob.json("POST", "/api/moves", { ...pair, ...merging });

@@ -36,6 +36,8 @@ export interface Act extends Actor {
   /** Set for the rename of a folder, and for a restore, so that expectations.ts can judge them. */
   readonly renames?: Pair | undefined;
   readonly restores?: { readonly folder: string; readonly isConfirmed: boolean } | undefined;
+  /** Set for the rename of a file, so that its ID can be checked. */
+  readonly moves?: Pair | undefined;
   /** The entry that it must add to the audit log, if it is done. */
   readonly logs?: {
     readonly action: string;
@@ -69,6 +71,7 @@ export const invariants = {
   readable: "7. If health has no problem about copies, every file can be read",
   past: "8. An earlier time shows the files of that time",
   expected: "9. The pool does what people expect",
+  identity: "10. A file has exactly one name, and a rename keeps its ID",
 } as const;
 
 export class Violation extends Error {
@@ -122,7 +125,10 @@ export function pickName(
 }
 
 function focusWeight(model: Model, { name, top }: { name: string; top: string }): number {
-  const isFollowed = followedFiles(model).some((file) => [file.name, file.original].includes(name));
+  const original = model.files.get(name)?.present?.copyOf?.name ?? name;
+  const isFollowed = followedFiles(model).some((file) =>
+    file.name === name || file.name === original
+  );
   return (topOf(name) === top ? 300 : 1) * (model.recentNames.includes(name) ? 4 : 1) *
     (isFollowed ? 4 : 1);
 }

@@ -13,6 +13,7 @@ import { checkPast, checkQuotas, checkSettings, checkUnchanged, findResults } fr
 import type { Reads, Scene } from "./checks.ts";
 import { Dice } from "./dice.ts";
 import { checkEvictions, surveySpares } from "./evictions.ts";
+import { checkMovedId, checkUniqueIds } from "./identity_checks.ts";
 import { checkFollowingLinks, checkLinkMark } from "./link_checks.ts";
 import { checkExpectations, noteNames, type SeenNames } from "./expectations.ts";
 import { copyOf, emptyModel, isLive, type Model, token, topOf } from "./model.ts";
@@ -164,6 +165,10 @@ export class Storyteller {
     if (act.outcome === (ok ? "refused" : "done")) {
       const invariant = ok && !isLive(before, act.who) ? "ended" : "result";
       throw new Violation(invariant, `the last step must be ${act.outcome}, but got ${answer}`);
+    }
+    checkUniqueIds(survey.files);
+    if (ok && act.moves) {
+      checkMovedId(before, { ...act.moves, before: known.files, after: survey.files });
     }
     const scene = sceneOf(turn, { survey, names: namesToCheck(act, turn) });
     // A focused story saves time on the checks that every other story makes after each step.

@@ -32,21 +32,19 @@ export async function contentIn(admin: Visitor, cid: string): Promise<string> {
 
 /** `known` saves the requests for keys and links after a step that cannot have changed them. */
 export async function surveyFiles(admin: Visitor, known?: Survey["credentials"]): Promise<Survey> {
-  const list = async (path: string) =>
-    (await admin.get(`${path}?prefix=&limit=1000`)).items
-      .filter(({ name }: Row) => !name.endsWith("/"))
-      .map(({ name, cid, id, modifiedAt }: Record<string, unknown>) => ({
-        name,
-        cid,
-        id,
-        modifiedAt,
-      }));
   return {
     credentials: known ?? await surveyCredentials(admin),
-    files: await list("/api/files"),
-    trash: await list("/api/trash"),
-    kept: await list("/api/versions"),
+    files: await listFiles(admin),
+    trash: await listFiles(admin, "/api/trash"),
+    kept: await listFiles(admin, "/api/versions"),
   };
+}
+
+/** One listing of the whole pool, without folder markers. It settles no interrupted rename. */
+export async function listFiles(admin: Visitor, path = "/api/files"): Promise<Survey["files"]> {
+  const items: Survey["files"] = (await admin.get(`${path}?prefix=&limit=1000`)).items;
+  return items.filter(({ name }) => !name.endsWith("/"))
+    .map(({ name, cid, id, modifiedAt }) => ({ name, cid, id, modifiedAt }));
 }
 
 async function surveyCredentials(admin: Visitor): Promise<Survey["credentials"]> {

@@ -99,7 +99,9 @@ export class Visitor {
     return this.#send(method, `/dav/${encodeURI(name)}`, { ...sent, sign, flags: ["-u", login] });
   }
 
-  s3(method: string, target: string, sent: Sent = {}): Promise<Answer> {
+  s3(method: string, name: string, sent: Sent = {}): Promise<Answer> {
+    // A signature needs the parentheses of a conflict copy encoded, which URL does not do.
+    const target = name.replaceAll("(", "%28").replaceAll(")", "%29");
     if (this.who.kind === "none") return this.#send(method, `/${target}`, sent);
     const key = { id: this.stage.value(`${this.who.id}_ID`), secret: this.#secret };
     const headers = { ...sent.headers, "x-amz-content-sha256": "UNSIGNED-PAYLOAD" };
