@@ -85,8 +85,14 @@ export interface FileRecord extends FileContent, FileLabels, VersionLock {
   readonly choice?: FormChoice | undefined;
   /** True at both names of a rename, so that a quota counts their content once (quota.ts). */
   readonly isRenamed?: boolean | undefined;
-  /** Set on the copy that a rename has left under the old name: the file's new name, and its ID. */
-  readonly copyOf?: { readonly name: string; readonly fileId: string } | undefined;
+  /** Set on the copy that a rename has left under the old name. `name` is the new name. */
+  readonly copyOf?: {
+    readonly name: string;
+    /** The ID that this name had before its first such rename. */
+    readonly fileId: string;
+    /** The ID that the latest such rename left at `name`. */
+    readonly targetId: string;
+  } | undefined;
   /**
    * Who stored the content, if `by` has only renamed it; "" for a token. It is only displayed, so
    * nodes of 0.5.0 may drop it. Read it with contentAuthorOf().
@@ -179,7 +185,7 @@ export function wireOfFile(file: FileRecord): WireFile {
     ...(file.choice && { x: [file.choice.despite, file.choice.need] }),
     ...(file.isRenamed && { y: true }),
     ...(file.storedAt === undefined ? {} : { sa: file.storedAt }),
-    ...(file.copyOf && { co: [file.copyOf.name, file.copyOf.fileId] }),
+    ...(file.copyOf && { co: [file.copyOf.name, file.copyOf.fileId, file.copyOf.targetId] }),
   };
 }
 
@@ -210,7 +216,8 @@ export function fileOfWire(read: unknown): FileRecord | undefined {
     ...(x !== undefined && v.is(choice, x) && { choice: { despite: x[0], need: x[1] } }),
     ...(y === true && { isRenamed: true }),
     ...(isWhole(sa, 0) && { storedAt: sa }),
-    ...(Array.isArray(co) && { copyOf: { name: String(co[0]), fileId: String(co[1]) } }),
+    ...(Array.isArray(co) &&
+      { copyOf: { name: String(co[0]), fileId: String(co[1]), targetId: String(co[2]) } }),
   };
 }
 

@@ -75,3 +75,16 @@ Deno.test("a PUT with move=1 can be repeated, and changes nothing if its source 
     }
     assert.equal((await rename(old)).status, 404);
   }));
+
+Deno.test("repeating the first request of a rename keeps the ID, even if it renames a copy", () =>
+  withOffice(async ({ bob }) => {
+    const { cid } = (await bob("PUT /api/files/bob/a", { body: "a" })).json;
+    for (const to of ["bob/first/a", "bob/second/a"]) {
+      const id = await idOf(bob, "bob/a");
+      for (const expected of [201, 200, 200]) {
+        const { status, json } = await bob(`PUT /api/files/${to}?from=${cid}&formerly=bob/a`);
+        assert.deepEqual([status, json.id], [expected, id], to);
+        assert.notEqual(await idOf(bob, "bob/a"), id);
+      }
+    }
+  }));

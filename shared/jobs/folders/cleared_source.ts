@@ -33,7 +33,7 @@ export function clearSource(
   { name, mark, target, lineage, open, ...time }: Clearing,
 ): { readonly entry: FileEntry; readonly skipsTrash: boolean } {
   const { to, by, versionId, isVersioned = false } = mark;
-  if (mark.keepsCopy) return { entry: asCopy(source, name, mark), skipsTrash: false };
+  if (mark.keepsCopy) return { entry: asCopy(source, { name, mark, target }), skipsTrash: false };
   const own = {
     ...source,
     expiring: visibleVersions(source, { name, lineage, mayRead: () => false }),
@@ -53,10 +53,14 @@ export function clearSource(
 }
 
 /** The file's ID has moved to the new name, so the copy takes the rename's random ID instead. */
-function asCopy(source: FileEntry, name: string, { id, to }: RenameMark): FileEntry {
+function asCopy(
+  source: FileEntry,
+  { name, mark: { id, to }, target }: Pick<Clearing, "name" | "mark" | "target">,
+): FileEntry {
   const { current: file } = source;
   if (file?.fileId === undefined) return source;
-  const copyOf = { name: to, fileId: file.copyOf?.fileId ?? file.fileId };
+  const targetId = target.current?.fileId ?? file.fileId;
+  const copyOf = { name: to, fileId: file.copyOf?.fileId ?? file.fileId, targetId };
   const fileId = isEditorBackup(name, to) ? file.fileId : id;
   return { ...source, current: { ...file, fileId, copyOf } };
 }

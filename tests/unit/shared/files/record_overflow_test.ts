@@ -27,7 +27,7 @@ const current = {
   choice: { despite: 0, need: 2 },
   isRenamed: true,
   storedAt: 1,
-  copyOf: { name: "b", fileId: "g" },
+  copyOf: { name: "b", fileId: "g", targetId: "h" },
 } as const;
 
 Deno.test("a record with every field keeps its flag of kept versions at the usual offset", () => {
