@@ -1,6 +1,5 @@
 // Lists of files. They come from this node's catalog, after it has the changes of the other nodes.
 
-import { decodeCurrent } from "../../../shared/files/file_entry.ts";
 import { fileKey, type FileRecord } from "../../../shared/files/file_record.ts";
 import { hiddenFrom, isSecretName } from "../../../shared/names/own_names.ts";
 import type { PullPorts } from "../blocks/pull.ts";
@@ -13,7 +12,7 @@ import { isImpliedRecord } from "./folder_marks.ts";
 import type { ChangePorts, EntryPage, EntryQuery, FilePage, KnownFile, Pool } from "./pool.ts";
 import { nextTurn } from "../../platform/work/clock.ts";
 import type { LevelPage, LevelRow } from "../names/catalog_table.ts";
-import { hasLeft } from "./rename_settlement.ts";
+import { hasLeft, listedFile } from "./rename_settlement.ts";
 
 export interface FileListsPorts
   extends PullPorts, FreshPagePorts, Pick<ChangePorts, "assertReadable"> {
@@ -69,10 +68,8 @@ export function createFileLists(
 function knownFiles(ports: FileListsPorts, names: readonly string[]): KnownFile[] {
   return served(ports, names).flatMap((name) => {
     const value = ports.catalog.get(fileKey(name))?.value;
-    const file = value && decodeCurrent(value.body);
-    return !value || !file || hasLeft(ports.catalog, value.body)
-      ? []
-      : [knownOf(name, { file, value })];
+    const file = value && listedFile(ports.catalog, { name, body: value.body });
+    return value && file ? [knownOf(name, { file, value })] : [];
   });
 }
 
@@ -93,7 +90,7 @@ async function filesOf(
   const shown: { readonly name: string; readonly file: FileRecord; readonly at: number }[] = [];
   for (const [index, { name, changedAt: at, body }] of entries.entries()) {
     if (index % namesInTurn === namesInTurn - 1) await nextTurn();
-    const file = decodeCurrent(body);
+    const file = listedFile(ports.catalog, { name, body });
     if (file !== undefined) shown.push({ name, file, at });
   }
   const known = asks ? await copyCounts(shown.map(({ file }) => file)) : [];
@@ -115,7 +112,7 @@ function entriesOf(
   const rows = limit === 0 ? [] : liveRows(ports.catalog, page);
   const shown = rows.slice(0, limit);
   const items = shown.flatMap(({ name, common, changedAt, body }): EntryPage["items"] => {
-    const file = decodeCurrent(body);
+    const file = listedFile(ports.catalog, { name, body });
     if (file === undefined) return [];
     const value = { stamp: [changedAt, 0] as const };
     const info = infoOf(name, { file, value, stale: false, copies: noCopies });

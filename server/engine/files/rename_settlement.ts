@@ -7,6 +7,7 @@
 import { compareBallots } from "../../../shared/cluster/consensus/ballot.ts";
 import type { Value } from "../../../shared/cluster/consensus/value.ts";
 import {
+  decodeCurrent,
   decodeEntry,
   encodeEntry,
   type FileEntry,
@@ -14,10 +15,10 @@ import {
   noEntry,
 } from "../../../shared/files/file_entry.ts";
 import type { Relocation } from "../../../shared/files/file_ids.ts";
-import { fileKey } from "../../../shared/files/file_record.ts";
+import { fileKey, type FileRecord } from "../../../shared/files/file_record.ts";
 import type { Lineage } from "../../../shared/files/lineage.ts";
 import type { RenameMark, RenameReceipt } from "../../../shared/files/rename_marks.ts";
-import { clearSource } from "../../../shared/jobs/folders/cleared_source.ts";
+import { asCopy, clearSource } from "../../../shared/jobs/folders/cleared_source.ts";
 import type { Catalog } from "../names/catalog.ts";
 import type { RecordRead, RecordWrite } from "../names/records.ts";
 import type { HistoryChange } from "./entry_edits.ts";
@@ -51,6 +52,18 @@ export function hasLeft(catalog: Pick<Catalog, "getAny">, body: Uint8Array): boo
   const mark = markIn(body);
   return mark !== undefined && !mark.keepsCopy &&
     hasCommitted(mark, catalog.getAny(fileKey(mark.to))?.value);
+}
+
+/** The file that listings show for a record: a committed rename counts as already cleared. */
+export function listedFile(
+  catalog: Pick<Catalog, "getAny">,
+  { name, body }: { readonly name: string; readonly body: Uint8Array },
+): FileRecord | undefined {
+  const [file, mark] = [decodeCurrent(body), markIn(body)];
+  if (file === undefined || mark === undefined) return file;
+  const target = catalog.getAny(fileKey(mark.to))?.value;
+  if (!hasCommitted(mark, target)) return file;
+  return mark.keepsCopy ? asCopy(file, { name, mark, target: decodeEntry(target) }) : undefined;
 }
 
 /** Reports a failure at a rename's other name under `name`, since the other name may be private. */

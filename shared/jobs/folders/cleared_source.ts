@@ -4,6 +4,7 @@
 import { deleteFile } from "../../files/entry_changes.ts";
 import type { FileEntry } from "../../files/file_entry.ts";
 import { isEditorBackup } from "../../files/file_ids.ts";
+import type { FileRecord } from "../../files/file_record.ts";
 import type { ChangeTime } from "../../files/file_versions.ts";
 import type { OpenPage } from "../../files/kept_list.ts";
 import type { Lineage } from "../../files/lineage.ts";
@@ -33,7 +34,10 @@ export function clearSource(
   { name, mark, target, lineage, open, ...time }: Clearing,
 ): { readonly entry: FileEntry; readonly skipsTrash: boolean } {
   const { to, by, versionId, isVersioned = false } = mark;
-  if (mark.keepsCopy) return { entry: asCopy(source, { name, mark, target }), skipsTrash: false };
+  if (mark.keepsCopy) {
+    const current = source.current && asCopy(source.current, { name, mark, target });
+    return { entry: { ...source, current }, skipsTrash: false };
+  }
   const own = {
     ...source,
     expiring: visibleVersions(source, { name, lineage, mayRead: () => false }),
@@ -53,14 +57,12 @@ export function clearSource(
 }
 
 /** The file's ID has moved to the new name, so the copy takes the rename's random ID instead. */
-function asCopy(
-  source: FileEntry,
+export function asCopy(
+  file: FileRecord,
   { name, mark: { id, to }, target }: Pick<Clearing, "name" | "mark" | "target">,
-): FileEntry {
-  const { current: file } = source;
-  if (file?.fileId === undefined) return source;
+): FileRecord {
+  if (file.fileId === undefined) return file;
   const targetId = target.current?.fileId ?? file.fileId;
   const copyOf = { name: to, fileId: file.copyOf?.fileId ?? file.fileId, targetId };
-  const fileId = isEditorBackup(name, to) ? file.fileId : id;
-  return { ...source, current: { ...file, fileId, copyOf } };
+  return { ...file, fileId: isEditorBackup(name, to) ? file.fileId : id, copyOf };
 }

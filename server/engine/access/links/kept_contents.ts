@@ -23,7 +23,7 @@ import { pagedVersionsKey } from "../../names/index/record_facts.ts";
 import { recordsByContent } from "../../files/indexed_reads.ts";
 import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
 import { hasFile } from "../../../../shared/files/timeline.ts";
-import { hasLeft } from "../../files/rename_settlement.ts";
+import { listedFile } from "../../files/rename_settlement.ts";
 
 /** A content behind a link. */
 export interface SoughtContent {
@@ -160,7 +160,8 @@ export async function* followMoves(
   for (const name of names.values().take(namesMax)) {
     const value = (await catalog.whenCached(() => catalog.getAny(fileKey(name))))?.value;
     const entry = decodeEntry(value);
-    if (value === undefined || !hasLeft(catalog, value.body)) yield { name, entry };
+    const current = value && entry.current && listedFile(catalog, { name, body: value.body });
+    if (current || !entry.current) yield { name, entry: { ...entry, current } };
     const moves = timelineOf(entry).filter((state) => !hasFile(state))
       .map(({ other, keptAt }) => other ?? keptAt);
     for (const next of [entry.mark?.to, entry.current?.copyOf?.name, ...moves]) {

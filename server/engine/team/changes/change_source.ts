@@ -4,14 +4,13 @@
 import * as v from "valibot";
 import { changesAnswer } from "../../../../shared/api/change_answers.ts";
 import { count, text, texts } from "../../../../shared/api/fields.ts";
-import { decodeCurrent } from "../../../../shared/files/file_entry.ts";
 import { knownOf } from "../../files/file_info.ts";
 import { isImpliedRecord } from "../../files/folder_marks.ts";
 import { renamesBetween } from "../../jobs/folders/rename_records.ts";
 import type { Catalog } from "../../names/catalog.ts";
 import type { ChangeLog } from "../../names/change_log.ts";
 import type { FreshCatalog } from "../../names/fresh_page.ts";
-import { hasLeft } from "../../files/rename_settlement.ts";
+import { listedFile } from "../../files/rename_settlement.ts";
 
 const position = v.object({ epoch: text, seq: count });
 
@@ -123,10 +122,8 @@ async function readCurrentStates(
   const rows = new Map((await changeLog.readFiles(names)).map((row) => [row.name, row]));
   return names.map((name) => {
     const row = rows.get(name);
-    const file = row && decodeCurrent(row.body);
-    if (!row || !file || isImpliedRecord(row) || hasLeft(catalog, row.body)) {
-      return { name, file: null };
-    }
+    const file = row && listedFile(catalog, row);
+    if (!row || !file || isImpliedRecord(row)) return { name, file: null };
     return { name, file: knownOf(name, { file, value: { stamp: [row.changedAt, 0] } }) };
   });
 }

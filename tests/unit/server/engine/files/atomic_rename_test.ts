@@ -54,6 +54,8 @@ for (const [writes, expected] of ["a", "a", "b"].entries()) {
       await assert.rejects(node(crashAfter(writes)).rename({ name: "a" }, { name: "b" }), crash);
       const { items } = await pool.list({ prefix: "", limit: 9 });
       assert.deepEqual(items.map((file) => [file.name, file.id]), [[expected, id]]);
+      const named = await pool.list({ prefix: "", limit: 9, names: ["a", "b"] });
+      assert.deepEqual(named.items.map(({ name }) => name), [expected]);
       const { items: [first], next } = await pool.entries({ prefix: "", limit: 1 });
       assert.deepEqual([first?.kind === "file" && first.info.name, next], [expected, null]);
       if (settler === "sweep") {
@@ -93,6 +95,24 @@ Deno.test("the first request of a rename moves the ID, also if it is repeated", 
   }
   await pool.remove("A/x", { renamed: { to: undefined } });
   assert.deepEqual([entryOf("A/x").current, entryOf("A/x").expiring], [undefined, []]);
+});
+
+Deno.test("listings show the new ID of a rename's copy as soon as the rename commits", async () => {
+  const { pool, node } = createBench();
+  const { id } = await put(pool, "a", "text");
+  await assert.rejects(
+    node(crashAfter(2)).rename({ name: "a" }, { name: "b", keepsCopy: true }),
+    crash,
+  );
+  const query = { prefix: "", limit: 9 };
+  const lists = [
+    (await pool.list(query)).items,
+    (await pool.find(["a", "b"])).items,
+    (await pool.entries(query)).items.flatMap((item) => item.kind === "file" ? item.info : []),
+  ];
+  const { info: copy } = await pool.open("a");
+  assert.notEqual(copy.id, id);
+  for (const files of lists) assert.deepEqual(files.map((file) => file.id), [copy.id, id]);
 });
 
 Deno.test("a reused request key neither blocks a name nor deletes a later file", async () => {
