@@ -9,7 +9,7 @@ import { contentsOf, filesBelow } from "./model_files.ts";
 import { type Reader, readersIn } from "./model_past.ts";
 import { readPastAs } from "./reads.ts";
 import { type Act, knownFolders, queryOf, Violation } from "./step.ts";
-import { contentsIn } from "./survey.ts";
+import { contentsIn, surveyAudit } from "./survey.ts";
 import { Visitor, wordsOf } from "./visitor.ts";
 
 /** For each user, the names that had a file, trash or versions while the user could list them. */
@@ -20,6 +20,8 @@ interface Aftermath extends Scene {
   readonly before: Model;
   /** The IDs of the contents stored under each name before this step. Set only for a restore. */
   readonly stored: ReadonlyMap<string, readonly string[]> | undefined;
+  /** The newest audit entries before this step. Set only if the step must add one. */
+  readonly logged: readonly object[] | undefined;
   /** undefined if the pool refused the step. */
   readonly done: Act | undefined;
   /** All responses that the actor received, including any plan. */
@@ -327,17 +329,19 @@ async function findForeignName(
 }
 
 async function findUnlogged(
-  { before, done, admin: { admin } }: Aftermath,
+  { logged = [], done, admin: { admin } }: Aftermath,
   lines: string[],
 ): Promise<string | undefined> {
   if (done?.logs === undefined) return;
   const { logs: { action, subject, detail }, who: { user = null } } = done;
-  const since = Number(admin.stage.timeOf(before.step - 1));
-  const { items } = await admin.get("/api/audit?limit=100");
+  // Each node dates its entries by its own wall clock, so a time cannot tell which are new.
+  const old = new Set(logged.map((one) => JSON.stringify(one)));
+  const items = await surveyAudit(admin);
   lines.push(...admin.lines);
-  const isLogged = items.some((one: Record<string, unknown>) =>
+  const isLogged = items.some((one) =>
     one.action === action && one.subject === (subject ?? one.subject) &&
-    String(one.detail).includes(detail?.() ?? "") && one.by === user && Number(one.at) > since
+    String(one.detail).includes(detail?.() ?? "") && one.by === user &&
+    !old.has(JSON.stringify(one))
   );
   return isLogged
     ? undefined

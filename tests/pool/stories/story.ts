@@ -22,7 +22,7 @@ import { prologue } from "./office.ts";
 import { advance, type Command, commandsOf, situationsOf, stepsOnFiles } from "./plot.ts";
 import { Stage } from "./stage.ts";
 import { type Act, invariants, Violation } from "./step.ts";
-import { type Survey, surveyContents, surveyFiles } from "./survey.ts";
+import { type Survey, surveyAudit, surveyContents, surveyFiles } from "./survey.ts";
 import { Visitor, wordsOf } from "./visitor.ts";
 import { checkFeeds, type Mirrors } from "./feeds.ts";
 import { realNow } from "../../sim/world/clock.ts";
@@ -149,6 +149,7 @@ export class Storyteller {
     this.#stage.script.push("", `# ${told.length}. ${told.at(-1)}`);
     this.steps++;
     const stored = act.restores && await surveyContents(adminOf(turn), model);
+    const logged = act.logs && await surveyAudit(adminOf(turn));
     const top = topOf(act.names[0] ?? "");
     const spares = step.name === "write" &&
       await surveySpares(sceneOf(turn, { survey: known, names: [] }), top);
@@ -182,7 +183,16 @@ export class Storyteller {
     if (ok && spares) await checkEvictions(scene, { top, before: spares });
     const done = ok ? act : undefined;
     noteNames(telling.seen, { ...scene, renames: done?.renames });
-    await checkExpectations({ ...scene, dice, before, stored, done, heard, seen: telling.seen });
+    await checkExpectations({
+      ...scene,
+      dice,
+      before,
+      stored,
+      logged,
+      done,
+      heard,
+      seen: telling.seen,
+    });
     if (ok) this.reached.add(step.name);
     if (!isMissed) situationsOf(act, { ok }).forEach((name) => this.reached.add(name));
   }

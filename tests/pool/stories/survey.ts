@@ -84,6 +84,11 @@ export async function surveyContents(admin: Visitor, model: Model): Promise<Map<
   return stored;
 }
 
+/** The newest entries of the audit log. */
+export async function surveyAudit(admin: Visitor): Promise<Record<string, unknown>[]> {
+  return (await admin.get("/api/audit?limit=100")).items;
+}
+
 /** All rights and settings, one a line, as `settingsOf()` has them for the model. */
 export async function surveySettings(admin: Visitor): Promise<string[]> {
   const items = async (path: string) => (await admin.get(`/api/${path}`)).items;
