@@ -145,7 +145,7 @@ async function looksUp({ page }: Watched, base: string): Promise<void> {
   const names = owners.map((owner) => items.find(({ id }: { id: string }) => id === owner).name);
   await page.getByLabel("Find who owns").fill(keptName);
   await page.getByRole("button", { name: "Look up" }).click();
-  await seen(page, "#tab-found", new RegExp(`Owners.*${names.join(".*")}.*Route.* ms`));
+  await seen(page, "#tab-found", new RegExp(`Owners.*${names.join(".*")}.*Route.*\\d m?s`));
 }
 
 async function reloads({ page }: Watched, base: string): Promise<void> {
