@@ -1,5 +1,5 @@
-// The last fixes of release 0.7.0 to files, folders, links, undo and sync, newest first and with
-// none left out. Each has the patches that bring its bug back into the current code.
+// The last fixes of release 0.7.0 to files, folders, links, undo and sync, newest first, except
+// those whose code is gone. Each has the patches that bring its bug back into the current code.
 
 import type { Patch } from "../sim/broken_copy.ts";
 
@@ -11,12 +11,10 @@ export interface Fix {
   readonly patches: readonly Patch[];
 }
 
-const linkLocations = "server/engine/access/links/link_locations.ts";
 const attachmentChanges = "server/engine/jobs/folders/attachment_changes.ts";
 const leftoverPurge = "server/engine/jobs/folders/move_leftovers.ts";
 const publicAccess = "shared/files/buckets/public_access.ts";
 const syncMoves = "shared/sync/moves.ts";
-const syncSteps = "server/sync/sync_steps.ts";
 
 export const fixes: readonly Fix[] = [{
   commit: "fc7917e6",
@@ -36,20 +34,12 @@ export const fixes: readonly Fix[] = [{
     to: "await offer(ports, order).then(() => writeAgain(ports, order));",
   }],
 }, {
-  commit: "b4689db5",
-  bug: "a link does not return to a restored original",
-  patches: [{
-    file: linkLocations,
-    from: "returnTo(original, found?.deletedCid)",
-    to: "undefined",
-  }],
-}, {
   commit: "e55d6acc",
   bug: "a change of attributes adds a kept version beyond the quota",
   patches: [{
     file: "server/engine/files/file_writes.ts",
-    from: "...isFree && counted",
-    to: "...file.isRenamed && counted",
+    from: "...isFree && counted, copyOf",
+    to: "...file.isRenamed && counted, copyOf",
   }],
 }, {
   commit: "bb9ca864",
@@ -71,28 +61,6 @@ export const fixes: readonly Fix[] = [{
     },
   ],
 }, {
-  commit: "8a29e37d",
-  bug: "sync forgets a rename if the next request fails",
-  search: "sync",
-  patches: [{
-    file: syncSteps,
-    from: "await client.files.move(old.name, to, remote.condition);",
-    to: `await client.files.move(old.name, to, remote.condition);
-      remote.record({ name: old.name, file: null });
-      await client.files.info(to);`,
-  }],
-}, {
-  commit: "cd7907c8",
-  bug: "a link switches to an edited copy when its file is deleted",
-  patches: [
-    {
-      file: linkLocations,
-      from: "original?.cid !== lastServed",
-      to: "original?.cid === undefined",
-    },
-    { file: "server/engine/files/file_writes.ts", from: ", ...isFree && counted", to: "" },
-  ],
-}, {
   commit: "163b19e7",
   bug: "sync pairs equal renamed files in name order",
   search: "sync",
@@ -101,10 +69,6 @@ export const fixes: readonly Fix[] = [{
     { file: syncMoves, from: "[...byIdentity, ...byContent]", to: "byContent" },
     { file: syncMoves, from: "String(inode)", to: "undefined" },
   ],
-}, {
-  commit: "d546d03d",
-  bug: "a quota rejects a rename after an interrupted one",
-  patches: [{ file: "shared/files/quota.ts", from: 'hasCode(error, "full")', to: "false" }],
 }, {
   commit: "d24b97d8",
   bug: "a link is reported with its file's old name, and without its new expiry",
@@ -115,18 +79,6 @@ export const fixes: readonly Fix[] = [{
       to: "false",
     },
     { file: "server/api/links/link_ports.ts", from: 'verb === "change" && expiresAt', to: "false" },
-  ],
-}, {
-  commit: "92d20d56",
-  bug: "a link loses its original if either name of an unfinished rename moves again",
-  patches: [
-    { file: linkLocations, from: "isUnfinished ? original.name : from", to: "locationOf(link)" },
-    {
-      file: linkLocations,
-      from: "return returnTo(await searchFrom(catalog, link.formerLocation, fileId), deletedCid);",
-      to: `const original = await searchFrom(catalog, link.formerLocation, fileId);
-      if (original?.name === link.formerLocation) return returnTo(original, deletedCid);`,
-    },
   ],
 }, {
   commit: "b2a2d3fa",
@@ -147,19 +99,6 @@ export const fixes: readonly Fix[] = [{
     },
     { file: "server/api/dashboard/files/sharing.ts", from: "await currentFolder(ui, ", to: "(" },
     { file: "server/engine/jobs/folders/folder_view.ts", from: " && !isOfOtherFile[at]", to: "" },
-  ],
-}, {
-  commit: "2957f668",
-  bug: "a link switches to any file with the same ID",
-  patches: [
-    { file: linkLocations, from: "found?.name !== name && found?.name !== from", to: "false" },
-    {
-      file: "server/engine/access/links/linked_files.ts",
-      from: "return found?.cid === undefined ? undefined : found.name;",
-      to: `if (found?.cid !== undefined) return found.name;
-      return catalog.page({ after: null, limit: 10_000 }).map(({ key }) => key.name)
-        .find((name) => entryOf(name).current && idOf(name) === link.fileId);`,
-    },
   ],
 }, {
   commit: "f44081b3",

@@ -71,6 +71,15 @@ for (const [writes, expected] of ["a", "a", "b"].entries()) {
   });
 }
 
+Deno.test("a slow rename that a write has cancelled starts again with the new content", async () => {
+  const { pool, node, entryOf } = createBench();
+  const { id } = await put(pool, "a", "old");
+  let writes = 0;
+  const slow = node((kind) => kind === "write" && ++writes === 2 && put(pool, "a", "newer"));
+  const { info } = await slow.rename({ name: "a" }, { name: "b" });
+  assert.deepEqual([entryOf("a").current, info.id, info.size], [undefined, id, "newer".length]);
+});
+
 Deno.test("a rename whose commit has an unknown outcome still settles its source", async () => {
   const { ports, pool, entryOf } = createBench();
   const { id } = await put(pool, "a", "text");
