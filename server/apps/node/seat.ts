@@ -34,6 +34,7 @@ import { diskNumberVariable, siblingVariable } from "../launch/disk_plan.ts";
 import { machineZone } from "../launch/machine.ts";
 import { PortClaims } from "./port_claims.ts";
 import { isPrimaryNode } from "../launch/https_setup.ts";
+import { keyIdIn } from "../../../shared/access/people/account_forms.ts";
 
 const defaultPort = 8080;
 const defaultP2pPort = 10_090;
@@ -267,6 +268,11 @@ async function takeSecrets(
   };
   const secret = await find("secret", config.secrets?.[0]) ??
     (beyond ? (await ensureSecret(folder, "secret")).text : undefined);
+  // The command line reads SKYRING_TOKEN too, so a shell may have a member's key in it.
+  if (keyIdIn(config.token ?? "") && config.token !== await readSecret(folder, "token")) {
+    const text = "Cannot use a user's key as the admin token: unset SKYRING_TOKEN, or omit --token";
+    throw new SkyringError("bad_setting", text);
+  }
   await find("token", config.token);
   const { text, made } = await ensureSecret(folder, "token");
   const isShown = !isLoopback(config.host) ||

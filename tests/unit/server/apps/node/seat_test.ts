@@ -218,3 +218,14 @@ Deno.test("takeSeat() takes no name that a node of a cluster beside it has", asy
     for (const seat of [first, second, beside]) await seat.lock.release();
   });
 });
+
+Deno.test("takeSeat() refuses a user's key as the admin token, and keeps the old token", () =>
+  withCheckout(async (checkout) => {
+    const first = await takeSeat(configOf(checkout), () => 1);
+    await first.lock.release();
+    const config = { ...configOf(checkout), token: `sky_${"A".repeat(36)}` };
+    await assert.rejects(takeSeat(config, () => 2), /user's key.*SKYRING_TOKEN/);
+    const again = await takeSeat(configOf(checkout), () => 3);
+    await again.lock.release();
+    assert.deepEqual([again.lock.folder, again.token], [first.lock.folder, first.token]);
+  }));
