@@ -14,6 +14,7 @@ import type { Command } from "./command.ts";
 export const olderVersion = "too few voters responded, so this may be an older version";
 
 const fewNodes = "too few nodes respond, or this node is still loading the file list; try again";
+const renaming = "it is being renamed, ";
 
 /** The name of a file, as it was written. @throws {CliFailure} usage */
 export function checkedName(name: string): string {
@@ -74,7 +75,7 @@ export async function filesBelow(
     if (!stale) return;
     if (onStale === undefined) throw incompleteListing(`${bare}/`);
     isStale = true;
-    terminal.warn(`${bare}/ may have more files: ${fewNodes}`);
+    terminal.warn(`${bare}/ may have more files: ${renaming}${fewNodes}`);
     onStale();
   };
   const files: KnownFile[] = [...past?.at === undefined ? await client.files.find([bare]) : []]
@@ -94,6 +95,7 @@ export async function filesBelow(
 
 /** The error for a listing that the node marked as stale. */
 export function incompleteListing(folder: string): SkyringError {
-  const text = `Cannot list all files in ${folder}: ${fewNodes}`;
+  const rename = folder.endsWith("/") ? renaming : "";
+  const text = `Cannot list all files in ${folder}: ${rename}${fewNodes}`;
   return new SkyringError("no_quorum", text, { retriable: true });
 }

@@ -206,3 +206,22 @@ Deno.test("an undo keeps a link although the moved file was uploaded again", () 
     await rename.undone();
     assert.equal((await stranger(`GET ${url}`)).text, "a.txt");
   }));
+
+Deno.test("pages and listings say that a split folder is incomplete", () =>
+  withOffice((office) =>
+    withCommandLine(office, async ({ run }) => {
+      const { anna, bob, carl } = office;
+      const rename = await split(office);
+      for (const folder of [from, to]) {
+        const page = `GET /ui/files?prefix=${folder}`;
+        assert.match((await bob(page)).text, /rename of this folder is unfinished.*View or undo/s);
+        assert.match((await anna(page)).text, /is unfinished(?!.*View or undo)/s);
+        assert.doesNotMatch((await carl(page)).text, /unfinished/);
+        await assert.rejects(run("ls", folder), /being renamed/);
+        await assert.rejects(run("download", "-r", folder, "copy"), /Cannot be sure/);
+      }
+      await rename.finished();
+      assert.doesNotMatch((await bob(`GET /ui/files?prefix=${to}`)).text, /unfinished/);
+      assert.equal((await run("ls", to)).complaints, "");
+    })
+  ));

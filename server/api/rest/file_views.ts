@@ -12,6 +12,9 @@ import { encodeCursor, pageOf, prefixIn } from "../http/requests.ts";
 import { type JsonResponse, jsonResponse } from "../http/responses.ts";
 import { versionsResponse } from "./trash.ts";
 import type { PastPool } from "../../engine/jobs/undo/undo.ts";
+import { isSplit } from "../../engine/jobs/folders/split_folders.ts";
+import { may } from "../../../shared/access/people/rights.ts";
+import type { Services } from "../app/services.ts";
 
 /** Most words in one search. */
 const wordsMax = 8;
@@ -20,7 +23,9 @@ export const wordsCharactersMax = 256;
 /** GET /api/files. @throws {SkyringError} bad_setting, bad_request */
 export async function listFiles(
   request: Request,
-  { pool, known }: { readonly pool: Pool; readonly known: boolean },
+  { pool, own, caller, known }: Pick<Services, "pool" | "own" | "caller"> & {
+    readonly known: boolean;
+  },
 ): Promise<JsonResponse<Shaped<typeof fileListAnswer>>> {
   const { limit, after } = pageOf(request.url);
   const prefix = prefixIn(request, nameBytesMax);
@@ -30,9 +35,8 @@ export async function listFiles(
   const fresh = after === undefined;
   const page = await pool.list({ prefix, words, after, limit, fresh, counted });
   const body = { items: page.items, next: encodeCursor(page.next) };
-  return jsonResponse(body, {
-    headers: doubtHeaders({ stale: page.stale, known: known && counted }),
-  });
+  const stale = page.stale || may(caller, "list", prefix) && await isSplit(own, [prefix]);
+  return jsonResponse(body, { headers: doubtHeaders({ stale, known: known && counted }) });
 }
 
 /** GET /api/files?at=... @throws {SkyringError} bad_setting, bad_request */

@@ -42,7 +42,7 @@ export const filePathSkip = 2;
 
 /** Adds the routes. */
 export function routeFiles(app: App, services: Services): void {
-  const { pool, thumbnails } = services;
+  const { pool, own, caller, thumbnails } = services;
   const copiesKnown = createCopiesKnown(services);
   route(app, "GET /api/files", {
     summary: "Names",
@@ -52,7 +52,7 @@ export function routeFiles(app: App, services: Services): void {
     handle: ({ req }) => {
       const at = timeAsked(req.raw);
       return at === undefined
-        ? listFiles(req.raw, { pool, known: copiesKnown() })
+        ? listFiles(req.raw, { pool, own, caller, known: copiesKnown() })
         : listPast(req.raw, { at, past: services.undoFor(services.caller).at(at) });
     },
   });

@@ -9,6 +9,8 @@ export interface FolderSplit extends Pick<RenameFacts, "from" | "targetHeld"> {
   readonly other: string;
   /** Whether the rename has committed. Links still point to the old name for a moment. */
   readonly hasAllMoved: boolean;
+  /** The ID of the job that ran the rename last. */
+  readonly job: string | undefined;
 }
 
 /**

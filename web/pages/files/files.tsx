@@ -31,6 +31,7 @@ import { Sheet } from "../base/sheet.tsx";
 import { capital, counted, folderOf, indexingWords } from "../base/words.ts";
 import { replicasDefault } from "../../../shared/base/limits.ts";
 import { type AttachedView, type FilesView, pageRows } from "./files_view.ts";
+import { SplitNotice, type SplitView } from "./split_notice.tsx";
 
 /** The result of the action that led to the list. */
 export interface ActionResult {
@@ -51,7 +52,11 @@ export interface ActionResult {
 }
 
 /** The whole page. */
-export function FilesPage({ view, frame, ...result }: PageProps<FilesView> & ActionResult) {
+export function FilesPage(
+  { view, frame, split, ...result }: PageProps<FilesView> & ActionResult & {
+    readonly split?: SplitView | undefined;
+  },
+) {
   const { prefix, query, home, attached } = view;
   const folder = folderOf(prefix);
   return (
@@ -71,6 +76,7 @@ export function FilesPage({ view, frame, ...result }: PageProps<FilesView> & Act
         )}
         <Search prefix={prefix} query={query} />
       </div>
+      {split && <SplitNotice {...split} />}
       <Result {...result} folder={folder} />
       <Picked view={view} />
       <Live part={partOf(view)} seconds={view.query === "" ? 10 : 30}>

@@ -15,6 +15,8 @@ import { type App, openTo } from "../../app/routes.ts";
 import { linksToDeleted } from "../access/links.ts";
 import { page, part, type Ui } from "../base/page_routes.ts";
 import { undoForm } from "./undo_offers.ts";
+import { findSplit } from "../../../engine/jobs/folders/split_folders.ts";
+import type { SplitView } from "../../../../web/pages/files/split_notice.tsx";
 
 /**
  * How long after an action a page still shows the action's result message. The limit keeps an old
@@ -30,6 +32,7 @@ export function routeFilePages(app: App, ui: Ui): void {
     if (moved !== undefined) return moved;
     const view = await files.list(req.raw);
     const said = {
+      split: await splitOf(ui, view.prefix),
       ...await afterRename(ui, req.raw),
       ...afterRelease(ui, Number(req.query("released"))),
       ...await afterDeletion(ui, new URL(req.url).searchParams),
@@ -122,6 +125,15 @@ async function afterRename({ services }: Ui, request: Request): Promise<ActionRe
   const old = query.get("formerly");
   const name = old === null ? undefined : await services.undoFor(services.caller).findNewName(old);
   return name === query.get("prefix") ? { told: `${old} has been renamed to ${name}.` } : {};
+}
+
+async function splitOf({ services }: Ui, prefix: string): Promise<SplitView | undefined> {
+  const { own, caller, operations } = services;
+  const split = await findSplit(own, prefix);
+  if (split === undefined || split.hasAllMoved || !may(caller, "list", prefix)) return undefined;
+  const { other, job } = split;
+  const mayUndo = job !== undefined && await operations.undoOf(caller, job) !== undefined;
+  return { other: may(caller, "read", other) ? other : undefined, job: mayUndo ? job : undefined };
 }
 
 /** A file's page leads to the list after it has deleted the file. */

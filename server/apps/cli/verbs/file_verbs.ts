@@ -79,15 +79,15 @@ async function ls(command: Command): Promise<void> {
   if (files.length === 0 && prefix !== "" && !doubts.stale) {
     terminal.remark(`no name begins with ${prefix}${pastFolderHint(prefix)}`);
   }
-  tellDoubts(terminal, doubts);
+  tellDoubts(terminal, doubts, prefix);
 }
 
 /**
  * Tells the user if a listing's replica counts are unknown.
  * @throws {SkyringError} no_quorum if files may be missing from the listing
  */
-function tellDoubts(terminal: Terminal, { stale, copiesUnknown }: Doubts): void {
-  if (stale) throw incompleteListing("the pool");
+function tellDoubts(terminal: Terminal, { stale, copiesUnknown }: Doubts, prefix = ""): void {
+  if (stale) throw incompleteListing(prefix || "the pool");
   if (copiesUnknown) {
     terminal.remark(
       "this node has not heard from all other nodes yet: copy counts are unknown",
@@ -180,8 +180,7 @@ async function mv(command: Command): Promise<ExitCode | void> {
   await client.files.move(from, to, { replace }).catch((error) => {
     if (!isRefused(error)) throw error;
     const message = error.data["name"] === file.name
-      ? `Cannot remove ${from}: it changed during the move; ${to} has the content ` +
-        "from before the change"
+      ? `Cannot move ${from}: it changed during the move; run the command again`
       : `Cannot move onto ${to}: the file exists; --force replaces it`;
     throw new CliFailure(exitCodes.failed, message, { cause: error });
   });

@@ -169,8 +169,8 @@ function requireSure(
     throw new CliFailure(exitCodes.failed, `Cannot download all files: ${gap}`);
   }
   if (doubted.size === 0) return;
-  const message = `Cannot be sure that ${root} is up to date: too few nodes responded for ` +
-    `${someOf([...doubted])}; run the same command again when they are back`;
+  const message = `Cannot be sure that ${root} is up to date: the pool could not confirm ` +
+    `${someOf([...doubted])}; run the same command again later`;
   throw new CliFailure(exitCodes.notEnough, message);
 }
 

@@ -1,5 +1,5 @@
 // A rename moves a folder's files one by one, so neither name has them all until it finishes or is
-// undone. Links, S3 listings and the change feed ask here, so that nobody mistakes a part of the
+// undone. Links, listings and the change feed ask here, so that nobody mistakes a part of the
 // folder for the whole. The lookups use the local catalog, and check no permissions.
 
 import { renamed } from "../../../../shared/jobs/folders/attachment.ts";
@@ -14,9 +14,9 @@ export async function findSplit(own: OwnRecords, prefix: string): Promise<Folder
   // The markers do not show the direction, so the later of two opposite renames must come first.
   const records = [...index.above(name), ...index.at(name)].map(({ value }) => value)
     .sort((one, other) => other.begunAt - one.begunAt);
-  for (const { from, to, targetHeld, movedAt } of records) {
+  for (const { from, to, targetHeld, movedAt, job } of records) {
     if (!await own.facts.haveSameMove({ from, to })) continue;
-    const common = { from, hasAllMoved: movedAt !== undefined, targetHeld };
+    const common = { from, hasAllMoved: movedAt !== undefined, targetHeld, job };
     if (name.startsWith(from)) return { ...common, other: renamed(name, { from, to }) };
     // The target of a merge has all of its own files, and so has a parent that is being replaced.
     if (common.hasAllMoved || targetHeld === "files" || from.startsWith(name)) return undefined;

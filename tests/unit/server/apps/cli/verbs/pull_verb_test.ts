@@ -86,7 +86,7 @@ Deno.test("pull -r writes what may be old, and fails", async () => {
       const stale = doubted === "file";
       records.read = async (...asked) => ({ ...await read(...asked), stale });
       listed = doubted === "list" ? file : undefined;
-      const message = /Cannot be sure that .* is up to date: too few nodes responded for .*dir\//;
+      const message = /Cannot be sure that .* is up to date: the pool could not confirm .*dir\//;
       await assert.rejects(run("pull", "-r", "dir"), { exitCode: 4, message });
       assert.deepEqual(await textsIn(folder), { "dir/a": "text" });
     }, ({ method, url }) => {
