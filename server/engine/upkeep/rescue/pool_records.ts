@@ -54,6 +54,7 @@ import {
   type SavedRecord,
   tooFewNodesFor,
   withNeedUpTo,
+  withoutMark,
   withVersions,
 } from "./saved_record.ts";
 
@@ -129,7 +130,10 @@ export function createPoolRecords(ports: PoolRecordsPorts): PoolRecords {
       return await mapConcurrent(records, async (record) => {
         try {
           const work = () =>
-            restore(ports, { record: withNeedUpTo(record, needMaxOf(ports)), ...options });
+            restore(ports, {
+              record: withNeedUpTo(withoutMark(record), needMaxOf(ports)),
+              ...options,
+            });
           const { activity } = ports;
           return await activity.imports.name(() => activity.countPush(work));
         } catch (error) {

@@ -11,6 +11,7 @@ import {
   decodeEntry,
   encodeEntry,
   type FileEntry,
+  markIn,
 } from "../../../../shared/files/file_entry.ts";
 import type { ExpiringVersion } from "../../../../shared/files/file_record.ts";
 import type { HistoryItem, Version, VersionPage } from "../../../../shared/files/kept_list.ts";
@@ -146,6 +147,15 @@ export function withVersions(
   if (value.deleted && left === 0) return undefined;
   if (left === entry.expiring.length + entry.objectVersions.length) return record;
   return withEntry(record, { ...entry, expiring, objectVersions });
+}
+
+/**
+ * Removes a record's rename mark. During a restore, cancelling that rename would write a tombstone
+ * that is newer than the saved target, which would then be skipped.
+ */
+export function withoutMark(record: SavedRecord): SavedRecord {
+  if (record.key.kind !== "file" || markIn(record.value.body) === undefined) return record;
+  return withEntry(record, { ...decodeEntry(record.value), mark: undefined });
 }
 
 function withEntry({ key, value: { stamp } }: SavedRecord, entry: FileEntry): SavedRecord {

@@ -10,6 +10,7 @@ import { createPrng } from "../../../../../shared/base/prng.ts";
 import { decodeEntry } from "../../../../../shared/files/file_entry.ts";
 import { fileKey } from "../../../../../shared/files/file_record.ts";
 import { createPoolPorts } from "./real_pool.ts";
+import { createPoolRecords } from "../../../../../server/engine/upkeep/rescue/pool_records.ts";
 
 const crash = new Error("crashed");
 
@@ -151,6 +152,22 @@ Deno.test("a failure to settle a rename does not reveal its other name", async (
   });
   const expected = { code: "no_quorum", data: { name: "b" }, message: /^(?!.*Private)/ };
   await assert.rejects(put(cutOff, "b", "new"), expected);
+});
+
+Deno.test("a restore drops the mark of a rename that was running during the backup", async () => {
+  const [old, fresh] = [createBench(), createBench()];
+  const { cid } = await put(old.pool, "a", "text");
+  await assert.rejects(old.node(crashAfter(1)).rename({ name: "a" }, { name: "b" }), crash);
+  await put(fresh.pool, "blocks", "text");
+  const operate = async (key, { edit }) => ({
+    kind: "ok",
+    ...await fresh.ports.records.change(key, (_, last) => edit(last)),
+  });
+  const records = { ...fresh.ports.records, decided: () => undefined };
+  await createPoolRecords({ ...fresh.ports, records, offers: { operate } })
+    .restore([old.ports.catalog.get(fileKey("a"))], { dryRun: false });
+  assert.ok(old.entryOf("a").mark);
+  assert.deepEqual([fresh.entryOf("a").current?.cid, fresh.entryOf("a").mark], [cid, undefined]);
 });
 
 Deno.test("concurrent renames that crash lose no content, and give no ID two names", async () => {
