@@ -38,6 +38,8 @@ export interface Job {
 export interface Jobs {
   readonly computing: readonly Job[];
   readonly waiting: readonly Job[];
+  /** These run last, one at a time. */
+  readonly alone?: readonly Job[];
 }
 
 /** Hears how many seconds a job took. */
@@ -72,7 +74,8 @@ const outputTailChars = 300;
 export async function runJobs(jobs: Jobs, onDone?: OnDone): Promise<TestReport> {
   const computing = jobs.computing.map((job) => ({ job, nice: computingNice }));
   const waiting = jobs.waiting.map((job) => ({ job, nice: 0 }));
-  const total = computing.length + waiting.length;
+  const alone = (jobs.alone ?? []).map((job) => ({ job, nice: 0 }));
+  const total = computing.length + waiting.length + alone.length;
   const lanes = Math.min(
     lanesMax,
     navigator.hardwareConcurrency + 1,
@@ -101,6 +104,10 @@ export async function runJobs(jobs: Jobs, onDone?: OnDone): Promise<TestReport> 
   const showProgress = () => console.log(`        running ${[...running].join("; ")}`);
   const timer = setInterval(showProgress, progressEveryMs);
   await Promise.all(Array.from({ length: lanes }, (_, index) => lane(index)))
+    .then(() => {
+      waiting.push(...alone);
+      return lane(0);
+    })
     .finally(() => clearInterval(timer));
   return report;
 }

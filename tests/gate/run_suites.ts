@@ -42,6 +42,11 @@ const groups = [
 const groupFilesMax = 36;
 /** These read the whole tree, so every change affects them. */
 const treeTests = ["tests/tidy_test.ts", "tests/manual"];
+/**
+ * These kill a node as soon as a cluster is ready. Beside other pools, a starved node's handover
+ * can stall, and the node then reports ready before it can vote.
+ */
+const wholeMachineTests = ["tests/e2e/terminal_test.ts", "tests/e2e/documents_test.ts"];
 /** What `--quick` runs without paths, chosen from seconds.json to take about three minutes. */
 const quickPaths = ["tests/unit", "tests/gate", "tests/manual", "tests/http/rights_table_test.ts"];
 const tooSlowForQuick = [
@@ -83,9 +88,11 @@ export async function runGate(jobs: readonly Job[], onDone?: OnDone): Promise<Te
   console.log(`Building the scripts, then running ${jobs.length} jobs`);
   await makeBundle();
   const waits = ({ name }: Job) => /^tests\/(browser|e2e|pool|release)\//.test(name);
+  const isAlone = ({ name }: Job) => wholeMachineTests.includes(name);
   return await runJobs({
     computing: longestFirst(jobs.filter((job) => !waits(job))),
-    waiting: longestFirst(jobs.filter(waits)),
+    waiting: longestFirst(jobs.filter((job) => waits(job) && !isAlone(job))),
+    alone: jobs.filter(isAlone),
   }, onDone);
 }
 
