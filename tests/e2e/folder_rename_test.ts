@@ -9,6 +9,7 @@ import { testToken } from "../http/token_fetch.ts";
 import { withGateway } from "./gateway_child.ts";
 import { NodePool } from "./node_pool.ts";
 import { until } from "./until.ts";
+import { undefinedIf } from "../../shared/base/errors.ts";
 
 const names = Array.from({ length: 400 }, (_, at) => `offers/${String(at).padStart(3, "0")}`);
 const move = { body: { from: "team/", to: "crew/" } };
@@ -37,20 +38,28 @@ Deno.test("a rename that kill -9 interrupts opens nothing, and the same order fi
         async (name) => void await files.put(`team/${name}`, name),
       );
       const link = await links.toFolder("team/offers");
-      const count = async (ask: Ask, top: string): Promise<number> =>
-        (await ask(`GET /api/files?prefix=${top}/offers/&limit=1000`)).json.items?.length ?? 0;
+      /** Counts the distinct files in these folders. List the old name first, as files leave it. */
+      const count = async (ask: Ask, ...tops: string[]): Promise<number> => {
+        const seen = new Set<string>();
+        for (const top of tops) {
+          const { items = [] } =
+            (await ask(`GET /api/files?prefix=${top}/offers/&limit=1000`)).json;
+          for (const { name } of items) seen.add(name.slice(top.length));
+        }
+        return seen.size;
+      };
 
-      for (const [top, status] of [["crew", 200], ["team", 404]] as const) {
+      for (const moved of [`crew/${names[20]}`, `crew/${names[380]}`]) {
         let answer: string | undefined;
         const order = renameInTurns(askAs(gateway.url, testToken)).then((text) => answer = text);
         // Without a pause between the requests, since the rename takes only a second or two.
         for (;;) {
           const ended = answer;
-          if ((await admin(`HEAD /api/files/${top}/${names[20]}`)).status === status) break;
+          if ((await admin(`HEAD /api/files/${moved}`)).status === 200) break;
           assert.equal(
             ended,
             undefined,
-            `the rename has not reached ${top}/${names[20]}: ${ended}`,
+            `the rename has not reached ${moved}: ${ended}`,
           );
         }
         await node.kill();
@@ -63,7 +72,7 @@ Deno.test("a rename that kill -9 interrupts opens nothing, and the same order fi
         );
         await until("rights", async () => (await anna("GET /api/me")).status === 200);
 
-        assert.equal(Math.max(await count(anna, "team"), await count(anna, "crew")), names.length);
+        assert.equal(await count(anna, "team", "crew"), names.length);
         assert.deepEqual([await count(carl, "team"), await count(carl, "crew")], [0, 0]);
         assert.equal(await (await fetch(`${link.address}399`)).text(), "offers/399");
         const { versioning, quota } = (await admin("GET /api/buckets/crew")).json;
@@ -71,8 +80,9 @@ Deno.test("a rename that kill -9 interrupts opens nothing, and the same order fi
         // On a fast machine, the rename may have ended before the signal came.
         if ((await admin("GET /api/folders?name=team")).status === 404) break;
       }
-      const isLeft = (await admin("GET /api/folders?name=team")).status === 200;
-      if (isLeft) assert.deepEqual((await files.move("team/", "crew/")).stayed, []);
+      // The resumed job may finish first.
+      const { stayed = [] } = await undefinedIf("not_found", files.move("team/", "crew/")) ?? {};
+      assert.deepEqual(stayed, []);
 
       await assert.rejects(folders.info("team"), { code: "not_found" });
       assert.equal((await folders.info("crew")).attached.length, 5);

@@ -44,6 +44,7 @@ import {
 import { type Pass, step } from "../bulk/runner.ts";
 import {
   changeEach,
+  currentOf,
   entryOf,
   failureOf,
   hasFolder,
@@ -71,6 +72,9 @@ import {
   type TransferRequest,
 } from "./transfers.ts";
 import { filePages } from "../../files/pool_reads.ts";
+import { scanCatalog } from "../../names/catalog_scan.ts";
+import { markIn } from "../../../../shared/files/file_entry.ts";
+import { allInOrder } from "../../../platform/work/all_in_order.ts";
 
 /** What to move. */
 export interface MoveRequest extends TransferRequest {
@@ -351,7 +355,18 @@ async function moveLateFiles(
   const { files, next } = await listPage(work, { folder: folder.from, after });
   const items = withTargets(files.filter(({ name }) => name !== folder.from), folder);
   await movePage(work, { items, move });
+  if (next === null) await clearMovedNames(work, folder.from);
   return next;
+}
+
+/**
+ * Settles the renames that a crash left after their commit, since listings omit their old names.
+ */
+async function clearMovedNames({ names, wholePool }: FolderWork, prefix: string): Promise<void> {
+  for await (const page of scanCatalog(names, { kind: "file", prefix })) {
+    const marked = page.filter(({ value }) => markIn(value.body) !== undefined);
+    await allInOrder(marked.map(({ key }) => currentOf(wholePool, key.name)));
+  }
 }
 
 async function end({ work, folder, rename }: Moving): Promise<void> {

@@ -9,6 +9,7 @@ import type { Operation } from "../../../../../../server/engine/jobs/folders/ope
 import { until } from "../../../../../e2e/until.ts";
 import { fixtureNode } from "../../../../../http/fixture_node.ts";
 import { poolWith } from "./job_bench.ts";
+import { fileKey } from "../../../../../../shared/files/file_record.ts";
 
 type Bench = Awaited<ReturnType<typeof poolWith>>;
 
@@ -181,4 +182,14 @@ Deno.test("a job that waited for a quorum purges nothing after it was cancelled"
   line.isCut = false;
   await until("the end of the job", () => jobs.unfinished().length === 0, { everyMs: 1 });
   assert.equal((await bench.pool.deleted({ limit: 9 })).items.length, 6);
+});
+
+Deno.test("a resumed move clears the old names of renames that committed before the crash", async () => {
+  for (let writes = 0, hasCrashed = true; hasCrashed; writes++) {
+    const { ports, crash, takeOver, has } = await poolWith(["1"]);
+    hasCrashed = await crash(move, writes);
+    await takeOver();
+    const isLive = ports.catalog.get(fileKey("top/a/1")) !== undefined;
+    assert.notEqual(isLive, await has("b/1"), `after ${writes} writes`);
+  }
 });
