@@ -1,5 +1,5 @@
-// What an atomic rename stores in the records of its two names. docs/internals/history.md specifies
-// the protocol.
+// Encodes the mark and the receipt that an atomic rename stores. docs/internals/history.md
+// specifies the protocol.
 
 import * as v from "valibot";
 import type { Ballot } from "../cluster/consensus/value.ts";
@@ -10,7 +10,7 @@ export interface RenameMark {
   readonly to: string;
   /** When the source was marked, in ms since the epoch. */
   readonly at: number;
-  /** Whether the source keeps a live copy with a new file ID, instead of being deleted. */
+  /** Whether the old name keeps a copy of the file with a new file ID, instead of being deleted. */
   readonly keepsCopy?: boolean | undefined;
   /** Whether the file must also stay in the trash of its old name. */
   readonly leavesTrace?: boolean | undefined;

@@ -34,7 +34,7 @@ export interface EarlyMoves {
 export function planEarlyMoves(sides: Sides, deeds: Deeds): EarlyMoves[] {
   const sources = findRenames(sides);
   const ends = new Set(sources.keys()).difference(new Set(sources.values()));
-  // What remains after following each chain from its end are cycles.
+  // Any rename that no chain has reached is part of a cycle.
   return [...ends, ...sources.keys()].flatMap((end) => {
     const chain: Rename[] = [];
     for (let to = end, from; (from = sources.get(to)) !== undefined; to = from) {

@@ -54,7 +54,7 @@ export function fillPaths(fills: Readonly<Record<string, string>>): string {
     .map(([fill, path]) => `<path class="p-${fill}" d="${path}"/>`).join("");
 }
 
-/** Shortens a name that would not fit the picture. Put the whole name in a `<title>`. */
+/** Truncates a label to fit a diagram. Callers show the full name in a `<title>`. */
 export function clipped(name: string, lengthMax: number): string {
   const characters = [...name];
   return characters.length <= lengthMax ? name : `${characters.slice(0, lengthMax - 1).join("")}…`;

@@ -80,7 +80,7 @@ const answerFirstMs = 150;
 /** A mass change is noticed so soon. */
 const holdsMs = 2_000;
 const bulkSweepMs = 5_000;
-/** The longest that changes of files wait for the newest stamp of a member that has returned. */
+/** After a member reconnects, file writes wait at most this long for its latest timestamp. */
 const stampAskMs = 1_000;
 
 /** The control of a node, not started. @throws {SkyringError} corrupt */

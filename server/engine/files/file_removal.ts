@@ -95,7 +95,7 @@ export async function keepBucket(
   const bucket = bucketOf(name);
   if (bucket === undefined || name === `${bucket}/`) return;
   const mark = catalog.getAny(fileKey(`${bucket}/`))?.value;
-  // Whoever deletes a bucket with its files may delete the mark before the last of them.
+  // A client that deletes a whole bucket may delete its marker first, so do not recreate it.
   if (mark !== undefined && (!mark.deleted || mark.stamp[0] > writtenAt)) return;
   try {
     await keepFolder(bucket, pool, { implied: true });

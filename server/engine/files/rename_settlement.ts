@@ -154,7 +154,7 @@ export class RenameSettlement {
     await this.#change(name, { edit: (entry) => entry, endsMark: id, isSilent: true });
   }
 
-  /** Clears the source of a committed rename. `target` is the entry of the new name. */
+  /** Removes a file from its old name after the commit. `target` is the new name's entry. */
   async clear(name: string, mark: RenameMark, target: FileEntry): Promise<void> {
     const { catalog, relocateLinks, renames, now: clock, keepVersionsMs } = this.#ports;
     const { to, by, keyId, operation, folderMoveStart = Infinity } = mark;

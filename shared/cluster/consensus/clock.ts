@@ -107,7 +107,7 @@ export function isFromWrongClock(time: number, now: number): boolean {
   return time > now + leadMsMax;
 }
 
-/** Order of two stamps: negative when `left` is earlier. @throws never */
+/** Compares by time and then by counter. The result is negative if `left` is earlier. */
 export function compareStamps(left: Stamp, right: Stamp): number {
   return left[0] - right[0] || left[1] - right[1];
 }

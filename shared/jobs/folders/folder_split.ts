@@ -1,4 +1,4 @@
-// What a folder link may show while a rename has split a folder between two names.
+// Decides what a folder link may show while a rename has split a folder between two names.
 
 import { SkyringError } from "../../base/errors.ts";
 import type { RenameFacts } from "./rename_plan.ts";

@@ -59,7 +59,7 @@ export class ClockWatch {
     this.#wake = this.#options.workers.start({ name: "clock watch", everyMs, step }).wake;
   }
 
-  /** Compares soon, since a member came or went. @throws never */
+  /** Schedules a comparison of the nodes' clocks. Call it when a member joins or leaves. */
   wake(): void {
     this.#wake();
   }

@@ -34,7 +34,7 @@ export interface Transferred {
 export interface Move {
   /** When the move was first requested, in ms since the epoch. */
   readonly startedAt: number;
-  /** Files that were written after this time are never replaced. */
+  /** The job's cutoff. The move never overwrites a file that was written after it. */
   readonly begunAt: number;
   /** Whether files that had a new name before the move become earlier versions. */
   readonly replaces: boolean;
@@ -61,7 +61,7 @@ export function withTargets(files: readonly FileInfo[], pair: Pair): Transferred
   return files.map((file) => ({ name: file.name, file, to: newNameOf(file.name, pair) }));
 }
 
-/** Renames files, and calls `onMoved` for each that is no folder marker. */
+/** Renames files, and calls `onMoved` for each, except for folder markers. */
 export async function movePage(
   work: Work,
   { items, move, onMoved = () => work.tally.files++ }: {

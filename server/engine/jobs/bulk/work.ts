@@ -128,7 +128,7 @@ export function isAfter(time: number, { cutoff, now }: Record<"cutoff" | "now", 
   return time > cutoff && !isFromWrongClock(time, now);
 }
 
-/** Counts the files under some names, and reports whether any name has earlier versions. */
+/** Counts the files at or below the given paths, and reports whether any has earlier versions. */
 export async function survey(
   ports: NamePorts,
   names: readonly string[],
