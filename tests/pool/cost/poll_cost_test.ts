@@ -1,20 +1,16 @@
-// What a poll costs: 50 nodes, 100,000 blocks. Under 10 KB sent and under 20 ms of the server's
-// time at the 99th percentile, for every part that a page asks for again.
+// The bytes and function calls of each dashboard poll, with 50 nodes and a file of 100,000 blocks.
 
 import assert from "node:assert/strict";
-import process from "node:process";
 import { asCid, asNodeId } from "../../../shared/base/ids.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import type { FolderLevel } from "../../../shared/names/folder_level.ts";
 import type { RingSnapshot } from "../../../server/api/app/services.ts";
 import { createFixture, node, now, status } from "../../http/app_fixture.ts";
+import { CallCounter } from "./call_counts.ts";
 
 const nodeCount = 50;
 const blockCount = 100_000;
 const bytesMax = 10_000;
-const msMax = 20;
-const polls = 100;
-const roundsMax = 6;
 
 const nodes: readonly NodeSnapshot[] = Array.from({ length: nodeCount }, (_, index) => ({
   ...node,
@@ -84,7 +80,7 @@ const level: FolderLevel = {
   isWhole: true,
 };
 
-function fixture() {
+function fixture(clock: { readonly now: number }) {
   const made = createFixture({}, {
     nodes: () => nodes,
     status: () => ({ ...status, ...nodes[0], roster: { ...status.roster, members: nodeCount } }),
@@ -99,8 +95,7 @@ function fixture() {
         bytesIn: index * 1e6,
         bytesOut: index * 1e5,
       })),
-    // Time passes, so that no answer comes from a cache.
-    now: () => performance.timeOrigin + performance.now() * 1_000,
+    now: () => clock.now,
   });
   made.pool.stat = () => Promise.resolve(info);
   made.pool.list = ({ limit }) =>
@@ -145,57 +140,33 @@ function fixture() {
   return made;
 }
 
-/** Processor time of this process in milliseconds: other processes do not change it. */
-function processorMs(): number {
-  const { user, system } = process.cpuUsage();
-  return (user + system) / 1_000;
-}
+/** About twice the calls that each part needs. */
+const callsMax = {
+  "overview": 400_000,
+  "nodes": 400_000,
+  "nodes/node-8": 400_000,
+  "files": 5_000,
+  "ring": 400_000,
+  "peers": 15_000,
+  "file?name=backup.tar&from=50000": 1_000,
+};
 
-/** The processor time of each poll in milliseconds, and the largest body. */
-async function measure(ask: (path: string) => Promise<Response>, path: string) {
-  const times: number[] = [];
-  let bytes = 0;
-  for (let index = 0; index < polls; index++) {
-    const before = processorMs();
-    const answer = await ask(path);
-    times.push(processorMs() - before);
-    assert.equal(answer.status, 200, path);
-    bytes = Math.max(bytes, Number(answer.headers.get("content-length")));
-    await answer.body?.cancel();
-  }
-  return { times, bytes };
-}
-
-const parts = [
-  "overview",
-  "nodes",
-  "nodes/node-8",
-  "files",
-  "ring",
-  "peers",
-  "file?name=backup.tar&from=50000",
-];
-
-for (const part of parts) {
-  Deno.test(`a poll of /ui/part/${part} costs under 10 KB and 20 ms`, async () => {
-    const { ask } = fixture();
-    const headers = { "accept-encoding": "gzip" };
-    const get = (path: string) => ask(path, { headers });
-    await measure(get, `/ui/part/${part}`); // the first ones compile the code
-    // A garbage collection delays a poll in one round, but hardly the same one in all.
-    let least: number[] = Array(polls).fill(Infinity);
-    let [p50, p99, bytes] = [Infinity, Infinity, 0];
-    for (let round = 0; round < roundsMax && p99 >= msMax; round++) {
-      const measured = await measure(get, `/ui/part/${part}`);
-      least = least.map((ms, poll) => Math.min(ms, measured.times[poll] ?? Infinity));
-      const sorted = least.toSorted((left, right) => left - right);
-      p50 = sorted[polls / 2] ?? Infinity;
-      p99 = sorted[Math.floor(polls * .99)] ?? Infinity;
-      bytes = Math.max(bytes, measured.bytes);
-    }
-    const said = `${bytes} bytes, p50 ${p50.toFixed(1)} ms, p99 ${p99.toFixed(1)} ms`;
-    console.log(`/ui/part/${part}: ${said}`);
-    assert.ok(bytes > 0 && bytes < bytesMax, said);
-    assert.ok(p99 < msMax, said);
+for (const [part, limit] of Object.entries(callsMax)) {
+  Deno.test(`a poll of /ui/part/${part} costs under 10 KB and ${limit} calls`, async () => {
+    using counter = new CallCounter();
+    const clock = { now };
+    const { ask } = fixture(clock);
+    const poll = async () => {
+      const response = await ask(`/ui/part/${part}`, { headers: { "accept-encoding": "gzip" } });
+      assert.equal(response.status, 200);
+      const { length } = await response.bytes();
+      assert.ok(length > 0 && length < bytesMax, `${length} bytes`);
+      return await counter.take();
+    };
+    await poll();
+    clock.now += 60_000; // expires cached responses
+    const calls = await poll();
+    const total = Object.values(calls).reduce((sum, count) => sum + count, 0);
+    assert.ok(total > 0 && total < limit, `${total} calls: ${JSON.stringify(calls)}`);
   });
 }
