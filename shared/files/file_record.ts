@@ -49,6 +49,8 @@ export interface ExpiringVersion extends FileContent, FileLabels {
   readonly deletedBy?: string | undefined;
   /** Whether this version's file was overwritten, deleted or moved. Not stored before 0.7.0. */
   readonly fate?: Fate | undefined;
+  /** For a trace, the depth of the enclosing folder that a viewer must read (scopes.ts). */
+  readonly scope?: number | undefined;
   /** When the last link to this version expires (linked_versions.ts). */
   readonly linkedUntil?: number | undefined;
 }
@@ -107,6 +109,12 @@ export interface FileRecord extends FileContent, FileLabels, VersionLock {
   /** When the pool got this version, in ms since the epoch. By default, the record's stamp. */
   readonly writtenAt?: number | undefined;
 }
+
+/**
+ * Stores a version's scope. Nodes of 0.7.0 drop new fields, but keep this header on an earlier
+ * version, and remove it when they restore or move that version.
+ */
+const scopeHeader = "skyring-move";
 
 const mtime = v.pipe(v.number(), v.integer(), v.minValue(-mtimeMax), v.maxValue(mtimeMax));
 const mode = v.pipe(v.number(), v.integer(), v.minValue(0), v.maxValue(modeMax));
@@ -242,7 +250,10 @@ function isFile(read: unknown): read is WireFile {
 export function wireOfExpiring(version: ExpiringVersion): readonly unknown[] {
   const { cid, size, blocks, chunkBytes, replicas, writtenAt, replacedAt, mtime, mode } = version;
   const attributes = [mtime ?? null, mode ?? null];
-  const { etag = null, headers = null, by = null, deletedBy = null } = version;
+  const { etag = null, by = null, deletedBy = null, scope } = version;
+  const headers = scope === undefined
+    ? version.headers ?? null
+    : { ...version.headers, [scopeHeader]: String(scope) };
   const users = by === null && deletedBy === null ? [] : [by, deletedBy];
   const labels = version.need !== undefined
     ? [etag, headers, by, deletedBy, version.need]
@@ -272,6 +283,7 @@ export function expiringOfWire(wire: unknown): ExpiringVersion[] {
     deletedBy,
     need,
   ] = parsed.output;
+  const { [scopeHeader]: scope = "", ...labels } = headers ?? {};
   return [{
     cid: asCid(cid),
     size,
@@ -282,7 +294,8 @@ export function expiringOfWire(wire: unknown): ExpiringVersion[] {
     replacedAt,
     ...knownAttributes({ mtime: mtime ?? undefined, mode: mode ?? undefined }),
     ...(typeof etag === "string" && { etag }),
-    ...(headers && { headers }),
+    ...(headers && { headers: labels }),
+    ...(/^\d+$/.test(scope) && { scope: Number(scope) }),
     ...(by && { by }),
     ...(deletedBy && { deletedBy }),
     ...(need !== undefined && { need }),

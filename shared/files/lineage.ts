@@ -16,6 +16,10 @@ export interface FolderMove {
   readonly movedAt: number;
   /** Who renamed the folder. Not recorded for the admin token, or by releases before 0.7.0. */
   readonly by?: string | undefined;
+  /** Whether the rename has given scopes to its traces. Renames up to 0.7.0 did not. */
+  readonly scoped?: boolean | undefined;
+  /** Whether the trash may still be under the old name. */
+  readonly isPending?: boolean;
 }
 
 /** The effect of one folder rename on one name. */
@@ -116,15 +120,6 @@ export class Lineage {
     if (move === undefined || current === name || mayRead(current)) return true;
     const parent = move.from.replace(/[^/]*\/$/, "");
     return mayRead(parent) && this.reveals(mayRead, parent, move.movedAt + 1);
-  }
-
-  /** The time of the last folder rename that changed the path `from` into `to`, if any. */
-  timeOfMove(
-    { from, to }: { readonly from: string; readonly to: string | undefined },
-  ): number | undefined {
-    return inTimeOrder(foldersOf(from).flatMap(this.#index.from)).findLast((move) =>
-      movedName(from, move).normalize("NFC") === to
-    )?.movedAt;
   }
 
   /** The times at which any ancestor folder of `name` was renamed away, newest first. */

@@ -22,21 +22,15 @@ export function retainedFrom(
 
 /**
  * Stores on each earlier version the expiry of its share links, so that the version is kept while a
- * link works. Only the versions in `own` qualify: those of the folder that now has this path.
- * Copies that a rename left at the old path are not kept longer. The record of the rename is what
- * hides those copies from readers of that path, so they must expire before that record does.
+ * link works. Links follow their file, so they keep no trace.
  */
 export function withLinkedVersions(
   entry: FileEntry,
-  { name, own, lookUp }: {
-    readonly name: string;
-    readonly own: readonly ExpiringVersion[];
-    readonly lookUp: LinkedUntil | undefined;
-  },
+  { name, lookUp }: { readonly name: string; readonly lookUp: LinkedUntil | undefined },
 ): FileEntry {
   const { fileId } = entry.current ?? entry.gone ?? {};
   const expiring = entry.expiring.map((version) => {
-    if (version.fate === "moved" || !own.includes(version)) {
+    if (version.fate === "moved" || version.scope !== undefined) {
       return { ...version, linkedUntil: undefined };
     }
     const linkedUntil = fileId && lookUp?.({ name, fileId, cid: version.cid }) || 0;

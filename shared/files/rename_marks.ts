@@ -19,8 +19,8 @@ export interface RenameMark {
   readonly isVersioned?: boolean | undefined;
   /** The version ID of the delete marker, in a bucket with versioning. */
   readonly versionId?: string | undefined;
-  /** When the folder rename began that this rename is a part of. */
-  readonly folderMoveStart?: number | undefined;
+  /** The scope of the traces, if the file moves with its folder. */
+  readonly scope?: number | undefined;
   /** The request mark by which the source recognizes a repeated deletion. */
   readonly request?: string | undefined;
   readonly by?: string | undefined;
@@ -49,7 +49,7 @@ const markShape = v.object({
   isColleague: flag,
   isVersioned: flag,
   versionId: text,
-  folderMoveStart: v.optional(v.number()),
+  scope: v.optional(v.number()),
   request: text,
   by: text,
   keyId: text,

@@ -25,8 +25,6 @@ export interface TimedChange {
   readonly cause: Cause;
   /** The time of the change's stamp. */
   readonly now: number;
-  /** When the file left this name, if that was before the change that records it. */
-  readonly endedAt: number | undefined;
   /** Whether the record keeps the time of its last change. */
   readonly keepsTime: boolean;
   /** The state just before this time must stay known. */
@@ -86,7 +84,7 @@ export function withTimeline(before: FileEntry, after: FileEntry, change: TimedC
   );
   const end: FileEnd | undefined = hasFile(first) ? undefined : {
     fate: isDeletion(first) ? "deleted" : "moved",
-    at: Math.min(first.from, now, change.endedAt ?? Infinity),
+    at: Math.min(first.from, now),
   };
   const hadFile = last !== undefined && hasFile(last);
   return { ...after, timeline, expiring: recordFates(versions, { end, hadFile }) };

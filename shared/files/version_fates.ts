@@ -1,8 +1,5 @@
 // Each earlier version records its "fate": whether its file was overwritten, deleted or moved. A
-// deletion or move also records an "end time". Several files and folders can use one name in turn,
-// and the end time shows which of them a version belongs to (moved_trash.ts).
-//
-// Invariant: an end time is written once, and changes only if the version moves to another record.
+// deletion or move also records an "end time", which the versions of one file share.
 
 import { assert } from "../base/assert.ts";
 import type { FileEntry } from "./file_entry.ts";
@@ -17,7 +14,7 @@ export interface FileEnd {
 
 /** When a version's file was deleted or moved away; undefined for a version of the current file. */
 export function endTimeOf({ fate, headers }: ExpiringVersion): number | undefined {
-  assert(fate !== undefined, "a version's fate is known before its visibility is checked");
+  assert(fate !== undefined, "a version's fate is known before its end time is read");
   return fate === "replaced" ? undefined : Number(headers?.[endHeader] ?? 0);
 }
 
@@ -64,6 +61,6 @@ export function arrivingVersions(
     const listed = target.expiring.find(({ cid }) => cid === version.cid) ?? version;
     const { writtenAt, replacedAt } = listed.replacedAt > version.replacedAt ? listed : version;
     const linkedUntil = Math.max(version.linkedUntil ?? 0, listed.linkedUntil ?? 0) || undefined;
-    return withEnd({ ...version, writtenAt, replacedAt, linkedUntil }, end);
+    return withEnd({ ...version, writtenAt, replacedAt, linkedUntil, scope: undefined }, end);
   });
 }

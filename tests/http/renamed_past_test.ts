@@ -5,6 +5,7 @@ import { fileKey } from "../../shared/files/file_record.ts";
 import { keepFolder } from "../../server/engine/files/folder_marks.ts";
 import { type Office, rename, statusFor, withOffice } from "./office.ts";
 import { moment, move, names, put, restore, share, textOf } from "./past_steps.ts";
+import { renameRecords } from "../../server/engine/jobs/folders/rename_records.ts";
 
 /** Bob's folder `draft`, shared with Carl, loses a file and is renamed twice. */
 async function renamedTwice({ bob }: Office): Promise<number> {
@@ -145,11 +146,17 @@ Deno.test("the trash of a rename by release 0.5.0 moves when somebody looks at i
   withOffice(async (office) => {
     const { bob, carl } = office;
     const { ports } = office.ports.pool as FixturePool;
-    // That release records its renames in the same way, and leaves the trash.
+    // That release writes no scopes, and leaves the trash.
     const { pending } = ports.renames;
     ports.renames.pending = () => Promise.resolve([]);
+    const { moveTrash } = office.ports.pool;
+    office.ports.pool.moveTrash = () => Promise.resolve(null);
     const at = await renamedTwice(office);
-    ports.renames.pending = pending;
+    for (const { id } of (await office.ports.own.list(renameRecords, { limit: 2 })).items) {
+      const edit = (record) => ({ ...record, scopedAt: 0, trashMovedUntil: 0 });
+      await office.ports.own.change(renameRecords, { id, edit });
+    }
+    [ports.renames.pending, office.ports.pool.moveTrash] = [pending, moveTrash];
     await put(bob, { "bob/draft/gone": "of a new folder" });
     assert.equal(await textOf(carl, `bob/final/gone?at=${at}`), "gone");
     assert.equal(ports.catalog.getAny(fileKey("bob/final/gone")), undefined);

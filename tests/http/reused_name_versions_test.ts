@@ -160,3 +160,49 @@ Deno.test("a rename that never finishes hides its traces from the next folder", 
     await grant(order, "carl", "team/draft");
     assert.deepEqual(await names(carl, "trash"), []);
   }));
+
+Deno.test("a rename under a clock that was a day ahead takes no trash from the next folder", async () => {
+  using clock = new MovedClock();
+  await withOffice(async ({ bob, carl, order }) => {
+    await grant(order, "anna", "team");
+    await put(bob, { "team/draft/pay": "salaries" });
+    clock.aheadMs = 86_400_000;
+    await move(bob, "team/draft/", "bob/private/");
+    clock.aheadMs = 0;
+    await grant(order, "carl", "team/draft");
+    await put(carl, { "team/draft/own": "own" });
+    await carl("DELETE /api/files/team/draft/own");
+    assert.deepEqual(await names(carl, "trash"), ["team/draft/own"]);
+    assert.deepEqual(await names(bob, "trash?prefix=bob/"), []);
+  });
+});
+
+Deno.test("a trash of several pages follows its folder, and a second rename narrows its traces", () =>
+  withOffice(async ({ admin, anna, carl, order, ports: { pool } }) => {
+    const count = async (ask, prefix) =>
+      (await names(ask, `trash?limit=1000&prefix=${prefix}`)).length;
+    await grant(order, "anna", "team/a");
+    for (let at = 0; at <= 130; at++) await put(admin, { [`team/a/b/${at}`]: "x" });
+    for (let at = 0; at < 130; at++) await pool.remove(`team/a/b/${at}`, { isRoutine: true });
+    await put(admin, { "team/a/other": "x" });
+    await move(admin, "team/a/b/", "private/");
+    assert.deepEqual([await count(admin, "private/"), await count(anna, "team/a/")], [130, 131]);
+    await move(admin, "team/a/", "team/c/");
+    await grant(order, "carl", "team/a");
+    assert.deepEqual([await count(admin, "team/a/"), await count(carl, "team/a/")], [131, 0]);
+  }));
+
+Deno.test("a rename that stops before it moves the trash hides it, and moves it when repeated", () =>
+  withOffice(async ({ bob, carl, order, ports: { pool } }) => {
+    await put(bob, { "team/draft/keep": "k", "team/draft/pay": "salaries" });
+    await bob("DELETE /api/files/team/draft/pay");
+    const { moveTrash } = pool;
+    pool.moveTrash = () => Promise.reject(new Error("killed"));
+    const body = { from: "team/draft/", to: "team/final/" };
+    assert.equal((await bob("POST /api/moves", { body })).status, 500);
+    pool.moveTrash = moveTrash;
+    await grant(order, "carl", "team/draft");
+    assert.deepEqual(await names(carl, "trash"), []);
+    await move(bob, body.from, body.to);
+    assert.deepEqual(await names(bob, "trash"), ["team/final/pay"]);
+  }));

@@ -31,6 +31,7 @@ import { hasCode, isRefusal, SkyringError } from "../../../shared/base/errors.ts
 import { backoffMs } from "../../../shared/base/backoff.ts";
 import { owns } from "../../../shared/access/people/rights.ts";
 import type { Clock } from "../../platform/work/clock.ts";
+import { scopeAbove } from "../../../shared/files/scopes.ts";
 
 /** Comparisons of who reaches two names. A pool without users has none. */
 export interface AccessRules {
@@ -40,7 +41,7 @@ export interface AccessRules {
   readonly gainsOwner?: ((from: string, to: string) => Promise<boolean>) | undefined;
 }
 
-export interface RenamePorts extends AccessRules, Pick<SettlementPorts, "renames" | "now"> {
+export interface RenamePorts extends AccessRules, Pick<SettlementPorts, "now"> {
   readonly catalog: Pick<Catalog, "getAny" | "preload">;
   readonly buckets: BucketRules;
   readonly histories: Histories;
@@ -144,17 +145,16 @@ async function commitRename(
 }
 
 async function markSource(
-  { histories, renames }: RenamePorts,
+  { histories }: RenamePorts,
   { from: name, source: before, mark, prepare, signal }: Attempt & Pick<Commit, "prepare"> & {
     readonly mark: RenameMark;
   },
 ): Promise<RenameReceipt> {
-  const lineage = await renames.lineage();
   const edit: EntryEdit = (source, open) => {
     assert(source.current !== undefined, "only a live file is renamed");
     if (hasObjectVersions(source)) {
       // After the commit, nothing may refuse to clear the source.
-      const clearing = { name, mark, target: source, lineage, open, now: mark.at, since: 0 };
+      const clearing = { name, mark, target: source, open, now: mark.at, since: 0 };
       const after = encodeEntry(clearSource(source, clearing).entry);
       assertLocksKept({ ...clearing, before, after });
     }
@@ -167,7 +167,7 @@ async function markSource(
 }
 
 async function newMark(ports: RenamePorts, request: RenameRequest): Promise<RenameMark> {
-  const { from, to, keepsCopy, by, keyId, operation, folderMoveStart, inherited } = request;
+  const { from, to, keepsCopy, by, keyId, operation, movedFolder, inherited } = request;
   const common = { id: randomBytes(fileIdBytes).toString("hex"), to, at: ports.now() };
   if (keepsCopy) return { ...common, keepsCopy };
   const settings = await ports.buckets.settingsFor(from, request.signal);
@@ -184,7 +184,7 @@ async function newMark(ports: RenamePorts, request: RenameRequest): Promise<Rena
     isColleague,
     isVersioned: settings.versioning !== undefined,
     versionId: newVersionId(settings, { ...request, what: `delete ${from}` }),
-    folderMoveStart,
+    scope: movedFolder === undefined ? undefined : scopeAbove(movedFolder),
     request: changeOf(request, "delete").mark,
     by,
     keyId,

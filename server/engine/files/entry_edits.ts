@@ -14,11 +14,7 @@ export type EntryEdit = (entry: FileEntry, open: OpenPage) => FileEntry | undefi
 /** A change of one record, with what its history must say about it. */
 export interface HistoryChange extends Omit<ChangeOptions, "lock"> {
   /** Called after `edit`. `takesVersions`: they leave with a rename, and are not given up. */
-  readonly cause?: () => Cause & {
-    readonly takesVersions?: boolean | undefined;
-    /** When a renamed file left its name. */
-    readonly endedAt?: number | undefined;
-  };
+  readonly cause?: () => Cause & { readonly takesVersions?: boolean | undefined };
   readonly edit: EntryEdit;
   /** Whether the file is new, renamed or restored (the default). This determines its file ID. */
   readonly provenance?: Provenance | undefined;

@@ -14,7 +14,6 @@ import {
   recentNewName,
   versionsThatLeft,
 } from "../../../shared/files/renames.ts";
-import { lastStateTime } from "../../../shared/files/timeline_changes.ts";
 import { bucketOf } from "../../../shared/names/bucket_name.ts";
 import type { Catalog } from "../names/catalog.ts";
 import { changeOf } from "../names/request_mark.ts";
@@ -23,7 +22,7 @@ import { type FileRecordsPorts, readRecord } from "./file_records.ts";
 import { keepFolder } from "./folder_marks.ts";
 import { Histories, type HistoryPorts } from "./history_changes.ts";
 import { type BucketRules, newVersionId } from "./new_versions.ts";
-import type { PastFilesPorts } from "./past_files.ts";
+import { type PastFilesPorts, versionsFor } from "./past_files.ts";
 import type { Pool, RemoveOptions } from "./pool.ts";
 import type { EntryEdit } from "./entry_edits.ts";
 import { type AccessRules, attemptRename } from "./atomic_rename.ts";
@@ -137,11 +136,10 @@ export async function predecessorsOf(
   const [entry, time] = [decodeEntry(value), changeTime(ports)];
   const movedTo = recentNewName(entry, { name, now: time.now });
   if (movedTo === undefined) return [];
-  // If `a/x` is renamed and a new `a/x` is created soon after, the new file inherits the old one's
-  // earlier versions. Skip that if the folder `a/` was also renamed in between, because the new
-  // file is then in an unrelated folder with the same name.
-  if ((await ports.renames.lineage()).pathOf(name, lastStateTime(entry)).length > 0) return [];
-  return versionsThatLeft(entry, await entryOf(ports, movedTo), time);
+  const target = await entryOf(ports, movedTo);
+  // If the folder has been renamed in between, the new file must not inherit its traces.
+  const expiring = await versionsFor(ports, { name: movedTo, entry: target, mayRead: () => false });
+  return versionsThatLeft(entry, { ...target, expiring }, time);
 }
 
 /** The entry of a name by a quorum. It counts as empty if no quorum answers. */

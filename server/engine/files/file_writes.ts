@@ -25,9 +25,8 @@ import {
   fileKey,
   type FileRecord,
 } from "../../../shared/files/file_record.ts";
-import { moveAfter } from "../../../shared/files/past/moved_trash.ts";
+import { ancestorAt } from "../../../shared/files/scopes.ts";
 import { arrivingVersions } from "../../../shared/files/version_fates.ts";
-import { parentOf } from "../../../shared/jobs/folders/attachment.ts";
 import { topFolderOf } from "../../../shared/files/quota.ts";
 import type { Cause } from "../../../shared/files/timeline.ts";
 import { isOwnRecord, ownNameRefused } from "../../../shared/names/own_names.ts";
@@ -274,7 +273,7 @@ async function assertNotOverheld(ports: WritePorts, name: string): Promise<void>
 async function earlierVersion(
   ports: WritePorts,
   cid: Cid,
-  { name, mayRead }: NameOptions,
+  { name, mayRead = () => true }: NameOptions,
 ): Promise<Source> {
   const entry = decodeEntry((await ports.histories.renames.read(name)).last);
   const earlier = await versionsFor(ports, { name, entry, mayRead });
@@ -284,10 +283,10 @@ async function earlierVersion(
     const text = `Cannot restore ${name}: its version ${cid} is no longer kept`;
     throw new SkyringError("not_found", text, { data: { name, cid } });
   }
-  const trace = earlier.find((version) => version === known);
-  const move = trace && moveAfter(entry, { name, trace, lineage: await ports.renames.lineage() });
-  if (move !== undefined && await ports.losesReaders?.(name, parentOf(move.from))) {
-    const text = `Cannot restore ${name}: it belongs to an earlier folder named ${move.from}, ` +
+  const { scope } = earlier.find((version) => version === known) ?? {};
+  if (scope !== undefined && await ports.losesReaders?.(name, ancestorAt(name, scope))) {
+    const folder = ancestorAt(name, scope + 1);
+    const text = `Cannot restore ${name}: it belongs to an earlier folder named ${folder}, ` +
       "and the current folder with that name is shared with other people";
     throw new SkyringError("exists", text, { data: { name, cid } });
   }
@@ -331,7 +330,7 @@ function knownEntry({ catalog }: WritePorts, name: string): FileEntry {
 async function renamed(
   ports: WritePorts,
   { name: from, condition, rename }: RenameSource & { readonly rename: AtomicRename },
-  { name, keepsCopy, folderMoveStart, signal }: Parameters<Pool["rename"]>[1],
+  { name, keepsCopy, movedFolder, signal }: Parameters<Pool["rename"]>[1],
 ): Promise<Source> {
   const entry = decodeEntry(rename.source);
   const { current: file, changedAt } = entry;
@@ -339,7 +338,7 @@ async function renamed(
   if (!holdsFor(condition, { name: from, entry })) throw conditionFailed(from, rename.source);
   // What an earlier folder has left under this name stays there.
   const brought = await versionsFor(ports, { name: from, entry, mayRead: () => false });
-  const movesWithFolder = folderMoveStart !== undefined;
+  const movesWithFolder = movedFolder !== undefined;
   const fields = {
     ...labelsOfContent(file),
     mtime: file.mtime ?? changedAt,

@@ -30,9 +30,7 @@ import {
   type VersionPage,
 } from "../../../shared/files/kept_list.ts";
 import { assertHistory } from "../../../shared/files/history_invariants.ts";
-import { withLegacyFates } from "../../../shared/formats/v0_6/version_fates.ts";
 import { type LinkedUntil, withLinkedVersions } from "../../../shared/files/linked_versions.ts";
-import { visibleVersions } from "../../../shared/files/past/moved_trash.ts";
 import { keepHeld } from "../../../shared/files/held_versions.ts";
 import { withTimeline } from "../../../shared/files/timeline_changes.ts";
 import { isOwnName } from "../../../shared/names/own_names.ts";
@@ -47,6 +45,8 @@ import { randomBytes } from "../../platform/work/random.ts";
 import type { EntryEdit, HistoryChange } from "./entry_edits.ts";
 import { RenameSettlement, type SettlementPorts, underName } from "./rename_settlement.ts";
 import { sameBallot } from "../../../shared/cluster/consensus/ballot.ts";
+import { upgradeEntry } from "../../../shared/formats/v0_7/timed_traces.ts";
+import type { Lineage } from "../../../shared/files/lineage.ts";
 
 /** What holds ask of the pool (engine/jobs/undo/holds.ts). Times in ms since the epoch. */
 export interface HoldRules {
@@ -59,6 +59,7 @@ export interface HoldRules {
 
 export interface HistoryPorts extends PullPorts, SettlementPorts {
   readonly holds: HoldRules;
+  readonly renames: { lineage(): Promise<Lineage>; intactLineage(): Lineage };
   /** Looks up when the last share link to a file version expires. Absent if links are unused. */
   readonly linkedUntil?: LinkedUntil;
   readonly activity: Pick<Activity, "countPush">;
@@ -141,7 +142,7 @@ export class Histories {
     const newId = randomBytes(fileIdBytes).toString("hex");
     const finish = (before: FileEntry, after: FileEntry, now: number): FileEntry => {
       if (lineage === undefined || isSilent) return after;
-      const { takesVersions, endedAt, ...why } = cause?.() ?? {};
+      const { takesVersions, ...why } = cause?.() ?? {};
       const time = { now, heldSince: this.#ports.holds.since(name) };
       const kept = takesVersions || overridesHold ? after : keepHeld(before, after, time);
       const identified = withFileId(before, kept, {
@@ -155,12 +156,10 @@ export class Histories {
       const dated = withTimeline(before, identified, {
         ...time,
         name,
-        endedAt,
         cause: why,
         keepsTime: options.keepsTime === true,
       });
-      const own = visibleVersions(dated, { name, lineage, mayRead: () => false });
-      const result = withLinkedVersions(dated, { name, own, lookUp: this.#ports.linkedUntil });
+      const result = withLinkedVersions(dated, { name, lookUp: this.#ports.linkedUntil });
       assertHistory(before, result, provenance);
       return result;
     };
@@ -178,7 +177,7 @@ export class Histories {
             if (endsMark === undefined && (mark || isOpen)) throw new Unsettled();
             if (mark || receipt) seen = { ...seen, mark: undefined, receipt: undefined };
             if (lineage !== undefined) {
-              seen = withLegacyFates(withDerivedId(name, seen), { name, lineage });
+              seen = upgradeEntry(withDerivedId(name, seen), { name, lineage, isForWrite: true });
             }
             const next = edit(seen, open);
             return next && encodeEntry(finish(seen, next, stampMs));

@@ -11,7 +11,7 @@ import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts
 import type { ExpiringVersion } from "../../../shared/files/file_record.ts";
 import type { FolderMove, Lineage, MayRead } from "../../../shared/files/lineage.ts";
 import { labelsOfContent } from "../../../shared/files/file_labels.ts";
-import { visibleVersions } from "../../../shared/files/past/moved_trash.ts";
+import { visibleVersions } from "../../../shared/files/scopes.ts";
 import { hiddenFrom } from "../../../shared/names/own_names.ts";
 import type { Catalog } from "../names/catalog.ts";
 import type { FreshCatalog } from "../names/fresh_page.ts";
@@ -22,6 +22,7 @@ import { deletedVersionOf } from "../../../shared/files/file_versions.ts";
 import type { Cutoffs } from "../names/index/index_writer.ts";
 import type { FoundRecord } from "../names/index/trash_queries.ts";
 import type { DeletedPage } from "../names/catalog_table.ts";
+import { upgradeEntry } from "../../../shared/formats/v0_7/timed_traces.ts";
 
 /** What the pool knows about the renames of folders (engine/jobs/folders/rename_records.ts). */
 export interface RenameRules {
@@ -112,7 +113,8 @@ export async function versionsFor(
   },
 ): Promise<readonly ExpiringVersion[]> {
   if (mayRead === undefined || entry.expiring.length === 0) return entry.expiring;
-  return visibleVersions(entry, { name, mayRead, lineage: await renames.lineage() });
+  const lineage = await renames.lineage();
+  return visibleVersions(upgradeEntry(entry, { name, lineage }), { name, mayRead });
 }
 
 /** A fresh page ends at one of its files, since clients get its cursor, which contains a name. */
@@ -187,7 +189,7 @@ export async function deletedFileOf(
 
 /** A version without the headers that only the pool reads. */
 function shown(
-  { fate: _fate, linkedUntil: _linkedUntil, ...version }: ExpiringVersion,
+  { fate: _fate, scope: _scope, linkedUntil: _linkedUntil, ...version }: ExpiringVersion,
 ): ExpiringVersion {
   return version.headers === undefined ? version : { ...version, ...labelsOfContent(version) };
 }

@@ -7,7 +7,7 @@ import type { ContentOptions } from "../blocks/push.ts";
 import type { GivenBlock } from "../blocks/store_blocks.ts";
 import type { FileAttributes } from "../../../shared/files/file_attributes.ts";
 import type { FileEntry } from "../../../shared/files/file_entry.ts";
-import type { MayRead } from "../../../shared/files/lineage.ts";
+import type { FolderMove, MayRead } from "../../../shared/files/lineage.ts";
 import type {
   ExpiringVersion,
   FileLabels,
@@ -85,8 +85,8 @@ export interface ChangeCaller {
   readonly mayRead?: MayRead | undefined;
   /** True for the work of a lifecycle rule or an undo, which raises no hold. */
   readonly isRoutine?: boolean | undefined;
-  /** When the folder rename began, if a file moves as a part of one. */
-  readonly folderMoveStart?: number | undefined;
+  /** The old name of the folder, if a file moves as a part of a folder rename. */
+  readonly movedFolder?: string | undefined;
   /** Stays the same when a client repeats a change, through any node, so that it counts once. */
   readonly request?: string | undefined;
   /** Aborts when the client has disconnected. After that, nothing changes. */
@@ -251,6 +251,12 @@ export interface DeletedFile extends EarlierVersion {
   readonly deletedAt: number;
   /** The ID of the command or job that deleted the file. */
   readonly operation?: string | undefined;
+}
+
+/** Which deleted files follow a folder to its new name. */
+export interface TrashMove extends Pick<FolderMove, "from" | "to"> {
+  /** Selects the versions of a record. The default is all that belong to the folder. */
+  readonly versionsIn?: (entry: FileEntry, name: string) => readonly ExpiringVersion[];
 }
 
 /** The place after a page of the trash: when its last file was deleted, and its name. */
@@ -528,7 +534,9 @@ export interface Pool extends IndexedReads, TrashViews {
       readonly mayRead?: MayRead | undefined;
     },
   ): Promise<TrashPage>;
-  /** Brings the trash of renamed folders to their new names, if any is left to move there. */
+  /** Moves one page of the trash of a folder that is being renamed. @returns the next `after` */
+  moveTrash(move: TrashMove, after?: string): Promise<string | null>;
+  /** Moves any trash that an abandoned rename, or an earlier release, has left behind. */
   followRenames(folder: string): Promise<void>;
   /**
    * Gives up versions of a name that were replaced or deleted up to a time in ms, but `keeps`.

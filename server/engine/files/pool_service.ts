@@ -149,6 +149,7 @@ export function createPool(given: PoolPorts): Pool {
     ...createIndexedReads(ports),
 
     ...pastFiles,
+    moveTrash: (move, after) => ports.trashMoves.movePage(move, after),
 
     async blocks(name, page) {
       const { file, stale } = await read(name);

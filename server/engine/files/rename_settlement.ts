@@ -16,7 +16,6 @@ import {
 } from "../../../shared/files/file_entry.ts";
 import type { Relocation } from "../../../shared/files/file_ids.ts";
 import { fileKey, type FileRecord } from "../../../shared/files/file_record.ts";
-import type { Lineage } from "../../../shared/files/lineage.ts";
 import type { RenameMark, RenameReceipt } from "../../../shared/files/rename_marks.ts";
 import { asCopy, clearSource } from "../../../shared/jobs/folders/cleared_source.ts";
 import type { Catalog } from "../names/catalog.ts";
@@ -33,7 +32,6 @@ export interface SettlementPorts extends FileRecordsPorts {
   readonly catalog: Names;
   /** Records a renamed file's new name in the share links that serve its current version. */
   readonly relocateLinks?: (catalog: Names, relocation: Relocation) => Promise<void>;
-  readonly renames: { lineage(): Promise<Lineage>; intactLineage(): Lineage };
   /** In ms since the epoch. */
   readonly now: () => number;
   readonly clock: Clock;
@@ -156,16 +154,12 @@ export class RenameSettlement {
 
   /** Removes a file from its old name after the commit. `target` is the new name's entry. */
   async clear(name: string, mark: RenameMark, target: FileEntry): Promise<void> {
-    const { catalog, relocateLinks, renames, now: clock, keepVersionsMs } = this.#ports;
-    const { to, by, keyId, operation, folderMoveStart = Infinity } = mark;
+    const { catalog, relocateLinks, now: clock, keepVersionsMs } = this.#ports;
+    const { to, by, keyId, operation } = mark;
     const fileId = target.current?.fileId;
     if (fileId) await relocateLinks?.(catalog, { fileId, name: to, from: name });
-    const lineage = await undefinedIf("corrupt", renames.lineage()) ?? renames.intactLineage();
     const now = clock();
-    const clearing = { name, mark, target, lineage, now, since: now - keepVersionsMs };
-    // A trace must belong to the folder that the file left, even if that folder has moved since.
-    const movedAt = lineage.timeOfMove({ from: name, to }) ?? 0;
-    const endedAt = Math.min(mark.at, movedAt >= folderMoveStart ? movedAt : Infinity);
+    const clearing = { name, mark, target, now, since: now - keepVersionsMs };
     let takesVersions = false;
     const change: HistoryChange = {
       edit(source, open) {
@@ -173,7 +167,7 @@ export class RenameSettlement {
         takesVersions = skipsTrash;
         return entry;
       },
-      cause: () => ({ by, keyId, operation, other: to, takesVersions, endedAt }),
+      cause: () => ({ by, keyId, operation, other: to, takesVersions }),
       endsMark: mark.id,
       isSilent: mark.keepsCopy,
     };

@@ -1,16 +1,15 @@
-// Takes the trash of a renamed folder to its new name (past/moved_trash.ts). A rename
-// does that as its last step. For a rename by release 0.5.0, the first look at that trash does.
+// Takes the trash of a renamed folder to its new name, and gives scopes to the traces that stay. A
+// rename does this before it frees the old name, so all trash under that name is the folder's own.
 //
-// Invariants: the new record has a version before the old one loses it, so each step can be
-// repeated. Renames are followed in their order, since a trash may pass through several names.
+// Invariant: the new record has a version before the old one loses it, so each step can be repeated.
 
 import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts";
 import { moveHeader } from "../../../shared/files/file_labels.ts";
-import { fileKey } from "../../../shared/files/file_record.ts";
-import { type FolderMove, type Lineage, movedName } from "../../../shared/files/lineage.ts";
+import { type ExpiringVersion, fileKey } from "../../../shared/files/file_record.ts";
+import { type FolderMove, movedName } from "../../../shared/files/lineage.ts";
 import {
-  versionsToMove,
+  departingVersions,
   withMovedVersions,
   withoutMovedVersions,
 } from "../../../shared/files/past/moved_trash.ts";
@@ -22,6 +21,9 @@ import type { Activity } from "./activity.ts";
 import { readRecord } from "./file_records.ts";
 import type { RemovalPorts } from "./file_removal.ts";
 import type { RenameRules } from "./past_files.ts";
+import { unmovedTrash, upgradeEntry } from "../../../shared/formats/v0_7/timed_traces.ts";
+import type { TrashMove } from "./pool.ts";
+import { isHeld } from "../../../shared/files/held_versions.ts";
 
 interface Ports extends Omit<RemovalPorts, "clock">, Pick<ScanPorts, "clock"> {
   readonly renames: RenameRules;
@@ -29,7 +31,7 @@ interface Ports extends Omit<RemovalPorts, "clock">, Pick<ScanPorts, "clock"> {
   readonly activity: Pick<Activity, "countPush">;
 }
 
-const namesAtOnce = 32;
+const namesAtOnce = 128;
 
 /** The moves of trashes on one node. */
 export class TrashMoves {
@@ -40,7 +42,7 @@ export class TrashMoves {
     this.#ports = ports;
   }
 
-  /** Finishes the renames that concern a prefix. @throws {SkyringError} as Pool.remove() */
+  /** As Pool.followRenames(). The oldest goes first, since trash may pass through several names. */
   async follow(prefix: string): Promise<void> {
     const concerns = (name: string) => name.startsWith(prefix) || prefix.startsWith(name);
     // A run that is under way may have begun before the rename ended, so one more may be needed.
@@ -73,37 +75,56 @@ export class TrashMoves {
     }
     const lineage = await ports.renames.lineage();
     for (const move of await this.#due()) {
-      for await (const page of scanCatalog(ports, { kind: "file", prefix: move.from })) {
-        const names = page.filter(({ key: { name }, value }) =>
-          versionsToMove(decodeEntry(value), { name, lineage, move, now: ports.now() }).length >
-            0 &&
-          checkOldName(movedName(name, move).replace(/\/$/, "")).ok
-        );
-        await forEachConcurrent(
-          names,
-          namesAtOnce,
-          ({ key }) => ports.activity.countPush(() => this.#moveName(key.name, { lineage, move })),
-        );
-      }
+      const versionsIn = (entry: FileEntry, name: string) =>
+        unmovedTrash(entry, { name, lineage, move, now: ports.now() });
+      let after: string | null | undefined;
+      while (after !== null) after = await this.movePage({ ...move, versionsIn }, after);
       await ports.renames.noteTrashMoved(move);
     }
   }
 
+  /** As Pool.moveTrash(). The catalog must be fresh. */
+  async movePage(given: TrashMove, cursor?: string): Promise<string | null> {
+    const [ports, lineage] = [this.#ports, await this.#ports.renames.lineage()];
+    const move = { movedAt: ports.now(), ...given };
+    const { versionsIn = (entry) => departingVersions(entry, move.from) } = given;
+    const departingFrom = (name: string, entry: FileEntry) =>
+      versionsIn(upgradeEntry(entry, { name, lineage, isForWrite: true }), name);
+    const names: string[] = [];
+    const after = cursor === undefined ? undefined : fileKey(cursor);
+    for await (const page of scanCatalog(ports, { kind: "file", prefix: move.from, after })) {
+      for (const { key: { name }, value } of page) {
+        if (departingFrom(name, decodeEntry(value)).length > 0) names.push(name);
+      }
+      if (names.length >= namesAtOnce) break;
+    }
+    await forEachConcurrent(names, namesAtOnce, (name) =>
+      ports.activity.countPush(async () => {
+        const source = decodeEntry((await readRecord(ports, name)).last);
+        await this.#moveName(name, { move, source, departing: departingFrom(name, source) });
+      }));
+    return names.length < namesAtOnce ? null : names.at(-1) ?? null;
+  }
+
   async #moveName(
     name: string,
-    { lineage, move }: { readonly lineage: Lineage; readonly move: FolderMove },
+    { move, source, departing }: {
+      readonly move: FolderMove;
+      readonly source: FileEntry;
+      readonly departing: readonly ExpiringVersion[];
+    },
   ): Promise<void> {
     const { histories, holds, losesReaders, gainsOwner, now } = this.#ports;
-    const source = decodeEntry((await readRecord(this.#ports, name)).last);
-    const to = movedName(name, move);
-    const versions = versionsToMove(source, { name, lineage, move, now: now() });
-    if (versions.length === 0) return;
     await holds.check(name);
-    const deleted = versions.filter(({ fate }) => fate !== "moved");
-    if (deleted.length > 0) {
+    const to = movedName(name, move);
+    // An upward move can lead back into the old folder, where a version would move a second time.
+    const canMove = !to.startsWith(move.from) && checkOldName(to.replace(/\/$/, "")).ok;
+    const moved = departing.filter(({ fate, scope }) =>
+      canMove && fate !== "moved" && scope === undefined
+    );
+    if (moved.length > 0) {
       await histories.change(to, {
-        edit: (target) =>
-          withMovedVersions(target, { source, versions: deleted, move, now: now() }),
+        edit: (target) => withMovedVersions(target, { source, versions: moved, move, now: now() }),
         cause: () => ({ isRoutine: true }),
       });
       // A link must move with its deleted file, so that it works again after a restore.
@@ -113,10 +134,11 @@ export class TrashMoves {
       }
     }
     // Otherwise a member could take a folder home, and purge what others had deleted in it.
-    const leavesTrace = await losesReaders?.(move.from.replace(/[^/]*\/$/, ""), to) === true ||
+    const changesAccess = await losesReaders?.(move.from.replace(/[^/]*\/$/, ""), to) === true ||
       await gainsOwner?.(name, to) === true;
-    const moved = { name, move, versions, leavesTrace };
-    const edit = (entry: FileEntry) => withoutMovedVersions(entry, moved);
+    const leavesTrace = (one: ExpiringVersion) => changesAccess || isHeld(one, holds.since(name));
+    const edit = (entry: FileEntry) =>
+      withoutMovedVersions(entry, { name, move, departing, moved, leavesTrace });
     await histories.change(name, { edit, keepsTime: true });
   }
 

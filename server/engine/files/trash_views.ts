@@ -6,7 +6,7 @@
 // are read and checked one by one.
 
 import { decodeEntry } from "../../../shared/files/file_entry.ts";
-import { seesAllVersions } from "../../../shared/files/past/moved_trash.ts";
+import { seesAllVersions } from "../../../shared/files/scopes.ts";
 import {
   joinTrashRows,
   trashFilter,

@@ -1,82 +1,40 @@
-// Which of the versions in a record belong to a folder that has been renamed (lineage.ts).
-//
-//   deleted files   follow the folder, into the record of their new name
-//   traces          stay. They are what a move leaves in the trash during a hold, or for readers
-//                   who lose access. A later folder of that name must not show them.
+// The edits by which the deleted files of a renamed folder follow it to its new name.
 
-import { isFromWrongClock } from "../../cluster/consensus/clock.ts";
 import { assert } from "../../base/assert.ts";
 import { type FileEntry, pinDates } from "../file_entry.ts";
 import type { ExpiringVersion } from "../file_record.ts";
 import { mergeVersions } from "../file_versions.ts";
-import { type Place, withLegacyFates } from "../../formats/v0_6/version_fates.ts";
-import { type FolderMove, type MayRead, movedName } from "../lineage.ts";
+import { type FolderMove, movedName } from "../lineage.ts";
 import { noFile } from "../timeline.ts";
 import { timelineOf } from "../timeline_changes.ts";
-import { arrivingVersions, endTimeOf, withEnd } from "../version_fates.ts";
+import { arrivingVersions, endTimeOf } from "../version_fates.ts";
+import { scopeAbove, withScope } from "../scopes.ts";
+import { shortCid } from "../renames.ts";
 
-/** Returns the earlier versions at the path `name` that the caller is allowed to see. */
-export function visibleVersions(
-  entry: FileEntry,
-  { name, lineage, mayRead }: Place & { readonly mayRead: MayRead },
+/** The versions in a record that the rename of `folder` must still move, or give a scope. */
+export function departingVersions(
+  { current, expiring }: FileEntry,
+  folder: string,
 ): readonly ExpiringVersion[] {
-  if (lineage.nextMove(name, 0) === undefined) return entry.expiring;
-  const { expiring } = withLegacyFates(entry, { name, lineage });
-  return expiring.filter((version) => {
-    const endedAt = endTimeOf(version);
-    if (endedAt === undefined) return true;
-    // If `a/` was renamed to `b/`, permission to read `b/` must not reveal the versions that stayed
-    // under `a/`. So exclude the file's current path from the permission check.
-    const current = lineage.currentName(name, endedAt);
-    return lineage.reveals((one) => one !== current && mayRead(one), name, endedAt);
-  });
-}
-
-/**
- * Whether the caller may see every earlier version below `prefix`. This is true if the caller may
- * read an enclosing folder, and no folder at that path was ever renamed away.
- */
-export function seesAllVersions(
-  prefix: string,
-  { lineage, mayRead }: Pick<Place, "lineage"> & { readonly mayRead: MayRead },
-): boolean {
-  const folders = [...prefix.matchAll(/\//g)].map(({ index }) => prefix.slice(0, index + 1));
-  const outermost = ["", ...folders].find((folder) => mayRead(folder));
-  return outermost !== undefined && lineage.nextMove(outermost, 0) === undefined;
-}
-
-/** The rename that moved a version's folder away; undefined if the folder has its name again. */
-export function moveAfter(
-  entry: FileEntry,
-  { name, lineage, trace }: Place & { readonly trace: ExpiringVersion },
-): FolderMove | undefined {
-  const version = withLegacyFates(entry, { name, lineage }).expiring.find(({ cid }) =>
-    cid === trace.cid
+  return expiring.filter(({ fate, scope = Infinity }) =>
+    (current === undefined || fate !== "replaced") && scope > scopeAbove(folder)
   );
-  const endedAt = version && endTimeOf(version);
-  const isAway = endedAt !== undefined && lineage.currentName(name, endedAt) !== name;
-  return isAway ? lineage.nextMove(name, endedAt) : undefined;
 }
 
-/**
- * Returns the trashed versions that a folder rename must process. Most are moved to the new path.
- * The result also includes copies that earlier moves left behind, if a wrong clock dated them in
- * the future. The rename only corrects their dates. With a future date, they would appear to belong
- * to the next folder that is created at the old path.
- */
-export function versionsToMove(
+/** The deleted versions that a merge has brought from `source` to `name` since a time. */
+export function mergedVersions(
   entry: FileEntry,
-  { name, lineage, move, now }: Place & { readonly move: FolderMove; readonly now: number },
+  { name, source, since }: {
+    readonly name: string;
+    readonly source: FileEntry;
+    readonly since: number;
+  },
 ): readonly ExpiringVersion[] {
-  return withLegacyFates(entry, { name, lineage }).expiring.filter((version) => {
-    const endedAt = endTimeOf(version);
-    // Move a deleted file's versions even if they have no deletion time. Release 0.6.0 stored none
-    // for trash that an earlier rename had moved.
-    if (endedAt === undefined) return entry.current === undefined;
-    if (isFromWrongClock(endedAt, now)) return true;
-    return version.fate === "deleted" && endedAt <= move.movedAt &&
-      lineage.currentName(name, endedAt, move.movedAt) === name;
-  });
+  if (!timelineOf(source).some(({ keptAt }) => keptAt === name)) return [];
+  const own = new Set(timelineOf(entry).map(({ content }) => content));
+  return entry.expiring.filter((one) =>
+    one.fate === "deleted" && (endTimeOf(one) ?? 0) > since && !own.has(shortCid(one.cid))
+  );
 }
 
 /** Adds trashed versions from a renamed folder to `target`, the record at their new path. */
@@ -100,16 +58,24 @@ export function withMovedVersions(
   return pinDates({ ...target, expiring, gone: isLast ? source.gone : target.gone });
 }
 
-/** Removes the versions that followed a renamed folder, and records their new name. */
+/** Removes the versions that have moved, and gives a scope to the departing ones that stay. */
 export function withoutMovedVersions(
   entry: FileEntry,
-  { name, move, versions, leavesTrace }: {
+  { name, move, departing, moved, leavesTrace }: {
     readonly name: string;
     readonly move: FolderMove;
-    readonly versions: readonly ExpiringVersion[];
-    readonly leavesTrace: boolean;
+    readonly departing: readonly ExpiringVersion[];
+    readonly moved: readonly ExpiringVersion[];
+    readonly leavesTrace: (version: ExpiringVersion) => boolean;
   },
 ): FileEntry {
+  const expiring = entry.expiring.flatMap((one) => {
+    const isSame = ({ cid, replacedAt }: ExpiringVersion) =>
+      cid === one.cid && replacedAt === one.replacedAt;
+    if (moved.some(isSame) && !leavesTrace(one)) return [];
+    return [departing.some(isSame) ? withScope(one, scopeAbove(move.from)) : one];
+  });
+  if (moved.length === 0) return { ...entry, expiring };
   const states = timelineOf(entry);
   const ends = states.filter(({ content }) => content === noFile);
   const end = ends.find(({ from, other }) => from <= move.movedAt && other === undefined) ??
@@ -117,17 +83,7 @@ export function withoutMovedVersions(
   const timeline = states.map((state) =>
     state === end && state.other === undefined ? { ...state, keptAt: movedName(name, move) } : state
   );
-  const expiring = entry.expiring.flatMap((one) => {
-    const hasLeft = versions.some(({ cid, replacedAt }) =>
-      cid === one.cid && replacedAt === one.replacedAt
-    );
-    if (!hasLeft) return [one];
-
-    const at = Math.min(endTimeOf(one) ?? Infinity, move.movedAt);
-    if (one.fate === "moved") return [withEnd(one, { fate: "moved", at })];
-    return leavesTrace ? [withEnd(one, { fate: "deleted", at })] : [];
-  });
-  const hasMovedId = versions.some(({ cid }) => cid === entry.gone?.cid);
+  const hasMovedId = moved.some(({ cid }) => cid === entry.gone?.cid);
   const gone = entry.gone && hasMovedId ? { ...entry.gone, fileId: undefined } : entry.gone;
   return { ...entry, gone, expiring, timeline };
 }

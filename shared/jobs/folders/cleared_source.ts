@@ -7,9 +7,8 @@ import { isEditorBackup } from "../../files/file_ids.ts";
 import type { FileRecord } from "../../files/file_record.ts";
 import type { ChangeTime } from "../../files/file_versions.ts";
 import type { OpenPage } from "../../files/kept_list.ts";
-import type { Lineage } from "../../files/lineage.ts";
 import { isPurgeableByUndo } from "../../files/move_leftovers.ts";
-import { visibleVersions } from "../../files/past/moved_trash.ts";
+import { withScope } from "../../files/scopes.ts";
 import type { RenameMark } from "../../files/rename_marks.ts";
 import {
   hasFileOf,
@@ -24,24 +23,20 @@ interface Clearing extends ChangeTime {
   readonly mark: RenameMark;
   /** The entry of the new name after the commit. */
   readonly target: FileEntry;
-  readonly lineage: Lineage;
   readonly open: OpenPage;
 }
 
 /** Returns the source's next entry, and whether its versions have left without a trace. */
 export function clearSource(
   source: FileEntry,
-  { name, mark, target, lineage, open, ...time }: Clearing,
+  { name, mark, target, open, ...time }: Clearing,
 ): { readonly entry: FileEntry; readonly skipsTrash: boolean } {
-  const { to, by, versionId, isVersioned = false } = mark;
+  const { to, by, versionId, scope, isVersioned = false } = mark;
   if (mark.keepsCopy) {
     const current = source.current && asCopy(source.current, { name, mark, target });
     return { entry: { ...source, current }, skipsTrash: false };
   }
-  const own = {
-    ...source,
-    expiring: visibleVersions(source, { name, lineage, mayRead: () => false }),
-  };
+  const own = { ...source, expiring: source.expiring.filter((one) => one.scope === undefined) };
   const isComplete = hasFileOf(target, source, time.now) &&
     missingVersions(target, own, time).length === 0;
   const needsTrace = mark.leavesTrace || isPiledUp(target, time.now) ||
@@ -53,7 +48,11 @@ export function clearSource(
   };
   const marker = { kind: "marker", versionId, writtenAt: time.now, by } as const;
   const entry = deleteFile(source, { ...time, marker, isVersioned, open, renamed });
-  return { entry, skipsTrash: renamed.skipsTrash };
+  // Deleted files that had this name before move later, with the folder's trash.
+  const expiring = entry.expiring.map((one) =>
+    scope === undefined || one.fate === "deleted" ? one : withScope(one, scope)
+  );
+  return { entry: { ...entry, expiring }, skipsTrash: renamed.skipsTrash };
 }
 
 /** The file's ID has moved to the new name, so the copy takes the rename's random ID instead. */

@@ -5,10 +5,11 @@
 import { type FileEntry, noEntry } from "../../files/file_entry.ts";
 import type { FolderMove, Lineage, MayRead } from "../../files/lineage.ts";
 import type { FormerNames } from "../../files/past/former_names.ts";
-import { visibleVersions } from "../../files/past/moved_trash.ts";
+import { visibleVersions } from "../../files/scopes.ts";
 import { shortCid } from "../../files/renames.ts";
 import { hasFile, type NameState, noFile, placeAt } from "../../files/timeline.ts";
 import { timelineOf } from "../../files/timeline_changes.ts";
+import { upgradeEntry } from "../../formats/v0_7/timed_traces.ts";
 
 /** How a view of the past treats the renames of folders. */
 export interface Following {
@@ -30,7 +31,7 @@ export interface Following {
 export function followedEntry(name: string, following: Following): FileEntry {
   const { at, lineage, followed, mayRead, recordOf } = following;
   const own = recordOf(name);
-  const visible = visibleVersions(own, { name, lineage, mayRead });
+  const visible = visibleVersions(upgradeEntry(own, { name, lineage }), { name, mayRead });
   if (followed.moves.length === 0 && lineage.reveals(mayRead, name, at)) {
     return visible.length === own.expiring.length ? own : { ...own, expiring: visible };
   }
@@ -81,7 +82,9 @@ function versionsLeftBehind(
 ): FileEntry["expiring"] {
   const isPending = pending.some(({ from, movedAt }) => movedAt >= at && name.startsWith(from));
   if (isPending) return entry.expiring;
-  return mayRead(name) ? visibleVersions(entry, { name, lineage, mayRead }) : [];
+  return mayRead(name)
+    ? visibleVersions(upgradeEntry(entry, { name, lineage }), { name, mayRead })
+    : [];
 }
 
 /**

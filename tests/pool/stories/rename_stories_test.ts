@@ -4,7 +4,6 @@ import assert from "node:assert/strict";
 import { Catalog } from "../../../server/engine/names/catalog.ts";
 import { CatalogSync } from "../../../server/engine/names/catalog_sync.ts";
 import { Records } from "../../../server/engine/names/records.ts";
-import { Lineage } from "../../../shared/files/lineage.ts";
 import { renameFolder } from "../../../shared/names/own_names.ts";
 import { move, names, put } from "../../http/past_steps.ts";
 import { asking } from "../../http/team.ts";
@@ -12,6 +11,7 @@ import { testToken } from "../../http/token_fetch.ts";
 import { tellRenameStory } from "./rename_story.ts";
 import { PoolVenue, withFixtureVenue } from "./rename_venues.ts";
 import { simulatedTest } from "../../sim/world/simulate.ts";
+import { Histories } from "../../../server/engine/files/history_changes.ts";
 
 for (const seed of [1, 10, 17]) {
   Deno.test(`history stays exact through 40 renames with skewed clocks, seed ${seed}`, () =>
@@ -28,14 +28,16 @@ Deno.test("a past view finds a file that moved away before its folder was merged
   withFixtureVenue((venue) => tellRenameStory(venue, { seed: 185998758, renames: 14 })));
 
 Deno.test("the rename stories fail if access to an old name reveals its past", async () => {
-  const { reveals } = Lineage.prototype;
-  Lineage.prototype.reveals = function (mayRead, name, at) {
-    return mayRead(name) || reveals.call(this, mayRead, name, at);
+  const { change } = Histories.prototype;
+  Histories.prototype.change = function (name, { edit, ...options }) {
+    const withoutScopes = (entry) =>
+      entry && { ...entry, expiring: entry.expiring.map((one) => ({ ...one, scope: undefined })) };
+    return change.call(this, name, { ...options, edit: (...args) => withoutScopes(edit(...args)) });
   };
   await assert.rejects(
     withFixtureVenue((venue) => tellRenameStory(venue, { seed: 1 })),
     ({ cause }: Error) => /exposes versions/.test(String(cause)),
-  ).finally(() => Lineage.prototype.reveals = reveals);
+  ).finally(() => Histories.prototype.change = change);
 });
 
 simulatedTest(

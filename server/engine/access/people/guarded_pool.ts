@@ -185,6 +185,7 @@ function guardedReads(pool: Pool, { caller, content }: Guard): Reads {
     trashSize: pool.trashSize,
     trashLevel: pool.trashLevel,
     recentDeletions: pool.recentDeletions,
+    moveTrash: pool.moveTrash,
     followRenames: pool.followRenames,
     async openCid(cid, signal, check) {
       await content.require(cid);

@@ -96,8 +96,7 @@ async function moveFile(work: Work, given: Placed): Promise<void> {
   const { pool, signal, unlocks } = work;
   const item = asConflictCopy(work, given) ?? given;
   const { name, file, to, there, move } = item;
-  const folderMoveStart = move.folder === undefined ? undefined : move.startedAt;
-  const change = { signal, unlocks, folderMoveStart };
+  const change = { signal, unlocks, movedFolder: move.folder };
   // The folder's own marker stays until the end, because it shows that the move is unfinished.
   const keepsCopy = name === move.folder;
   if (isRedundant(work, item)) {

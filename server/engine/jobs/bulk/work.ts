@@ -26,7 +26,7 @@ export interface Pair {
 /** The names of this node, regardless of permissions. They must not reach the caller. */
 export interface NamePorts extends ChangedScanPorts {
   readonly catalog: ChangedScanPorts["catalog"] & Pick<Catalog, "clock">;
-  readonly renames: Pick<RenameRules, "lineage" | "pending">;
+  readonly renames: Pick<RenameRules, "lineage">;
   /** In ms since the epoch. */
   readonly now: () => number;
 }
@@ -128,17 +128,15 @@ export function isAfter(time: number, { cutoff, now }: Record<"cutoff" | "now", 
   return time > cutoff && !isFromWrongClock(time, now);
 }
 
-/** Counts the files at or below the given paths, and reports whether any has earlier versions. */
-export async function survey(
+/** Counts the files at or below the given paths. */
+export async function countFilesAt(
   ports: NamePorts,
   names: readonly string[],
   counts: (name: string) => boolean,
-): Promise<{ readonly total: number; readonly hasVersions: boolean }> {
-  const found = { total: 0, hasVersions: false };
-  const note = (name: string, entry: FileEntry): void => {
-    const { current } = entry;
-    if (current && isCounted({ name, mode: current.mode }) && counts(name)) found.total++;
-    found.hasVersions ||= entry.expiring.length > 0;
+): Promise<number> {
+  let total = 0;
+  const note = (name: string, { current }: FileEntry): void => {
+    if (current && isCounted({ name, mode: current.mode }) && counts(name)) total++;
   };
   for (const prefix of names) {
     if (!isFolder(prefix)) note(prefix, entryOf(ports, prefix));
@@ -148,7 +146,7 @@ export async function survey(
       }
     }
   }
-  return found;
+  return total;
 }
 
 /** A write condition that also respects the WebDAV locks of other clients. */

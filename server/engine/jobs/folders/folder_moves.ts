@@ -7,8 +7,8 @@
 //   5. move links, and revoke the rest             only the new name is open, and it has all files
 //   6. move what others added under the old name
 //   7. purge the old names in a bucket that keeps versions
-//   8. remove the old settings and marker          the old name is free, and nothing is on it
-//   9. move the trash                              the new name has the folder's deleted files
+//   8. move the trash                              the new name has the folder's deleted files
+//   9. remove the old settings and marker          the old name is free, and nothing is on it
 //
 // Each pass can be repeated. So if the job is cancelled, or was started by release 0.5.0, the same
 // request finishes the move from any point.
@@ -251,8 +251,8 @@ function folderPasses(moving: Moving): Pass[] {
       async ({ after }) => hasFolderFailed(tally) ? null : await rename?.dropVersions(after),
       mustFinish,
     ),
-    pass(() => end(moving), mustFinish),
-    // If a full pool refuses this, the next look at the trash tries again.
+    pass(async ({ after }) => await rename?.moveTrash(after) ?? await end(moving), mustFinish),
+    // A job taken over from 0.7.0 may still have trash to move. If the pool is full, a read retries.
     step(() => undefinedIf("metadata_full", work.pool.followRenames(folder.to)), {
       ...mustFinish,
       isCleanup: true,

@@ -16,7 +16,7 @@ import { may } from "../../../../shared/access/people/rights.ts";
 import { deletePasses, type Deletion } from "../bulk/delete_passes.ts";
 import { assertNotOwn } from "../bulk/file_transfer.ts";
 import { type Pass, step } from "../bulk/runner.ts";
-import { hasFolder, isFolder, survey } from "../bulk/work.ts";
+import { countFilesAt, hasFolder, isFolder } from "../bulk/work.ts";
 import { keepFolder } from "../../files/folder_marks.ts";
 import type { Pool } from "../../files/pool.ts";
 import { filePages } from "../../files/pool_reads.ts";
@@ -89,7 +89,7 @@ export const deleteKind: OperationKind<DeleteRequest, DeletePlan> = {
     await ports.pool.find([]); // This brings the catalog up to date.
     const names = request.keepsNames ? [] : given;
     const begunAt = known.catalog.clock.cutoff();
-    const { total } = await survey(known, names, (name) => may(ports.caller, "list", name));
+    const total = await countFilesAt(known, names, (name) => may(ports.caller, "list", name));
     const what = `${request.keepsNames ? "detach" : "delete"} ${shownNames(given)}`;
     return {
       total,

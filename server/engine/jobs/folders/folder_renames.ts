@@ -23,7 +23,7 @@ import {
   targetContents,
 } from "../../../../shared/jobs/folders/rename_plan.ts";
 import { knownSettings } from "../../files/buckets/settings.ts";
-import { type Pair, survey } from "../bulk/work.ts";
+import type { Pair } from "../bulk/work.ts";
 import { newAuditEntry, type PreparedEntry, storeAuditEntry } from "../../access/people/audit.ts";
 import { assertMay, authorOf } from "../../access/people/guarded_pool.ts";
 import {
@@ -37,6 +37,7 @@ import { dropMovedVersions } from "./old_versions.ts";
 import type { FolderWork } from "./operation_kind.ts";
 import { lastRename, noteRename, type RenameRecord } from "./rename_records.ts";
 import { contentsAround } from "./upward_moves.ts";
+import { requireWhole } from "../../files/pool_reads.ts";
 
 /** What the checks of a rename have found, and what its user has confirmed. Names are in NFC. */
 export interface RenameCheck extends Pair, Pick<RenameFacts, "targetHeld"> {
@@ -144,6 +145,7 @@ export class FolderRename {
     if (obstacles.length > this.#check.obstacles.length) {
       throw needsConfirmation([this.#pair], obstacles);
     }
+    await ports.pool.followRenames(this.#pair.from);
     const name = authorOf(ports.caller);
     const author = name === undefined ? undefined : { name, begunAt };
     await noteRename(ports.own, { ...this.#pair, targetHeld, begunAt, job, author });
@@ -204,18 +206,19 @@ export class FolderRename {
     await releaseSettings(ports, { folder: this.#pair.from, items: await this.#settings() });
   }
 
-  /** Records the end, so that what the move has left in the trash counts as the old folder's. */
+  /** Moves one page of the folder's trash. */
+  async moveTrash(after: string | undefined): Promise<string | null> {
+    requireWhole(await this.#work.pool.find([]));
+    return await this.#work.pool.moveTrash(this.#pair, after);
+  }
+
+  /** Records the end, so that past views count the files that moved late as the old folder's. */
   async recordEnd(): Promise<void> {
-    const { ports: { own }, names } = this.#work;
-    const begun = await this.#record();
-    const { hasVersions } = await survey(names, [begun.from], () => false);
-    const record = { ...begun, movedAt: own.clock.cutoff() };
-    // Another pending rename could still move deleted files into this folder's trash. If there is
-    // such a rename, assume that the trash must be moved, even if it is empty now.
-    const hasTrash = (await names.renames.pending()).length !== 1 ||
-      hasVersions;
-    const trash = hasTrash ? {} : { trashMovedUntil: record.movedAt };
-    await noteRename(own, { ...record, ...trash }, { isFinal: true });
+    const { own } = this.#work.ports;
+    const record = await this.#record();
+    const movedAt = own.clock.cutoff();
+    const trash = { scopedAt: movedAt, trashMovedUntil: movedAt };
+    await noteRename(own, { ...record, movedAt, ...trash }, { isFinal: true });
   }
 
   async #settings(): Promise<Attachment[]> {

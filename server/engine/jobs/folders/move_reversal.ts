@@ -20,13 +20,13 @@ import { isMoveUnfinished, unmark } from "../bulk/move_marks.ts";
 import { listPass, type Pass, step } from "../bulk/runner.ts";
 import {
   changeEach,
+  countFilesAt,
   currentOf,
   entryOf,
   isCounted,
   isFolder,
   listPage,
   type Pair,
-  survey,
 } from "../bulk/work.ts";
 import { keepFolder } from "../../files/folder_marks.ts";
 import type { FileInfo } from "../../files/pool.ts";
@@ -45,6 +45,8 @@ import {
 import { lastRename, noteRename } from "./rename_records.ts";
 import { assertNoLaterWork, describeLeftovers, type Destination } from "./reversal_checks.ts";
 import type { UndoOffer } from "./undo_offer.ts";
+import { mergedVersions } from "../../../../shared/files/past/moved_trash.ts";
+import type { FileEntry } from "../../../../shared/files/file_entry.ts";
 
 /** The move to undo. */
 export interface MoveReversal extends Required<Omit<UndoOffer, "deleted" | "isExact">> {
@@ -85,7 +87,7 @@ export const reversalKind: OperationKind<MoveReversal, ReversalPlan> = {
     });
     if (!isConfirmed) await assertNoLaterWork(check, destinationsOf({ items, since }));
     const targets = items.filter(({ isMerge }) => !isMerge).map(({ to }) => to);
-    const { total } = await survey(check.names, targets, () => true);
+    const total = await countFilesAt(check.names, targets, () => true);
     const what = `undo the move of ${shownNames(moved.map(({ from }) => from))}`;
     return { what, total, begunAt: finish.begunAt, items, finish, operation, since };
   },
@@ -203,15 +205,26 @@ function folderPasses(
     await changeEach(work, due, (file) => returnFile(work, { plan, item, file }));
     return next;
   };
-  return [{ page }, ...isUnfinished ? [step(() => abandon(work, item))] : []];
+  const versionsIn = (entry: FileEntry, name: string) => {
+    const source = entryOf(work.names, renamed(name, reversed(item)));
+    return mergedVersions(entry, { name, source, since: plan.since });
+  };
+  const end: Pass["page"] = async (after) => {
+    // A merge that has committed may already have moved some of the trash.
+    const next = item.state === "committed"
+      ? await work.pool.moveTrash({ ...reversed(item), versionsIn }, after)
+      : null;
+    if (next === null) await abandon(work, item);
+    return next;
+  };
+  return [{ page }, ...isUnfinished ? [{ page: end }] : []];
 }
 
 /** Abandons a folder move: clears its in-progress flags, and the access and settings it copied. */
 async function abandon({ ports, pool }: FolderWork, { from, to, isMerge }: Item): Promise<void> {
   const record = await lastRename(ports.own, from.normalize("NFC"));
   const { copied = [], movedAt } = record ?? {};
-  // Once a recorded rename is no longer in progress, the source folder's trash is moved to the
-  // destination. Prevent that for this abandoned move by marking the trash as already moved.
+  // Otherwise Pool.followRenames() would move the trash after all.
   if (record && movedAt) {
     await noteRename(ports.own, { ...record, trashMovedUntil: movedAt }, { isFinal: true });
   }

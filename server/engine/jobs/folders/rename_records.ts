@@ -45,11 +45,20 @@ const shape = v.object({
   job: v.optional(v.string()),
   /** Since when the new name counts, in ms since the epoch. Absent while files still get it. */
   movedAt: v.optional(v.number()),
+  /** Equals `movedAt` once all traces have scopes. A node of 0.7.0 changes only `movedAt`. */
+  scopedAt: v.optional(v.number()),
   /** Short hashes of the attachments that it has copied, until all files have their new names. */
   copied: v.optional(v.array(v.string())),
   /** Where earlier folders of this name went, the oldest first. */
   earlier: v.optional(
-    v.array(v.object({ to: v.string(), movedAt: v.number(), by: v.optional(v.string()) })),
+    v.array(
+      v.object({
+        to: v.string(),
+        movedAt: v.number(),
+        by: v.optional(v.string()),
+        scoped: v.optional(v.boolean()),
+      }),
+    ),
   ),
   /** The time of the last rename that no longer fits into `earlier`. */
   forgottenUntil: v.optional(v.number()),
@@ -184,13 +193,14 @@ function lineageOf(
   const loaded = new Map<string, readonly FolderMove[]>();
   const movesOf = (found: Iterable<OwnRecord<RenameRecord>>) =>
     [...new Set(found)].flatMap(({ value }) => {
-      const { from, forgottenUntil = 0 } = value;
+      const { from, forgottenUntil = 0, trashMovedUntil = 0 } = value;
       const moves = loaded.get(from) ??
         inTimeOrder(
           [{ to: nowhere, movedAt: forgottenUntil }, ...movesIn(value)]
             .filter(({ movedAt }) => movedAt > Math.max(since, 0)).map((move) => ({
               ...move,
               from,
+              isPending: move.movedAt > trashMovedUntil,
             })),
         );
       loaded.set(from, moves);
@@ -290,12 +300,13 @@ export async function noteRename(
     const isSame = last?.to === rename.to && last.begunAt === rename.begunAt;
     const all = isSame ? last.earlier ?? [] : movesIn(last);
     let bytes = 0;
-    const dropped = all.findLastIndex(({ to, movedAt }) =>
-      (bytes += utf8Of(JSON.stringify({ to, movedAt })).length + 1) > earlierBytesMax
+    const dropped = all.findLastIndex(({ to, movedAt, scoped }) =>
+      (bytes += utf8Of(JSON.stringify({ to, movedAt, scoped })).length + 1) > earlierBytesMax
     );
     return {
       ...rename,
       movedAt: rename.movedAt ?? (isSame ? last.movedAt : undefined),
+      scopedAt: rename.scopedAt ?? last?.scopedAt,
       copied: rename.copied?.slice(0, copiedMax),
       earlier: all.map((move, index) => ({
         ...move,
@@ -379,9 +390,11 @@ export function renamesBetween(
 }
 
 function movesIn(record: RenameRecord | undefined): Omit<FolderMove, "from">[] {
-  const { to = "", movedAt, begunAt, author, earlier = [] } = record ?? {};
+  const { to = "", movedAt, scopedAt, begunAt, author, earlier = [] } = record ?? {};
   const by = author?.begunAt === begunAt ? author?.name : undefined;
-  return movedAt === undefined ? earlier : [...earlier, { to, movedAt, by }];
+  return movedAt === undefined
+    ? earlier
+    : [...earlier, { to, movedAt, by, scoped: scopedAt === movedAt || undefined }];
 }
 
 /** A folder may be as long as a name. */

@@ -9,7 +9,14 @@ import { checkedTarget, nameTaken } from "../bulk/file_transfer.ts";
 import type { Transferred } from "../bulk/move_pages.ts";
 import { listPass, type Pass, step } from "../bulk/runner.ts";
 import { checkTransfer, type OnTaken } from "../bulk/transfer_check.ts";
-import { changeEach, hasFolder, isFolder, type Pair, survey, type Work } from "../bulk/work.ts";
+import {
+  changeEach,
+  countFilesAt,
+  hasFolder,
+  isFolder,
+  type Pair,
+  type Work,
+} from "../bulk/work.ts";
 import type { Pool } from "../../files/pool.ts";
 import { requireCurrent } from "../../files/pool_reads.ts";
 import { type CheckPorts, type Plan, shownNames } from "./operation_kind.ts";
@@ -42,7 +49,7 @@ export async function planTransfer(
   await pool.find([]); // This brings the catalog up to date.
   const sources = pairs.map(({ from }) => from);
   const begunAt = names.catalog.clock.cutoff();
-  const { total } = await survey(names, sources, (name) => may(caller, "list", name));
+  const total = await countFilesAt(names, sources, (name) => may(caller, "list", name));
   const target = pairs.length === 1
     ? pairs[0]?.to
     : parentOf(pairs[0]?.to ?? "") || "the top level";

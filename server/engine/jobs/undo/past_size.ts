@@ -1,10 +1,10 @@
 // Counts what somebody would see of a folder's past if it were shared with them.
 
 import { decodeEntry } from "../../../../shared/files/file_entry.ts";
-import { seesAllVersions, visibleVersions } from "../../../../shared/files/past/moved_trash.ts";
+import { seesAllVersions } from "../../../../shared/files/scopes.ts";
 import { scanCatalog } from "../../names/catalog_scan.ts";
 import type { PastPorts } from "./past_folder.ts";
-import { cutoffsOf } from "../../files/past_files.ts";
+import { cutoffsOf, versionsFor } from "../../files/past_files.ts";
 import { retainedFrom } from "../../../../shared/files/linked_versions.ts";
 
 /** The past of a folder in figures. */
@@ -46,7 +46,7 @@ export async function countPast(
   let names = 0;
   for await (const page of scanCatalog(ports, { kind: "file", prefix: folder, signal })) {
     for (const { key: { name }, value } of page) {
-      const { length } = visibleVersions(decodeEntry(value), { name, lineage, mayRead })
+      const { length } = (await versionsFor(ports, { name, entry: decodeEntry(value), mayRead }))
         .filter((version) => retainedFrom(version) > since);
       const deleted = value.deleted ? Math.min(1, length) : 0;
       size.deleted += deleted;

@@ -99,7 +99,9 @@ for (const folder of ["new", "old"]) {
       // These are the first and the last step of the rename.
       return folder === "new"
         ? { setHeaders: (...args) => (acted ??= act()).then(() => pool.setHeaders(...args)) }
-        : { followRenames: (name) => pool.followRenames(name).then(act) };
+        : {
+          followRenames: (name) => pool.followRenames(name).then(() => name === "d/old/" && act()),
+        };
     });
     const job = await ended(node, id);
     assert.deepEqual(await texts(), ["old/1=edited", "old/3=good", "old/mine=junk"]);
