@@ -1,7 +1,7 @@
 // Takes the trash of a renamed folder to its new name, and gives scopes to the traces that stay. A
 // rename does this before it frees the old name, so all trash under that name is the folder's own.
 //
-// Invariant: the new record has a version before the old one loses it, so each step can be repeated.
+// Invariant: the new record has a version before the old one loses it, so steps can be repeated.
 
 import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts";

@@ -252,7 +252,7 @@ function folderPasses(moving: Moving): Pass[] {
       mustFinish,
     ),
     pass(async ({ after }) => await rename?.moveTrash(after) ?? await end(moving), mustFinish),
-    // A job taken over from 0.7.0 may still have trash to move. If the pool is full, a read retries.
+    // A job taken over from 0.7.0 may still have trash to move. In a full pool, a read retries.
     step(() => undefinedIf("metadata_full", work.pool.followRenames(folder.to)), {
       ...mustFinish,
       isCleanup: true,
