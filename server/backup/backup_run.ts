@@ -28,6 +28,7 @@ import type { BackupPorts, BackupProgress } from "./backup_ports.ts";
 import { PoolBlocks } from "./pool_blocks.ts";
 import { RecordCounts } from "./record_counts.ts";
 import { requireRoute } from "../../web/client/old_node.ts";
+import { mayHaveChanged } from "../engine/upkeep/rescue/renamed_records.ts";
 
 /** What a run is to do. */
 export interface RunOrder {
@@ -116,8 +117,15 @@ async function poolKeys(
 /** The records of the pool, each page after its blocks. */
 async function* savedPages(run: Run): AsyncGenerator<readonly SavedRecord[]> {
   let count = 0;
+  // The target of a rename can be on two pages. Only recent records need to be remembered.
+  const seen = new Set<string>();
+  const isFirst = (record: SavedRecord): boolean => {
+    if (!mayHaveChanged(record, run.at)) return true;
+    const id = `${record.value.stamp} ${record.key.name}`;
+    return !seen.has(id) && Boolean(seen.add(id));
+  };
   for await (const answer of answersOf(run, "/api/backup/records")) {
-    const records = readShape(savedRecordsAnswer, answer).items.map(recordOfJson);
+    const records = readShape(savedRecordsAnswer, answer).items.map(recordOfJson).filter(isFirst);
     await forEachConcurrent(records, recordsAtOnce, (record) => saveBlocks(run, record));
     count += records.length;
     run.progress.label(run.counts.text());

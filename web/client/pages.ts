@@ -3,7 +3,8 @@
 import { SkyringError } from "../../shared/base/errors.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 
-const pageSize = 1_000;
+/** How many items each request asks for. */
+export const pageSize = 1_000;
 
 /** One page: its items, not checked yet, and the headers of the answer. */
 export interface Page {

@@ -69,17 +69,20 @@ export function routeBackup(app: App, services: Services): void {
   });
 }
 
-function routeRecords(app: App, { poolRecords }: Services): void {
+function routeRecords(app: App, { poolRecords, now }: Services): void {
   route(app, "GET /api/backup/records", {
     summary: "The metadata of all files, key-value entries and file sets, for a backup",
     query: pageQuery,
     gives: savedRecordsAnswer,
     handle: async ({ req }) => {
       const { limit, after: text } = pageOf(req.url);
-      const after = text === undefined ? null : recordKeyOf(text);
+      // A node of 0.7.0 reads the time as the end of the name, which selects the same next page.
+      const [, key = text, time = now()] = /^(\w+\0.*)\0(\d+)$/s.exec(text ?? "") ?? [];
+      const after = key === undefined ? null : recordKeyOf(key);
       if (after === undefined) throw invalidCursor();
-      const { items, next } = await poolRecords.page({ after, limit });
-      const cursor = encodeCursor(next && registerKey(next));
+      const startedAt = Math.floor(Number(time));
+      const { items, next } = await poolRecords.page({ after, limit, startedAt });
+      const cursor = encodeCursor(next && `${registerKey(next)}\0${startedAt}`);
       return jsonResponse({ items: items.map(jsonOfRecord), next: cursor });
     },
   });

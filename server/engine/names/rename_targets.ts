@@ -68,6 +68,13 @@ export class RenameTargets implements Disposable {
   }
 }
 
+/** The names to which a record's files, or their trash, have moved. */
+export function newNamesIn(entry: CatalogEntry): string[] {
+  return statesOf(entry).flatMap((state) =>
+    hasFile(state) ? [] : state.other ?? state.keptAt ?? []
+  );
+}
+
 function departuresIn({ entry, before }: CatalogChange): Departure[] {
   const states = statesOf(entry);
   return states.flatMap((state, index) => {

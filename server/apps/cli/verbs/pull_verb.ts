@@ -6,7 +6,7 @@ import { formatCount, formatSize } from "../../../../shared/base/units.ts";
 import { printable } from "../../../../shared/base/visible.ts";
 import { kindOf } from "../../../../shared/files/file_attributes.ts";
 import { foldersAround } from "../../../../shared/sync/sides.ts";
-import type { Doubts, FileInfo } from "../../../../web/client/file_info.ts";
+import type { Doubts, FileInfo, KnownFile } from "../../../../web/client/file_info.ts";
 import { CliFailure, exitCodes } from "../../../command/cli_failure.ts";
 import {
   type Command,
@@ -28,6 +28,8 @@ import { checkedName, filesBelow, olderVersion, statFile } from "../../../comman
 import { decryptionOf } from "../../../command/secrets.ts";
 import { holeWords, newHoles, pastFolderOf } from "../../../command/past_folder.ts";
 import { flushNames } from "../../../platform/disk/flush.ts";
+import { joinListings } from "../../../../shared/names/repeated_listing.ts";
+import { pageSize } from "../../../../web/client/pages.ts";
 
 /** The verb `download`. */
 export const pullVerb: Verb = {
@@ -98,10 +100,10 @@ async function pullFolder(command: Command): Promise<void> {
   const folder = checkedName((past?.folder ?? operand).replace(/\/+$/, ""));
   const { holes, ...onHoles } = newHoles();
   const doubted = new Set<string>();
-  const files = await filesBelow(command, folder, () => doubted.add(`the list of ${folder}/`), {
-    at: past?.at,
-    ...onHoles,
-  });
+  const onStale = () => doubted.add(`the list of ${folder}/`);
+  const files = past === undefined
+    ? await listDespiteRenames(() => filesBelow(command, folder, onStale))
+    : await filesBelow(command, folder, onStale, { at: past.at, ...onHoles });
   const root = target === undefined
     ? localPath(userFolder, lastSegment(folder))
     : resolve(userFolder, target);
@@ -156,6 +158,12 @@ async function pullFolder(command: Command): Promise<void> {
   requireNoneFailed(command, { verb: "download", failed, count: files.length - ignored });
   requireNoneKept(plan);
   requireSure(root, { doubted, gap: holeWords(holes) });
+}
+
+async function listDespiteRenames(list: () => Promise<KnownFile[]>): Promise<KnownFile[]> {
+  const earlier = await list();
+  if (earlier.length < pageSize) return earlier;
+  return joinListings({ earlier, later: await list() }, ({ id }) => id);
 }
 
 function requireSure(

@@ -8,6 +8,7 @@ import { dateOf } from "../../../../shared/files/file_attributes.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import type { FileInfo, Pool } from "../../files/pool.ts";
 import { requireWhole } from "../../files/pool_reads.ts";
+import { joinListings } from "../../../../shared/names/repeated_listing.ts";
 
 const pageFiles = 200;
 const readAtOnce = 8;
@@ -54,15 +55,7 @@ export async function filesUnder(
   };
   const earlier = await list();
   if (earlier.length < pageFiles) return earlier;
-  // A listing of several pages misses a file that is renamed to a page that it has already read.
-  // One rename cannot hide a file from two listings.
-  const files = await list();
-  const names = new Set(files.map(({ name }) => name));
-  const ids = new Set(files.map(({ fileId }) => fileId));
-  return [
-    ...files,
-    ...earlier.filter(({ name, fileId }) => !names.has(name) && !ids.has(fileId)),
-  ];
+  return joinListings({ earlier, later: await list() }, ({ fileId }) => fileId);
 }
 
 function assertAtMost(count: number, limit: number): void {

@@ -57,9 +57,10 @@ import {
   withoutMark,
   withVersions,
 } from "./saved_record.ts";
+import { withRenameTargets } from "./renamed_records.ts";
 
 export interface PoolRecordsPorts extends PullPorts {
-  readonly catalog: Pick<Catalog, "page" | "rebuilding">;
+  readonly catalog: Pick<Catalog, "page" | "rebuilding" | "getAny" | "preload">;
   readonly freshCatalog: FreshCatalog;
   readonly records: Pick<Records, "read" | "decided">;
   readonly offers: Pick<Offers, "operate">;
@@ -90,8 +91,13 @@ type Order = RestoreOptions & { readonly record: SavedRecord };
 
 /** All records of a pool. */
 export interface PoolRecords {
-  /** A page, which may be empty before the end. @throws {SkyringError} unavailable, no_quorum */
-  page(query: { readonly after: RecordKey | null; readonly limit: number }): Promise<
+  /**
+   * A page, which may be empty before the end. `startedAt` is when the first page was requested.
+   * @throws {SkyringError} unavailable, no_quorum
+   */
+  page(
+    query: { readonly after: RecordKey | null; readonly limit: number; readonly startedAt: number },
+  ): Promise<
     { readonly items: readonly SavedRecord[]; readonly next: RecordKey | null }
   >;
   /** The largest k of a code that the pool can store now; 1 for copies only. */
@@ -105,14 +111,17 @@ const recordsAtOnce = 16;
 /** The records of a node's pool. */
 export function createPoolRecords(ports: PoolRecordsPorts): PoolRecords {
   return {
-    async page({ after, limit }) {
+    async page({ after, limit, startedAt }) {
+      const { catalog } = ports;
       await ports.assertReadable();
-      if (after === null && !await ports.freshCatalog() || ports.catalog.rebuilding) {
-        const text =
-          "Cannot list all files for the backup: this node is still synchronizing; try again";
-        throw new SkyringError("unavailable", text, { retriable: true });
-      }
-      const entries = ports.catalog.page({ after: pastSecrets(after), limit });
+      if (after === null || catalog.rebuilding) await requireFresh(ports);
+      const page = catalog.page({ after: pastSecrets(after), limit });
+      const read = async (keys: readonly RecordKey[]) => {
+        await requireFresh(ports);
+        await catalog.preload(keys);
+        return keys.flatMap((key) => catalog.getAny(key) ?? []);
+      };
+      const entries = await withRenameTargets(page, { startedAt, read });
       const since = ports.clock.now() - ports.keepVersionsMs;
       const items = entries.filter(({ key }) => !isPoolRecord(key))
         .map((entry) => withVersions(entry, (version) => retainedFrom(version) > since));
@@ -120,7 +129,7 @@ export function createPoolRecords(ports: PoolRecordsPorts): PoolRecords {
       await forEachConcurrent(lacking, recordsAtOnce, async ([at, item]) => {
         items[at] = item && await readValue(ports, item.key);
       });
-      const next = pastSecrets(entries.at(-1)?.key ?? null);
+      const next = pastSecrets(page.at(-1)?.key ?? null);
       return { items: items.flatMap((item) => item ?? []), next };
     },
     needMax: () => needMaxOf(ports),
@@ -143,6 +152,12 @@ export function createPoolRecords(ports: PoolRecordsPorts): PoolRecords {
       });
     },
   };
+}
+
+async function requireFresh(ports: PoolRecordsPorts): Promise<void> {
+  if (await ports.freshCatalog() && !ports.catalog.rebuilding) return;
+  const text = "Cannot list all files for the backup: this node is still synchronizing; try again";
+  throw new SkyringError("unavailable", text, { retriable: true });
 }
 
 /** A push needs k+1 members with free space. They get their points with the first shard. */

@@ -2,8 +2,8 @@
 // addresses of its pool (record_file.ts). The index of blocks is left out, because the segments
 // rebuild it. Votes are left out, so no snapshot can bring them back.
 //
-// A snapshot is read page by page while the node works. Records do not depend on each other, so it
-// needs no single moment, and no long transaction holds up the database's checkpoints.
+// A snapshot is read page by page while the node works. It follows renames instead of reading at
+// a single moment, so no long transaction holds up the database's checkpoints.
 //
 // Invariant: the loop takes none while the catalog may lack names. So it never replaces a good
 // snapshot by an empty one.
@@ -28,6 +28,8 @@ import { readAfter, readEntry } from "../../names/catalog_table.ts";
 import { headOfRecordFile, type KnownPool, recordFilesIn, writeRecordFile } from "./record_file.ts";
 import { recordOfRegister, sizeOfPool } from "./salvage.ts";
 import { lacksContent, type SavedRecord } from "./saved_record.ts";
+import { withRenameTargets } from "./renamed_records.ts";
+import type { RecordKey } from "../../../../shared/cluster/consensus/value.ts";
 
 /** Where a snapshot comes from, and where it goes. */
 export interface SnapshotSource {
@@ -160,7 +162,7 @@ export async function takeSnapshot(
   const roomBytes = () => (source.freeBytes ?? freeBytes)(folder) - spareBytes - marginFor(bytes);
   if (roomBytes() < usualShare * bytes) return undefined;
   async function* pages(): AsyncGenerator<readonly SavedRecord[]> {
-    for await (const page of pagesOf(database, signal)) {
+    for await (const page of pagesOf(source, signal)) {
       if (roomBytes() < 0) throw new SkyringError("full", `Cannot continue: ${noRoom}`);
       yield page;
     }
@@ -190,13 +192,19 @@ export function poolIn(database: Database, self?: NodeId): KnownPool {
 }
 
 async function* pagesOf(
-  database: Database,
+  { database, now }: SnapshotSource,
   signal: AbortSignal | undefined,
 ): AsyncGenerator<readonly SavedRecord[]> {
+  const startedAt = now();
+  const read = async (keys: readonly RecordKey[]) => {
+    await database.preload(keys, (key) => readEntry(database, key));
+    return keys.flatMap((key) => readEntry(database, key) ?? []);
+  };
   let page = await database.whenCached(() => readAfter(database, { after: null, limit: pageRows }));
   for (let last = page.at(-1); last !== undefined; last = page.at(-1)) {
+    const entries = await withRenameTargets(page, { startedAt, read });
     // The second member of a pool of two has the values of small keys in its catalog.
-    yield page.map((entry) => lacksContent(entry) && readEntry(database, entry.key) || entry);
+    yield entries.map((entry) => lacksContent(entry) && readEntry(database, entry.key) || entry);
     await waitFor(0);
     signal?.throwIfAborted();
     page = await database.whenCached(() =>

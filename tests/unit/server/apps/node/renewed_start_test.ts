@@ -16,7 +16,6 @@ import {
 import { searchFolders } from "../../../../../server/engine/upkeep/rescue/folder_search.ts";
 import { FoundBlocks } from "../../../../../server/engine/upkeep/rescue/found_blocks.ts";
 import { LatestRecords } from "../../../../../server/engine/upkeep/rescue/latest_records.ts";
-import { recordFilesIn } from "../../../../../server/engine/upkeep/rescue/record_file.ts";
 import {
   type SnapshotSource,
   startSnapshots,
@@ -31,6 +30,13 @@ import { markOf } from "../../../../../shared/names/catalog_entry.ts";
 import { encodeKeyRecord, keyOf } from "../../../../../shared/names/key_record.ts";
 import { unreadLog } from "../../../../http/test_logs.ts";
 import { inFolder } from "../../../../temp_folder.ts";
+import { createPool } from "../../../../../server/engine/files/pool_service.ts";
+import { createPoolPorts } from "../../engine/files/real_pool.ts";
+import {
+  noFindings,
+  readRecordFile,
+  recordFilesIn,
+} from "../../../../../server/engine/upkeep/rescue/record_file.ts";
 
 const other = asNodeId("12D3KooWother");
 const now = () => 9_000;
@@ -255,5 +261,31 @@ Deno.test("a snapshot needs room for itself alone, and gives up before the disk 
       assert.equal(existsSync(unfinished), false);
       free = 0.52e10;
       assert.equal(await step(), 1);
+    })
+  ));
+
+Deno.test("a snapshot has a file that is renamed to a page that it has already read", () =>
+  inFolder((folder) =>
+    started({ folder }, async ({ database }) => {
+      const ports = createPoolPorts(now);
+      const pool = createPool(ports);
+      const copyCatalog = () =>
+        database.write(
+          ports.catalog.page({ after: null, limit: 999 }).map((one) => putEntry(one, markOf(one))),
+        );
+      for (let at = 100; at < 400; at++) await pool.push(new Blob([]).stream(), { name: `m${at}` });
+      await copyCatalog();
+      const whenCached = database.whenCached.bind(database);
+      database.whenCached = async (read) => {
+        const result = await whenCached(read);
+        if (result?.[0]?.key?.name !== "m100") return result;
+        await pool.rename({ name: "m399" }, { name: "a" });
+        await copyCatalog();
+        return result;
+      };
+      await takeSnapshot({ folder, database, now });
+      const saved = [...readRecordFile(recordFilesIn(folder)[0].path, noFindings())];
+      const names = saved.filter(({ value }) => !value.deleted).map(({ key }) => key.name);
+      assert.deepEqual([names.length, names.includes("a")], [300, true]);
     })
   ));

@@ -1,0 +1,61 @@
+// Renames between two pages of a backup's listing.
+
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { simulatedTest } from "../sim/world/simulate.ts";
+import { textsOf } from "../unit/server/sync/synced_folders.ts";
+import { operate } from "./backup_fixture.ts";
+import { LocalPool } from "./local_pool.ts";
+
+/** Shortens the pages, spreads them over the nodes, and calls `change` once `name` is listed. */
+function afterListing(pool: LocalPool, name: string, change: () => Promise<void>): Disposable {
+  const { fetch } = globalThis;
+  let pages = 0;
+  globalThis.fetch = async (input, init) => {
+    const { pathname, searchParams: query } = new URL(String(input));
+    if (pathname !== "/api/backup/records" || !query.has("limit")) return await fetch(input, init);
+    query.set("limit", "1");
+    const { url } = pool.node(pages++ % pool.nodes.length);
+    const page = await (await fetch(`${url}${pathname}?${query}`, init)).json();
+    if (page.items[0]?.name === name) await change();
+    return Response.json(page);
+  };
+  return { [Symbol.dispose]: () => void (globalThis.fetch = fetch) };
+}
+
+for (const [nodes, kept] of [[3, "7d"], [1, "0"]] as const) {
+  simulatedTest(
+    `a backup follows renames, with --keep-versions=${kept}`,
+    async () => {
+      await using pool = await LocalPool.start({ nodes, flags: [`--keep-versions=${kept}`] });
+      const { send, run } = operate(pool);
+      const move = (from: string, to: string) =>
+        send("POST /api/moves", { from, to, replace: true });
+      for (const name of ["c", "m", "u", "v", "w", "x", "y", "z/1", "z/2"]) {
+        await send(`PUT /api/files/${name}`, name);
+      }
+      {
+        using _pages = afterListing(pool, "m", async () => {
+          for (const [from, to] of ["un", "va", "wf", "fb", "cd", "xc", "ye"]) await move(from, to);
+          await send("PUT /api/files/y", "reused");
+          await move("z/", "g/");
+          await send("DELETE /api/trash");
+        });
+        await run("backup saved");
+      }
+      await run("rescue saved --to out");
+      const single = { a: "v", b: "w", c: "x", d: "c", e: "y", m: "m", n: "u", y: "reused" };
+      assert.deepEqual(textsOf(join(pool.folder, "out")), {
+        ...single,
+        "g/1": "z/1",
+        "g/2": "z/2",
+      });
+
+      const count = async (target: string) =>
+        JSON.parse(await run(`backup -q --json ${target}`)).files;
+      const onOnePage = await count("second");
+      using _pages = afterListing(pool, "m", () => Promise.resolve());
+      assert.equal(await count("third"), onOnePage);
+    },
+  );
+}
