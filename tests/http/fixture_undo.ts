@@ -76,6 +76,7 @@ export function withRealJobs(
   });
   return {
     ...fake,
+    jobs: () => [...fake.jobs(), ...real.jobs().filter(({ state }) => state === "cancelled")],
     jobsOf: real.jobsOf,
     job: (id) => real.job(id).catch(() => fake.job(id)),
     cancel: (id) => jobs.get(id) ? jobs.cancel(id) : fake.cancel(id),

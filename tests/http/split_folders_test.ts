@@ -38,7 +38,12 @@ async function split({ bob, order, names, ports, services }: Office, options: ob
   assert.equal((await services.nodeActions.job(id)).state, "cancelled");
   pool.rename = rename;
   assert.ok((await names()).includes(`${from}sub/b.txt`));
-  return { finished: () => order("POST /api/moves", body), undone: () => press("/ui/files/undo") };
+  return {
+    id,
+    press,
+    finished: () => order("POST /api/moves", body),
+    undone: () => press("/ui/files/undo"),
+  };
 }
 
 for (const [end, kept, freed] of [["finished", to, from], ["undone", from, to]] as const) {
@@ -214,8 +219,11 @@ Deno.test("pages and listings say that a split folder is incomplete", () =>
       const rename = await split(office);
       for (const folder of [from, to]) {
         const page = `GET /ui/files?prefix=${folder}`;
-        assert.match((await bob(page)).text, /rename of this folder is unfinished.*View or undo/s);
-        assert.match((await anna(page)).text, /is unfinished(?!.*View or undo)/s);
+        assert.match(
+          (await bob(page)).text,
+          /rename of this folder is unfinished.*Finish or undo/s,
+        );
+        assert.match((await anna(page)).text, /is unfinished(?!.*Finish or undo)/s);
         assert.doesNotMatch((await carl(page)).text, /unfinished/);
         await assert.rejects(run("ls", folder), /being renamed/);
         await assert.rejects(run("download", "-r", folder, "copy"), /Cannot be sure/);
@@ -223,5 +231,61 @@ Deno.test("pages and listings say that a split folder is incomplete", () =>
       await rename.finished();
       assert.doesNotMatch((await bob(`GET /ui/files?prefix=${to}`)).text, /unfinished/);
       assert.equal((await run("ls", to)).complaints, "");
+    })
+  ));
+
+Deno.test("WebDAV, archives and copies refuse a part of a folder", () =>
+  withOffice(async (office) => {
+    const { bob } = office;
+    const statuses = async (folder: string) => [
+      (await bob(`PROPFIND /dav/${folder}`, { headers: { depth: "1" } })).status,
+      (await bob("POST /ui/files/archive", { body: new URLSearchParams({ pick: folder }) })).status,
+    ];
+    const copy = () => bob(`COPY /dav/${to}`, { headers: { destination: "/dav/bob/copy/" } });
+    const rename = await split(office);
+    for (const folder of [from, to]) assert.deepEqual(await statuses(folder), [503, 503]);
+    assert.deepEqual(await statuses("team/"), [207, 200]);
+    assert.match((await copy()).text, /being renamed/);
+    assert.equal((await bob(`GET /dav/${to}a.txt`)).text, "a.txt");
+    await rename.finished();
+    assert.deepEqual([...await statuses(to), (await copy()).status], [207, 200, 201]);
+  }));
+
+Deno.test("the new name of a split folder lists the links that open it", () =>
+  withOffice(async (office) => {
+    const { attached, bob, link } = office;
+    const { id } = await link(bob, { kind: "folder", names: [from] });
+    const rename = await split(office);
+    const meanwhile = await attached(to);
+    assert.ok(meanwhile.includes(`${to} link ${id} of bob shows the folder`));
+    assert.ok((await bob(`GET /ui/sharing?name=${to}sub/`)).text.includes(id));
+    await rename.finished();
+    assert.deepEqual(await attached(to), meanwhile);
+  }));
+
+Deno.test("a cancelled rename can be finished on its job's page", () =>
+  withOffice(async (office) => {
+    const { id, press } = await split(office);
+    assert.match((await press("/ui/files/move")).text, /1 file was moved/);
+    assert.deepEqual(await office.names(), [`${to}a.txt`, `${to}sub/b.txt`]);
+    const { text } = await office.bob(`GET /ui/job?id=${id}`);
+    assert.match(text, /has since been finished/);
+    assert.doesNotMatch(text, /unfinished|Finish the rename/);
+  }));
+
+Deno.test("a member lists a cancelled rename, and `mv` shows the new names of linked files", () =>
+  withOffice((office) =>
+    withCommandLine({ ...office, person: office.bob }, async ({ run }) => {
+      const { anna, bob, link } = office;
+      await bob(`PUT /api/files/${from}draft`, { body: "text" });
+      await link(bob, { names: [`${from}draft`], follow: true });
+      await run("mv", `${from}draft`, `${from}c.txt`);
+      const { id } = await split(office);
+      assert.match((await run("jobs")).said, new RegExp(`${id} .*cancelled`));
+      assert.deepEqual((await bob("GET /api/jobs")).json.items, []);
+      assert.deepEqual((await anna("GET /api/jobs?ended=1")).json.items, []);
+      const { said, complaints } = await run("mv", "team/offers", "team/bids");
+      assert.match(said + complaints, /of bob shows c\.txt/);
+      assert.match((await run("versions", `${to}c.txt`)).said, /^since +until/i);
     })
   ));

@@ -6,6 +6,8 @@ import { testToken } from "../http/token_fetch.ts";
 import { type LocalNode, LocalPool } from "./local_pool.ts";
 import { runVerb } from "./local_verbs.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
+import { Crash } from "./stories/crash.ts";
+import { operate } from "./backup_fixture.ts";
 
 const names = Array.from({ length: 320 }, (_, at) => `team/${String(at).padStart(3, "0")}`);
 
@@ -63,3 +65,21 @@ simulatedTest(
     assert.equal(await textOf("copy/318"), "edited");
   },
 );
+
+simulatedTest("a resumed move counts the files that it moved before the crash", async () => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  const node = pool.node(0);
+  const { send } = operate(pool);
+  for (const name of names.slice(0, 10)) await send(`PUT /api/files/${name}`, name);
+  {
+    using crash = Crash.after(node, 32);
+    await assert.rejects(send("POST /api/moves", { from: "team/", to: "new/" }));
+    assert.ok(crash.written.includes("new/000"));
+  }
+  await node.start();
+  const job = await until(
+    "the end of the job",
+    async () => (await send("GET /api/jobs")).items.find(({ state }) => state === "done"),
+  );
+  assert.equal(job.note, "moved 10 of 10 files");
+});

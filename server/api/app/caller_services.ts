@@ -7,7 +7,7 @@ import type { Cid } from "../../../shared/base/ids.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { PoolHistory } from "../../../shared/cluster/membership/pool_history.ts";
 import { type Caller, may, sees } from "../../../shared/access/people/rights.ts";
-import { redactJob } from "../../engine/jobs/bulk/job_ids.ts";
+import { isStartedWithKey, redactJob } from "../../engine/jobs/bulk/job_ids.ts";
 import { formOfFile } from "../../engine/files/file_info.ts";
 import type { FileInfo, Pool } from "../../engine/files/pool.ts";
 import { formOf, formWords } from "../../../shared/upkeep/policies/form.ts";
@@ -18,6 +18,7 @@ import { inEitherForm } from "../http/name_forms.ts";
 import type { EventHub, SentEvent } from "./event_hub.ts";
 import type { Services } from "./services.ts";
 import type { Buckets } from "../../engine/files/buckets/bucket_rules.ts";
+import { jobEnded } from "../../../shared/upkeep/admin/job.ts";
 
 /** The services of a node for a user, or for the admin token. */
 export function servicesOf(node: Services, caller: Caller): Services {
@@ -85,7 +86,10 @@ function ownJobsOnly(actions: NodeActions, caller: Caller): NodeActions {
   const missing = () => new SkyringError("not_found", "Cannot find that job");
   return {
     ...closed(actions, "manage nodes"),
-    jobs,
+    jobs: () => [
+      ...actions.jobs().filter((job) => jobEnded(job) && isStartedWithKey(job, caller)),
+      ...jobs(),
+    ],
     jobsOf: jobs,
     async job(id) {
       const job = await actions.job(id);

@@ -28,7 +28,7 @@ export interface DavRequest {
 /** What the operations need. */
 export interface DavPorts {
   /** For moves, copies and deletions of folders. */
-  readonly folders: Pick<Services, "operations" | "caller">;
+  readonly folders: Pick<Services, "operations" | "caller" | "own">;
   readonly pool: Pool;
   /** Wall time in milliseconds. */
   readonly now: () => number;

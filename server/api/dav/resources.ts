@@ -6,6 +6,7 @@ import { entryPages, openIfThere, requireWhole } from "../../engine/files/pool_r
 import { dateOf, kindOf } from "../../../shared/files/file_attributes.ts";
 import type { EntryQuery, FileInfo, Pool } from "../../engine/files/pool.ts";
 import { type DavPath, type DavPorts, parentOf } from "./dav_request.ts";
+import { assertNotSplit } from "../../engine/jobs/folders/split_folders.ts";
 
 /** A file or a folder that is there. */
 export interface Resource {
@@ -95,11 +96,13 @@ export async function requireParent(name: string, ports: DavPorts): Promise<void
 /** What is directly in a folder, page by page. @throws {SkyringError} when one may be missing */
 export async function* resourcesIn(
   folder: string,
-  { pool }: DavPorts,
+  { pool, folders }: DavPorts,
 ): AsyncGenerator<readonly Resource[]> {
   const prefix = folder === "" ? "" : `${folder}/`;
   const shown = new Set<string>();
   for await (const items of entryPages(pool, { prefix, delimiter: "/", fresh: true })) {
+    // A program that mirrors the folder would delete its copies of the files that have moved.
+    await assertNotSplit(folders, prefix);
     yield items.flatMap((entry) => {
       if (entry.kind === "prefix") {
         return shown.has(entry.prefix) ? [] : [folderOf(entry.prefix, entry.first)];

@@ -106,16 +106,20 @@ function flagOf(query: URLSearchParams, name: string): boolean {
 
 /** Adds the routes. */
 export function routeJobs(app: App, services: Services): void {
-  const { nodeActions: actions, heal } = services;
+  const { nodeActions: actions, heal, caller } = services;
   route(app, "GET /api/jobs", {
-    summary: "Jobs on all nodes; non-admin users see only their own unfinished jobs",
+    summary: "All jobs, or a member's unfinished ones; `ended` adds the past jobs of their key",
     access: "member",
-    query: pageQuery,
+    query: { ...pageQuery, ended: isOn },
     gives: jobListAnswer,
     handle: ({ req }) => {
       const keyOf = (job: { readonly startedAt: number; readonly id: string }) =>
         `${String(job.startedAt).padStart(16, "0")} ${job.id}`;
-      return listOf(actions.jobs(), { url: req.url, keyOf });
+      const includesEnded = caller.kind !== "user" || req.query("ended") === "1";
+      return listOf(includesEnded ? actions.jobs() : actions.jobsOf(caller), {
+        url: req.url,
+        keyOf,
+      });
     },
   });
   route(app, "GET /api/jobs/:id", {

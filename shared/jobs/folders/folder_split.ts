@@ -4,7 +4,7 @@ import { SkyringError } from "../../base/errors.ts";
 import type { RenameFacts } from "./rename_plan.ts";
 
 /** An unfinished rename, as it affects one prefix. */
-export interface FolderSplit extends Pick<RenameFacts, "from" | "targetHeld"> {
+export interface FolderSplit extends Pick<RenameFacts, "from" | "to" | "targetHeld"> {
   /** The corresponding prefix under the folder's other name. */
   readonly other: string;
   /** Whether the rename has committed. Links still point to the old name for a moment. */

@@ -4,8 +4,9 @@ import { jobEnded, type JobSnapshot } from "../../../shared/upkeep/admin/job.ts"
 import { Hidden } from "../base/fields.tsx";
 import { LivePage, type PageProps } from "../base/frame.tsx";
 import { Glyph } from "../base/picture.tsx";
-import { capital } from "../base/words.ts";
+import { baseOf, capital } from "../base/words.ts";
 import { filesHref } from "./file_list.tsx";
+import { parentOf } from "../../../shared/jobs/folders/attachment.ts";
 
 /** A job, and the folder to open afterwards. */
 export interface FileJobView {
@@ -13,6 +14,10 @@ export interface FileJobView {
   readonly job: JobSnapshot;
   /** As for UndoButton. */
   readonly undo?: string | undefined;
+  /** The folder rename that the job has left unfinished. */
+  readonly split?: Readonly<Record<"from" | "to", string>> | undefined;
+  /** Whether a cancelled rename is no longer pending, so that the job's note is outdated. */
+  readonly isSuperseded?: boolean;
 }
 
 const titles: Readonly<Record<JobSnapshot["state"], string>> = {
@@ -43,29 +48,49 @@ export function FileJobPage({ view, frame }: PageProps<FileJobView>) {
 }
 
 /** The part that a poll replaces. */
-export function FileJobPart({ view: { folder, job, undo } }: { readonly view: FileJobView }) {
+export function FileJobPart({ view }: { readonly view: FileJobView }) {
+  const { folder, job, undo, split, isSuperseded } = view;
   const { id, what, state, error, note } = job;
   const isRunning = !jobEnded(job);
+  const status = isSuperseded
+    ? "The rename has since been finished, undone or abandoned"
+    : capital(error?.detail ?? note);
   return (
     <div class="order stack" data-state={state}>
       <h1>{titles[state]}: {what}.</h1>
       {isRunning && <Progress job={job} />}
-      <p role="status">{capital(error?.detail ?? note)}.</p>
+      <p role="status">{status}.</p>
       {isRunning && (
         <p class="caption">You can close this page. The job continues in the background.</p>
       )}
-      {state === "cancelled" && (
+      {state === "cancelled" && !isSuperseded && (
         <p class="caption">The changes that it had already made were not reverted.</p>
       )}
-      <form class="acts" method="post" action="/ui/job/cancel">
-        <Hidden id={id} folder={folder} />
-        {isRunning && <button type="submit" class="btn">Cancel the job</button>}
-        <a class="btn btn-main" href={filesHref({ prefix: folder })}>Open the folder</a>
-      </form>
-      {undo !== undefined && (
-        <UndoButton undo={undo} label={isRunning ? "Cancel and undo" : "Undo"} />
-      )}
+      <div class="acts">
+        {split && <FinishButton {...split} />}
+        {isRunning && (
+          <form method="post" action="/ui/job/cancel">
+            <Hidden id={id} folder={folder} />
+            <button type="submit" class="btn">Cancel the job</button>
+          </form>
+        )}
+        {undo !== undefined && (
+          <UndoButton undo={undo} label={isRunning ? "Cancel and undo" : "Undo"} />
+        )}
+        <a class={split ? "btn" : "btn btn-main"} href={filesHref({ prefix: folder })}>
+          Open the folder
+        </a>
+      </div>
     </div>
+  );
+}
+
+function FinishButton({ from, to }: NonNullable<FileJobView["split"]>) {
+  return (
+    <form method="post" action="/ui/files/move">
+      <Hidden pick={from} folder={parentOf(from)} into={parentOf(to)} as={baseOf(to)} />
+      <button type="submit" class="btn btn-main">Finish the rename</button>
+    </form>
   );
 }
 

@@ -23,7 +23,7 @@ export function SplitNotice({ other, job }: SplitView) {
       {job !== undefined && (
         <>
           {" "}
-          <a href={`/ui/job?id=${job}`}>View or undo the rename</a>
+          <a href={`/ui/job?id=${job}`}>Finish or undo the rename</a>
         </>
       )}
     </TextNotice>

@@ -16,6 +16,8 @@ import { type App, openTo } from "../../app/routes.ts";
 import { routeLive, type Ui } from "../base/page_routes.ts";
 import { undoForm } from "./undo_offers.ts";
 import { ConfirmationPage } from "../../../../web/pages/files/confirmation.tsx";
+import { jobEnded } from "../../../../shared/upkeep/admin/job.ts";
+import type { Pair } from "../../../engine/jobs/bulk/work.ts";
 
 /** By this time a job is listed, so its page can show it. */
 const firstWaitMs = 1_500;
@@ -32,12 +34,15 @@ export function routeFileJobs(app: App, ui: Ui): void {
     const offer = await operations.undoOf(caller, job.id);
     const isDone = job.state === "done";
     if (offer === undefined || isDone && !offer.isExact) return { folder, job };
-    const [first] = offer.moved ?? [];
+    const { moved = [], moved: [first] = [] } = offer;
+    const split = jobEnded(job) && !isDone ? await firstUnfinished(ui, moved) : undefined;
+    const isRename = moved.length === 1 && first?.from.endsWith("/") && !offer.merged?.length;
+    if (isRename && job.state === "cancelled" && !split) return { folder, job, isSuperseded: true };
     const form = {
       folder: first ? folderAbove(first.from) : folder,
       files: isDone ? job.blocks.done : 0,
     };
-    return { folder, job, undo: `${undoForm(offer, form)}&job=${job.id}` };
+    return { folder, job, split, undo: `${undoForm(offer, form)}&job=${job.id}` };
   };
   routeLive(app, ui, { path: "job", access: "member", read, Page: FileJobPage, Part: FileJobPart });
   openTo(app, "member").post("/ui/job/cancel", async ({ req }) => {
@@ -46,6 +51,14 @@ export function routeFileJobs(app: App, ui: Ui): void {
     await cancelJob(ui, id);
     return seeOther(fileJobHref(fields.get("folder") ?? "", id));
   });
+}
+
+async function firstUnfinished(
+  { services }: Ui,
+  moves: readonly Pair[],
+): Promise<Pair | undefined> {
+  for (const pair of moves) if (await services.own.facts.haveSameMove(pair)) return pair;
+  return undefined;
 }
 
 /** Cancels a job, unless it has ended since its page was shown. */

@@ -20,13 +20,14 @@ import { formParts } from "../../http/form_parts.ts";
 import { readForm, requireNoSlash } from "../../app/form_fields.ts";
 import { seeOther, uiResponse } from "../../app/page_answer.ts";
 import { frameFor, page, type Ui } from "../base/page_routes.ts";
-import { hasFolder } from "../../../engine/jobs/bulk/work.ts";
+import { hasFolder, isFolder } from "../../../engine/jobs/bulk/work.ts";
 import { copyName } from "../../../../web/pages/files/file_sheets.tsx";
 import { currentFolder } from "./file_pages.ts";
 import { pickerView } from "./folder_picker.ts";
 import { askToConfirm, cancelJob, runOrShowJob } from "./jobs.ts";
 import { offeredFiles, revertingOperation, undoForm } from "./undo_offers.ts";
 import { entryPages } from "../../../engine/files/pool_reads.ts";
+import { assertNotSplit } from "../../../engine/jobs/folders/split_folders.ts";
 
 /** The maximum number of selected items, limited because a job stores every selected name. */
 const selectedMax = 50_000;
@@ -70,6 +71,9 @@ export function routePicked(app: App, ui: Ui): void {
     const { pool } = ui.services;
     switch (req.param("order")) {
       case "archive":
+        for (const name of [...fields.getAll("all"), ...picks].filter(isFolder)) {
+          await assertNotSplit(ui.services, name);
+        }
         return archiveOf(await filesUnder(pool, { ...order, limit: archiveFilesMax }), {
           pool,
           name: titleOf(order) ?? "files",

@@ -58,7 +58,7 @@ async function jobs(command: Command): Promise<void> {
   if (args.flags.has("cancel")) {
     throw misuse("Cannot cancel: usage is jobs --cancel ID");
   }
-  const items = await client.items("/api/jobs");
+  const items = await client.items("/api/jobs?ended=1");
   terminal.table(rowsOf(readShape(v.array(jobSchema), items)), { items, next: null });
 }
 

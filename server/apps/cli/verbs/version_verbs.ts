@@ -70,7 +70,8 @@ async function versions(command: Command): Promise<void> {
     return terminal.table([...keptRows(kept), ...others], { ...found, kept });
   }
   const { cid, writtenAt, items } = found;
-  const rows = [["stored", "until", "size", "cid"]];
+  // A version also begins with a rename or a restore, which store nothing.
+  const rows = [["since", "until", "size", "cid"]];
   if (cid !== null) {
     const { size, by } = await client.files.info(name);
     rows.push([timeBy(writtenAt ?? 0, by), "now", formatSize(size), cid]);

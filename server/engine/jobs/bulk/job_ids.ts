@@ -19,6 +19,11 @@ export function jobIdFor({ id, keyId }: Caller, salt: string = newOperationId())
   return salt + tagOf(id) + tagOf(keyId);
 }
 
+/** Whether a job's ID matches both the caller's user and their key. */
+export function isStartedWithKey({ id }: JobSnapshot, caller: Caller): boolean {
+  return id === jobIdFor(caller, id.slice(0, randomDigits));
+}
+
 /**
  * Removes all file names from a job's status, unless the caller is an admin or the job ID shows
  * that the caller started it. Progress stays visible: job IDs from 0.6.0 nodes identify no user,

@@ -21,6 +21,7 @@ import { latestTwin } from "../../../../shared/formats/v0_7/unfinished_moves.ts"
 import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
 import { hasFile } from "../../../../shared/files/timeline.ts";
 import { conflictName } from "../../../../shared/sync/conflict_name.ts";
+import type { FileEntry } from "../../../../shared/files/file_entry.ts";
 
 /** A file with its new name. */
 export interface Transferred {
@@ -115,10 +116,7 @@ async function moveFile(work: Work, given: Placed): Promise<void> {
 function asConflictCopy({ names }: Work, item: Placed): Placed | undefined {
   const { name, file, there, move } = item;
   if (there === undefined || there.cid === file.cid || move.folder === undefined) return undefined;
-  const hasMoved = timelineOf(entryOf(names, name)).some((state) =>
-    !hasFile(state) && state.other === item.to && state.from >= move.startedAt
-  );
-  if (!hasMoved) return undefined;
+  if (!hasMoved(entryOf(names, name), { to: item.to, since: move.startedAt })) return undefined;
   const day = new Date(file.modifiedAt).toISOString().slice(0, 10);
   const path = name.slice(move.folder.length).normalize("NFC");
   for (let number = 1;; number++) {
@@ -141,6 +139,16 @@ function isRedundant({ names }: Work, { name: from, file, to, there, move }: Pla
   const isLater = isChangedAfter(target, { at: move.begunAt, now: names.now() });
   if (isLater ? there.cid !== file.cid : !move.replaces) throw nameTaken(to);
   return isLater;
+}
+
+/** Whether a file has left this entry's name for `to`, at or after the time `since`. */
+export function hasMoved(
+  entry: FileEntry,
+  { to, since }: { readonly to: string; readonly since: number },
+): boolean {
+  return timelineOf(entry).some((state) =>
+    !hasFile(state) && state.other === to && state.from >= since
+  );
 }
 
 /** The name that a file gets when its folder moves. */

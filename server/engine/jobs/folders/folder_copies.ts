@@ -22,6 +22,7 @@ import {
   type TransferPlan,
   type TransferRequest,
 } from "./transfers.ts";
+import { assertNotSplit } from "./split_folders.ts";
 
 /** What to copy. */
 export interface CopyRequest extends TransferRequest {
@@ -35,7 +36,10 @@ export const copyKind: OperationKind<CopyRequest, TransferPlan> = {
   async plan(check, request) {
     for (const pair of request.pairs) assertCopyable(check.ports.caller, pair);
     const plan = await planTransfer(check, request);
-    for (const pair of plan.folders) await checkFolderPair(check.ports.pool, { ...plan, ...pair });
+    for (const pair of plan.folders) {
+      await checkFolderPair(check.ports.pool, { ...plan, ...pair });
+      await assertNotSplit(check.ports, pair.from);
+    }
     return plan;
   },
 

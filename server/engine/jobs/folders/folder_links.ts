@@ -16,6 +16,8 @@ import { callerOfMaker, type Directory } from "../../access/people/directory.ts"
 interface LinkContext {
   readonly directory: Directory;
   readonly now: number;
+  /** Whether the viewer can read a file. */
+  readonly mayRead: (name: string) => boolean;
 }
 
 /** The links of the pool at one moment. Finish with each iterator before awaiting anything. */
@@ -42,10 +44,10 @@ export class FolderLinks {
   *within(folder: string): Generator<Attachment> {
     yield* this.toFoldersWithin(folder);
     for (const { value, ...record } of this.#index.below(linkKeys.files + folder)) {
-      // Show a linked file's new name only while the file is still in this folder. A name in
-      // another folder may be private.
-      const name = value.location?.startsWith(folder)
-        ? value.location.slice(value.location.lastIndexOf("/") + 1)
+      // A linked file's new name in another folder may be private.
+      const { location } = value;
+      const name = location && (location.startsWith(folder) || this.#context.mayRead(location))
+        ? location.slice(location.lastIndexOf("/") + 1)
         : value.name;
       yield* this.#working([{ ...record, value: { ...value, name } }]);
     }

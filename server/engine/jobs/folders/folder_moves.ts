@@ -35,6 +35,7 @@ import {
   unmark,
 } from "../bulk/move_marks.ts";
 import {
+  hasMoved,
   type Move,
   movePage,
   newNameOf,
@@ -73,7 +74,7 @@ import {
 } from "./transfers.ts";
 import { filePages } from "../../files/pool_reads.ts";
 import { scanCatalog } from "../../names/catalog_scan.ts";
-import { markIn } from "../../../../shared/files/file_entry.ts";
+import { decodeEntry, markIn } from "../../../../shared/files/file_entry.ts";
 import { allInOrder } from "../../../platform/work/all_in_order.ts";
 
 /** What to move. */
@@ -148,6 +149,7 @@ export const moveKind: OperationKind<MoveRequest, MovePlan> = {
         const rename = folder.rename && new FolderRename(work, { ...folder.rename, begunAt });
         return folderPasses({ work, plan, folder, rename });
       }),
+      ...work.isResumed ? [step(() => recount(work, plan), { isCleanup: true })] : [],
     ];
   },
 
@@ -220,6 +222,21 @@ async function moveFiles(
   });
   const times = { startedAt: plan.startedAt, begunAt: work.tally.begunAt };
   await movePage(work, { items: unchanged, move: { ...times, replaces: replacesFiles(plan) } });
+}
+
+/** Counts the moved files again, because a checkpoint omits those moved just before a crash. */
+async function recount({ names, tally }: FolderWork, plan: MovePlan): Promise<void> {
+  const since = plan.startedAt;
+  let count =
+    plan.files.filter(({ from, to }) => hasMoved(entryOf(names, from), { to, since })).length;
+  for (const folder of plan.folders) {
+    for await (const page of scanCatalog(names, { kind: "file", prefix: folder.from })) {
+      count += page.filter(({ key: { name }, value }) =>
+        !isFolder(name) && hasMoved(decodeEntry(value), { to: newNameOf(name, folder), since })
+      ).length;
+    }
+  }
+  tally.files = Math.max(tally.files, count);
 }
 
 function folderPasses(moving: Moving): Pass[] {

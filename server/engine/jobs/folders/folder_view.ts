@@ -7,6 +7,7 @@ import {
   type Attachment,
   isKnownTo,
   mayEnd,
+  renamed,
   topOf,
 } from "../../../../shared/jobs/folders/attachment.ts";
 import { settingAttachments } from "../../../../shared/jobs/folders/folder_settings.ts";
@@ -21,6 +22,7 @@ import { assertMay } from "../../access/people/guarded_pool.ts";
 import { attachmentsOf, type FolderPorts } from "./attachments.ts";
 import { otherNamesOf, presentName } from "./rename_records.ts";
 import type { FolderLinks } from "./folder_links.ts";
+import { findSplit } from "./split_folders.ts";
 
 /** A list of files must appear even if the nodes that store the lists of links are offline. */
 const listsMsMax = 2_000;
@@ -44,6 +46,7 @@ export async function knownAttachments(
     }
   }
   const all = await attachmentsOf(ports, { folder, isSure: false, selectLinks });
+  all.push(...await linksOfOldName(ports, folder));
   const isHidden = attachedWithin(all, folder).some((item) => !isKnownTo(caller, item));
   return {
     attached: all.filter((item) => isKnownTo(caller, item))
@@ -53,6 +56,16 @@ export async function knownAttachments(
     mayEndSome: may(caller, "write", folder) &&
       attachedWithin(all, folder).some((item) => item.kind !== "file-link" && mayEnd(caller, item)),
   };
+}
+
+/** The folder links that already open the new name of an unfinished rename, under that name. */
+async function linksOfOldName(ports: FolderPorts, folder: string): Promise<Attachment[]> {
+  const split = await findSplit(ports.own, folder);
+  if (split?.targetHeld !== "nothing" || folder.startsWith(split.from)) return [];
+  const selectLinks = (links: FolderLinks) => links.toFoldersWithin(split.other);
+  const all = await attachmentsOf(ports, { folder: split.other, isSure: false, selectLinks });
+  return attachedWithin(all, split.from).filter(({ kind }) => kind === "link")
+    .map((link) => ({ ...link, folder: renamed(link.folder, split) }));
 }
 
 /** The attachments that the caller may know, for a list with these subfolders and files. */

@@ -3,9 +3,10 @@
 // folder for the whole. The lookups use the local catalog, and check no permissions.
 
 import { renamed } from "../../../../shared/jobs/folders/attachment.ts";
-import type { FolderSplit } from "../../../../shared/jobs/folders/folder_split.ts";
+import { folderIsSplit, type FolderSplit } from "../../../../shared/jobs/folders/folder_split.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
 import { renameRecords } from "./rename_records.ts";
+import { type Caller, may } from "../../../../shared/access/people/rights.ts";
 
 /** The unfinished rename that has some of the files of `prefix` outside that prefix, if any. */
 export async function findSplit(own: OwnRecords, prefix: string): Promise<FolderSplit | undefined> {
@@ -16,7 +17,7 @@ export async function findSplit(own: OwnRecords, prefix: string): Promise<Folder
     .sort((one, other) => other.begunAt - one.begunAt);
   for (const { from, to, targetHeld, movedAt, job } of records) {
     if (!await own.facts.haveSameMove({ from, to })) continue;
-    const common = { from, hasAllMoved: movedAt !== undefined, targetHeld, job };
+    const common = { from, to, hasAllMoved: movedAt !== undefined, targetHeld, job };
     if (name.startsWith(from)) return { ...common, other: renamed(name, { from, to }) };
     // The target of a merge has all of its own files, and so has a parent that is being replaced.
     if (common.hasAllMoved || targetHeld === "files" || from.startsWith(name)) return undefined;
@@ -33,4 +34,12 @@ export async function isSplit(own: OwnRecords, prefixes: readonly string[]): Pro
     if (split === undefined || split.hasAllMoved || prefixes.includes(split.other)) return false;
   }
   return prefixes.length > 0;
+}
+
+/** Refuses to present a part of a folder as the whole. @throws {SkyringError} not_ready */
+export async function assertNotSplit(
+  { own, caller }: { readonly own: OwnRecords; readonly caller: Caller },
+  folder: string,
+): Promise<void> {
+  if (may(caller, "list", folder) && await isSplit(own, [folder])) throw folderIsSplit();
 }
