@@ -100,7 +100,7 @@ Deno.test("pull -r gets a file that is renamed to a page that was already listed
   let listings = 0;
   const forge: Forge = async (request) => {
     const answer = await renaming("docs/renamed")(request);
-    if (new URL(request.url).pathname !== "/api/files") return answer;
+    if (new URL(request.url).searchParams.get("prefix") !== "docs/") return answer;
     const [file] = (await answer.json()).items;
     const others = Array.from({ length: 1_000 }, (_, at) => ({ ...file, name: `docs/${at}.log` }));
     return Response.json({ items: listings++ === 0 ? others : [file, ...others], next: null });
