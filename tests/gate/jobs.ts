@@ -63,7 +63,8 @@ const testV8Flags = knownV8Flags([
 ]);
 /** A lane may run a pool of several nodes, and a browser. */
 const laneBytes = 1.5 * 2 ** 30;
-const progressEveryMs = 30_000;
+/** A log needs progress only to name a job that hangs, and CI may keep only its end. */
+const progressEveryMs = Deno.stdout.isTerminal() ? 30_000 : 600_000;
 /** How much of its last output describes a run that crashed without an error message. */
 const outputTailChars = 300;
 

@@ -49,15 +49,16 @@ try {
   Deno.exit(2);
 }
 const seconds: Record<string, number> = {};
-let report = await runGate(jobs, (job, took) => seconds[job.name] = took);
+const report = await runGate(jobs, (job, took) => seconds[job.name] = took);
 if (has("--record")) recordSeconds(seconds, [...okJobs(), ...restJobs()]);
+const runs = [{ ...report, command: has("--rest") ? "ok --rest" : "ok" }];
 const reportPath = valueOf("--report");
 if (reportPath !== undefined) {
   Deno.writeTextFileSync(reportPath, "", { append: true });
-  const earlier = Deno.readTextFileSync(reportPath);
-  report = joinReports(earlier === "" ? emptyReport : JSON.parse(earlier), report);
-  Deno.writeTextFileSync(reportPath, JSON.stringify(report));
+  const saved = Deno.readTextFileSync(reportPath);
+  if (saved !== "") runs.unshift(...JSON.parse(saved));
+  Deno.writeTextFileSync(reportPath, JSON.stringify(runs));
 }
-const code = conclude(report, Deno.args);
+const code = conclude(runs.reduce(joinReports, emptyReport), Deno.args, { runs });
 // A change may affect none of the rest.
 Deno.exit(jobs.length === 0 && reportPath === undefined ? 0 : code);

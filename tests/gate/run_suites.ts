@@ -1,7 +1,7 @@
 // Runs the gate. It finds all tests by their file names, except those of long_tests.ts, and
 // puts each in exactly one half: `deno task ok` if it needs only Deno, or else the rest.
 
-import { join, relative, resolve } from "node:path";
+import { dirname, join, relative, resolve } from "node:path";
 import { longestFirst } from "./job_seconds.ts";
 import { type Job, type OnDone, root, runJobs, runTests } from "./jobs.ts";
 import { longTests } from "./long_tests.ts";
@@ -40,6 +40,12 @@ const groups = [
 ];
 /** A larger group is split, so that it can use several cores. Each part loads the modules again. */
 const groupFilesMax = 36;
+/**
+ * Pool tests that run only in virtual time also share processes. Loading and optimizing a node's
+ * code costs more than most of them, and a simulation leaves nothing running.
+ */
+const simulatedGroup = "tests/pool/*, simulated";
+const simulatedFilesMax = 12;
 /** These read the whole tree, so every change affects them. */
 const treeTests = ["tests/tidy_test.ts", "tests/manual"];
 /**
@@ -131,16 +137,23 @@ function affected(files: readonly string[], changed?: readonly string[]): readon
 
 /** Jobs for each group that has some of the files, and one for each file of no group. */
 function jobsOf(files: readonly string[], needs?: Job["needs"]): Job[] {
-  const groupOf = (file: string) => groups.find((group) => file.startsWith(`${group}/`)) ?? file;
   return [...Map.groupBy(files, groupOf)].flatMap(([group, tests]): Job[] => {
     if (needs === "only") return [{ name: `${group}, with other programs`, tests, needs }];
-    const parts = Math.ceil(tests.length / groupFilesMax);
+    const filesMax = group === simulatedGroup ? simulatedFilesMax : groupFilesMax;
+    const parts = Math.ceil(tests.length / filesMax);
     return Array.from({ length: parts }, (_, part) => ({
       name: part === 0 ? group : `${group}, part ${part + 1}`,
       tests: tests.filter((_, index) => index % parts === part),
       needs,
     }));
   });
+}
+
+function groupOf(file: string): string {
+  const isSimulated = dirname(file) === "tests/pool" &&
+    !Deno.readTextFileSync(join(root, file)).includes("Deno.test");
+  if (isSimulated) return simulatedGroup;
+  return groups.find((group) => file.startsWith(`${group}/`)) ?? file;
 }
 
 /** All files of tests below a folder, from the root of the checkout, sorted. */

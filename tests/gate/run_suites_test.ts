@@ -30,6 +30,14 @@ Deno.test("okJobs() runs only the checks of the tree beside a changed test", () 
   assert.deepEqual(files.filter((file) => !/^tests\/(manual|tidy|gate)/.test(file)), changed);
 });
 
+Deno.test("simulated pool tests share a process, but never with nodes in real time", () => {
+  const jobs = okJobs();
+  const filesWith = (name: string) =>
+    jobs.find(({ tests }) => tests?.includes(`tests/pool/${name}_test.ts`))?.tests?.length ?? 0;
+  assert.ok(filesWith("undo") > 1);
+  assert.deepEqual(["large_pool", "cost/cost"].map(filesWith), [1, 1]);
+});
+
 Deno.test("longestFirst() starts with new jobs, and then with the slowest", () => {
   const jobs = ["short", "new", "long"].map((name) => ({ name }));
   const order = longestFirst(jobs, { short: 1, long: 90 }).map(({ name }) => name);
