@@ -7,24 +7,25 @@ import { RecentMap } from "../../../shared/base/recent_map.ts";
 import { decodeFileNode, type FileNodeOutcome } from "../../../shared/blocks/unixfs.ts";
 
 /** The roots of about 40 GiB of files. Decoded, they take some 15 MB. */
-const keptBytesMax = 2 * 2 ** 20;
+export const keptBytesMax = 2 * 2 ** 20;
 /** A block with a few links is decoded faster than it is kept. */
 const keptBytesMin = 1_024;
 
-const kept = new RecentMap<Cid, FileNodeOutcome>(keptBytesMax);
+/** The cache of this process. The simulator replaces it with one for each simulated process. */
+export const decodedBlocks: RecentMap<Cid, FileNodeOutcome> = new RecentMap(keptBytesMax);
 
 /** An inner block that was decoded lately. */
 export function keptBlock(cid: Cid): FileNodeOutcome | undefined {
-  return kept.get(cid);
+  return decodedBlocks.get(cid);
 }
 
 /** Decodes an inner block. The caller has checked its bytes against the CID. */
 export function decodedBlock(cid: Cid, bytes: Uint8Array): FileNodeOutcome {
   if (bytes.length < keptBytesMin) return decodeFileNode(bytes);
-  const known = kept.get(cid);
+  const known = decodedBlocks.get(cid);
   if (known !== undefined) return known;
   // The links point into the bytes, whose buffer may be used again.
   const outcome = decodeFileNode(new Uint8Array(bytes));
-  kept.set(cid, outcome, bytes.length);
+  decodedBlocks.set(cid, outcome, bytes.length);
   return outcome;
 }

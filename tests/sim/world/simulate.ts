@@ -11,6 +11,7 @@ import { simulateClock } from "./clock.ts";
 import { simulateFileSystem } from "./file_system.ts";
 import { simulateHttp } from "./http.ts";
 import { real } from "./inodes.ts";
+import { isolateModuleState } from "./module_state.ts";
 import { Overrides } from "./overrides.ts";
 import { simulateRandomness } from "./randomness.ts";
 import { simulateSqlite } from "./sqlite.ts";
@@ -32,6 +33,7 @@ export async function simulate<Result>(
     const file = overrides.use(real.openSync(tracePath, { create: true, append: true }));
     world.onTrace = (line) => file.writeSync(new TextEncoder().encode(`${line}\n`));
   }
+  isolateModuleState(overrides);
   simulateRandomness(overrides);
   simulateThreads(overrides);
   simulateFileSystem(overrides, world);
