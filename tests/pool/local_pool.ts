@@ -232,16 +232,12 @@ export class LocalPool {
 
   /** Waits until each running node is ready, and has all running ones as members that are alive. */
   async formed(): Promise<void> {
-    const knowsAll = async (node: LocalNode) => {
-      const { isReady, nodes } = node.look();
-      if (!isReady) return false;
-      const roster: { id: string }[] = (await node.json("/api/ring")).nodes;
-      return this.running.every(({ running: { id } }) =>
-        roster.some((member) => member.id === id) &&
-        nodes.some((seen) => seen.id === id && seen.state === "alive")
-      );
+    const knowsAll = (node: LocalNode) => {
+      const { isReady, nodes: members } = node.look();
+      const alive = members.filter(({ state }) => state === "alive").map(({ id }) => id);
+      return isReady && this.running.every(({ running: { id } }) => alive.includes(id));
     };
-    const isFormed = async () => (await Promise.all(this.running.map(knowsAll))).every(Boolean);
+    const isFormed = () => this.running.every(knowsAll);
     await until("the nodes to form a pool", isFormed, { detail: () => this.logs() });
   }
 

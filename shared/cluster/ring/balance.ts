@@ -34,10 +34,12 @@ export function balanceOf(placed: Placement, replicas: number): Balance {
     zones.set(zone, { ...whole, share: whole.share + part.share, fair: whole.fair + part.fair });
   }
   let below = 0;
-  for (const slot of allSlots()) {
-    const spanned = new Set(placed.ownersOf(slot, replicas).map((id) => zoneOf.get(id)));
+  // Slots with the same owners share one array.
+  const slotsByOwners = Map.groupBy(allSlots(), (slot) => placed.ownersOf(slot, replicas));
+  for (const [owners, slots] of slotsByOwners) {
+    const spanned = new Set(owners.map((id) => zoneOf.get(id)));
     if (spanned.size >= zonesWanted) continue;
-    below += 1;
+    below += slots.length;
     for (const [zone, part] of zones) if (!spanned.has(zone)) part.tooSmall = true;
   }
   return { nodes, zones, slotsBelow: below / slotCount };

@@ -41,8 +41,9 @@ export class Dice {
     } = {},
   ): T | undefined {
     let best: { item: T; score: number } | undefined;
+    const prefix = hashOf(`${this.#roll} ${question} `);
     for (const item of items) {
-      const score = weight(item) / -Math.log(lot(`${this.#roll} ${question} ${key(item)}`));
+      const score = weight(item) / -Math.log(lot(String(key(item)), prefix));
       if (score > 0 && score >= (best?.score ?? 0)) best = { item, score };
     }
     return best?.item;
@@ -55,10 +56,16 @@ export class Dice {
   }
 }
 
-/** A number between 0 and 1. Source: FNV-1a, with the finalizer of MurmurHash3 */
-function lot(text: string): number {
-  let hash = 0x811c9dc5;
+/** Hashes `text`, or continues the hash of a prefix. Source: FNV-1a */
+function hashOf(text: string, prefix = 0x811c9dc5): number {
+  let hash = prefix;
   for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);
+  return hash;
+}
+
+/** A number between 0 and 1. Source: the finalizer of MurmurHash3 */
+function lot(text: string, prefix?: number): number {
+  let hash = hashOf(text, prefix);
   hash = Math.imul(hash ^ hash >>> 16, 0x85ebca6b);
   hash = Math.imul(hash ^ hash >>> 13, 0xc2b2ae35);
   return (((hash ^ hash >>> 16) >>> 0) + 0.5) / 2 ** 32;

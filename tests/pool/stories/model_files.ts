@@ -155,11 +155,13 @@ export function expire(model: Model, name: string, content: Content): void {
 
 /** Whether the trash and the earlier versions of a top folder may have grown beyond its quota. */
 export function mayOverflow(model: Model, top: string): boolean {
+  const quota = model.buckets.get(top)?.quota;
+  if (quota === undefined) return false;
   const past = [...model.files].filter(([name]) => name.startsWith(top))
     .flatMap(([, { placed, present }]) =>
       [...placed.values()].filter(({ id }) => id !== present?.content.id)
     );
-  return sum(past) > (model.buckets.get(top)?.quota ?? Infinity);
+  return sum(past) > quota;
 }
 
 /**

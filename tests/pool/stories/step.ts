@@ -136,12 +136,17 @@ function focusWeight(model: Model, { name, top }: { name: string; top: string })
 /** The folders of all names so far, and those to begin with. */
 export function knownFolders({ files }: Model, { withSpare = false } = {}): Set<string> {
   const folders = new Set(firstFolders);
+  let previous = "";
   for (const name of files.keys()) {
+    const parent = name.slice(0, name.lastIndexOf("/") + 1);
+    if (parent === previous) continue;
+    previous = parent;
     for (let end = name.indexOf("/"); end !== -1; end = name.indexOf("/", end + 1)) {
       folders.add(name.slice(0, end + 1));
     }
   }
-  return withSpare ? folders.union(new Set(spareFolders)) : folders;
+  if (withSpare) spareFolders.forEach((folder) => folders.add(folder));
+  return folders;
 }
 
 /** A folder, most often one that has files. */
