@@ -34,4 +34,5 @@ Deno.test("compareCosts() reports rises with their modules, and falls", () => {
     "PUT: calls rose from 1000 to 1021. Modules that grew: a +21",
     "PUT: fsyncs fell from 6 to 5. Lower the table to keep the gain",
   ]);
+  assert.match(compareCosts({ recorded, measured: {} })[0], /PUT: calls is no longer measured/);
 });

@@ -7,9 +7,13 @@ const tolerance = 0.02;
 /** Smaller changes are periodic background work that falls into another request's span of time. */
 const changeMin = 0.5;
 
-/** Describes each figure that rose or fell by more than the tolerance. */
+/** Describes each figure that is missing, or rose or fell by more than the tolerance. */
 export function compareCosts({ recorded, measured }: Record<string, CostTable>): string[] {
-  return Object.entries(measured).flatMap(([subject, { figures, modules }]) => {
+  const missing = Object.entries(recorded).flatMap(([subject, { figures }]) =>
+    Object.keys(figures).filter((name) => measured[subject]?.figures[name] === undefined)
+      .map((name) => `${subject}: ${name} is no longer measured`)
+  );
+  const changed = Object.entries(measured).flatMap(([subject, { figures, modules }]) => {
     const before = recorded[subject] ?? { figures: {}, modules: {} };
     const grown = Object.entries(modules)
       .map(([name, count]) => ({ name, by: count - (before.modules[name] ?? 0) }))
@@ -23,4 +27,5 @@ export function compareCosts({ recorded, measured }: Record<string, CostTable>):
         : `${subject}: ${name} fell from ${was} to ${now}. Lower the table to keep the gain`;
     });
   });
+  return [...missing, ...changed];
 }

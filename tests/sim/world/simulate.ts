@@ -7,6 +7,7 @@
 //   });
 
 import { crc32 } from "node:zlib";
+import { shellWord } from "../../../shared/base/shell.ts";
 import { simulateClock } from "./clock.ts";
 import { simulateFileSystem } from "./file_system.ts";
 import { simulateHttp } from "./http.ts";
@@ -48,7 +49,10 @@ export function simulatedTest(
   name: string,
   test: (context: Pick<Deno.TestContext, "step">, world: World) => Promise<void>,
 ): void {
-  const seed = crc32(name) + Number(Deno.env.get("SKYRING_SIM_SEED") ?? 0);
+  const offset = Number(Deno.env.get("SKYRING_SIM_SEED") ?? 0);
+  // The runner reports this module as the location of every simulated test.
+  const file = /\btests\/[\w/]+_test\.ts/.exec(new Error().stack ?? "")?.[0] ?? "FILE";
+  const command = `deno task test ${file} --filter ${shellWord(name)}`;
   // The runner's own steps wait for real timers.
   const step = async (title: string, run: (context: unknown) => unknown) => {
     try {
@@ -58,5 +62,13 @@ export function simulatedTest(
       throw new Error(`Step failed: ${title}`, { cause });
     }
   };
-  Deno.test(name, () => simulate(seed, (world) => test({ step } as never, world)));
+  Deno.test(name, async () => {
+    try {
+      await simulate(crc32(name) + offset, (world) => test({ step } as never, world));
+    } catch (cause) {
+      // Campaigns choose their own seeds, and print their own command.
+      if (file.startsWith("tests/soak/")) throw cause;
+      throw new Error(`To repeat: SKYRING_SIM_SEED=${offset} ${command}`, { cause });
+    }
+  });
 }
