@@ -8,7 +8,7 @@ import {
   reportEveryMs,
   reportTextMax,
 } from "../../shared/backup/backup_report.ts";
-import { hasCode, messageOf } from "../../shared/base/errors.ts";
+import { hasCode, messageOf, undefinedIf } from "../../shared/base/errors.ts";
 import { readShape } from "../../web/client/answer_shape.ts";
 import type { BackupPorts } from "./backup_ports.ts";
 import type { Place } from "./backup_target.ts";
@@ -42,14 +42,9 @@ export class Reporter implements Disposable {
 
   /** Whether the pool knows of a complete run to this target. @throws as the client */
   async hasSucceeded(): Promise<boolean> {
-    try {
-      const answer = await this.#ports.client.json("GET", "/api/backups");
-      return readShape(backupListAnswer, answer).items
-        .some(({ target, hasSucceeded }) => hasSucceeded && target === this.#head.target);
-    } catch (error) {
-      if (hasCode(error, "forbidden")) return false;
-      throw error;
-    }
+    const answer = await undefinedIf("forbidden", this.#ports.client.json("GET", "/api/backups"));
+    return answer !== undefined && readShape(backupListAnswer, answer).items
+      .some(({ target, hasSucceeded }) => hasSucceeded && target === this.#head.target);
   }
 
   /** Tells the schedule alone. */

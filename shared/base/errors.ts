@@ -82,12 +82,23 @@ export function isRefusal(error: unknown): error is SkyringError {
   return error instanceof SkyringError && error.code !== "internal";
 }
 
-/** The result of the work; undefined if it fails with this code. @throws its other errors */
-export async function undefinedIf<T>(code: ErrorCode, work: Promise<T>): Promise<T | undefined> {
+/** Whether an error is one of ours, with any code. @throws never */
+export function isSkyringError(error: unknown): error is SkyringError {
+  return error instanceof SkyringError;
+}
+
+/**
+ * The result of the work; undefined if it fails with the expected code, or with an error that
+ * passes the given test. @throws its other errors
+ */
+export async function undefinedIf<T>(
+  expected: ErrorCode | ((error: unknown) => boolean),
+  work: Promise<T>,
+): Promise<T | undefined> {
   try {
     return await work;
   } catch (error) {
-    if (hasCode(error, code)) return undefined;
+    if (typeof expected === "string" ? hasCode(error, expected) : expected(error)) return undefined;
     throw error;
   }
 }

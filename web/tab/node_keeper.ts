@@ -6,7 +6,7 @@
 // dial later ones, so the keeper reports them.
 
 import { backoffMs } from "../../shared/base/backoff.ts";
-import { messageOf, SkyringError } from "../../shared/base/errors.ts";
+import { isSkyringError, messageOf, undefinedIf } from "../../shared/base/errors.ts";
 import { socketUrl } from "../../shared/peer/socket_address.ts";
 import type { NodeApi, Permit } from "./node_api.ts";
 import type { TabNetwork } from "./tab_network.ts";
@@ -121,16 +121,6 @@ export class NodeKeeper {
     return this.#asking;
   }
 
-  /** Returns the old permit if there is no new one. The origin's place reports the reason. */
-  async #renewedPermit(old: Permit): Promise<Permit> {
-    try {
-      return await this.permit();
-    } catch (error) {
-      if (error instanceof SkyringError) return old;
-      throw error;
-    }
-  }
-
   async #keepOther(): Promise<void> {
     for (let failures = 0; !this.#signal.aborted; failures++) {
       let ended: OtherEnd = "refused";
@@ -163,7 +153,8 @@ export class NodeKeeper {
     // The origin's place gets the first permit, and reports errors.
     if (this.#latest === undefined) return undefined;
     const isOld = this.#options.now() - this.#latestAt > permitFreshMs;
-    const permit = isOld ? await this.#renewedPermit(this.#latest) : this.#latest;
+    const renewed = isOld ? await undefinedIf(isSkyringError, this.permit()) : undefined;
+    const permit = renewed ?? this.#latest;
     const network = await this.#options.network(permit);
     const taken = new Set<string>([...network.links().map(({ id }) => id), ...this.#dialling]);
     // The first node made the permit: it is the origin.

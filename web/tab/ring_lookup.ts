@@ -3,7 +3,7 @@
 // policy allows it.
 
 import { chordAskMs } from "../../shared/base/chord_limits.ts";
-import { SkyringError } from "../../shared/base/errors.ts";
+import { isSkyringError, undefinedIf } from "../../shared/base/errors.ts";
 import { toHex } from "../../shared/base/hash.ts";
 import { allowed, checkOldName } from "../../shared/base/name.ts";
 import { digestOf, parseCid } from "../../shared/blocks/cid.ts";
@@ -71,15 +71,13 @@ async function routeAt(
   key: bigint,
   signal: AbortSignal,
 ): Promise<OwnedRoute | null> {
-  const answer = await link.askRing(encodeChord({ kind: "route", key }), signal);
-  if (answer === undefined) return null;
-  try {
-    const reply = decodeChordReply(answer);
-    return reply.kind === "route" ? reply : null;
-  } catch (error) {
-    if (error instanceof SkyringError) return null; // no valid answer, so another node is asked
-    throw error;
-  }
+  const asking = link.askRing(encodeChord({ kind: "route", key }), signal);
+  // After an invalid reply, another node is asked.
+  const reply = await undefinedIf(
+    isSkyringError,
+    asking.then((bytes) => bytes && decodeChordReply(bytes)),
+  );
+  return reply?.kind === "route" ? reply : null;
 }
 
 /** The open connection to a node, or a new one. */

@@ -11,7 +11,7 @@ import {
   savedRecordsAnswer,
 } from "../../../shared/api/backup_answers.ts";
 import { checkedCid, isOn } from "../../../shared/api/fields.ts";
-import { isRefusal } from "../../../shared/base/errors.ts";
+import { isRefusal, undefinedIf } from "../../../shared/base/errors.ts";
 import { recordKeyOf, registerKey } from "../../../shared/cluster/consensus/register_key.ts";
 import { recordJsonSchema, restoredAtOnceMax } from "../../../shared/names/record_json.ts";
 import { audit } from "../../engine/access/people/audit.ts";
@@ -43,9 +43,7 @@ export function routeBackup(app: App, services: Services): void {
       const cids = (await readJson(raw, blocksBody, bodyBytesMax)).cids.map(parseCid);
       const pieces: Uint8Array[] = [];
       await forEachConcurrent(cids.entries(), blocksAtOnce, async ([index, cid]) => {
-        const found = await services.pool.block(cid, raw.signal).catch((error) => {
-          if (!isRefusal(error)) throw error;
-        });
+        const found = await undefinedIf(isRefusal, services.pool.block(cid, raw.signal));
         const bytes = found && found.length <= blockBatch.blockBytesMax ? found : Buffer.alloc(0);
         const length = Buffer.alloc(4);
         length.writeUInt32BE(bytes.length);

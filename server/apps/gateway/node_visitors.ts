@@ -59,11 +59,10 @@ export function visitorsOf(nodes: NodeSet): Visitors {
       method !== "GET" &&
       (await undefinedIf("not_ready", lately({ tokenSessions: [...ids] })))?.haveEnded === true,
     // The form for the token must appear also while no node answers.
-    waysIn: () =>
-      lately({}).then(({ hasUsers, sso }) => ({ hasUsers, sso }), (error) => {
-        if (isRefusal(error)) return { hasUsers: false };
-        throw error;
-      }),
+    async waysIn() {
+      const answer = await undefinedIf(isRefusal, lately({}));
+      return { hasUsers: answer?.hasUsers ?? false, sso: answer?.sso };
+    },
   };
 }
 

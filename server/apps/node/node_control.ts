@@ -5,7 +5,7 @@ import { isOnlyRelay } from "../../../shared/upkeep/health/link_problems.ts";
 import { capacityOf } from "../../../shared/upkeep/health/room.ts";
 import type { NodeHealth } from "./node_health.ts";
 import { isBarred } from "../../engine/access/people/seeders.ts";
-import { SkyringError } from "../../../shared/base/errors.ts";
+import { isSkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { asNodeId, type Cid, type NodeId, type Slot } from "../../../shared/base/ids.ts";
 import { lookRowsMax, type NodeLook } from "../../../shared/upkeep/admin/control_message.ts";
 import type { JobSnapshot } from "../../../shared/upkeep/admin/job.ts";
@@ -367,13 +367,8 @@ function portsOf(
 function makeClock(options: NodeControlOptions, control: Control): ClockWatch {
   const { host, netmap, clock } = options.network;
   const askTime = async (...request: Parameters<Control["ask"]>): Promise<number | undefined> => {
-    try {
-      const reply = await control.ask(...request);
-      return reply.kind === "time" ? reply.at : undefined;
-    } catch (error) {
-      if (error instanceof SkyringError) return undefined;
-      throw error;
-    }
+    const reply = await undefinedIf(isSkyringError, control.ask(...request));
+    return reply?.kind === "time" ? reply.at : undefined;
   };
   const watch = new ClockWatch({
     clock,

@@ -10,7 +10,7 @@
 import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite";
 import { checkBytesMax } from "../../../shared/base/disk_limits.ts";
 import type { Answer, DatabaseSizes, Failure, Opened, Opening } from "./database_messages.ts";
-import { hasRoomBeside } from "./disk_errors.ts";
+import { hasRoomBeside, ifExists } from "./disk_errors.ts";
 import { featureOfMark } from "./feature_marks.ts";
 import { findDamage } from "./page_check.ts";
 import { failureOf, isFailedWrite } from "./sqlite_failure.ts";
@@ -320,10 +320,5 @@ function logPages(opened: DatabaseSync): number {
 }
 
 function fileBytes(file: string): number {
-  try {
-    return Deno.statSync(file).size;
-  } catch (thrown) {
-    if (thrown instanceof Deno.errors.NotFound) return 0;
-    throw thrown;
-  }
+  return ifExists(() => Deno.statSync(file).size) ?? 0;
 }

@@ -67,7 +67,7 @@ export function hasSpareHandles(path: string): boolean {
 
 /** Whether an error from Deno's or Node's file API means that the file does not exist. */
 export function isMissingFile(thrown: unknown): boolean {
-  return hasCode(thrown, ["ENOENT"]);
+  return thrown instanceof Deno.errors.NotFound || hasCode(thrown, ["ENOENT"]);
 }
 
 /** The disk cannot give these bytes, as at a bad sector. Others may still be readable. */
@@ -85,7 +85,7 @@ export function ifExists<Result>(operation: () => Result): Result | undefined {
   try {
     return operation();
   } catch (thrown) {
-    if (thrown instanceof Deno.errors.NotFound) return undefined;
+    if (isMissingFile(thrown)) return undefined;
     throw thrown;
   }
 }

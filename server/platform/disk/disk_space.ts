@@ -5,6 +5,7 @@
 import fs from "node:fs";
 import { dirname } from "node:path";
 import { diskReserveBytes } from "../../../shared/base/disk_limits.ts";
+import { undefinedIf } from "../../../shared/base/errors.ts";
 import { MiB } from "../../../shared/base/limits.ts";
 import { hasRoomBeside, isDiskFull, probeBytes } from "./disk_errors.ts";
 import { removeIfThere, statIfThere } from "./durable_file.ts";
@@ -102,22 +103,14 @@ export async function openDiskReserve(path: string): Promise<DiskReserve> {
  * @throws disk errors
  */
 export async function freeAtOnce(path: string): Promise<void> {
-  try {
-    await Deno.truncate(path, 0);
-  } catch (thrown) {
-    // The removal may still work, and it reports its own error.
-    if (!(thrown instanceof Error)) throw thrown;
-  }
+  // If this fails, the removal may still work, and it reports its own error.
+  await Deno.truncate(path, 0).catch(() => undefined);
   await removeIfThere(path);
 }
 
 /** Removes the reserve, unless the disk is too full even for that (copy-on-write systems). */
 async function giveUp(path: string): Promise<void> {
-  try {
-    await freeAtOnce(path);
-  } catch (thrown) {
-    if (!isDiskFull(thrown)) throw thrown;
-  }
+  await undefinedIf(isDiskFull, freeAtOnce(path));
 }
 
 async function fill(path: string, bytes: number): Promise<void> {

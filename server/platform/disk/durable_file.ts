@@ -2,6 +2,7 @@
 // synced and renamed, and the folder is synced. Readers see the old or the new bytes, never a mix.
 
 import { basename, dirname, join } from "node:path";
+import { undefinedIf } from "../../../shared/base/errors.ts";
 import { MiB } from "../../../shared/base/limits.ts";
 import { ifExists, isDiskFull, isMissingFile } from "./disk_errors.ts";
 import { diskFailure } from "./disk_failure.ts";
@@ -66,13 +67,8 @@ export async function readIfThere(path: string): Promise<Uint8Array | undefined>
 }
 
 /** What is at a path; undefined when it does not exist. @throws other disk errors */
-export async function statIfThere(path: string): Promise<Deno.FileInfo | undefined> {
-  try {
-    return await Deno.stat(path);
-  } catch (thrown) {
-    if (thrown instanceof Deno.errors.NotFound) return undefined;
-    throw thrown;
-  }
+export function statIfThere(path: string): Promise<Deno.FileInfo | undefined> {
+  return undefinedIf(isMissingFile, Deno.stat(path));
 }
 
 /** Resolves symbolic links in a path whose last parts need not exist yet. @throws disk errors */
@@ -86,13 +82,8 @@ export async function removeIfThere(
   path: string,
   options: Deno.RemoveOptions = {},
 ): Promise<boolean> {
-  try {
-    await whenReleased(() => Deno.remove(path, options));
-    return true;
-  } catch (thrown) {
-    if (thrown instanceof Deno.errors.NotFound) return false;
-    throw thrown;
-  }
+  const removal = whenReleased(() => Deno.remove(path, options)).then(() => true);
+  return await undefinedIf(isMissingFile, removal) ?? false;
 }
 
 /** The names in a folder; none when it does not exist. @throws other disk errors */

@@ -10,7 +10,7 @@ import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { parseJsonAs } from "../work/json.ts";
 import { usedNotesFolder } from "./used_notes.ts";
-import { isDiskFull } from "./disk_errors.ts";
+import { isDiskFull, isMissingFile } from "./disk_errors.ts";
 import { explainDiskError } from "./disk_failure.ts";
 import { readIfThere, writeDurably } from "./durable_file.ts";
 
@@ -89,7 +89,7 @@ export async function tryLockFolder(folder: string): Promise<FolderLock | undefi
     release: async () => {
       if (!held) return;
       held = false;
-      await removeInfo(folder);
+      await unlessAbsent(folder, Deno.remove(join(folder, infoFile)));
       file.close();
     },
   };
@@ -113,19 +113,9 @@ export async function holderOf(folder: string): Promise<FolderInfo | undefined> 
 
 /** Whether a running process holds the folder. @throws {SkyringError} disk_failed */
 export async function isHeld(folder: string): Promise<boolean> {
-  let file: Deno.FsFile;
-  try {
-    file = await Deno.open(join(folder, lockFile), { read: true });
-  } catch (error) {
-    if (isAbsence(error)) return false;
-    throw failed(folder, error);
-  }
-  try {
-    // A shared lock, so that two of these checks do not disturb each other.
-    return !file.tryLockSync(false);
-  } finally {
-    file.close();
-  }
+  using file = await unlessAbsent(folder, Deno.open(join(folder, lockFile), { read: true }));
+  // A shared lock, so that two of these checks do not disturb each other.
+  return file !== undefined && !file.tryLockSync(false);
 }
 
 /**
@@ -134,13 +124,8 @@ export async function isHeld(folder: string): Promise<boolean> {
  * @throws {SkyringError} disk_failed
  */
 export async function foldersIn(root: string): Promise<string[]> {
-  const names: string[] = [];
-  try {
-    for await (const entry of Deno.readDir(root)) if (!entry.isFile) names.push(entry.name);
-  } catch (error) {
-    if (isAbsence(error)) return [];
-    throw failed(root, error);
-  }
+  const entries = await unlessAbsent(root, Array.fromAsync(Deno.readDir(root))) ?? [];
+  const names = entries.filter(({ isFile }) => !isFile).map(({ name }) => name);
   names.sort((a, b) => a.localeCompare(b, "en", { numeric: true }));
   const folders = names.map((name) => join(root, name));
   const isOpen = await Promise.all(
@@ -228,16 +213,12 @@ async function readInfo(folder: string): Promise<FolderInfo | undefined> {
   return parseJsonAs(infoSchema, bytes);
 }
 
-async function removeInfo(folder: string): Promise<void> {
-  try {
-    await Deno.remove(join(folder, infoFile));
-  } catch (error) {
-    if (!isAbsence(error)) throw failed(folder, error);
-  }
-}
-
-function isAbsence(error: unknown): boolean {
-  return error instanceof Deno.errors.NotFound || error instanceof Deno.errors.NotADirectory;
+/** The result of an operation in a folder; undefined if its path is missing. @throws disk_failed */
+function unlessAbsent<T>(folder: string, operation: Promise<T>): Promise<T | undefined> {
+  return operation.catch((error) => {
+    if (isMissingFile(error) || error instanceof Deno.errors.NotADirectory) return undefined;
+    throw failed(folder, error);
+  });
 }
 
 function failed(folder: string, cause: unknown, remedy?: string): SkyringError {

@@ -7,7 +7,9 @@
 
 import { join } from "node:path";
 import * as v from "valibot";
+import { undefinedIf } from "../../../shared/base/errors.ts";
 import { parseJsonAs } from "../work/json.ts";
+import { isMissingFile } from "./disk_errors.ts";
 import { readIfThere, removeIfThere, statIfThere, writeDurably } from "./durable_file.ts";
 import { diskFailure } from "./disk_failure.ts";
 import { syncFolder } from "../work/system.ts";
@@ -73,9 +75,7 @@ async function moveAside(folder: string, kept: string): Promise<void> {
   try {
     await Deno.mkdir(join(folder, kept), { recursive: true, mode: 0o700 });
     for (const name of setAside) {
-      await Deno.rename(join(folder, name), join(folder, kept, name)).catch((error) => {
-        if (!(error instanceof Deno.errors.NotFound)) throw error;
-      });
+      await undefinedIf(isMissingFile, Deno.rename(join(folder, name), join(folder, kept, name)));
     }
     await syncFolder(join(folder, kept));
   } catch (cause) {

@@ -1,6 +1,6 @@
 // Remembers a time over restarts, such as when this node last ended a check of all its blocks.
 
-import { SkyringError } from "../../../shared/base/errors.ts";
+import { isSkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { readIfThere, writeDurably } from "./durable_file.ts";
 
 export interface TimeFile {
@@ -15,14 +15,8 @@ export async function openTimeFile(path: string): Promise<TimeFile> {
   const saved = Date.parse(new TextDecoder().decode(await readIfThere(path)).trim());
   let lastAt = saved >= 0 ? saved : null;
   let writing = Promise.resolve();
-  const write = async (at: number) => {
-    const text = `${new Date(at).toISOString()}\n`;
-    try {
-      await writeDurably(path, text);
-    } catch (error) {
-      if (!(error instanceof SkyringError)) throw error;
-    }
-  };
+  const write = (at: number) =>
+    undefinedIf(isSkyringError, writeDurably(path, `${new Date(at).toISOString()}\n`));
   return {
     lastAt: () => lastAt,
     note: (at) => {

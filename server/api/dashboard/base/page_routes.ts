@@ -1,6 +1,11 @@
 // How a route of the dashboard answers: with a whole page, a live part of it, or an error page.
 
-import { isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
+import {
+  isRefusal,
+  isSkyringError,
+  SkyringError,
+  undefinedIf,
+} from "../../../../shared/base/errors.ts";
 import { FailurePage } from "../../../../web/pages/base/failure.tsx";
 import {
   type FrameView,
@@ -93,13 +98,8 @@ export async function frameFor({ services, views }: Ui, request: Request): Promi
 }
 
 /** For work that a page can do without, for example while the pool is read-only. */
-export async function unlessRefused<Result>(work: Promise<Result>): Promise<Result | undefined> {
-  try {
-    return await work;
-  } catch (error) {
-    if (error instanceof SkyringError) return undefined;
-    throw error;
-  }
+export function unlessRefused<Result>(work: Promise<Result>): Promise<Result | undefined> {
+  return undefinedIf(isSkyringError, work);
 }
 
 /** The message of an expected error, for a page that shows it in place. Rethrows other errors. */

@@ -3,7 +3,7 @@
 // none of this may keep it from opening.
 
 import { joined } from "../../../../shared/base/bytes.ts";
-import { SkyringError } from "../../../../shared/base/errors.ts";
+import { isSkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { isShownPicture } from "../../../../shared/files/file_kind.ts";
 import type { ContentView } from "../../../../web/pages/base/file_view.ts";
 import type { FileInfo, Pool } from "../../../engine/files/pool.ts";
@@ -32,12 +32,7 @@ async function encryptionOf({ name, size }: FileInfo, pool: Pool): Promise<Conte
 }
 
 async function ifSoon(part: Promise<ContentView>): Promise<ContentView> {
-  try {
-    return await within(part, waitMs) ?? {};
-  } catch (error) {
-    if (error instanceof SkyringError) return {};
-    throw error;
-  }
+  return await undefinedIf(isSkyringError, within(part, waitMs)) ?? {};
 }
 
 async function partsOf({ name, size }: FileInfo, pool: Pool): Promise<ContentView> {

@@ -10,7 +10,7 @@ import {
   sessionOf,
   type SessionOwner,
 } from "./credentials.ts";
-import { isRefusal } from "../../../../shared/base/errors.ts";
+import { isRefusal, undefinedIf } from "../../../../shared/base/errors.ts";
 import { ownFolders } from "../../../../shared/names/own_names.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
 
@@ -72,18 +72,13 @@ export class Logins {
       keyMark: sessionKeyMark(user.stored),
       madeAt,
     };
-    try {
-      await this.#own.change(loginRecords, {
-        id: user.stored.id,
-        edit: (last = none) => {
-          const all = [...last.open.filter(({ id }) => id !== login.id), login];
-          const oldest = all.slice(0, -openMax).map(({ id }) => id);
-          return withEnded({ ...last, open: all }, { ids: oldest, now: madeAt });
-        },
-      });
-    } catch (error) {
-      if (!isRefusal(error)) throw error; // People must reach their files in a full pool, too.
-    }
+    const edit = (last: Stored = none): Stored => {
+      const all = [...last.open.filter(({ id }) => id !== login.id), login];
+      const oldest = all.slice(0, -openMax).map(({ id }) => id);
+      return withEnded({ ...last, open: all }, { ids: oldest, now: madeAt });
+    };
+    // Users must be able to log in even if the pool is full.
+    await undefinedIf(isRefusal, this.#own.change(loginRecords, { id: user.stored.id, edit }));
     return session;
   }
 

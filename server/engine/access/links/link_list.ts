@@ -202,14 +202,9 @@ export async function tryToUpdateRetention(
   link: Parameters<typeof fixedContentsOf>[1],
   expiry: { readonly old?: number } = {},
 ): Promise<void> {
-  try {
-    const cids = await fixedContentsOf(ports, link);
-    if (cids.length > 0) {
-      await ports.files.whenIndexed(() => ports.files.updateRetention(cids, expiry));
-    }
-  } catch (error) {
-    if (!isRefusal(error)) throw error;
-  }
+  const cids = await undefinedIf(isRefusal, fixedContentsOf(ports, link)) ?? [];
+  const update = () => ports.files.updateRetention(cids, expiry);
+  if (cids.length > 0) await undefinedIf(isRefusal, ports.files.whenIndexed(update));
 }
 
 /**

@@ -8,7 +8,7 @@
 import type { Shaped } from "../../../../shared/api/fields.ts";
 import type { partAnswer, partUploadAnswer } from "../../../../shared/api/part_answers.ts";
 import { assert } from "../../../../shared/base/assert.ts";
-import { hasCode, isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
+import { hasCode, isRefusal, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { allowed, checkName } from "../../../../shared/base/name.ts";
 import { formatCount, formatSize } from "../../../../shared/base/units.ts";
 import {
@@ -153,8 +153,7 @@ export class LinkUploads {
       },
     }).catch(throwForVisitor);
     // The file is stored in any case. An entry that stays gives way like an abandoned upload.
-    await this.#change(link, (record) => without(record, id))
-      .catch((error) => isRefusal(error) ? undefined : Promise.reject(error));
+    await undefinedIf(isRefusal, this.#change(link, (record) => without(record, id)));
     return result;
   }
 
@@ -285,7 +284,7 @@ export async function dropUnfinished(
   const parts = partsOfLink(ports, { ...link, pool });
   for (const { id } of link.unfinished ?? []) {
     // Parts that cannot be deleted now expire.
-    await parts.abort(id).catch((error) => isRefusal(error) ? undefined : Promise.reject(error));
+    await undefinedIf(isRefusal, parts.abort(id));
   }
 }
 

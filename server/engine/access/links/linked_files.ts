@@ -17,7 +17,7 @@ import {
   type LinkRecord,
   linkRecords,
 } from "./link_records.ts";
-import { isRefusal } from "../../../../shared/base/errors.ts";
+import { isRefusal, undefinedIf } from "../../../../shared/base/errors.ts";
 import type { Catalog } from "../../names/catalog.ts";
 import { followMoves } from "./kept_contents.ts";
 
@@ -118,9 +118,7 @@ async function relocateLinks(
     const found = await locateFile(catalog, value);
     if (found?.name !== name && found?.name !== from) continue;
     const edit = (link: LinkRecord): LinkRecord => ({ ...link, location: name });
-    await own.changeIfThere(linkRecords, { id, edit }).catch((error) => {
-      // The rename has committed, and the link still finds its file through the tombstone.
-      if (!isRefusal(error)) throw error;
-    });
+    // If this fails, the link still finds its file through the rename's tombstone.
+    await undefinedIf(isRefusal, own.changeIfThere(linkRecords, { id, edit }));
   }
 }

@@ -5,7 +5,7 @@
 // Mostly a CID comes from an answer that this member got a moment ago, and those are remembered.
 // All others are looked up in the file index, so a download can continue on another node.
 
-import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
+import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import { RecentMap } from "../../../../shared/base/recent_map.ts";
 import { codecOf, isCid, parseCidBytes } from "../../../../shared/blocks/cid.ts";
@@ -66,9 +66,7 @@ export class ReadableContent {
    */
   async require(cid: Cid, look?: () => Promise<{ readonly cid: Cid | null }>): Promise<void> {
     if (this.knows(cid)) return;
-    const present = await look?.().catch((error) => {
-      if (!hasCode(error, "not_found")) throw error;
-    });
+    const present = look && await undefinedIf("not_found", look());
     if (present?.cid === cid || (await this.among([cid])).has(cid)) return;
     throw new SkyringError("not_found", `Cannot find ${cid} in your folders`, { data: { cid } });
   }
