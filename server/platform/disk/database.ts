@@ -12,6 +12,7 @@ import { pathToFileURL } from "node:url";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { checkBytesMax, commitMemoryBytes } from "../../../shared/base/disk_limits.ts";
 import { knownFeatures } from "../../../shared/base/version.ts";
+import { WorkerClient } from "../work/worker_client.ts";
 import { CommitQueue, type WriteOptions } from "./commit_queue.ts";
 import type {
   DatabaseSizes,
@@ -229,18 +230,13 @@ async function checkAside(
   path: string,
   { checking, ended }: { readonly checking: SharedArrayBuffer; readonly ended: Promise<"stopped"> },
 ): Promise<void> {
-  const worker = new Worker(new URL("./check_worker.ts", import.meta.url), { type: "module" });
-  const answer = Promise.withResolvers<Failure | null>();
-  worker.onmessage = ({ data }: MessageEvent<Failure | null>) => answer.resolve(data);
-  worker.onerror = (event) => {
-    event.preventDefault();
-    answer.resolve({ kind: "disk", message: event.message });
-  };
+  const module = new URL("./check_worker.ts", import.meta.url);
+  const worker = new WorkerClient<string, Failure | null>(module);
   Atomics.store(new Int32Array(checking), 0, 1);
-  worker.postMessage(path);
-  const found = await Promise.race([answer.promise, ended]);
+  const answer = worker.request(path).catch(({ message }): Failure => ({ kind: "disk", message }));
+  const found = await Promise.race([answer, ended]);
   Atomics.store(new Int32Array(checking), 0, 0);
-  worker.terminate();
+  worker.stop();
   if (found === "stopped") {
     throw new SkyringError("stopped", "Cannot check the database: it is stopped");
   }

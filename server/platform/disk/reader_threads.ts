@@ -2,6 +2,7 @@
 // normally takes all waiting queries as a batch. If it is slow, more are started, so that queries
 // for cached pages do not queue behind one that needs the disk.
 
+import { WorkerClient } from "../work/worker_client.ts";
 import { hasSpareHandles } from "./disk_errors.ts";
 import type { QueryResult, ReaderRequest, ThreadQuery } from "./reader_worker.ts";
 
@@ -16,6 +17,8 @@ const queueMsMax = 250;
 const startupMsMax = 2_000;
 const surplusIdleMs = 10_000;
 
+type Reader = WorkerClient<ReaderRequest, QueryResult[]>;
+
 interface Job {
   readonly query: ThreadQuery;
   readonly resolve: (result: QueryResult | undefined) => void;
@@ -26,8 +29,8 @@ export class ReaderThreads {
   readonly #path: string;
   readonly #threadsKept: number;
   readonly #queue: Job[] = [];
-  readonly #idle: Worker[] = [];
-  readonly #busy = new Map<Worker, Promise<void>>();
+  readonly #idle: Reader[] = [];
+  readonly #busy = new Map<Reader, Promise<void>>();
   #growTimer: ReturnType<typeof setTimeout> | undefined;
   #shrinkTimer: ReturnType<typeof setTimeout> | undefined;
   #spawnedAt = -Infinity;
@@ -66,28 +69,22 @@ export class ReaderThreads {
     } else this.#growTimer = setTimeout(() => this.#dispatch(true), queueMsMax);
   }
 
-  #spawn(): Worker | undefined {
+  #spawn(): Reader | undefined {
     if (this.#busy.size > 0 && performance.now() - this.#spawnedAt < startupMsMax) return undefined;
     // The check for free file handles opens and closes a file. Give it the WAL file, because
     // closing any handle of the database file would release SQLite's POSIX locks.
     if (this.#busy.size >= threadsMax || !hasSpareHandles(`${this.#path}-wal`)) return undefined;
     this.#spawnedAt = performance.now();
-    return new Worker(new URL("./reader_worker.ts", import.meta.url), { type: "module" });
+    return new WorkerClient(new URL("./reader_worker.ts", import.meta.url));
   }
 
   /** Sends queries to a thread. An empty list closes the thread's connection and terminates it. */
-  #send(worker: Worker, jobs: readonly Job[]): void {
-    const reply = Promise.withResolvers<QueryResult[]>();
-    worker.onmessage = ({ data }: MessageEvent<QueryResult[]>) => reply.resolve(data);
-    worker.onerror = (event) => {
-      event.preventDefault();
-      reply.resolve([]);
-    };
+  #send(worker: Reader, jobs: readonly Job[]): void {
     const queries = jobs.map(({ query }) => query);
-    worker.postMessage({ path: this.#path, queries } satisfies ReaderRequest);
-    const finished = reply.promise.then((results) => {
+    const reply = worker.request({ path: this.#path, queries }).catch(() => []);
+    const finished = reply.then((results) => {
       this.#busy.delete(worker);
-      if (results.length === 0) worker.terminate();
+      if (results.length === 0) worker.stop();
       else if (this.#idle.push(worker) > this.#threadsKept) this.#shrinkLater();
       jobs.forEach(({ resolve }, index) => resolve(results[index]));
       this.#dispatch();

@@ -2,6 +2,7 @@
 // few weeks, and lets the node cancel an ACME order by terminating the thread.
 
 import { messageOf } from "../../../../shared/base/errors.ts";
+import { threadMain } from "../../../platform/work/thread.ts";
 import { type AcmeOrder, orderCertificate } from "./acme_order.ts";
 import type { TlsPair } from "./pem.ts";
 import { createCa, signLeaf } from "./pool_ca.ts";
@@ -15,14 +16,10 @@ export type IssuerTask =
 /** The new certificate, or the reason why there is none. */
 export type IssuerResult = TlsPair | { readonly failure: string };
 
-const port = self as unknown as {
-  onmessage: (event: MessageEvent<IssuerTask>) => void;
-  postMessage(result: IssuerResult): void;
-};
-
-port.onmessage = async ({ data }) => {
-  port.postMessage(await run(data).catch((error) => ({ failure: messageOf(error) })));
-};
+threadMain((scope) => {
+  scope.onmessage = async ({ data }: MessageEvent<IssuerTask>) =>
+    scope.postMessage(await run(data).catch((error) => ({ failure: messageOf(error) })));
+});
 
 function run(task: IssuerTask): Promise<TlsPair> {
   if (task.kind === "acme") return orderCertificate(task);
