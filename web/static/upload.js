@@ -60,6 +60,12 @@
   /** @type {HTMLInputElement | undefined} */
   let picker;
 
+  /**
+   * @template {keyof HTMLElementTagNameMap} Tag
+   * @param {Tag} tag @param {object} fields @returns {HTMLElementTagNameMap[Tag]}
+   */
+  const make = (tag, fields) => Object.assign(document.createElement(tag), fields);
+
   // ---- choosing
   addEventListener("dragover", (event) => {
     if (area() === null || !event.dataTransfer?.types.includes("Files")) return;
@@ -79,10 +85,7 @@
     const button = event.target instanceof Element ? event.target.closest("[data-pick]") : null;
     if (button === null) return;
     picker?.remove();
-    const input = picker = document.createElement("input");
-    input.hidden = true;
-    input.type = "file";
-    input.multiple = true;
+    const input = picker = make("input", { type: "file", multiple: true, hidden: true });
     input.webkitdirectory = button.getAttribute("data-pick") === "folder";
     input.addEventListener("change", () => {
       const chosen = [...input.files ?? []];
@@ -174,19 +177,11 @@
 
   /** @param {string} name */
   function row(name) {
-    const element = document.createElement("div");
-    element.className = "up";
-    const title = document.createElement("span");
-    title.className = "clip";
-    title.title = name;
-    title.textContent = name;
-    const says = document.createElement("span");
-    says.className = "soft";
-    const acts = document.createElement("span");
-    acts.className = "up-acts";
-    const bar = document.createElement("progress");
-    bar.max = 100;
-    bar.value = 0;
+    const element = make("div", { className: "up" });
+    const title = make("span", { className: "clip", title: name, textContent: name });
+    const says = make("span", { className: "soft" });
+    const acts = make("span", { className: "up-acts" });
+    const bar = make("progress", { max: 100, value: 0 });
     bar.setAttribute("aria-label", name);
     element.append(title, says, bar, acts);
     return { row: element, title, says, bar, acts };
@@ -228,10 +223,7 @@
 
   /** @param {string} label @param {() => void} run */
   function button(label, run) {
-    const made = document.createElement("button");
-    made.type = "button";
-    made.className = "btn btn-bare";
-    made.textContent = label;
+    const made = make("button", { type: "button", className: "btn btn-bare", textContent: label });
     made.addEventListener("click", () => run());
     return made;
   }
@@ -332,10 +324,8 @@
 
   /** @param {Upload} upload */
   function link(upload) {
-    const open = document.createElement("a");
-    open.href = `/ui/file?name=${encodeURIComponent(upload.name.normalize("NFC"))}`;
-    open.textContent = upload.name;
-    open.title = upload.name;
+    const href = `/ui/file?name=${encodeURIComponent(upload.name.normalize("NFC"))}`;
+    const open = make("a", { href, title: upload.name, textContent: upload.name });
     lineOf(upload).title.replaceChildren(open);
   }
 

@@ -7,14 +7,12 @@ import type { Cid } from "../../shared/base/ids.ts";
 import { chunkBytesOf, linksMaxOf } from "../../shared/blocks/file_layout.ts";
 import { formatSize } from "../../shared/base/units.ts";
 import type { BlockKind } from "../../shared/blocks/block_store.ts";
-import { createChunker } from "../../shared/blocks/chunker.ts";
 import { cidOfDigest } from "../../shared/blocks/cid.ts";
 import { createDagBuilder } from "../../shared/blocks/dag_builder.ts";
 import { type FileEntry, toTake } from "./file_list.ts";
-import type { KeepPorts } from "./keep_file.ts";
+import { type KeepPorts, setPhase } from "./keep_file.ts";
 import type { TabHash } from "./tab_hash.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
-import { blobStream } from "../client/blob_stream.ts";
 
 /** Size of the inner blocks relative to the file: 10 KiB for 44 MiB. */
 const innerShare = 0.001;
@@ -48,7 +46,7 @@ export async function addFile(
   } catch (error) {
     // The file is incomplete, so it can get no name, and the user still has it.
     if (signal.aborted) await ports.files.drop(entry.name);
-    else fail(entry, ports, error);
+    else setPhase(entry, ports, { phase: "stuck", note: messageOf(error) });
     return;
   }
   await nameFile(entry, ports, signal);
@@ -63,9 +61,7 @@ export async function nameFile(
   const { root } = entry;
   if (root === undefined) return;
   for (let left = namingTries - 1; !signal.aborted; left--) {
-    entry.phase = "naming";
-    entry.note = "";
-    ports.onChange();
+    setPhase(entry, ports, { phase: "naming", note: "" });
     try {
       await ports.api.store(entry.name, root, signal);
       Object.assign(entry, { phase: "whole", stored: true });
@@ -93,10 +89,9 @@ async function cut(
   const { ports, signal } = options;
   const { store, hash } = ports;
   const chunkBytes = chunkBytesOf(file.size);
-  const chunker = createChunker({ chunkBytes });
   const builder = createDagBuilder({ linksMax: linksMaxOf(chunkBytes), hash: hash.now });
   const found = new Set<Cid>();
-  const writes = new Set<Promise<void>>();
+  const writes: Promise<void>[] = [];
 
   const write = async (cid: Cid, bytes: Uint8Array, kind: BlockKind) => {
     found.add(cid);
@@ -105,46 +100,28 @@ async function cut(
     if (!outcome.ok) throw new SkyringError("full", "its storage limit is reached");
   };
   const begin = (...block: Parameters<typeof write>) => {
-    const task: Promise<void> = write(...block).finally(() => writes.delete(task));
-    task.catch(() => undefined); // Promise.all below reports it
-    writes.add(task);
-    return task;
+    const task = write(...block);
+    task.catch(() => undefined); // it is awaited in order below
+    writes.push(task);
   };
-  const all: Promise<void>[] = [];
-  const take = async (chunks: readonly Uint8Array[]) => {
-    const digests = await Promise.all(chunks.map((chunk) => hash.whole(chunk)));
-    for (const [index, chunk] of chunks.entries()) {
-      const cid = cidOfDigest(digests[index] as Uint8Array, "raw");
-      all.push(begin(cid, chunk, "leaf"));
-      for (const inner of builder.add({ cid, size: chunk.length })) {
-        all.push(begin(inner.cid, inner.bytes, "inner"));
-      }
-      entry.cut += chunk.length;
-    }
-    while (writes.size > writesMax) await Promise.race(writes);
-    ports.onChange();
-  };
-
-  const reader = blobStream(file).getReader();
-  for (;;) {
-    const { done, value } = await reader.read();
+  // An empty file has one empty leaf.
+  for (let offset = 0; offset === 0 || offset < file.size; offset += chunkBytes) {
+    const chunk = new Uint8Array(await file.slice(offset, offset + chunkBytes).arrayBuffer());
     signal.throwIfAborted();
-    if (done) break;
-    await take(chunker.push(value));
+    const cid = cidOfDigest(await hash.whole(chunk), "raw");
+    begin(cid, chunk, "leaf");
+    for (const inner of builder.add({ cid, size: chunk.length })) {
+      begin(inner.cid, inner.bytes, "inner");
+    }
+    entry.cut += chunk.length;
+    while (writes.length > writesMax) await writes.shift();
+    ports.onChange();
   }
-  const last = chunker.end();
-  if (last !== undefined) await take([last.slice()]); // a view would store its whole buffer
   const dag = builder.finish();
-  for (const inner of dag.inner) all.push(begin(inner.cid, inner.bytes, "inner"));
-  await Promise.all(all);
+  for (const inner of dag.inner) begin(inner.cid, inner.bytes, "inner");
+  await Promise.all(writes);
   entry.root = dag.root;
   entry.blocks = [...found].map(toTake);
   entry.phase = "naming";
   await ports.files.save(entry);
-}
-
-function fail(entry: FileEntry, ports: AddPorts, error: unknown): void {
-  entry.phase = "stuck";
-  entry.note = messageOf(error);
-  ports.onChange();
 }

@@ -3,16 +3,17 @@
 
 import * as v from "valibot";
 import type { Cid } from "../../shared/base/ids.ts";
-import { codecOf, parseCid } from "../../shared/blocks/cid.ts";
+import { codecOf } from "../../shared/blocks/cid.ts";
 import type { KeyValues } from "./key_values.ts";
 import type { CellRun, TabFile } from "./messages.ts";
+import { cidText } from "./node_api.ts";
 import type { TabStore } from "./tab_store.ts";
 import type { Taker, ToTake } from "./taker.ts";
 
 /** Most cells in a picture. For a large file, each cell shows its worst block. */
 const cellsMax = 600;
 /** Most files in one tab, because each one is walked and shown. */
-export const filesMax = 200;
+const filesMax = 200;
 const prefix = "file ";
 
 /** One file; its job changes this entry. */
@@ -33,8 +34,8 @@ export interface FileEntry {
 const savedShape = v.object({
   name: v.string(),
   size: v.number(),
-  root: v.string(),
-  blocks: v.array(v.string()),
+  root: cidText,
+  blocks: v.array(v.pipe(cidText, v.transform(toTake))),
   stored: v.boolean(),
   unnamed: v.boolean(),
 });
@@ -54,12 +55,9 @@ export class FileList {
       if (!key.startsWith(prefix)) continue;
       const saved = v.safeParse(savedShape, await this.#values.get(key));
       if (!saved.success) continue;
-      const { name, size, stored, unnamed } = saved.output;
-      const root = cidOf(saved.output.root);
-      if (root === undefined) continue;
-      const blocks = saved.output.blocks.map(cidOf).filter((cid) => cid !== undefined).map(toTake);
+      const { name, unnamed, ...fields } = saved.output;
       const phase = unnamed ? "unnamed" : "asking";
-      this.#entries.set(name, { ...newEntry(name), size, root, blocks, stored, phase });
+      this.#entries.set(name, { ...newEntry(name), ...fields, phase });
     }
   }
 
@@ -71,9 +69,12 @@ export class FileList {
     return [...this.#entries.values()];
   }
 
-  /** A new entry; undefined when there are too many. */
-  add(name: string, phase: FileEntry["phase"]): FileEntry | undefined {
-    if (this.#entries.size >= filesMax) return undefined;
+  /** Adds an entry. @throws {Error} if the list is full */
+  add(name: string, phase: FileEntry["phase"]): FileEntry {
+    if (this.#entries.size >= filesMax) {
+      const verb = phase === "asking" ? "seed" : "add";
+      throw new Error(`Cannot ${verb} file: the limit of ${filesMax} files has been reached`);
+    }
     const entry = { ...newEntry(name), phase };
     this.#entries.set(name, entry);
     return entry;
@@ -141,11 +142,6 @@ function newEntry(name: string): FileEntry {
     stored: false,
     over: new AbortController(),
   };
-}
-
-function cidOf(text: string): Cid | undefined {
-  const parsed = parseCid(text);
-  return parsed.ok ? parsed.cid : undefined;
 }
 
 function runsOf(cells: readonly CellRun[0][]): CellRun[] {

@@ -34,7 +34,7 @@ export async function keepFile(
       await round(entry, ports, signal);
     } catch (error) {
       if (signal.aborted) return;
-      say(entry, ports, { phase: "stuck", note: messageOf(error) });
+      setPhase(entry, ports, { phase: "stuck", note: messageOf(error) });
     }
     await waitFor(entry.phase === "whole" ? wholeMs : againMs, signal);
   }
@@ -47,7 +47,7 @@ async function round(entry: FileEntry, ports: KeepPorts, signal: AbortSignal): P
     const note = entry.root === undefined
       ? "no file has this name"
       : "this file is no longer in the pool; its blocks stay in this browser";
-    return say(entry, ports, { phase: "stuck", note });
+    return setPhase(entry, ports, { phase: "stuck", note });
   }
   if (file.cid !== entry.root || entry.blocks.length === 0) {
     const blocks = await walk(file, ports, signal);
@@ -59,7 +59,7 @@ async function round(entry: FileEntry, ports: KeepPorts, signal: AbortSignal): P
   }
   const missing = entry.blocks.filter(({ cid }) => !store.has(cid));
   const ends: Record<Taken, number> = { held: 0, full: 0, absent: 0 };
-  if (missing.length > 0) say(entry, ports, { phase: "taking", note: "" });
+  if (missing.length > 0) setPhase(entry, ports, { phase: "taking", note: "" });
   await taker.takeAll(missing, {
     signal,
     anyWay: true,
@@ -71,11 +71,11 @@ async function round(entry: FileEntry, ports: KeepPorts, signal: AbortSignal): P
   });
   if (signal.aborted) return;
   if (ends.full > 0) {
-    say(entry, ports, { phase: "stuck", note: "this tab has reached its storage limit" });
+    setPhase(entry, ports, { phase: "stuck", note: "this tab has reached its storage limit" });
   } else if (ends.absent > 0) {
     const note = `${counted(ends.absent, "block", "was")} not found; retrying`;
-    say(entry, ports, { phase: "stuck", note });
-  } else say(entry, ports, { phase: "whole", note: "" });
+    setPhase(entry, ports, { phase: "stuck", note });
+  } else setPhase(entry, ports, { phase: "whole", note: "" });
 }
 
 /** All blocks of a file in order, without repeats. It also takes the inner blocks. */
@@ -106,7 +106,8 @@ async function walk(
   return [...found].map(toTake);
 }
 
-function say(
+/** Changes what the page shows about a file. */
+export function setPhase(
   entry: FileEntry,
   ports: KeepPorts,
   words: { readonly phase: FileEntry["phase"]; readonly note: string },

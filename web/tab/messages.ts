@@ -60,14 +60,6 @@ export interface TabFile {
   readonly stored: boolean;
 }
 
-/** A node that this tab is connected to. `since` is ms since the epoch. */
-export interface TabNode {
-  readonly id: string;
-  readonly name: string;
-  readonly address: string;
-  readonly since: number;
-}
-
 /** A lookup on the ring. The tab asks one node after the other. */
 export interface TabLookup {
   readonly key: string;
@@ -85,7 +77,8 @@ export interface TabState {
   readonly peer: string;
   /** The tabs of this browser that share this peer. */
   readonly tabs: number;
-  readonly nodes: readonly TabNode[];
+  /** The connected nodes. */
+  readonly nodes: readonly { readonly id: string; readonly name: string }[];
   readonly nodesKnown: number;
   /** Why the page's own node is not connected. */
   readonly trouble: string | null;

@@ -7,33 +7,35 @@ const rateSeconds = 5;
 /** A smaller delay is normal for a busy moment. */
 const lateMinMs = 1_500;
 
+/** The bytes of one direction. */
+class Traffic {
+  total = 0;
+  /** The bytes in each of the last seconds, oldest first. */
+  series: readonly number[] = [];
+  #totalAtTick = 0;
+
+  get rate(): number {
+    const last = this.series.slice(-rateSeconds);
+    return last.length === 0 ? 0 : last.reduce((sum, value) => sum + value, 0) / last.length;
+  }
+
+  tick(): void {
+    this.series = [...this.series, this.total - this.#totalAtTick].slice(-secondsKept);
+    this.#totalAtTick = this.total;
+  }
+}
+
 /** Counts bytes; call tick() once a second. */
 export class Meter {
-  #taken = 0;
-  #given = 0;
-  #takenNow = 0;
-  #givenNow = 0;
-  readonly #takenSeries: number[] = [];
-  readonly #givenSeries: number[] = [];
+  readonly taken = new Traffic();
+  readonly given = new Traffic();
   #lateMs = 0;
   #tickedAt: number | undefined;
 
-  addTaken(bytes: number): void {
-    this.#taken += bytes;
-    this.#takenNow += bytes;
-  }
-
-  addGiven(bytes: number): void {
-    this.#given += bytes;
-    this.#givenNow += bytes;
-  }
-
   /** Ends a second. @param now milliseconds of any clock that does not jump */
   tick(now: number): void {
-    push(this.#takenSeries, this.#takenNow);
-    push(this.#givenSeries, this.#givenNow);
-    this.#takenNow = 0;
-    this.#givenNow = 0;
+    this.taken.tick();
+    this.given.tick();
     const late = this.#tickedAt === undefined ? 0 : now - this.#tickedAt - 1_000;
     this.#tickedAt = now;
     // The value fades, so that one pause does not stay on the page.
@@ -43,22 +45,12 @@ export class Meter {
 
   read() {
     return {
-      given: this.#given,
-      taken: this.#taken,
-      givenRate: mean(this.#givenSeries),
-      takenRate: mean(this.#takenSeries),
-      series: [[...this.#takenSeries], [...this.#givenSeries]] as const,
+      given: this.given.total,
+      taken: this.taken.total,
+      givenRate: this.given.rate,
+      takenRate: this.taken.rate,
+      series: [this.taken.series, this.given.series] as const,
       lateMs: Math.round(this.#lateMs),
     };
   }
-}
-
-function push(series: number[], value: number): void {
-  series.push(value);
-  if (series.length > secondsKept) series.shift();
-}
-
-function mean(series: readonly number[]): number {
-  const last = series.slice(-rateSeconds);
-  return last.length === 0 ? 0 : last.reduce((sum, value) => sum + value, 0) / last.length;
 }

@@ -6,7 +6,7 @@ import * as v from "valibot";
 import { hasCode, SkyringError, undefinedIf } from "../../shared/base/errors.ts";
 import type { Cid } from "../../shared/base/ids.ts";
 import { encodeName } from "../../shared/base/name.ts";
-import { parseCid } from "../../shared/blocks/cid.ts";
+import { isCid } from "../../shared/blocks/cid.ts";
 import type { Ticket } from "../../shared/peer/admission.ts";
 import { decodeTicket } from "../../shared/peer/ticket_text.ts";
 import { rareBlocksAnswer, ticketAnswer } from "../../shared/api/tab_answers.ts";
@@ -19,23 +19,15 @@ const answerMs = 15_000;
 /** The answer comes only when the nodes have copied the file. */
 const storeMs = 30 * 60_000;
 
-const cidText = v.pipe(
-  v.string(),
-  v.rawTransform(({ dataset, addIssue, NEVER }): Cid => {
-    const parsed = parseCid(dataset.value);
-    if (parsed.ok) return parsed.cid;
-    addIssue({ message: parsed.code });
-    return NEVER;
-  }),
-);
+/** A CID in a response or a saved record. */
+export const cidText = v.custom<Cid>((text) => typeof text === "string" && isCid(text));
 const ticketShape = v.object({
   ...fieldsOf(ticketAnswer, ["ticket", "group"]).entries,
   nodes: v.pipe(ticketAnswer.entries.nodes, v.maxLength(64)),
 });
 const rareBlock = v.object({
+  ...v.pick(rareBlocksAnswer.entries.items.item, ["size", "coded"]).entries,
   cid: cidText,
-  size: rareBlocksAnswer.entries.items.item.entries.size,
-  coded: rareBlocksAnswer.entries.items.item.entries.coded,
 });
 const rareShape = v.object({ items: v.pipe(v.array(rareBlock), v.maxLength(1_024)) });
 const infoShape = v.object({ cid: cidText, size: fileAnswer.entries.size });
@@ -48,30 +40,10 @@ export interface Permit {
 }
 
 /** The node's HTTP API. All methods throw SkyringError, or the reason of an abort. */
-export interface NodeApi {
-  permit(peer: string, signal: AbortSignal): Promise<Permit>;
-  rare(
-    ask: { readonly limit: number; readonly seed: number },
-    signal: AbortSignal,
-  ): Promise<readonly v.InferOutput<typeof rareBlock>[]>;
-  /** Tells how many blocks the tab keeps. */
-  tell(
-    news: { readonly peer: string; readonly blocks: number },
-    signal: AbortSignal,
-  ): Promise<void>;
-  /** Root and size of a file; undefined when there is none. */
-  file(
-    name: string,
-    signal: AbortSignal,
-  ): Promise<{ readonly cid: Cid; readonly size: number } | undefined>;
-  /** A block from anywhere in the pool. The caller must check it. */
-  block(cid: Cid, signal: AbortSignal): Promise<Uint8Array>;
-  /** Stores a name for a root that this tab seeds. Resolves when the nodes have their copies. */
-  store(name: string, cid: Cid, signal: AbortSignal): Promise<void>;
-}
+export type NodeApi = ReturnType<typeof createNodeApi>;
 
 /** The API at this origin. A page needs no token, because the browser sends its cookie. */
-export function createNodeApi(origin: string, token?: () => string): NodeApi {
+export function createNodeApi(origin: string, token?: () => string) {
   // The jobs of a tab wait and ask again themselves.
   const node = connect([origin], {
     get token() {
@@ -82,7 +54,7 @@ export function createNodeApi(origin: string, token?: () => string): NodeApi {
   const read = async <Shape extends v.GenericSchema>(shape: Shape, path: string, asked: Ask) =>
     readShape(shape, (await node.askJson("GET", path, { quietMs: answerMs, ...asked })).value);
   return {
-    async permit(peer, signal) {
+    async permit(peer: string, signal: AbortSignal): Promise<Permit> {
       const asked = { json: { peer }, quietMs: answerMs, signal };
       const { value } = await node.askJson("POST", "/api/tab/ticket", asked);
       const { ticket, group, nodes } = readShape(ticketShape, value);
@@ -90,18 +62,22 @@ export function createNodeApi(origin: string, token?: () => string): NodeApi {
       if (decoded !== undefined) return { ticket: decoded, group, nodes };
       throw new SkyringError("bad_message", "Cannot read the response: it has no valid ticket");
     },
-    rare: async ({ limit, seed }, signal) =>
+    rare: async ({ limit, seed }: Record<"limit" | "seed", number>, signal: AbortSignal) =>
       (await read(rareShape, `/api/tab/rare?limit=${limit}&seed=${seed}`, { signal })).items,
-    async tell(json, signal) {
+    /** Reports how many blocks the tab stores. */
+    async tell(json: { peer: string; blocks: number }, signal: AbortSignal): Promise<void> {
       await node.askWhole("POST", "/api/tab/blocks", { json, quietMs: answerMs, signal });
     },
-    file: (name, signal) =>
+    /** Root and size of a file; undefined when there is none. */
+    file: (name: string, signal: AbortSignal) =>
       undefinedIf("not_found", read(infoShape, `${filePath(name)}?view=info`, { signal })),
-    async block(cid, signal) {
+    /** A block from anywhere in the pool. The caller must check it. */
+    async block(cid: Cid, signal: AbortSignal): Promise<Uint8Array> {
       const asked = { quietMs: answerMs, signal };
       return (await node.askWhole("GET", `/api/blocks/${cid}`, asked)).bytes;
     },
-    async store(name, cid, signal) {
+    /** Stores a name for a root that this tab seeds. Resolves when the nodes have their copies. */
+    async store(name: string, cid: Cid, signal: AbortSignal): Promise<void> {
       const asked = { headers: { "if-none-match": "*" }, quietMs: storeMs, signal };
       try {
         await node.askWhole("PUT", `${filePath(name)}?from=${cid}`, asked);

@@ -30,17 +30,15 @@ export interface NodeLinkOptions {
 export class NodeLink {
   readonly id: NodeId;
   readonly address: string;
-  readonly since: number;
   readonly #options: NodeLinkOptions;
   readonly #servers = new Set<Link>();
   #asker: BlockAsker | undefined;
   #opening: Promise<BlockAsker | undefined> | undefined;
 
-  constructor(options: NodeLinkOptions, now: number) {
+  constructor(options: NodeLinkOptions) {
     this.#options = options;
     this.id = asNodeId(options.connection.remotePeer.toString());
     this.address = options.connection.remoteAddr.toString();
-    this.since = now;
   }
 
   get open(): boolean {

@@ -11,7 +11,7 @@ import { toHex } from "../../shared/base/hash.ts";
 import { originAddress } from "../../shared/peer/socket_address.ts";
 import { addFile, type AddPorts, nameFile } from "./add_file.ts";
 import type { Cipher } from "./cipher.ts";
-import { FileList, filesMax, showFile } from "./file_list.ts";
+import { type FileEntry, FileList, showFile } from "./file_list.ts";
 import { GroupNetwork } from "./group_network.ts";
 import { helpPool, type HelpWord } from "./help_pool.ts";
 import {
@@ -26,7 +26,7 @@ import { keepFile } from "./keep_file.ts";
 import type { KeyValues } from "./key_values.ts";
 import type { TabLookup, TabOrder, TabState } from "./messages.ts";
 import { Meter } from "./meter.ts";
-import { createNodeApi, type NodeApi } from "./node_api.ts";
+import { createNodeApi } from "./node_api.ts";
 import { keepNodes, type NodeKeeper } from "./node_keeper.ts";
 import { createTabHash, type TabHash } from "./tab_hash.ts";
 import { lookUpOnRing } from "./ring_lookup.ts";
@@ -93,38 +93,31 @@ export class Tab {
   readonly #options: TabOptions;
   readonly #store: TabStore;
   readonly #files: FileList;
-  readonly #hash: TabHash;
-  readonly #api: NodeApi;
-  readonly #taker: Taker;
+  readonly #ports: AddPorts;
   readonly #meter = new Meter();
   readonly #help: HelpWord = { coming: 0, note: "" };
   readonly #bootId = toHex(crypto.getRandomValues(new Uint8Array(8)));
   readonly #ticking: ReturnType<typeof setInterval>;
   #key: PrivateKey;
   #settings: Settings;
-  #storage: { persisted: boolean | null; allowed: number | null } = {
-    persisted: null,
-    allowed: null,
-  };
+  #storage: Pick<TabState["storage"], "persisted" | "allowed"> = { persisted: null, allowed: null };
   #run: Run | undefined;
   #lookup: TabLookup | null = null;
   #since = Date.now();
 
-  constructor(options: TabOptions, parts: Parts) {
+  constructor(options: TabOptions, { store, files, hash, key, settings }: Parts) {
     this.#options = options;
-    this.#store = parts.store;
-    this.#files = parts.files;
-    this.#hash = parts.hash;
-    this.#key = parts.key;
-    this.#settings = parts.settings;
-    this.#api = createNodeApi(options.origin.origin);
-    this.#taker = new Taker({
-      store: this.#store,
-      hash: this.#hash,
-      api: this.#api,
+    this.#store = store;
+    this.#files = files;
+    this.#key = key;
+    this.#settings = settings;
+    const sources = { store, hash, api: createNodeApi(options.origin.origin) };
+    const taker = new Taker({
+      ...sources,
       links: () => this.#run?.network.links() ?? [],
-      onTaken: (bytes) => this.#meter.addTaken(bytes),
+      onTaken: (bytes) => this.#meter.taken.total += bytes,
     });
+    this.#ports = { ...sources, taker, files, onChange: options.onChange };
     this.#ticking = setInterval(() => {
       this.#meter.tick(performance.now());
       if (this.#meter.read().lateMs > 0) this.#run?.keeper.wake();
@@ -180,12 +173,7 @@ export class Tab {
       since: this.#since,
       peer: peerIdFromPrivateKey(this.#key).toString(),
       tabs: this.#options.tabs(),
-      nodes: links.map(({ id, address, since }) => ({
-        id,
-        address,
-        since,
-        name: this.#run?.keeper.nameOf(id) ?? "a node",
-      })),
+      nodes: links.map(({ id }) => ({ id, name: this.#run?.keeper.nameOf(id) ?? "a node" })),
       nodesKnown: Math.max(this.#run?.keeper.known ?? 0, links.length),
       trouble: this.#run?.keeper.trouble ?? null,
       blocks,
@@ -196,9 +184,7 @@ export class Tab {
       insecure: !this.#options.secure,
       lookup: this.#lookup,
       help: { on: this.#settings.help, blocks: this.#store.helping, ...this.#help },
-      files: this.#files.all().map((entry) =>
-        showFile(entry, { store: this.#store, taker: this.#taker })
-      ),
+      files: this.#files.all().map((entry) => showFile(entry, this.#ports)),
     };
   }
 
@@ -230,7 +216,7 @@ export class Tab {
       network,
       help: undefined,
       keeper: keepNodes({
-        api: this.#api,
+        api: this.#ports.api,
         peer,
         origin: originAddress(this.#options.origin),
         reach: this.#options.reach,
@@ -241,7 +227,7 @@ export class Tab {
       }, over.signal),
     };
     this.#run = run;
-    void tellBlocks({ api: this.#api, peer, blocks: () => this.#store.use().blocks }, over.signal);
+    void tellBlocks({ ...this.#ports, peer, blocks: () => this.#store.use().blocks }, over.signal);
     this.#followHelp();
     for (const entry of this.#files.all()) {
       if (entry.phase === "unnamed" || entry.phase === "naming") this.#work(nameFile, entry);
@@ -307,28 +293,21 @@ export class Tab {
     run.help = new AbortController();
     const seed = crypto.getRandomValues(new Uint32Array(1))[0] as number >>> 1;
     const signal = AbortSignal.any([run.over.signal, run.help.signal]);
-    void helpPool({ ...this.#ports(), seed, word: this.#help }, signal);
+    void helpPool({ ...this.#ports, seed, word: this.#help }, signal);
   }
 
   #keep(name: string): void {
     if (this.#files.get(name) !== undefined) return;
-    const entry = this.#files.add(name, "asking");
-    if (entry === undefined) {
-      throw new Error(`Cannot seed file: the limit of ${filesMax} files has been reached`);
-    }
-    this.#work(keepFile, entry);
+    this.#work(keepFile, this.#files.add(name, "asking"));
     this.#options.onChange();
   }
 
   async #add(name: string, file: File): Promise<void> {
     if (this.#files.get(name) !== undefined) await this.#files.drop(name);
     const entry = this.#files.add(name, "cutting");
-    if (entry === undefined) {
-      throw new Error(`Cannot add file: the limit of ${filesMax} files has been reached`);
-    }
     if (this.#settings.mode !== "running") await this.#start();
     const signal = this.#signalOf(entry);
-    if (signal !== undefined) await addFile(entry, file, { ports: this.#ports(), signal });
+    if (signal !== undefined) await addFile(entry, file, { ports: this.#ports, signal });
   }
 
   async #rename(was: string, name: string): Promise<void> {
@@ -336,36 +315,23 @@ export class Tab {
     if (old?.root === undefined || old.phase !== "unnamed") return;
     const { root, size, blocks, cut } = old;
     await this.#files.drop(was);
-    const entry = this.#files.add(name, "naming");
-    if (entry === undefined) return;
-    Object.assign(entry, { root, size, blocks, cut });
+    const entry = Object.assign(this.#files.add(name, "naming"), { root, size, blocks, cut });
     await this.#files.save(entry);
     this.#work(nameFile, entry);
   }
 
-  #work(job: typeof keepFile | typeof nameFile, entry: Parameters<typeof keepFile>[0]): void {
+  #work(job: typeof keepFile | typeof nameFile, entry: FileEntry): void {
     const signal = this.#signalOf(entry);
     if (signal === undefined) return;
-    job(entry, this.#ports(), signal).catch((error) => {
+    job(entry, this.#ports, signal).catch((error) => {
       entry.note = messageOf(error); // the entry itself could not be saved
       this.#options.onChange();
     });
   }
 
-  #signalOf(entry: Parameters<typeof keepFile>[0]): AbortSignal | undefined {
+  #signalOf(entry: FileEntry): AbortSignal | undefined {
     const run = this.#run;
     return run && AbortSignal.any([run.over.signal, entry.over.signal]);
-  }
-
-  #ports(): AddPorts {
-    return {
-      api: this.#api,
-      store: this.#store,
-      taker: this.#taker,
-      files: this.#files,
-      hash: this.#hash,
-      onChange: this.#options.onChange,
-    };
   }
 
   async #lookUp(key: string): Promise<void> {
@@ -388,10 +354,9 @@ export class Tab {
       privateKey: this.#key,
       bootId: this.#bootId,
       store: this.#store,
-      startHash: this.#hash.start,
+      startHash: this.#ports.hash.start,
       loadCipher: this.#options.loadCipher,
-      now: Date.now,
-      onGiven: (bytes) => this.#meter.addGiven(bytes),
+      onGiven: (bytes) => this.#meter.given.total += bytes,
       onChange: this.#options.onChange,
     });
   }

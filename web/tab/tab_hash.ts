@@ -19,29 +19,20 @@ export interface TabHash {
 
 /** Makes the hashes of a tab; `subtle` is undefined on an insecure origin. */
 export async function createTabHash(subtle: SubtleCrypto | undefined): Promise<TabHash> {
-  const hasher = await wasmHasher();
+  // Without wasm, as in lockdown modes, slower JavaScript computes the hash.
+  const hasher = await createSHA256().catch(() => undefined);
   const now = hasher === undefined
     ? sha256
     : (bytes: Uint8Array) => hasher.init().update(bytes).digest("binary");
-  return {
-    start() {
-      if (subtle !== undefined) return startWhole(subtle);
-      return hasher === undefined ? startPlain(now) : startShared(hasher);
-    },
-    now,
-    async whole(bytes) {
-      if (subtle === undefined) return now(bytes);
-      return await digestBy(subtle, bytes);
-    },
-  };
-}
-
-async function wasmHasher(): Promise<IHasher | undefined> {
-  try {
-    return await createSHA256();
-  } catch {
-    return undefined; // without wasm (lockdown modes), slower JavaScript does it
-  }
+  const whole = async (bytes: Uint8Array): Promise<Uint8Array> =>
+    subtle === undefined
+      ? now(bytes)
+      : new Uint8Array(await subtle.digest("SHA-256", bytes as Uint8Array<ArrayBuffer>));
+  const start: StartHash = () =>
+    subtle === undefined && hasher !== undefined
+      ? startShared(hasher)
+      : { update: () => undefined, digest: whole };
+  return { start, whole, now };
 }
 
 function startShared(hasher: IHasher): ReturnType<StartHash> {
@@ -53,16 +44,4 @@ function startShared(hasher: IHasher): ReturnType<StartHash> {
     },
     digest: () => hasher.load(state).digest("binary"),
   };
-}
-
-function startPlain(now: TabHash["now"]): ReturnType<StartHash> {
-  return { update: () => undefined, digest: now };
-}
-
-function startWhole(subtle: SubtleCrypto): ReturnType<StartHash> {
-  return { update: () => undefined, digest: (whole) => digestBy(subtle, whole) };
-}
-
-async function digestBy(subtle: SubtleCrypto, bytes: Uint8Array): Promise<Uint8Array> {
-  return new Uint8Array(await subtle.digest("SHA-256", bytes as Uint8Array<ArrayBuffer>));
 }

@@ -35,7 +35,6 @@ export interface TabNetworkOptions extends Omit<NodeLinkOptions, "connection"> {
   readonly privateKey: PrivateKey;
   readonly bootId: string;
   readonly loadCipher: () => Promise<Cipher>;
-  readonly now: () => number;
   readonly onChange: () => void;
 }
 
@@ -82,9 +81,8 @@ export async function startTabNetwork(options: TabNetworkOptions): Promise<TabNe
           if (!links.has(connection)) await connection.close();
           return { ok: false, why: "connected already" };
         }
-        const refusal = await showTicket(connection, { ...options, selfId: idOf(node), ticket });
-        if (refusal !== undefined) throw new Error(refusal);
-        const link = new NodeLink({ ...options, connection }, options.now());
+        await showTicket(connection, { ...options, selfId: node.peerId.toString(), ticket });
+        const link = new NodeLink({ ...options, connection });
         links.set(connection, link);
         quicken(); // later than admission, which needs the bandwidth
         options.onChange();
@@ -102,10 +100,6 @@ export async function startTabNetwork(options: TabNetworkOptions): Promise<TabNe
   };
 }
 
-function idOf(node: Libp2p): string {
-  return node.peerId.toString();
-}
-
 function closeOf(connection: Connection): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   connection.addEventListener("close", () => resolve(), { once: true });
@@ -113,29 +107,26 @@ function closeOf(connection: Connection): Promise<void> {
   return promise;
 }
 
-/** Runs admission. @returns the reason of a refusal, or undefined when this tab is admitted */
+/** Runs admission. @throws {Error} with the reason if the node refuses this tab */
 async function showTicket(connection: Connection, options: {
   readonly group: string;
   readonly selfId: string;
   readonly bootId: string;
   readonly ticket: Ticket;
-}): Promise<string | undefined> {
+}): Promise<void> {
   const signal = AbortSignal.timeout(admissionDeadlineMs);
   const stream: Stream = await connection.newStream(admissionProtocol(options.group), { signal });
   const mail = createMailbox(stream, { messageBytesMax: admissionMessageBytesMax, signal });
   const outcome = await dialExchange(mail, {
-    group: options.group,
-    selfId: options.selfId,
+    ...options,
     remoteId: connection.remotePeer.toString(),
-    bootId: options.bootId,
-    ticket: options.ticket,
     loopback: false,
     // A tab knows no secret, so it neither makes nor checks proofs.
     proofs: [],
     equal: () => false,
   });
   void mail.close();
-  return outcome.ok ? undefined : outcome.reason;
+  if (!outcome.ok) throw new Error(outcome.reason);
 }
 
 async function createNode(privateKey: PrivateKey, crypto: ICryptoInterface): Promise<Libp2p> {

@@ -104,18 +104,13 @@ export class Taker {
     const { store } = this.#options;
     if (store.has(block.cid)) return { written: Promise.resolve("held") };
     this.#coming.add(block.cid);
-    const bytes = await findBytes(block.cid, this.#options, options).catch((error) => {
-      this.#coming.delete(block.cid);
-      throw error;
-    });
-    if (bytes === undefined) {
-      this.#coming.delete(block.cid);
-      return { written: Promise.resolve("absent") };
-    }
-    this.#options.onTaken(bytes.length);
-    const written = store.put(block.cid, bytes, block.kind)
-      .then(({ ok }) => ok ? "held" as const : "full" as const)
-      .finally(() => this.#coming.delete(block.cid));
+    const arrival = findBytes(block.cid, this.#options, options);
+    const written = arrival.then(async (bytes): Promise<Taken> => {
+      if (bytes === undefined) return "absent";
+      this.#options.onTaken(bytes.length);
+      return (await store.put(block.cid, bytes, block.kind)).ok ? "held" : "full";
+    }).finally(() => this.#coming.delete(block.cid));
+    await arrival.catch(() => undefined); // `written` reports the error
     return { written };
   }
 }
@@ -129,21 +124,12 @@ export async function findBytes(
   sources: BlockSources,
   { signal, anyWay }: TakeOptions,
 ): Promise<Uint8Array | undefined> {
-  return await fromLinks(cid, sources, signal) ??
-    (anyWay ? await overHttp(cid, sources, signal) : undefined);
-}
-
-async function fromLinks(
-  cid: Cid,
-  { links }: BlockSources,
-  signal: AbortSignal,
-): Promise<Uint8Array | undefined> {
-  for (const link of [...links()].sort((one, other) => one.inFlight - other.inFlight)) {
+  for (const link of [...sources.links()].sort((one, other) => one.inFlight - other.inFlight)) {
     if (signal.aborted) return undefined;
     const answer = await link.want(cid, { timeoutMs: wantMs, signal });
     if (answer.kind === "block") return answer.bytes;
   }
-  return undefined;
+  return anyWay ? await overHttp(cid, sources, signal) : undefined;
 }
 
 async function overHttp(

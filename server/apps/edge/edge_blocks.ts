@@ -58,7 +58,6 @@ export async function joinAsEdge(options: {
     store,
     startHash: hash.start,
     loadCipher: createCipher,
-    now: Date.now,
     bootId: toHex(crypto.getRandomValues(new Uint8Array(8))),
     onGiven: nothing,
     onChange: nothing,
