@@ -281,17 +281,25 @@ export const visitorQuestionShape = v.object({
     v.object({
       name: text,
       password: text,
+      /** The client's network, by which guesses are throttled. */
       client: text,
+      /** What their browser got at an earlier login. */
       device: v.optional(text),
+      /** A description of their browser, for the list of their logins. */
       browser: v.optional(text),
+      /** The client's full IP address. A gateway of 0.6.0 does not send it. */
       address: v.optional(text),
+      /** The token from the first step of a two-step login, sent instead of name and password. */
       challenge: v.optional(text),
+      /** A code from the authenticator app, or a recovery code. */
       code: v.optional(text),
     }),
   ),
+  /** Users' sessions, not yet verified, and the IDs of verified sessions of the admin token. */
   logout: v.optional(v.object({ sessions: texts, tokenSessions: texts })),
   tokenSessions: v.optional(texts),
 });
+export type VisitorQuestion = Shaped<typeof visitorQuestionShape>;
 
 /** The answer to that. It has no `caller` if the credential opens nothing. */
 export const visitorAnswer = answer(
@@ -301,9 +309,11 @@ export const visitorAnswer = answer(
     sso: v.optional(v.object({ label: text, passwords: v.boolean() })),
     caller: v.optional(v.object(callerAnswer.entries)),
     haveEnded: v.optional(v.boolean()),
+    /** It has recovery codes only if the user set up a second factor in this login. */
     login: v.optional(v.object({ session: text, device: text, recoveryCodes: v.optional(texts) })),
   }),
 );
+export type VisitorAnswer = Shaped<typeof visitorAnswer>;
 
 const auditEntry = v.object({
   at: time,

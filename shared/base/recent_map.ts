@@ -50,6 +50,13 @@ export class RecentMap<Key, Item> {
     }
   }
 
+  /** The entry under a key. If there is none, it is created with the size 1. */
+  getOrCreate(key: Key, create: () => Item): Item {
+    let item = this.get(key);
+    if (item === undefined) this.set(key, item = create());
+    return item;
+  }
+
   /** All entries, first the one that was not used for longest. */
   entries(): [Key, Item][] {
     return Array.from(this.#kept, ([key, { item }]) => [key, item]);

@@ -3,17 +3,17 @@
 // itself.
 
 import * as v from "valibot";
-import type { Shaped } from "../../../shared/api/fields.ts";
-import { visitorAnswer, type visitorQuestionShape } from "../../../shared/api/people_answers.ts";
+import {
+  type VisitorAnswer,
+  visitorAnswer,
+  type VisitorQuestion,
+} from "../../../shared/api/people_answers.ts";
 import { isRefusal, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { RecentMap } from "../../../shared/base/recent_map.ts";
 import type { Login, LoginWish, Visitors } from "../../engine/access/people/accounts.ts";
 import type { KnownNode, NodeSet } from "./node_set.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { withLoginLog } from "../../engine/access/auth/login_log.ts";
-
-type Question = Shaped<typeof visitorQuestionShape>;
-type Answer = Shaped<typeof visitorAnswer>;
 
 const keepMs = 2_000;
 const keptMax = 1_000;
@@ -32,8 +32,8 @@ const refusalShape = v.object({
 
 /** The visitors as the nodes know them. */
 export function visitorsOf(nodes: NodeSet): Visitors {
-  let kept = new RecentMap<string, { answer: Promise<Answer>; at: number }>(keptMax);
-  const lately = (question: Question): Promise<Answer> => {
+  const kept = new RecentMap<string, { answer: Promise<VisitorAnswer>; at: number }>(keptMax);
+  const lately = (question: VisitorQuestion): Promise<VisitorAnswer> => {
     const key = JSON.stringify(question);
     const known = kept.get(key);
     if (known !== undefined && performance.now() - known.at < keepMs) return known.answer;
@@ -47,17 +47,14 @@ export function visitorsOf(nodes: NodeSet): Visitors {
       return caller && { ...caller, kind: "user" };
     },
     async logOut({ sessions, tokenSessions }) {
-      await askAny(
-        { logout: { sessions: [...sessions], tokenSessions: [...tokenSessions] } },
-        nodes,
-      );
-      kept = new RecentMap(keptMax);
+      await askAny({ logout: { sessions, tokenSessions } }, nodes);
+      kept.clear();
     },
     // A GET is checked by the node that answers it. The gateway's own list of processes must come
     // also while no node answers, so it does not wait for one.
     haveEnded: async (ids, { method }) =>
       method !== "GET" &&
-      (await undefinedIf("not_ready", lately({ tokenSessions: [...ids] })))?.haveEnded === true,
+      (await undefinedIf("not_ready", lately({ tokenSessions: ids })))?.haveEnded === true,
     // The form for the token must appear also while no node answers.
     async waysIn() {
       const answer = await undefinedIf(isRefusal, lately({}));
@@ -82,9 +79,9 @@ export function loginThrough(nodes: NodeSet, log: Log): (wish: LoginWish) => Pro
 }
 
 async function askAny(
-  question: Question,
+  question: VisitorQuestion,
   nodes: NodeSet,
-): Promise<Answer> {
+): Promise<VisitorAnswer> {
   let cause: unknown;
   // The same node each time, because it counts the wrong passwords.
   for (const node of nodes.candidates({ spread: false })) {
@@ -100,9 +97,9 @@ async function askAny(
 }
 
 async function askOne(
-  question: Question,
+  question: VisitorQuestion,
   { node: { base, deadline }, token }: { readonly node: KnownNode; readonly token: string },
-): Promise<Answer> {
+): Promise<VisitorAnswer> {
   const lanMs = question.login || question.logout ? waitMs.login : waitMs.other;
   const response = await fetch(`${base}/api/callers`, {
     method: "POST",

@@ -31,7 +31,7 @@ import {
 } from "../../../../shared/files/buckets/key_forms.ts";
 import { isBucketName } from "../../../../shared/names/bucket_name.ts";
 import { ownFolders } from "../../../../shared/names/own_names.ts";
-import type { OwnRecords } from "../../files/own/own_records.ts";
+import type { OwnPage, OwnRecords } from "../../files/own/own_records.ts";
 import {
   type AccessKey,
   type AccessRights,
@@ -186,11 +186,7 @@ function checkRights({ buckets, expiresAt, grants }: AccessRights, now: number):
 export async function listKeys(
   ports: KeyPorts,
   { after, limit }: { readonly after: string | undefined; readonly limit: number },
-): Promise<{
-  readonly items: readonly MadeKey[];
-  readonly next: string | null;
-  readonly stale: boolean;
-}> {
+): Promise<Omit<OwnPage<never>, "items"> & { readonly items: readonly MadeKey[] }> {
   // The folder of the derived keys comes first, so one cursor serves both.
   const made = await ports.own.list(madeKeys, { after, limit });
   const room = limit - made.items.length;
@@ -198,11 +194,7 @@ export async function listKeys(
     ? await ports.own.list(chosenKeys, { after, limit: Math.max(1, room) })
     : undefined;
   const isFull = room === 0 && chosen?.items.length !== 0;
-  const items: MadeKey[] = [];
-  for (const { id, madeAt } of [...made.items, ...isFull ? [] : chosen?.items ?? []]) {
-    const key = await workingKey(ports, id);
-    if (key !== undefined) items.push({ id, madeAt, ...key.facts });
-  }
+  const items = await workingKeys(ports, [...made.items, ...isFull ? [] : chosen?.items ?? []]);
   const next = isFull ? madeKeys.folder + made.items.at(-1)?.id : chosen?.next ?? null;
   return { items, next, stale: made.stale || chosen?.stale === true };
 }
@@ -232,12 +224,15 @@ async function findKeys(
   ports: KeyPorts,
   query: (index: RecordIndex<unknown>) => Iterable<OwnRecord<unknown>>,
 ): Promise<MadeKey[]> {
+  const indexes = [await ports.own.index(madeKeys), await ports.own.index(indexedChosenKeys)];
+  return await workingKeys(ports, indexes.flatMap((index) => sortedById(query(index))));
+}
+
+async function workingKeys(ports: KeyPorts, records: OwnRecord<unknown>[]): Promise<MadeKey[]> {
   const keys: MadeKey[] = [];
-  for (const index of [await ports.own.index(madeKeys), await ports.own.index(indexedChosenKeys)]) {
-    for (const { id, madeAt } of sortedById(query(index))) {
-      const key = await workingKey(ports, id);
-      if (key !== undefined) keys.push({ id, madeAt, ...key.facts });
-    }
+  for (const { id, madeAt } of records) {
+    const key = await workingKey(ports, id);
+    if (key !== undefined) keys.push({ id, madeAt, ...key.facts });
   }
   return keys;
 }

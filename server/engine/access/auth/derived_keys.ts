@@ -74,7 +74,5 @@ export function rememberedSecret(
 ): string {
   const known = secretsByPoolKey.get(poolKey) ?? new RecentMap(rememberedMax);
   secretsByPoolKey.set(poolKey, known);
-  let secret = known.get(from);
-  if (secret === undefined) known.set(from, secret = make());
-  return secret;
+  return known.getOrCreate(from, make);
 }

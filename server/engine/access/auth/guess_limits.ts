@@ -132,9 +132,7 @@ export class GuessLimits {
 
   #localOf({ user: { name, stored }, factor, source }: Guess): LocalFailures {
     const key = [factor, source, stored && epochOf(stored, factor), name.slice(0, 64)].join(" ");
-    const local = this.#local.get(key) ?? { ...none, running: 0, write: Promise.resolve() };
-    this.#local.set(key, local);
-    return local;
+    return this.#local.getOrCreate(key, () => ({ ...none, running: 0, write: Promise.resolve() }));
   }
 
   #enqueue(guess: Guess, write: () => Promise<void>): void {

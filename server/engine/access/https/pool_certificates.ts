@@ -5,7 +5,7 @@
 // So only one node orders it at a time, and a restart reuses the issued certificate. The pool's own
 // CA has no such limits, so each server gets its own certificate, and only the CA is stored.
 
-import { createHash, createPublicKey, generateKeyPairSync } from "node:crypto";
+import { createPublicKey, generateKeyPairSync } from "node:crypto";
 import * as v from "valibot";
 import {
   type certificateAnswer,
@@ -21,6 +21,7 @@ import { waitFor } from "../../../../shared/peer/wait.ts";
 import type { Log } from "../../../platform/work/log.ts";
 import { within } from "../../../platform/work/until_aborted.ts";
 import type { OwnKind, OwnRecords } from "../../files/own/own_records.ts";
+import { hashOf } from "../auth/credentials.ts";
 import type { AcmeOrder } from "./acme_order.ts";
 import type { issueInWorker } from "./issuer.ts";
 import { validityOf } from "./pem.ts";
@@ -92,7 +93,7 @@ export class PoolCertificates {
     if (acme === undefined) return await this.#fromPoolCa(request);
     const { own, now } = this.#ports;
     const { key: accountKey } = await this.#singleton(accountRecords, createAccountKey);
-    const id = sha256([acme.directory, ...names.toSorted()]);
+    const id = hashOf(JSON.stringify([acme.directory, ...names.toSorted()]));
     const isDue = (record: OrderRecord) => this.#dueInMs(record, isRestart) === 0;
     let record = (await own.get(orderRecords, id))?.value ?? unordered;
     if (isDue(record) && !this.#orders.has(id)) {
@@ -206,9 +207,5 @@ function createAccountKey(): { key: string } {
 /** Computes the account key's JWK thumbprint. RFC 7638 prescribes the fields and their order. */
 function thumbprintOf(accountKey: string): string {
   const { crv, kty, x, y } = createPublicKey(accountKey).export({ format: "jwk" });
-  return sha256({ crv, kty, x, y });
-}
-
-function sha256(value: unknown): string {
-  return createHash("sha256").update(JSON.stringify(value)).digest("base64url");
+  return hashOf(JSON.stringify({ crv, kty, x, y }));
 }

@@ -12,6 +12,7 @@ import {
   type CrowdCounts,
   reportedCrowdsMax,
 } from "../../../../shared/cluster/membership/node_report.ts";
+import { untilAborted, within } from "../../../platform/work/until_aborted.ts";
 import { LeafLists } from "./leaf_lists.ts";
 
 const roomVisitorsMax = 100;
@@ -59,7 +60,7 @@ export class Crowds {
   readonly #ports: CrowdPorts;
   readonly #rooms = new Map<string, OpenRoom>();
   readonly #links = new RecentMap<string, Totals>(countedLinksMax);
-  readonly #totals: Totals = { finished: 0, savedBytes: 0, nodeBytes: 0 };
+  readonly #totals: Totals = noTotals();
   readonly #reportCounts = new Map<string, number>();
   #periodStart = -Infinity;
 
@@ -75,7 +76,12 @@ export class Crowds {
     const now = this.#ports.now();
     this.#expire(now);
     const open = this.#rooms.get(key) ??
-      { link, leaves, room: new Room({ leaves, newId }), held: new Map() };
+      {
+        link,
+        leaves,
+        room: new Room({ leaves, newId: () => crypto.randomUUID() }),
+        held: new Map(),
+      };
     const { room, held } = open;
     const last = room.lastReport(report.visitor);
     if (!report.isLeaving) this.#admit(report.visitor, { room, isNew: last === undefined, now });
@@ -88,11 +94,8 @@ export class Crowds {
     const release = () => released.resolve();
     held.set(report.visitor, release);
     if (last !== undefined && !room.hasNews(report.visitor) && !signal.aborted) {
-      const timer = setTimeout(release, report.have < leaves ? progressEveryMs : crowdWaitMsMax);
-      signal.addEventListener("abort", release);
-      await released.promise;
-      clearTimeout(timer);
-      signal.removeEventListener("abort", release);
+      const waitMs = report.have < leaves ? progressEveryMs : crowdWaitMsMax;
+      await within(untilAborted(released.promise, signal), waitMs).finally(release);
     }
     const isReplaced = held.get(report.visitor) !== release;
     if (isReplaced) return room.orders(report.visitor);
@@ -175,16 +178,15 @@ export class Crowds {
   ): void {
     const gain = (key: "fromNode" | "fromNeighbours") =>
       Math.max(0, Math.min(report[key], fileBytes) - last[key]);
-    const ofLink = this.#links.get(link) ?? { finished: 0, savedBytes: 0, nodeBytes: 0 };
+    const ofLink = this.#links.getOrCreate(link, noTotals);
     for (const totals of [ofLink, this.#totals]) {
       totals.finished += Number(last.have < leaves && report.have >= leaves);
       totals.savedBytes += gain("fromNeighbours");
       totals.nodeBytes += gain("fromNode");
     }
-    this.#links.set(link, ofLink);
   }
 }
 
-function newId(): string {
-  return crypto.randomUUID();
+function noTotals(): Totals {
+  return { finished: 0, savedBytes: 0, nodeBytes: 0 };
 }

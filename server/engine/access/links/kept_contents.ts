@@ -13,6 +13,7 @@ import { fileKey } from "../../../../shared/files/file_record.ts";
 import { retainedFrom, versionKey } from "../../../../shared/files/linked_versions.ts";
 import { FormerNames } from "../../../../shared/files/past/former_names.ts";
 import { isOwnRecord } from "../../../../shared/names/own_names.ts";
+import { Semaphore } from "../../../platform/work/semaphore.ts";
 import type { KeptVersions } from "../../files/pool.ts";
 import type { PoolPorts } from "../../files/pool_service.ts";
 import { readSubfolders } from "../../files/recorded_subfolders.ts";
@@ -91,15 +92,13 @@ export function createFindContents(ports: ContentPorts): FindContents {
     for (const one of open) known.set(keyOf(one), found.get(one) ?? ports.now() + waitMs);
   };
   /** One search at a time, so that many visits of one link cost one. */
-  let searches: Promise<unknown> = Promise.resolve();
+  const searches = new Semaphore(() => 1);
   return async (sought) => {
     await ports.assertReadable();
     const states = await Promise.all(sought.map(isKept));
     const open = sought.filter((_, at) => states[at] === undefined);
     if (open.length === 0) return sought.filter((_, at) => states[at]);
-    const mine = searches.then(() => search(open));
-    searches = Promise.allSettled([mine]);
-    await mine;
+    await searches.run(() => search(open));
     // A file that was found before the search may have been renamed since, and still counts.
     const after = await Promise.all(sought.map((one, at) => states[at] ?? isKept(one)));
     return sought.filter((_, at) => after[at]);

@@ -41,8 +41,7 @@ export class LinkPasswords {
     // By client: else one who has used up their tries could go on guessing here.
     const known = `${client} ${sealed}`;
     const attempt = { client, target: `link ${keyed.id}`, stored: hash };
-    const check = this.#known.get(known) ?? this.#checks.check(sealed, attempt);
-    this.#known.set(known, check);
+    const check = this.#known.getOrCreate(known, () => this.#checks.check(sealed, attempt));
     let isRight = false;
     try {
       return isRight = await check;

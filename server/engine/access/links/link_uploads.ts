@@ -80,7 +80,7 @@ export class LinkUploads {
       });
       return size.arrived;
     } finally {
-      if (!size.isCounted) this.#note(link.id, -size.arrived);
+      if (!size.isCounted) addTo(this.#arriving, link.id, -size.arrived);
     }
   }
 
@@ -96,7 +96,7 @@ export class LinkUploads {
     const wish = { ...given, key, name: recordOf(link).folder + plainName(given.name) };
     const parts = this.#partsOf(link);
     const id = parts.idOf(wish);
-    const isNew = !isUnfinished(recordOf(link), id);
+    const isNew = !unfinishedOf(recordOf(link), id);
     if (isNew) await this.#withRoom(link, size, { inParts: true });
     await this.#change(link, (record) => {
       if (unfinishedOf(record, id)?.isCounted) return record;
@@ -117,7 +117,7 @@ export class LinkUploads {
     link: OpenLink,
     { id, ...part }: (SentPart | PartSlice) & { readonly id: string },
   ): Promise<Shaped<typeof partAnswer>> {
-    if (!isUnfinished(recordOf(link), id)) throw noUpload(id);
+    if (!unfinishedOf(recordOf(link), id)) throw noUpload(id);
     const key = `${id}/${part.number}`;
     try {
       if (addTo(this.#attempts, key, 1) > attemptsAtOnceMax) {
@@ -204,18 +204,13 @@ export class LinkUploads {
   ): AsyncGenerator<Uint8Array> {
     for await (const piece of bytes) {
       size.arrived += piece.length;
-      assertRoom(record, this.#note(link.id, piece.length));
+      assertRoom(record, addTo(this.#arriving, link.id, piece.length));
       yield piece;
     }
     // An upload may take hours, in which the link may have been ended.
     await openLink(this.#ports, link);
     await this.#count(link, size);
-    this.#note(link.id, -size.arrived);
-  }
-
-  /** @returns the bytes of a link that are on their way */
-  #note(id: string, bytes: number): number {
-    return addTo(this.#arriving, id, bytes);
+    addTo(this.#arriving, link.id, -size.arrived);
   }
 
   async #count(link: OpenLink, size: Arrival): Promise<void> {
@@ -307,10 +302,6 @@ function recordOf({ record }: OpenLink): LinkRecord {
 
 function unfinishedOf({ unfinished = [] }: LinkRecord, upload: string) {
   return unfinished.find(({ id }) => id === upload);
-}
-
-function isUnfinished(record: LinkRecord, upload: string): boolean {
-  return unfinishedOf(record, upload) !== undefined;
 }
 
 function isUnderWay(what: string): SkyringError {

@@ -61,13 +61,8 @@ export async function fileOfLink(
   ports: LinkPorts,
   { link, signal }: { readonly link: OpenLink; readonly signal: AbortSignal },
 ): Promise<OpenFile> {
-  if (link.record?.fileId !== undefined) {
-    return await openFollowed(ports, {
-      ...link.record,
-      fileId: link.record.fileId,
-      rights: link.maker,
-    });
-  }
+  const { record, maker: rights } = link;
+  if (record?.fileId !== undefined) return await openFollowed(ports, { ...record, rights });
   const cid = asCid(link.subject);
   await stillKept(ports, { link, files: [{ cid, name: link.name }] });
   return await ports.openContent(cid, signal, { bySums: true });
@@ -96,7 +91,7 @@ export async function readLinkList(opened: OpenFile, signal: AbortSignal): Promi
  */
 async function openFollowed(
   ports: LinkPorts,
-  link: LinkRecord & { readonly fileId: string; readonly rights: MakerRights },
+  link: LinkRecord & { readonly rights: MakerRights },
 ): Promise<OpenFile> {
   const { fileId, rights } = link;
   let fault: LinkFault = "deleted";
@@ -110,7 +105,7 @@ async function openFollowed(
       continue;
     }
     const file = await openIfThere(name, rights.pool);
-    if (file?.info.id === fileId) return file;
+    if (file !== undefined && file.info.id === fileId) return file;
   }
   throw linkRefused(fault);
 }

@@ -4,6 +4,7 @@
 // store it; a slower node receives it later. A restarted node rejects users until it has caught up.
 
 import { keysPauseAt } from "../../../../shared/access/people/sso.ts";
+import type { VisitorAnswer, VisitorQuestion } from "../../../../shared/api/people_answers.ts";
 import { type LoginOrigin, Logins, tokenOwner } from "../auth/logins.ts";
 import { isSame } from "../auth/signing.ts";
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
@@ -45,44 +46,16 @@ export type Credential = { readonly key: string; readonly isHeartbeat?: boolean 
 };
 
 /** What a visitor gives to log in. */
-export interface LoginWish {
-  readonly name: string;
-  readonly password: string;
-  /** The token from the password step of a two-step login, sent instead of name and password. */
-  readonly challenge?: string | undefined;
-  /** A code from the authenticator app, or a recovery code. */
-  readonly code?: string | undefined;
-  /** The client's network, by which guesses are throttled. */
-  readonly client: string;
-  /** The client's full IP address. A gateway of 0.6.0 does not send it. */
-  readonly address?: string | undefined;
-  /** What their browser got at an earlier login. */
-  readonly device?: string | undefined;
-  /** Words for their browser, for the list of their logins. */
-  readonly browser?: string | undefined;
-}
+export type LoginWish = NonNullable<VisitorQuestion["login"]>;
 
 /** The sessions in the cookies of one browser. */
-export interface Sessions {
-  /** Those of users, whole and not checked yet. */
-  readonly sessions: readonly string[];
-  /** The ids of those of the admin token, whose signatures were right. */
-  readonly tokenSessions: readonly string[];
-}
+export type Sessions = NonNullable<VisitorQuestion["logout"]>;
 
 /** What a browser keeps of a login. */
-export interface Login {
-  readonly session: string;
-  readonly device: string;
-  /** The user's new recovery codes. Present only if they set up a second factor in this login. */
-  readonly recoveryCodes?: readonly string[] | undefined;
-}
+export type Login = NonNullable<VisitorAnswer["login"]>;
 
 /** What the login page offers beside the admin token. */
-export interface WaysIn {
-  readonly hasUsers: boolean;
-  readonly sso?: { readonly label: string; readonly passwords: boolean } | undefined;
-}
+export type WaysIn = Pick<VisitorAnswer, "hasUsers" | "sso">;
 
 /** What an entrance asks about its visitors. A node answers itself, and a gateway asks a node. */
 export interface Visitors {

@@ -131,9 +131,7 @@ async function keepMembers(
 
 /** @throws {SkyringError} not_found */
 async function idsOf(own: PeoplePorts["own"], users: readonly string[]): Promise<Set<string>> {
-  const ids = new Set<string>();
-  for (const user of users) ids.add((await requireUser(own, user)).id);
-  return ids;
+  return new Set(await Array.fromAsync(users, async (name) => (await requireUser(own, name)).id));
 }
 
 function leavingWords(users: readonly string[]): string[] {

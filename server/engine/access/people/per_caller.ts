@@ -9,12 +9,5 @@ const callersMax = 128;
 /** `make`, called once for each user and set of rights. */
 export function perCaller<Made>(make: (caller: Caller) => Made): (caller: Caller) => Made {
   const kept = new RecentMap<string, Made>(callersMax);
-  return (caller) => {
-    const key = JSON.stringify(caller);
-    const known = kept.get(key);
-    if (known !== undefined) return known;
-    const made = make(caller);
-    kept.set(key, made);
-    return made;
-  };
+  return (caller) => kept.getOrCreate(JSON.stringify(caller), () => make(caller));
 }

@@ -54,11 +54,8 @@ export const removalDetails = { keep: "folder kept", trash: "folder moved to the
 /** All users, by name. Only admins may ask. */
 export async function listUsers(ports: PeoplePorts): Promise<readonly UserRow[]> {
   assertAdmin(ports.caller, "read");
-  const rows: UserRow[] = [];
-  for (const { name, stored } of (await ports.accounts.directory()).users.values()) {
-    rows.push(await rowOf(ports, { name, stored }));
-  }
-  return rows;
+  const { users } = await ports.accounts.directory();
+  return await Array.fromAsync(users.values(), (user) => rowOf(ports, user));
 }
 
 /** One user, for an admin or for that user. @throws {SkyringError} not_found, forbidden */

@@ -130,7 +130,7 @@ export async function changeRight(
     if (items.length === 0) throw refusal("not_found", "there is no such folder");
   }
   const holder: Holder = { kind: user === undefined ? "group" : "user", name };
-  let grants = await grantsOf(ports, holder);
+  let { grants } = await requireHolder(ports, holder);
   if (access !== "none" && owns(caller, folder)) {
     grants = await evictDeletedShares(ports, {
       holder,
@@ -179,7 +179,7 @@ export async function withOtherNames<Change extends Pick<UserChange, "grants">>(
 ): Promise<Change> {
   if (change.grants === undefined) return change;
   assertAdmin(ports.caller);
-  const grants = await undefinedIf("not_found", grantsOf(ports, holder)) ?? [];
+  const { grants = [] } = await undefinedIf("not_found", requireHolder(ports, holder)) ?? {};
   const added: GrantChange[] = [];
   for (const { access, ...given } of change.grants) {
     const folder = folderOfRight(given.folder);
@@ -365,10 +365,6 @@ function requireHolder(
   { kind, name }: Holder,
 ): Promise<StoredUser | StoredGroup> {
   return kind === "user" ? requireUser(own, name) : requireGroup(own, name);
-}
-
-async function grantsOf(ports: FolderPorts, holder: Holder): Promise<Grants> {
-  return (await requireHolder(ports, holder)).grants;
 }
 
 async function editGrants(
