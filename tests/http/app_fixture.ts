@@ -305,10 +305,12 @@ function isFixturePool(pool: Services["pool"] | undefined): pool is FixturePool 
 function fakeWorkers(): Services["workers"] {
   const paused = new Set<string>();
   return {
-    list: () =>
+    snapshot: () =>
       status.workers.map((each) => paused.has(each.name) ? { ...each, state: "paused" } : each),
-    pause: (name) => name === "scrub" && Boolean(paused.add(name)),
-    resume: (name) => name === "scrub" && (paused.delete(name) || true),
+    setPaused(name, isPaused) {
+      paused[isPaused ? "add" : "delete"](name);
+      return name === "scrub";
+    },
   };
 }
 

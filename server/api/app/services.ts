@@ -3,11 +3,7 @@
 import type { Shaped } from "../../../shared/api/fields.ts";
 import type { ringAnswer } from "../../../shared/api/ring_answers.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
-import type {
-  NodeSnapshot,
-  StatusSnapshot,
-  WorkerSnapshot,
-} from "../../../shared/cluster/membership/status.ts";
+import type { NodeSnapshot, StatusSnapshot } from "../../../shared/cluster/membership/status.ts";
 import type { PoolHistory } from "../../../shared/cluster/membership/pool_history.ts";
 import type { Ticket } from "../../../shared/peer/admission.ts";
 import type { HealLine } from "../../engine/upkeep/replication/heal.ts";
@@ -31,6 +27,7 @@ import type { NamedTab } from "../../../shared/cluster/membership/node_report.ts
 import type { Thumbnails } from "../../engine/files/thumbnails/thumbnails.ts";
 import type { PeerInfo } from "../../platform/net/network.ts";
 import type { Log } from "../../platform/work/log.ts";
+import type { Workers } from "../../platform/work/workers.ts";
 import type { EventHub } from "./event_hub.ts";
 import type { HttpConfig } from "../http/auth.ts";
 import type { LoginCodes } from "../http/login_codes.ts";
@@ -147,7 +144,7 @@ export interface Services {
   readonly relayedBytes: () => number;
   /** What pages that seed need. */
   readonly tabs: TabService;
-  readonly workers: WorkerControl;
+  readonly workers: Pick<Workers, "snapshot" | "setPaused">;
   /** A token with addresses and secret; null when the node has no secret to share. */
   readonly invite: () => Promise<string>;
   /** Names in the catalog, without walking it. */
@@ -189,13 +186,6 @@ export interface Services {
   readonly requests: () => readonly AnswerCount[];
   /** Metrics of the engines. */
   readonly metrics: () => readonly MetricFamily[];
-}
-
-export interface WorkerControl {
-  list(): readonly WorkerSnapshot[];
-  /** False when no worker has that name. */
-  pause(name: string): boolean;
-  resume(name: string): boolean;
 }
 
 /** What a node does for tabs. */

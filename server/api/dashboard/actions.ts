@@ -41,7 +41,7 @@ export function routeActions(app: App, ui: Ui): void {
   const { workers } = services;
   app.post("/ui/workers/:verb{pause|resume}", async ({ req }) => {
     const name = (await readForm(req.raw)).get("worker") ?? "";
-    const known = req.param("verb") === "pause" ? workers.pause(name) : workers.resume(name);
+    const known = workers.setPaused(name, req.param("verb") === "pause");
     if (!known) throw new SkyringError("not_found", "Cannot find that worker");
     return seeOther("/ui/workers");
   });

@@ -21,7 +21,7 @@ import {
 import { httpFrom } from "../../platform/net/http_address.ts";
 import { isLoopback, isProxied } from "../../platform/net/loopback.ts";
 import type { PeerInfo } from "../../platform/net/network.ts";
-import type { Page, Services, WorkerControl } from "../app/services.ts";
+import type { Page, Services } from "../app/services.ts";
 import { createTrafficLog } from "./traffic_log.ts";
 
 /** Adds the routes. */
@@ -108,13 +108,13 @@ function howFast(
   };
 }
 
-function routeWorkers(app: App, workers: WorkerControl): void {
+function routeWorkers(app: App, workers: Services["workers"]): void {
   route(app, "GET /api/workers", {
     summary: "Background workers",
     query: pageQuery,
     gives: workerListAnswer,
     handle: (context) =>
-      listOf(workers.list(), { url: context.req.url, keyOf: (worker) => worker.name }),
+      listOf(workers.snapshot(), { url: context.req.url, keyOf: (worker) => worker.name }),
   });
   route(app, "POST /api/workers/:name/:verb{pause|resume}", {
     summary: "Pauses or resumes a background worker",
@@ -123,8 +123,8 @@ function routeWorkers(app: App, workers: WorkerControl): void {
     handle: (context) => {
       const name = context.req.param("name");
       const pausing = context.req.param("verb") === "pause";
-      const known = pausing ? workers.pause(name) : workers.resume(name);
-      const worker = workers.list().find((each) => each.name === name);
+      const known = workers.setPaused(name, pausing);
+      const worker = workers.snapshot().find((each) => each.name === name);
       if (!known || worker === undefined) {
         throw new SkyringError("not_found", "Cannot find that worker");
       }

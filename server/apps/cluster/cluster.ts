@@ -24,7 +24,7 @@ import {
   plannedNode,
   requireFreeNode,
 } from "./cluster_plan.ts";
-import { type SupervisedNode, type SupervisedState, superviseNode } from "./supervised_node.ts";
+import { SupervisedNode, type SupervisedState } from "./supervised_node.ts";
 
 /** Long enough for the first start, which downloads packages. */
 const founderWaitMs = 120_000;
@@ -116,7 +116,7 @@ export async function startCluster(
     slots.set(planned.name, slot);
     void supervised.ended.then(() => {
       const all = [...slots.values()];
-      const over = all.every((each) => each.supervised.state() === "ended" && !each.stopped);
+      const over = all.every((each) => each.supervised.state === "ended" && !each.stopped);
       if (over && all.length > 0) ended.resolve();
       changed();
     });
@@ -162,7 +162,7 @@ function changesOf({ options, slots, launch, changed }: Room): Pick<Cluster, "ad
       throw new SkyringError("not_found", `Cannot find node ${name} in this cluster`);
     }
     const { supervised } = slot;
-    const state = supervised.state();
+    const state = supervised.state;
     const refuse = (): never => {
       const message = `Cannot ${action} ${name}: it is ${state}`;
       throw new SkyringError("conflict", message, { data: { state } });
@@ -171,10 +171,8 @@ function changesOf({ options, slots, launch, changed }: Room): Pick<Cluster, "ad
       case "start":
         return state === "ended" ? await begin(slot.planned) : refuse();
       case "pause":
-        if (state !== "running" || !supervised.pause()) refuse();
-        break;
       case "resume":
-        if (!supervised.resume()) refuse();
+        if (!supervised.setPaused(action === "pause")) refuse();
         break;
       case "stop":
       case "kill":
@@ -219,9 +217,9 @@ function rowOf({ planned, supervised }: Slot, { config }: ClusterOptions): Clust
   const { folder: _folder, ...place } = planned;
   return {
     ...place,
-    state: supervised.state(),
-    pid: supervised.pid() ?? null,
-    starts: supervised.starts(),
+    state: supervised.state,
+    pid: supervised.pid ?? null,
+    starts: supervised.starts,
     http: nodeUrl(config, planned),
   };
 }
@@ -268,7 +266,7 @@ function supervise(
     ...(given ? [] : joinFlags()),
     ...plan.nodeArgs,
   ];
-  return superviseNode({
+  return new SupervisedNode({
     args,
     onProcess,
     environment: { ...options.environment, SKYRING_CWD: userFolder },
@@ -282,7 +280,7 @@ async function untilReachable(
   signal: AbortSignal,
 ): Promise<void> {
   const deadline = performance.now() + founderWaitMs;
-  const isOver = () => supervised.state() === "ended";
+  const isOver = () => supervised.state === "ended";
   while (!signal.aborted && !isOver() && performance.now() < deadline) {
     const holder = await holderOf(founder.folder);
     if (holder && holder.p2p.length > 0) return;

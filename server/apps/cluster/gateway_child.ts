@@ -9,7 +9,7 @@ import { partArguments, partFile, programFolder } from "../../platform/program/p
 import type { ClusterNode, ClusterOrders } from "./cluster.ts";
 import type { ClusterOutput } from "./cluster_output.ts";
 import { carryOut, readFromGateway, type ToGateway } from "./order_line.ts";
-import { superviseNode } from "./supervised_node.ts";
+import { SupervisedNode } from "./supervised_node.ts";
 
 const entry = partFile("server/apps/cluster/gateway_main.ts");
 
@@ -48,7 +48,7 @@ export async function startGatewayChild(options: GatewayChildOptions): Promise<G
     httpsLan: config.httpsLan,
     chain: config.tlsCert,
   });
-  const supervised = superviseNode({
+  const supervised = new SupervisedNode({
     args: () => partArguments(entry, rights),
     environment: output.environment,
     say,
@@ -74,7 +74,7 @@ export async function startGatewayChild(options: GatewayChildOptions): Promise<G
   signal.addEventListener("abort", () => ready.resolve(), { once: true });
   await Promise.race([ready.promise, ended]);
   return {
-    pid: () => supervised.pid(),
+    pid: () => supervised.pid,
     tell: (nodes) => send({ kind: "nodes", nodes }),
     stop: () => supervised.stop(),
   };

@@ -4,6 +4,7 @@
 
 import { backoffMs } from "../../../shared/base/backoff.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
+import { within } from "../../platform/work/until_aborted.ts";
 import { createLineStream } from "./line_stream.ts";
 import { askToStop } from "../../platform/work/system.ts";
 
@@ -31,99 +32,79 @@ export interface NodeCommand {
 /** State of a supervised node; "waiting" is between two runs. */
 export type SupervisedState = "running" | "paused" | "waiting" | "ended";
 
-/** A node process that starts again when it dies. */
-export interface SupervisedNode {
-  /** The process id; undefined between two runs. */
-  pid(): number | undefined;
-  state(): SupervisedState;
-  /** How many times it has started. */
-  starts(): number;
-  /** Pauses the process (SIGSTOP). @returns false when none runs */
-  pause(): boolean;
-  /** Resumes the process (SIGCONT). @returns false when none is paused */
-  resume(): boolean;
-  /** Resolves when it will not start again: with 0, or the code of a refused start. */
-  readonly ended: Promise<number>;
-  /** Ends the process like a crash. Resolves when it has ended. */
-  kill(): Promise<void>;
-  /** Ends the process, after a while by force. Resolves when it has ended. */
-  stop(): Promise<void>;
-}
-
 type Input = WritableStreamDefaultWriter<Uint8Array<ArrayBufferLike>>;
 
 /** After a refused start there is no second try, because it would be refused again. */
 const refusedCode = 2;
 
-/** Starts a node and restarts it when it dies. @throws never */
-export function superviseNode(command: NodeCommand): SupervisedNode {
-  const stopping = new AbortController();
-  let child: Deno.ChildProcess | undefined;
-  let input: Input | undefined;
-  let paused = false;
-  let over = false;
-  let starts = 0;
-  const run = async (): Promise<number> => {
+/** A node process that starts at once, and again when it dies. */
+export class SupervisedNode {
+  /** Resolves when it will not start again: with 0, or the code of a refused start. */
+  readonly ended: Promise<number>;
+  state: SupervisedState = "waiting";
+  /** How many times it has started. */
+  starts = 0;
+  readonly #command: NodeCommand;
+  readonly #stopping = new AbortController();
+  #child: Deno.ChildProcess | undefined;
+  #input: Input | undefined;
+
+  constructor(command: NodeCommand) {
+    this.#command = command;
+    this.ended = this.#run().finally(() => this.state = "ended");
+  }
+
+  /** The process id; undefined between two runs. */
+  get pid(): number | undefined {
+    return this.#child?.pid;
+  }
+
+  /** Pauses or resumes the process. @returns false if it is not in the opposite state */
+  setPaused(isPaused: boolean): boolean {
+    if (this.state !== (isPaused ? "running" : "paused")) return false;
+    if (!tell(this.#child, isPaused ? "SIGSTOP" : "SIGCONT")) return false;
+    this.state = isPaused ? "paused" : "running";
+    return true;
+  }
+
+  /** Ends the process like a crash. Resolves when it has ended. */
+  async kill(): Promise<void> {
+    this.#stopping.abort();
+    tell(this.#child, "SIGKILL");
+    await this.ended;
+  }
+
+  /** Ends the process, after a while by force. Resolves when it has ended. */
+  async stop(): Promise<void> {
+    this.#stopping.abort();
+    if (this.#child) endInOrder(this.#child, this.#input);
+    if (await within(this.ended, stopMsMax) !== undefined) return;
+    this.#command.say("did not stop in time and was killed");
+    await this.kill();
+  }
+
+  async #run(): Promise<number> {
+    const [command, stopping] = [this.#command, this.#stopping.signal];
     for (let retries = 0;; retries++) {
       const startedAt = performance.now();
-      child = spawn(command);
-      input = child.stdin.getWriter();
-      starts += 1;
+      this.#child = spawn(command);
+      this.#input = this.#child.stdin.getWriter();
+      this.state = "running";
+      this.starts += 1;
       command.onProcess();
-      const { code, signal } = await finish(child, command, input);
-      child = undefined;
-      paused = false;
+      const { code, signal } = await finish(this.#child, command, this.#input);
+      this.#child = undefined;
+      this.state = "waiting";
       command.onProcess();
-      if (code === 0 || code === refusedCode || stopping.signal.aborted) return code;
-      const ranMs = performance.now() - startedAt;
-      if (ranMs > wellAfterMs) retries = 0;
+      if (code === 0 || code === refusedCode || stopping.aborted) return code;
+      if (performance.now() - startedAt > wellAfterMs) retries = 0;
       const delayMs = backoffMs(retries, backoff);
       const how = signal === null ? `exited with ${code}` : `was terminated by ${signal}`;
       command.say(`${how}; restarting in ${delayMs / 1_000} s`);
-      await waitFor(delayMs, stopping.signal);
-      if (stopping.signal.aborted) return code;
+      await waitFor(delayMs, stopping);
+      if (stopping.aborted) return code;
     }
-  };
-  const ended = run().finally(() => {
-    over = true;
-  });
-  const state = (): SupervisedState => {
-    if (over) return "ended";
-    if (child === undefined) return "waiting";
-    return paused ? "paused" : "running";
-  };
-  return {
-    pid: () => child?.pid,
-    state,
-    starts: () => starts,
-    pause: () => {
-      if (child === undefined || !tell(child, "SIGSTOP")) return false;
-      paused = true;
-      return true;
-    },
-    resume: () => {
-      if (child === undefined || !paused || !tell(child, "SIGCONT")) return false;
-      paused = false;
-      return true;
-    },
-    ended,
-    kill: async () => {
-      stopping.abort();
-      if (child) tell(child, "SIGKILL");
-      await ended;
-    },
-    stop: async () => {
-      stopping.abort();
-      const asked = child;
-      if (asked) endInOrder(asked, input);
-      const timer = setTimeout(() => {
-        command.say("did not stop in time and was killed");
-        if (child) tell(child, "SIGKILL");
-      }, stopMsMax);
-      await ended;
-      clearTimeout(timer);
-    },
-  };
+  }
 }
 
 function spawn(command: NodeCommand): Deno.ChildProcess {
@@ -171,10 +152,10 @@ function endInOrder(child: Deno.ChildProcess, input: Input | undefined): void {
   tell(child, "SIGCONT");
 }
 
-function tell(child: Deno.ChildProcess, signal: Deno.Signal): boolean {
+function tell(child: Deno.ChildProcess | undefined, signal: Deno.Signal): boolean {
   try {
-    child.kill(signal);
-    return true;
+    child?.kill(signal);
+    return child !== undefined;
   } catch {
     return false; // it has just ended
   }

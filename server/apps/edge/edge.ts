@@ -27,7 +27,7 @@ import type { NodeSet } from "../gateway/node_set.ts";
 import { requestHeaders } from "../gateway/passed_headers.ts";
 import { answerAtEntrance } from "../gateway/entrance.ts";
 import { createS3Forward } from "../gateway/forward_s3.ts";
-import { createHeldBodies } from "../gateway/held_body.ts";
+import { HeldBodies } from "../gateway/held_body.ts";
 import type { EdgeBlocks } from "./edge_blocks.ts";
 import { askNode, joinSockets, type NodeQuestion } from "./edge_relay.ts";
 import { withReleasedBody } from "./released_body.ts";
@@ -50,7 +50,7 @@ export function serveEdge(options: EdgeOptions): Deno.ServeHandler<Deno.NetAddr>
   const { desk, domains, nodes, log } = options;
   const end = createRequestEnd(log);
   const readTarget = targetReader({ encrypted: false });
-  const bodies = createHeldBodies();
+  const bodies = new HeldBodies();
   const s3 = createS3Forward({ nodes, bodies, log }, {
     ...desk.config,
     ...domains,

@@ -51,20 +51,8 @@ export function createS3Forward(options: ForwardOptions, hosts: S3Hosts): S3Hand
       const safe = ["GET", "HEAD", "OPTIONS"].includes(method);
       const path = target.replace(/^https?:\/\/[^/]*/i, "");
       const spread = safe && (hosted === undefined ? objectTarget : hostedTarget).test(path);
-      const { nodes, bodies, log } = options;
-      const passage = {
-        nodes,
-        bodies,
-        log,
-        method,
-        path,
-        headers,
-        signal,
-        safe,
-        spread,
-        repeatable: true,
-      };
-      return await carry(source, passage);
+      const asked = { method, path, headers, signal };
+      return await carry(source, { ...options, ...asked, safe, spread, repeatable: true });
     } catch (error) {
       const resource = target.split("?", 1)[0] ?? "";
       return causedBy(errorAnswer(asS3Error(error), { resource, requestId: "" }), error);

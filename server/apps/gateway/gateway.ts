@@ -30,7 +30,7 @@ import type { RequestUrl } from "../../api/http/target.ts";
 import { forward, type ForwardOptions } from "./forward.ts";
 import { createS3Forward } from "./forward_s3.ts";
 import type { S3Domains } from "../../api/http/s3_routing.ts";
-import { createHeldBodies } from "./held_body.ts";
+import { HeldBodies } from "./held_body.ts";
 import { NodeSet, type TokenSource } from "./node_set.ts";
 import { joinUpgrades } from "./upgrades.ts";
 import { answerAtEntrance } from "./entrance.ts";
@@ -86,7 +86,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   const { host, port, log, tls, https, trustNodes: trustGiven } = options;
   const self = `${host}:${port}`;
   const nodes = new NodeSet({ ...options, self, given: options.nodes, trustGiven });
-  const passing: ForwardOptions = { nodes, bodies: createHeldBodies(), log };
+  const passing: ForwardOptions = { nodes, bodies: new HeldBodies(), log };
   const config = accessOf(options, nodes);
   const codes = new LoginCodes(() => performance.now());
   const [accounts, logIn] = [visitorsOf(nodes), loginThrough(nodes, log)];

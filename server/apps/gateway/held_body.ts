@@ -5,34 +5,31 @@ import { gatewayReplayBytesMax, gatewayReplayTotalBytesMax } from "../../../shar
 import { readSmall } from "../../api/http/requests.ts";
 import type { UpstreamBody } from "./upstream.ts";
 
-export interface HeldBodies {
-  /** The body of a request; call `release` after the answer. @throws as its stream */
-  take(
-    request: Pick<Request, "body" | "headers">,
-  ): Promise<{ readonly body: UpstreamBody; readonly release: () => void }>;
-}
+/** Memory for request bodies. */
+export class HeldBodies {
+  #heldBytes = 0;
 
-/** Memory for request bodies. @throws never */
-export function createHeldBodies(): HeldBodies {
-  let heldBytes = 0;
-  return {
-    async take(request) {
-      const { body: stream, headers } = request;
-      if (stream === null) return { body: { kind: "none" }, release: () => undefined };
-      const length = Number(headers.get("content-length") ?? NaN);
-      if (!(length <= gatewayReplayBytesMax && heldBytes + length <= gatewayReplayTotalBytesMax)) {
-        return { body: { kind: "stream", stream }, release: () => undefined };
-      }
-      heldBytes += length;
-      const release = () => {
-        heldBytes -= length;
+  /** The body of a request; call `release` after the answer. @throws as its stream */
+  async take(
+    request: Pick<Request, "body" | "headers">,
+  ): Promise<{ readonly body: UpstreamBody; readonly release: () => void }> {
+    const { body: stream, headers } = request;
+    if (stream === null) return { body: { kind: "none" }, release: () => undefined };
+    const length = Number(headers.get("content-length") ?? NaN);
+    const bytesMax = Math.min(gatewayReplayBytesMax, gatewayReplayTotalBytesMax - this.#heldBytes);
+    if (!(length <= bytesMax)) {
+      return {
+        body: { kind: "stream", stream },
+        release: () => undefined,
       };
-      try {
-        return { body: { kind: "held", bytes: await readSmall(request, length) }, release };
-      } catch (error) {
-        release();
-        throw error;
-      }
-    },
-  };
+    }
+    this.#heldBytes += length;
+    const release = () => void (this.#heldBytes -= length);
+    try {
+      return { body: { kind: "held", bytes: await readSmall(request, length) }, release };
+    } catch (error) {
+      release();
+      throw error;
+    }
+  }
 }

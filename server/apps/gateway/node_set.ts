@@ -258,8 +258,8 @@ export class NodeSet {
     return this.#options.waits?.timeoutMs ?? gatewayPollTimeoutMs;
   }
 
-  #add(base: string, given: boolean): void {
-    if (this.#entries.has(base) || this.#entries.size >= gatewayNodesMax) return;
+  #add(base: string, given: boolean): Entry | undefined {
+    if (this.#entries.has(base) || this.#entries.size >= gatewayNodesMax) return undefined;
     const weight = toHex(sha256Text(`${this.#options.self} ${base}`));
     const isLocal = isLoopback(new URL(base).hostname) && !this.#options.mayLoopbackBeDistant;
     const entry: Entry = {
@@ -288,6 +288,7 @@ export class NodeSet {
       },
     };
     this.#entries.set(base, entry);
+    return entry;
   }
 
   #schedule(): void {
@@ -322,16 +323,12 @@ export class NodeSet {
     if (teller === undefined) return;
     const learned = await (telling ?? this.#netmapOf(teller));
     if (learned === undefined) return;
-    const fresh = [...learned.keys()].filter((base) => !this.#entries.has(base));
-    for (const base of fresh) this.#add(base, false);
+    const fresh = [...learned.keys()].flatMap((base) => this.#add(base, false) ?? []);
     for (const [base, entry] of this.#entries) {
       entry.state = learned.get(base);
       if (!entry.given && !learned.has(base) && !entry.answers) this.#entries.delete(base);
     }
-    await Promise.all(fresh.flatMap((base) => {
-      const entry = this.#entries.get(base);
-      return entry === undefined ? [] : [this.#ask(entry)];
-    }));
+    await Promise.all(fresh.map((entry) => this.#ask(entry)));
   }
 
   /** Looks for a new token if the nodes seem to have one. @returns whether it took one */

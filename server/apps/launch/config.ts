@@ -71,7 +71,8 @@ const keyOfFlag = new Map<string, SettingKey>(keys.map((key) => [settingTable[ke
 /** Resolves and checks all settings. @throws {SkyringError} bad_setting: name, value, origin */
 export function resolveConfig(sources: ConfigSources): Config {
   const flags = readFlags(sources.args);
-  const environment = readEnvironment(sources.environment);
+  const variables = keys.map((key) => [key, environmentName(settingTable[key].flag)] as const);
+  const environment = readVariables(sources.environment, variables);
   const file = readSettingsFile({ ...environment, ...flags }, sources);
   const { data, ...others } = override(override(file, environment), flags);
   const given: GivenSettings = others;
@@ -120,13 +121,7 @@ function shownSetting({ flag, help, isSecret }: Setting<unknown>, given?: Given)
 export const minioNames = ["MINIO_ROOT_USER", "MINIO_ROOT_PASSWORD"] as const;
 
 function readMinioKey(environment: ConfigSources["environment"]): GivenSettings {
-  const given: GivenSettings = {};
-  const names = [["accessKey", minioNames[0]], ["secretKey", minioNames[1]]] as const;
-  for (const [key, name] of names) {
-    const text = variableValue(environment[name]);
-    if (text !== undefined) given[key] = { text, origin: `environment ${name}` };
-  }
-  return given;
+  return readVariables(environment, [["accessKey", minioNames[0]], ["secretKey", minioNames[1]]]);
 }
 
 function rootKeyOf({ accessKey: id, secretKey: secret }: Values): Config["rootKey"] {
@@ -183,10 +178,12 @@ function readFlags(args: readonly string[]): GivenSettings {
   );
 }
 
-function readEnvironment(environment: ConfigSources["environment"]): GivenSettings {
+function readVariables(
+  environment: ConfigSources["environment"],
+  names: readonly (readonly [SettingKey, string])[],
+): GivenSettings {
   const given: GivenSettings = {};
-  for (const key of keys) {
-    const name = environmentName(settingTable[key].flag);
+  for (const [key, name] of names) {
     const text = variableValue(environment[name]);
     // Kubernetes sets SKYRING_PORT=tcp://... in all pods beside a service named skyring.
     if (text === undefined || (name.endsWith("_PORT") && text.startsWith("tcp://"))) continue;

@@ -1,11 +1,11 @@
 // The default zone of this machine. Nodes of one machine must get the same zone, and
 // those of two machines different ones. Node.js loads this file, too.
 
-import { readFileSync } from "node:fs";
 import { isIP } from "node:net";
 import { hostname } from "node:os";
 import process from "node:process";
 import { sha256Text, toHex } from "../../../shared/base/hash.ts";
+import { readSystemFile } from "./machine_memory.ts";
 
 /** What tells machines apart. The ids are undefined on systems that have none. */
 export interface MachineFacts {
@@ -43,20 +43,12 @@ export function zoneOf(facts: MachineFacts, advertise: readonly string[]): strin
 export function machineZone(advertise: readonly string[]): string {
   return process.env[machineZoneVariable] ?? zoneOf({
     hostname: hostname(),
-    machineId: idIn("/etc/machine-id"),
-    bootId: idIn("/proc/sys/kernel/random/boot_id"),
+    machineId: readSystemFile("/etc/machine-id").trim() || undefined,
+    bootId: readSystemFile("/proc/sys/kernel/random/boot_id").trim() || undefined,
   }, advertise);
 }
 
 function hostOf(address: string): string {
   if (address.startsWith("/")) return address.split("/")[2] ?? "";
   return URL.canParse(address) ? new URL(address).hostname.replace(/^\[|\]$/g, "") : "";
-}
-
-function idIn(path: string): string | undefined {
-  try {
-    return readFileSync(path, "utf8").trim() || undefined;
-  } catch {
-    return undefined; // only Linux has these files
-  }
 }

@@ -20,7 +20,7 @@ export function nodeMemory(): number {
 }
 
 /** The least limit of this process's control group and of those above it, in bytes. */
-export function groupLimit(read: (path: string) => string = textOrNothing): number {
+export function groupLimit(read: (path: string) => string = readSystemFile): number {
   const limits = read("/proc/self/cgroup").split("\n").flatMap((line) => {
     const [, controllers, path] = /^\d+:(|memory):(\/.*)/.exec(line) ?? [];
     if (path === undefined) return [];
@@ -33,7 +33,8 @@ export function groupLimit(read: (path: string) => string = textOrNothing): numb
   return Math.min(...limits.map((text) => Number(text) || Infinity));
 }
 
-function textOrNothing(path: string): string {
+/** The text of a file that only some Linux systems have; empty if it cannot be read. */
+export function readSystemFile(path: string): string {
   try {
     return readFileSync(path, "utf8");
   } catch {

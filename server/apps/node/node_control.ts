@@ -36,6 +36,7 @@ import { possibleCapacity } from "./node_disk.ts";
 import type { NodeEngines } from "./node_engines.ts";
 import { takesRoom } from "../../engine/upkeep/policies/conversion_job.ts";
 import type { Policies } from "../../engine/upkeep/policies/policy_service.ts";
+import { isOnDuty } from "./node_network.ts";
 import { makePolicies } from "./node_policies.ts";
 import { startAccountWork } from "../../engine/access/people/account_work.ts";
 import { BulkJobs } from "../../engine/jobs/bulk/bulk_jobs.ts";
@@ -141,7 +142,7 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     roomChange: options.health.roomChange,
     isOnlyRelay: (id) => isOnlyRelay(options.health.report(), id),
   });
-  const policies = policiesOf(options, { jobs, actions, collect });
+  const policies = makePolicies({ ...options, jobs, actions, collect });
   const clock = makeClock(options, control);
   reportFacts(options, clock);
   return {
@@ -213,19 +214,6 @@ function lookNow({ engines, network, workers }: NodeControlOptions): NodeLook {
   };
 }
 
-/** The first living member does the work that a pool needs only once. */
-function isOnDuty({ network: { self, netmap, consensus } }: NodeControlOptions): boolean {
-  const { member, readOnly, roster } = consensus.status();
-  return member && !readOnly && roster?.members.find(({ id }) => netmap.isUsable(id))?.id === self;
-}
-
-function policiesOf(
-  options: NodeControlOptions,
-  parts: { readonly jobs: Jobs; readonly actions: NodeActions; readonly collect: Collect },
-): ReturnType<typeof makePolicies> {
-  return makePolicies({ ...options, ...parts, isOnDuty: () => isOnDuty(options) });
-}
-
 /** Registers the jobs `collect` and `heal`. @returns a collection that runs without a job */
 function registerMaintenance(
   options: NodeControlOptions,
@@ -252,7 +240,7 @@ function sweepBulkJobs(options: NodeControlOptions, bulkJobs: BulkJobs): void {
     if (!member || readOnly || !engines.sync.synced) {
       return { more: false, progress: "waiting until the pool is writable" };
     }
-    const taken = await bulkJobs.sweep({ isOnDuty: isOnDuty(options) });
+    const taken = await bulkJobs.sweep({ isOnDuty: isOnDuty(options.network) });
     await sweepRenames();
     return { more: false, progress: taken === 0 ? "no job to take over" : `took over ${taken}` };
   };
@@ -266,7 +254,7 @@ function workOnBuckets(options: NodeControlOptions): void {
     workers,
     poolKeys: () => network.accessKeys(),
     isWritable: () => network.consensus.status().member && sync.synced,
-    isOnDuty: () => isOnDuty(options) && sync.synced,
+    isOnDuty: () => isOnDuty(options.network) && sync.synced,
   };
   const { report } = network;
   const [{ accounts }, { host }] = [options.engines, network];
@@ -287,7 +275,8 @@ function limitVersions(
   const { config, engines, workers, nodes } = options;
   const { holds } = engines.files;
   const idle = { more: false, progress: "another node is responsible" };
-  const step = async (signal: AbortSignal) => isOnDuty(options) ? await holds.look(signal) : idle;
+  const step = async (signal: AbortSignal) =>
+    isOnDuty(options.network) ? await holds.look(signal) : idle;
   workers.start({ name: "holds", everyMs: holdsMs, step });
   startVersionLimit({
     holds,
@@ -301,7 +290,7 @@ function limitVersions(
         takesRoom(job, Date.now()) && options.network.netmap.isUsable(asNodeId(job.node))
       ),
     // Until its catalog has synced, a restarted node may not know of a hold.
-    isOnDuty: () => isOnDuty(options) && engines.sync.synced,
+    isOnDuty: () => isOnDuty(options.network) && engines.sync.synced,
     space: () => {
       const holders = nodesOfForm(engines.policies.policyFor("") ?? config);
       // An offline member counts with its last figures: versions that are given up never return.

@@ -155,11 +155,7 @@ function makeServices(options: NodeFacesOptions): Omit<Services, "operations" | 
       ring: network.netmap,
       replicasOf: (cid) => engines.repair.replicasOf(cid),
     }),
-    workers: {
-      list: () => workers.snapshot(),
-      pause: (name) => workers.setPaused(name, true),
-      resume: (name) => workers.setPaused(name, false),
-    },
+    workers,
     invite: () => Promise.resolve(inviteOf(options)),
     wanted: (after, limit) => engines.repair.wantedPage(after, limit),
     holders: (cids) => engines.holdersOf(cids),

@@ -159,6 +159,12 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
   return { self, serve, sleptMs, report, ...keys, ...parts };
 }
 
+/** The first living member does the work that a pool needs only once. */
+export function isOnDuty({ self, netmap, consensus }: NodeNetwork): boolean {
+  const { member, readOnly, roster } = consensus.status();
+  return member && !readOnly && roster?.members.find(({ id }) => netmap.isUsable(id))?.id === self;
+}
+
 async function makeKeys(
   { config, seat }: NodeNetworkOptions,
   consensus: ConsensusDriver,

@@ -21,13 +21,13 @@ import { PolicyStore } from "../../engine/upkeep/policies/policy_store.ts";
 import { systemClock } from "../../platform/work/clock.ts";
 import type { CommonParts } from "./engine_parts.ts";
 import type { NodeEngines } from "./node_engines.ts";
+import { isOnDuty } from "./node_network.ts";
 
 interface PolicyParts extends CommonParts {
   readonly engines: NodeEngines;
   readonly nodes: () => readonly NodeSnapshot[];
   readonly jobs: Jobs;
   readonly actions: Pick<NodeActions, "job">;
-  readonly isOnDuty: () => boolean;
   readonly collect: (signal: AbortSignal) => Promise<string>;
 }
 
@@ -71,7 +71,7 @@ export function makePolicies(parts: PolicyParts): Policies & { start(): void } {
       void jobs.cancel(id).catch((error) => log.warn("job_failed", { id, error })),
     isGone: (id: string) => ["dead", "left", undefined].includes(netmap.stateOf(asNodeId(id))),
     hasErasure: () => features.isOn(erasureFeature),
-    isOnDuty: () => features.isOn(erasureFeature) && parts.isOnDuty() && engines.sync.synced,
+    isOnDuty: () => features.isOn(erasureFeature) && isOnDuty(parts.network) && engines.sync.synced,
     members: () => {
       const all = netmap.roster()?.members ?? [];
       return { all: all.length, usable: all.filter(({ id }) => netmap.isUsable(id)).length };

@@ -97,32 +97,22 @@ export async function takeSeat(
       startedAt: now(),
     };
     await lock.publish(info);
-    const port = await choosePort("port", config.port, {
-      claims,
-      host: config.host,
-      from: defaultPort + index,
-    });
+    const place = { claims, host: config.host };
+    const port = await choosePort("port", config.port, { ...place, from: defaultPort + index });
     // It opens only with the first block, so this is the moment to say that it is taken.
-    if (config.blockPort) {
-      await choosePort("block-port", config.blockPort, { claims, host: config.host, from: 0 });
-    }
+    if (config.blockPort) await requirePort("block-port", config.blockPort, place);
     return {
       name,
       lock,
       port,
       p2pPort: await choosePort("p2p-port", config.p2pPort, {
-        claims,
-        host: config.host,
+        ...place,
         from: defaultP2pPort + index,
         taken: port,
       }),
       linePort: config.linePort === undefined
         ? undefined
-        : await choosePort("line-port", config.linePort, {
-          claims,
-          host: config.lineHost,
-          from: 0,
-        }),
+        : await requirePort("line-port", config.linePort, { claims, host: config.lineHost }),
       zone: config.zone ?? machineZone(config.advertise),
       join: config.join.length > 0
         ? config.join
@@ -167,27 +157,26 @@ async function takeFolder(
   );
 }
 
-/** The port from the settings, if it is free; else the first free one. */
+/** Claims a port from the settings. @throws {SkyringError} bad_setting if it is in use */
+async function requirePort(
+  setting: string,
+  asked: number,
+  { claims, host }: { readonly claims: PortClaims; readonly host: string },
+): Promise<number> {
+  await claims.take(host, asked);
+  const port = openPort(host, asked);
+  if (port !== undefined) return port;
+  const text = `Cannot listen on ${setting} ${asked} at ${host}: the port is in use`;
+  throw new SkyringError("bad_setting", text, { data: { setting, port: asked, host } });
+}
+
+/** The port from the settings or, if none is set, the first free one. */
 async function choosePort(
   setting: string,
   asked: number | undefined,
-  options: {
-    readonly claims: PortClaims;
-    readonly host: string;
-    readonly from: number;
-    readonly taken?: number;
-  },
+  options: Parameters<typeof requirePort>[2] & { readonly from: number; readonly taken?: number },
 ): Promise<number> {
-  if (asked !== undefined) {
-    await options.claims.take(options.host, asked);
-    const port = openPort(options.host, asked);
-    if (port !== undefined) return port;
-    throw new SkyringError(
-      "bad_setting",
-      `Cannot listen on ${setting} ${asked} at ${options.host}: the port is in use`,
-      { data: { setting, port: asked, host: options.host } },
-    );
-  }
+  if (asked !== undefined) return await requirePort(setting, asked, options);
   const last = Math.min(lastPort, options.from + seatsMax);
   for (let candidate = options.from; candidate <= last; candidate++) {
     if (candidate === options.taken) continue;

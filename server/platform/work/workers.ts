@@ -115,7 +115,6 @@ class Loop {
   #failures = 0;
   #failure: WorkerFailure | undefined;
   #restMs = 0;
-  #lastError: string | null = null;
   #lastErrorAt: number | null = null;
   #ring: () => void = () => undefined;
 
@@ -151,7 +150,7 @@ class Loop {
       name: this.#options.name,
       state,
       progress: this.#progress,
-      lastError: this.#lastError,
+      lastError: this.#failure === undefined ? null : messageOf(this.#failure.error),
       lastErrorAt: this.#lastErrorAt,
     };
   }
@@ -185,7 +184,6 @@ class Loop {
       if (signal.aborted) return false;
       this.#failures++;
       this.#failure = { name: this.#options.name, error, beganAt, inARow: this.#failures };
-      this.#lastError = messageOf(error);
       this.#lastErrorAt = Date.now();
       this.#onFailed(this.#options.name, error);
       return false;

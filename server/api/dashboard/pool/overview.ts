@@ -105,7 +105,7 @@ function routeListPages(app: App, ui: Ui): void {
   routeLivePart(app, ui, {
     path: "workers",
     title: "Workers",
-    read: () => ({ now: now(), node: status().name, workers: workers.list() }),
+    read: () => ({ now: now(), node: status().name, workers: workers.snapshot() }),
     Part: WorkersPart,
   });
 }

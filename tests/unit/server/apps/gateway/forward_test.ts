@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { createServer, type Server, type ServerResponse } from "node:http";
 import { setImmediate as turn } from "node:timers/promises";
 import { forward, type ForwardOptions } from "../../../../../server/apps/gateway/forward.ts";
-import { createHeldBodies } from "../../../../../server/apps/gateway/held_body.ts";
+import { HeldBodies } from "../../../../../server/apps/gateway/held_body.ts";
 import { NodeSet } from "../../../../../server/apps/gateway/node_set.ts";
 import { version } from "../../../../../shared/base/version.ts";
 import { until } from "../../../../e2e/until.ts";
@@ -44,7 +44,7 @@ async function withGateway(
   });
   try {
     await nodes.poll();
-    await use({ nodes, bodies: createHeldBodies(), log: unreadLog });
+    await use({ nodes, bodies: new HeldBodies(), log: unreadLog });
   } finally {
     await nodes.stop();
     for (const { server } of listeners) {
