@@ -95,14 +95,19 @@ export function canSeed(): boolean {
   return readTabBundle() !== undefined;
 }
 
-/** Without the bundle, pages send each file in a single request. */
-const plainSender = `globalThis.skyringSendFile = ({ file, wholePath, query, headers, signal }) =>
+/** Without the bundle, pages send each file in a single request, and follow no folder rename. */
+export const plainSender = `
+globalThis.skyringSendFile = ({ file, wholePath, query, headers, signal }) =>
   fetch(wholePath + "?" + new URLSearchParams(query),
     { method: "PUT", body: file, headers, signal })
     .then(async (got) => ({ status: got.status, json: await got.json().catch(() => undefined) }))
-    .catch(() => ({ status: 0 }));`;
+    .catch(() => ({ status: 0 }));
+globalThis.SkyringUploadFolder = class {
+  constructor(folder) { this.name = folder && folder.replace(/[/]?$/, "/"); }
+  async upload(path, send) { return { ...await send(this.name + path), name: this.name + path }; }
+};`;
 
-/** The script that defines `skyringSendFile`, which pages include in their own. @throws never */
+/** The globals of web/tab/send.ts as a script, which pages include in their own. @throws never */
 export function senderScript(): string {
   const bundled = readTabBundle()?.get("send.js")?.plain;
   return bundled === undefined ? plainSender : new TextDecoder().decode(bundled);
