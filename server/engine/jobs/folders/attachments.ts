@@ -8,7 +8,7 @@ import { settingAttachments } from "../../../../shared/jobs/folders/folder_setti
 import { formText, formWords } from "../../../../shared/upkeep/policies/form.ts";
 import { policyRecords } from "../../../../shared/upkeep/policies/policy.ts";
 import { folderOfGrant, grantsOfUserKey } from "../../../../shared/access/people/key_grants.ts";
-import { type Grant, may, prefixAt } from "../../../../shared/access/people/rights.ts";
+import { type Grant, prefixAt } from "../../../../shared/access/people/rights.ts";
 import { rightsOf } from "../../access/auth/derived_keys.ts";
 import {
   grantsOfKey,
@@ -56,8 +56,7 @@ export async function attachmentsOf(
   const publicAt = settings?.value.accessChangedAt ??
     (settings && await own.files.peek(bucketRecords.folder + bucket))?.modifiedAt;
   const policies = await Array.fromAsync(own.all(policyRecords));
-  const mayRead = (name: string): boolean => may(ports.caller, "read", name);
-  const links = new FolderLinks(index, { directory, now: now(), mayRead });
+  const links = new FolderLinks(index, { directory, now: now() });
   const selected = new Map(
     [...links.above(folder), ...selectLinks(links)].map((link) => [link.id, link]),
   );

@@ -16,8 +16,6 @@ import { callerOfMaker, type Directory } from "../../access/people/directory.ts"
 interface LinkContext {
   readonly directory: Directory;
   readonly now: number;
-  /** Whether the viewer can read a file. */
-  readonly mayRead: (name: string) => boolean;
 }
 
 /** The links of the pool at one moment. Finish with each iterator before awaiting anything. */
@@ -41,13 +39,13 @@ export class FolderLinks {
   }
 
   /** Yields all links within a folder and its subfolders: first links to folders, then to files. */
-  *within(folder: string): Generator<Attachment> {
+  *within(folder: string, { renamedTo = folder } = {}): Generator<Attachment> {
     yield* this.toFoldersWithin(folder);
     for (const { value, ...record } of this.#index.below(linkKeys.files + folder)) {
-      // A linked file's new name in another folder may be private.
-      const { location } = value;
-      const name = location && (location.startsWith(folder) || this.#context.mayRead(location))
-        ? location.slice(location.lastIndexOf("/") + 1)
+      // Show a linked file's new name only while the file is still in this folder, under either
+      // name of an unfinished rename. A name in another folder may be private.
+      const name = value.location?.startsWith(folder) || value.location?.startsWith(renamedTo)
+        ? value.location.slice(value.location.lastIndexOf("/") + 1)
         : value.name;
       yield* this.#working([{ ...record, value: { ...value, name } }]);
     }

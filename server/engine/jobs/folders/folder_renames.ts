@@ -280,7 +280,11 @@ async function factsOf(
 ): Promise<RenameFacts> {
   const { own, caller } = ports;
   const { from, to } = pair;
-  const source = await attachmentsOf(ports, { folder: from, isSure: true });
+  const source = await attachmentsOf(ports, {
+    folder: from,
+    isSure: true,
+    selectLinks: (links) => links.within(from, { renamedTo: to }),
+  });
   const target = (await attachmentsOf(ports, { folder: to, isSure: false })).filter(({ folder }) =>
     !folder.startsWith(from)
   );
