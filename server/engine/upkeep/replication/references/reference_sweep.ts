@@ -303,6 +303,8 @@ export class ReferenceSweep implements WantedView {
       await this.#save();
     }
     const isBehind = await this.#enterChanged(signal, { isAwaited });
+    // The first comparison covers these leaves with one commit for hundreds, instead of one each.
+    if (this.#comparedTo === 0) this.#missed.clear();
     if (await this.#compareMissed(signal)) return true;
     if (this.#comparedTo < leafCount) {
       const how = { signal, ...this.#covered && { covered: this.#covered } };

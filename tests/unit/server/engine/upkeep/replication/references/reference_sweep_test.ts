@@ -328,3 +328,14 @@ Deno.test("A damaged file of references is made again", async () => {
     await Deno.remove(folder, { recursive: true });
   }
 });
+
+Deno.test("References of a new node need no commit for each record that overflowed", async () => {
+  const world = new ReferenceWorld();
+  world.start();
+  for (const at of range(0, changedFilesMax)) world.write(`gone${at}`, undefined);
+  for (const at of range(0, 1_500)) world.write(`f${at}`, world.content([at], copied));
+  await world.run();
+  assertKnowsAll(world, "afterwards");
+  const { commits } = world.node.references;
+  assert.ok(commits < 300, `${commits} commits`);
+});
