@@ -1,13 +1,14 @@
 // Problems of copies: blocks that have too few, and what a single failure would lose.
 
 import { agreeing } from "../../base/plurals.ts";
-import { capital, counted, percent, whole } from "../../base/words.ts";
+import { capital, counted, percent, sinceText, whole } from "../../base/words.ts";
 import { zoneWithMajority } from "../../cluster/consensus/council_zones.ts";
 import { nodesOfForm } from "../policies/form.ts";
+import type { MemberFacts } from "./facts.ts";
 import { shareOf } from "./layout.ts";
 import { type Problem, problem } from "./problem.ts";
 import { isFull } from "./room.ts";
-import { namesOf, type Survey, verbFor } from "./survey.ts";
+import { namesOf, shortSoFar, type Survey, verbFor } from "./survey.ts";
 
 /** Blocks that cannot be read, have too few copies, or move. */
 export function copyProblems(pool: Survey): Problem[] {
@@ -45,30 +46,59 @@ function unavailable(pool: Survey): Problem[] {
   })];
 }
 
+/** The members that are fetching blocks, and how many blocks they know to be missing. */
+export function repairBacklog(
+  members: readonly MemberFacts[],
+): { readonly fetching: readonly MemberFacts[]; readonly wanted: number } {
+  const fetching = members.filter((node) => node.blocks.wanted > 0 && !isFull(node));
+  return { fetching, wanted: fetching.reduce((sum, { blocks }) => sum + blocks.wanted, 0) };
+}
+
+/** Whether some member has not found all the blocks that it lacks yet. */
+function isScanning({ present }: Survey): boolean {
+  return present.some(({ phase }) => ["fetching metadata", "picking blocks"].includes(phase.phase));
+}
+
+function describeRepair(pool: Survey): string {
+  const { fetching, wanted } = repairBacklog(pool.present);
+  const subject = `${namesOf(fetching)} ${verbFor(fetching, ["is", "are"])} fetching`;
+  const amount = counted(wanted, pool.hasShards ? "block" : "copy");
+  if (isScanning(pool)) return `${subject} at least ${amount}`;
+  const rate = pool.repairTrend?.shrinkPerSecond ?? 0;
+  const timeLeft = rate > 0 ? ` (about ${sinceText(1_000 * Math.ceil(wanted / rate))} left)` : "";
+  return `${subject} ${amount}${timeLeft}`;
+}
+
 function missing(pool: Survey): Problem[] {
   const { copies, present, away } = pool;
-  const fetching = present.filter((node) => node.blocks.wanted > 0 && !isFull(node));
-  const wanted = fetching.reduce((sum, { blocks }) => sum + blocks.wanted, 0);
-  const fetch = `${namesOf(fetching)} ${verbFor(fetching, ["is", "are"])} fetching ` +
-    counted(wanted, pool.hasShards ? "block" : "copy");
+  const { fetching, wanted } = repairBacklog(present);
+  const fetch = describeRepair(pool);
   const parts = pool.hasShards ? "copies or shards" : "copies";
   if (copies === undefined) {
     // Without a majority, a node may not get as far as counting.
     if (pool.lacksQuorum) return [];
-    return [problem("counting", {
+    const counting = problem("counting", {
       message: wanted > 0
         ? `${fetch}, and the nodes are recounting.`
         : "The nodes are counting how many copies each block has.",
       action: "Wait. In a large pool this takes a few minutes.",
-    })];
+    });
+    // A new node counts only after it has received all names, but the others already see the gap.
+    const known = isScanning(pool) ? shortSoFar(pool) : 0;
+    if (known === 0) return [counting];
+    const message = `At least ${counted(known, "block", "has")} too few ${parts}.`;
+    const action = "Wait for the repair. The nodes are still counting.";
+    return [problem("copies_missing", { nodes: fetching, message, action }), counting];
   }
-  const short = copies.short - unreadableBlocks(pool);
+  const full = present.filter(isFull);
+  // A count can be minutes old. If repair covers every missing copy, its backlog is an upper bound.
+  const coversAll = wanted > 0 && away.length + full.length === 0 && !isScanning(pool);
+  const short = Math.min(copies.short - unreadableBlocks(pool), coversAll ? wanted : Infinity);
   if (short <= 0) {
     if (wanted === 0 || copies.short > 0) return [];
     const action = `Wait. Every block keeps all its ${parts} while they are being moved.`;
     return [problem("moving_copies", { nodes: fetching, message: `${fetch}.`, action })];
   }
-  const full = present.filter(isFull);
   const widest = Math.max(pool.replicas, ...pool.codes.map(nodesOfForm));
   const isBlocked = full.length > 0 && present.length - full.length < widest;
   const last = Math.min(short, copies.blocks[1] + (copies.foreign ?? 0));

@@ -76,6 +76,8 @@ export interface PoolFacts {
   /** Renames of folders that have begun and not ended, with the job that ran each one last. */
   readonly renames?: readonly UnfinishedRename[];
   readonly backlogTrend?: BacklogTrend;
+  /** The trend of the number of blocks that members have yet to fetch. */
+  readonly repairTrend?: BacklogTrend;
   readonly hasFiles: boolean;
   /** Files with a block that this node has looked for and found nowhere. */
   readonly unreadableFiles: readonly string[];

@@ -60,6 +60,14 @@ export function copiesOf(
   return isOld ? undefined : pool;
 }
 
+/** The blocks with too few copies, according to the members whose counts are up to date. */
+export function shortSoFar({ roster, members, present }: Survey): number {
+  const gone = members.filter(({ state }) => isGone(state)).map(({ id }) => id);
+  const basis = roster && copyBasis({ ...roster, gone });
+  return present.flatMap(({ copies }) => copies ?? []).filter((count) => count.basis === basis)
+    .reduce((sum, { short }) => sum + short, 0);
+}
+
 /**
  * Whether advice may name a node for `forget`. It must be dead in the eyes of a majority, and show
  * no sign of life. A node that was switched off still has its disk.

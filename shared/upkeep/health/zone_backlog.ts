@@ -18,35 +18,35 @@ const recentMs = 10 * 60_000;
 /** Whether the backlog is growing or shrinking. */
 export interface BacklogTrend {
   /** The net rate at which the backlog shrinks, counting new uploads; 0 if it is not shrinking. */
-  readonly shrinkBytesPerSecond: number;
+  readonly shrinkPerSecond: number;
   readonly isGrowing: boolean;
 }
 
-/** The last hour of the backlog. Times are milliseconds of a monotonic clock. */
+/** The last hour of a backlog, in any unit. Times are milliseconds of a monotonic clock. */
 export class BacklogHistory {
-  #samples: { readonly at: number; readonly bytes: number }[] = [];
+  #samples: { readonly at: number; readonly size: number }[] = [];
   #sampledAt = -Infinity;
 
   /** Records the backlog's size if a sample is due. `measure` returns the size, if known. */
   sample(now: number, measure: () => number | undefined): void {
     if (now - this.#sampledAt < sampleEveryMs) return;
     this.#sampledAt = now;
-    const bytes = measure();
-    this.#samples = bytes === 0 ? [] : this.#samples.filter(({ at }) => now - at < 3 * periodMs);
-    if (bytes) this.#samples.push({ at: now, bytes });
+    const size = measure();
+    this.#samples = size === 0 ? [] : this.#samples.filter(({ at }) => now - at < 3 * periodMs);
+    if (size) this.#samples.push({ at: now, size });
   }
 
   get trend(): BacklogTrend {
     const last = this.#samples.at(-1);
-    if (last === undefined) return { shrinkBytesPerSecond: 0, isGrowing: false };
+    if (last === undefined) return { shrinkPerSecond: 0, isGrowing: false };
     const peak = this.#samples.filter(({ at }) => last.at - at <= recentMs)
-      .reduce((most, sample) => sample.bytes > most.bytes ? sample : most);
+      .reduce((most, sample) => sample.size > most.size ? sample : most);
     const minimum = (periodsAgo: number) =>
       this.#samples.filter(({ at }) => Math.floor((last.at - at) / periodMs) === periodsAgo)
-        .reduce((least, { bytes }) => Math.min(least, bytes), Infinity);
+        .reduce((least, { size }) => Math.min(least, size), Infinity);
     const isGrowing = minimum(2) < minimum(1) && minimum(1) < minimum(0);
-    const rate = 1_000 * (peak.bytes - last.bytes) / Math.max(1, last.at - peak.at);
-    return { shrinkBytesPerSecond: isGrowing ? 0 : rate, isGrowing };
+    const rate = 1_000 * (peak.size - last.size) / Math.max(1, last.at - peak.at);
+    return { shrinkPerSecond: isGrowing ? 0 : rate, isGrowing };
   }
 }
 
@@ -54,7 +54,7 @@ export class BacklogHistory {
 export function zoneBacklogOf(bytes: number | undefined, trend?: BacklogTrend): ZoneBacklog | null {
   if (bytes === undefined) return null;
   if (bytes === 0) return { bytes, catchUpSeconds: 0, isGrowing: false };
-  const { shrinkBytesPerSecond: rate = 0, isGrowing = false } = trend ?? {};
+  const { shrinkPerSecond: rate = 0, isGrowing = false } = trend ?? {};
   return { bytes, catchUpSeconds: rate > 0 ? Math.ceil(bytes / rate) : null, isGrowing };
 }
 

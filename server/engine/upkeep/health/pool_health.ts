@@ -17,6 +17,8 @@ import { healthOf } from "../../../../shared/upkeep/health/health.ts";
 import { type Layout, layoutOf } from "../../../../shared/upkeep/health/layout.ts";
 import type { HealthReport } from "../../../../shared/upkeep/health/problem.ts";
 import { freeRoomAfter, roomOf } from "../../../../shared/upkeep/health/room.ts";
+import { repairBacklog } from "../../../../shared/upkeep/health/copy_problems.ts";
+import { isGone } from "../../../../shared/cluster/membership/status.ts";
 import { copiesOf } from "../../../../shared/upkeep/health/survey.ts";
 import { BacklogHistory } from "../../../../shared/upkeep/health/zone_backlog.ts";
 import {
@@ -102,6 +104,7 @@ export class HealthWatch implements PoolHealth {
   readonly #ports: PoolHealthPorts;
   readonly #layouts = new WeakMap<Roster, Map<number, Layout>>();
   readonly #backlog = new BacklogHistory();
+  readonly #repair = new BacklogHistory();
   #cutSince = new Map<NodeId, number>();
   #saveFrom = -Infinity;
   /** When each member was last seen not to be alive, by the time in which this process ran. */
@@ -189,6 +192,7 @@ export class HealthWatch implements PoolHealth {
     return {
       ...this.#ports.own(),
       backlogTrend: this.#backlog.trend,
+      repairTrend: this.#repair.trend,
       undecided: { share, waitsFor: waitsFor.map((id) => ({ id, name: netmap.nameOf(id) })) },
       now: this.#ports.now(),
       self: { id: netmap.self, name },
@@ -240,6 +244,10 @@ export class HealthWatch implements PoolHealth {
       const pool = { roster: netmap.roster(), members: netmap.snapshot(), hasFiles: false };
       return copiesOf(pool)?.zoneBacklog;
     });
+    this.#repair.sample(
+      awake(),
+      () => repairBacklog(netmap.snapshot().filter(({ state }) => !isGone(state))).wanted,
+    );
     const nodes = this.#knownNodes();
     if (awake() >= this.#saveFrom) {
       await file.save({ nodes, acceptance: this.#acceptance() }).catch((error) => {

@@ -9,7 +9,7 @@
 
 import { counted } from "../../../../shared/base/words.ts";
 import type { Cid, NodeId, Slot } from "../../../../shared/base/ids.ts";
-import { haveCidsMax, repairFetchesBusyMax } from "../../../../shared/base/limits.ts";
+import { haveCidsMax } from "../../../../shared/base/limits.ts";
 import { needOf } from "../../../../shared/blocks/shard_id.ts";
 import type { Liveness } from "../../../../shared/cluster/membership/status.ts";
 import {
@@ -48,6 +48,7 @@ interface Counted extends Form {
 }
 
 const everyMs = 1_000;
+const peersAtOnce = 2;
 /** So many blocks are read in a few milliseconds. */
 const listedAtOnce = 128;
 /** Blocks without a copy whose files are named. */
@@ -136,6 +137,8 @@ export class CopyCounter {
 
   #isDue(): boolean {
     if (this.#count?.basis !== this.#basis()) return true;
+    // The warning must end with the repair, and the count of a calm pool needs no queries.
+    if (this.#count.short > 0 && this.#isCalm()) this.#owedMs = 0;
     const mayCount = this.#owed() <= aheadMs;
     const facts = this.#facts();
     if (this.#count.short > 0) {
@@ -340,7 +343,7 @@ export class CopyCounter {
       }
     }
     let isWhole = true;
-    await forEachConcurrent(asked, repairFetchesBusyMax, async ([peer, some]) => {
+    await forEachConcurrent(asked, peersAtOnce, async ([peer, some]) => {
       if (!isWhole) return;
       const cids = some.map(({ cid }) => cid);
       const held = await heldBy(this.#options, { ...query, peer, cids, lease: false });

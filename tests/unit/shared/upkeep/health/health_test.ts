@@ -174,7 +174,7 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
   [
     {
       ...desk(wants, { count: { ...short, zoneBacklog: 5e9 } }),
-      backlogTrend: { shrinkBytesPerSecond: 0, isGrowing: true },
+      backlogTrend: { shrinkPerSecond: 0, isGrowing: true },
     },
     "zone_backlog_growing copies_missing",
     "5.00 GB is waiting to be copied to another zone, and this backlog keeps growing.",
@@ -431,4 +431,21 @@ Deno.test("healthOf() calls names blocked once too few of their deciders have sp
 Deno.test("healthOf() keeps the room of a member that is only silent", () => {
   const suspected = healthOf(poolOf("a b c", { of: { c: { state: "suspect" } } }));
   assert.deepEqual(suspected.room, healthOf(poolOf("a b c")).room);
+});
+
+Deno.test("healthOf() gives the amount and duration of a repair, or a lower bound", () => {
+  const repairTrend = { shrinkPerSecond: 0.5, isGrowing: false };
+  const count = { blocks: [0, 0, 900, 0], short: 900 } as const;
+  const [known] = healthOf(desk(wants, { count, repairTrend })).problems;
+  assert.equal(known?.message, "10 blocks have too few copies.", "the count is outdated");
+  assert.equal(known?.action, "Wait for the repair: desk is fetching 10 copies (about 20 s left).");
+
+  const pool = desk({ ...wants, ...inPhase("picking blocks") }, { count, repairTrend });
+  const members = pool.members.map((one) =>
+    one.name === "desk" ? { ...one, copies: undefined } : one
+  );
+  const { status, summary, problems } = healthOf({ ...pool, members });
+  assert.deepEqual([status, summary], ["warning", "At least 900 blocks have too few copies."]);
+  const counting = problems.find(({ code }) => code === "counting");
+  assert.match(counting?.message ?? "", /^desk is fetching at least 10 copies, and/);
 });

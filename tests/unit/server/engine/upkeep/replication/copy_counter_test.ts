@@ -182,3 +182,18 @@ Deno.test("CopyCounter counts the blocks of which every owner is away, and names
       assert.deepEqual([...new Set(named)], ["thin"]);
     }
   }));
+
+Deno.test("CopyCounter recounts as soon as a repair ends, however slow the last count was", () =>
+  inVirtualTime(async (clock) => {
+    const upkeep = createUpkeepPool(clock, 4);
+    await upkeep.push("a", content(4 << 20));
+    upkeep.setMembers([0, 1, 2]);
+    await upkeep.runAll("references");
+    const { service, run } = upkeep.at(0);
+    const counting = run("copies");
+    upkeep.jump(50_000);
+    await counting;
+    assert.ok((service.copies()?.short ?? 0) > 0);
+    await upkeep.runAll("repair", "copies");
+    assert.equal(service.copies()?.short, 0);
+  }));
