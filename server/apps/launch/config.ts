@@ -45,6 +45,8 @@ export interface Config extends Omit<Values, "secretFile" | "tokenFile"> {
   readonly settings: readonly NodeSetting[];
   /** The names that a bulk job handles between checkpoints. No setting changes it; tests do. */
   readonly bulkPageSize?: number;
+  /** From this many members on, downloads search the DHT. No setting changes it; tests do. */
+  readonly largePoolNodes?: number;
 }
 
 /** The sources of the settings. `readFile` returns undefined when there is no such file. */

@@ -85,7 +85,8 @@ export function makeBlocks(options: EngineParts, repair: () => RepairService) {
       repair().check(holder, id).catch((error) => log.warn("shard_check_failed", { error }));
     },
   };
-  const isLarge = () => ring.placement().members.length > dhtReplication;
+  const isLarge = () =>
+    ring.placement().members.length >= (config.largePoolNodes ?? dhtReplication + 1);
   const findHolders = createDhtHolders({ ...ports, providers: host.providers, isLarge });
   return { tabs, watched, ports: { ...ports, findHolders } };
 }
