@@ -355,13 +355,6 @@ export const gatewayResumesMax = 8;
 
 /** The lowest allowed repair bandwidth limit, in bytes/s. At this rate, 1 MiB takes 16 s. */
 export const repairRateMin = 64 * KiB;
-/** Repair asks about this many blocks together, so that the rarest of many are fetched first. */
-export const repairWindowBlocks = 4_096;
-/** Blocks being fetched by repair, in all and from one peer: 8 MiB of leaves at most. */
-export const repairFetchesMax = 32;
-export const repairFetchesPerPeerMax = 12;
-/** Blocks being fetched while pushes and pulls run here. */
-export const repairFetchesBusyMax = 2;
 /** Repair looks for a block that nobody had again after this time, or when a member returns. */
 export const repairRetryMs = 10_000;
 /** Wanted and surplus blocks in memory. Others are counted, and listed when there is room. */

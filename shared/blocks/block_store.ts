@@ -66,6 +66,8 @@ export interface BlockStore {
   has(cid: Cid): boolean;
   /** Size in bytes, or undefined when not held. */
   sizeOf(cid: Cid): number | undefined;
+  /** A number that sorts held blocks in the order of the disk. */
+  positionOf?(cid: Cid): number;
   /** The point of a shard. Undefined for a whole block, and when not held. */
   pointOf(cid: Cid): number | undefined;
   /** Removes a block, durably. @returns false when it was not held */

@@ -41,10 +41,18 @@ export function agedName(index: number): string {
   return `${caseFolder(Math.floor(index / folderFiles))}report ${index}.txt`;
 }
 
-/** Generates the records. `makerId` is the id of anna, who created the links. */
+/**
+ * Generates the records. `makerId` is the id of anna, who created the links. A file contains its
+ * name, padded to `fileBytes`.
+ */
 export function* agedRecords(
   age: Age,
-  { now, replicas, makerId }: { now: number; replicas: number; makerId: string },
+  { now, replicas, makerId, fileBytes = 0 }: {
+    now: number;
+    replicas: number;
+    makerId: string;
+    fileBytes?: number;
+  },
 ): Generator<AgedRecord> {
   const fileOf = (text: string): FileRecord => ({
     cid: cidOfDigest(createHash("sha256").update(text).digest(), "raw"),
@@ -55,7 +63,7 @@ export function* agedRecords(
     writer: "node-1",
   });
   const live = (name: string, changedAt: number, value?: object): AgedRecord => {
-    const text = value ? "" : name;
+    const text = value ? "" : name.padEnd(fileBytes);
     const current = {
       ...fileOf(text),
       ...value && { headers: { [valueHeader]: JSON.stringify(value) } },

@@ -323,12 +323,14 @@ export const samples = {
     { kind: "pushes" },
     { kind: "read", after: leaf },
     { kind: "remake", cid: leaf },
+    { kind: "locate", cids: [leaf] },
   ]),
   "repair reply": byKind([
     { kind: "vouched", mine: [true, false] },
     { kind: "healing", state: { done: true, wanted: 1, restored: 2, lost: [leaf] } },
     { kind: "read", step: { next: leaf, read: amount, held: { ...amount, bytes: 3 }, bad: 4 } },
     { kind: "checked" },
+    { kind: "located", positions: [-1, 2 ** 40] },
     { kind: "pushing", oldestMs: 1, quietMs: 2 },
   ]),
   "set request": byKind([{ kind: "enter", name: "a", page: bytes(3) }, {

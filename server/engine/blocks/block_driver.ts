@@ -35,7 +35,7 @@ import type { ByteStream, Link } from "../../../shared/peer/link.ts";
 import { PeerRating } from "../../../shared/peer/peer_rating.ts";
 import type { TabCopies } from "../../../shared/peer/tab_copies.ts";
 import { channelProtocol } from "../../../shared/peer/protocol.ts";
-import { partBytesMin } from "../../../shared/upkeep/replication/repair_window.ts";
+import { smallBlockBytesMax } from "../../../shared/upkeep/replication/repair_window.ts";
 import { Semaphore } from "../../platform/work/semaphore.ts";
 import { createPeerLinks, type PeerLinks } from "../../platform/net/peer_links.ts";
 import type { BufferPool } from "./buffer_pool.ts";
@@ -267,25 +267,27 @@ export class BlockDriver implements BlockExchange, TabExchange {
   }
 
   /**
-   * Fetches a block from a distant peer in small parts, for repair.
+   * Paces the repair of a small block, or of any block from a distant peer.
    * @returns undefined if the caller must request the whole block instead, for example to detect
    * that the peer's copy is corrupt
    */
   async #fetchPaced(
     block: QueuedBlock & { readonly cid: Cid },
-    request: (link: BlockAsker, part: BlockPart) => Promise<Answer>,
+    request: (link: BlockAsker, part?: BlockPart) => Promise<Answer>,
   ): Promise<Answer | undefined> {
     const { streams } = this.#options;
     const { peer, cid, repair: { bytes } = { bytes: 0 }, timeoutMs } = block;
-    if (bytes <= partBytesMin || bytes > blockBytesMax) return undefined;
-    if (!streams.timing.roundTrip(peer)?.isDistant || !streams.firstHop?.(peer)) return undefined;
+    if (bytes === 0 || bytes > blockBytesMax) return undefined;
+    const isInParts = bytes > smallBlockBytesMax;
+    const isDistant = streams.timing.roundTrip(peer)?.isDistant && streams.firstHop?.(peer);
+    if (isInParts && !isDistant) return undefined;
     const paced = this.#paced.get(peer) ?? new PacedFetch();
     this.#paced.set(peer, paced);
     const answer = await paced.fetch({ cid, bytes }, async (part) => {
       if (streams.timing.isStalled(peer, timeoutMs)) return { kind: "timeout" };
       return await this.#withLink(block, (link) => request(link, part));
     });
-    return answer.kind === "absent" || answer.kind === "bad_block" ? undefined : answer;
+    return isInParts && ["absent", "bad_block"].includes(answer.kind) ? undefined : answer;
   }
 
   /** Uses the open link to a peer, or waits for a new one for as long as the peer responds. */

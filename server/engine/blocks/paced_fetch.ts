@@ -1,12 +1,19 @@
-// Fetches blocks from one distant peer for repair, in small parts within a RepairWindow. A whole
-// block would fill a home router's queue for seconds, however few blocks were requested at once.
+// Fetches blocks from one peer for repair, within a RepairWindow. A large block is fetched in
+// parts, because it would fill a home router's queue for seconds. Small blocks share the window, so
+// that their batches cannot build a queue on the connection or at the peer's disk.
 
 import type { Cid } from "../../../shared/base/ids.ts";
 import type { Answer } from "../../../shared/peer/block_asker.ts";
 import type { BlockPart } from "../../../shared/peer/block_message.ts";
-import { RepairWindow } from "../../../shared/upkeep/replication/repair_window.ts";
+import {
+  RepairWindow,
+  smallBlockBytesMax,
+} from "../../../shared/upkeep/replication/repair_window.ts";
 import { Semaphore } from "../../platform/work/semaphore.ts";
 import { matches } from "./store/verified_store.ts";
+
+/** A smaller block still costs its source the read of a page. */
+const pageBytes = 4_096;
 
 /** Fetches blocks from one peer for repair, limiting the bytes in flight. */
 export class PacedFetch {
@@ -18,23 +25,20 @@ export class PacedFetch {
   /** Resolves with the verified block, or with the first failure. Never rejects. */
   async fetch(
     { cid, bytes: size }: { readonly cid: Cid; readonly bytes: number },
-    ask: (part: BlockPart) => Promise<Answer>,
+    ask: (part?: BlockPart) => Promise<Answer>,
   ): Promise<Answer> {
+    if (size <= smallBlockBytesMax) {
+      const cost = Math.max(size, pageBytes);
+      return await this.#inFlight.run(() => this.#measure(cost, ask), cost);
+    }
     const endTurn = await this.#requesting.take();
     const bytes = new Uint8Array(size);
     const parts: Promise<void>[] = [];
     let failure: Answer | undefined;
     const fetchPart = async (part: BlockPart) => {
-      const startedAt = performance.now();
-      const answer = failure ?? await ask(part);
+      const answer = failure ?? await this.#measure(part.to - part.from, () => ask(part));
       if (answer.kind !== "block") return void (failure ??= answer);
       bytes.set(answer.bytes, part.from);
-      this.#window.received({
-        bytes: answer.bytes.length,
-        startedAt,
-        now: performance.now(),
-        isWindowFull: this.#inFlight.waiting > 0,
-      });
     };
     for (let from = 0; from < size && failure === undefined;) {
       const to = Math.min(size, from + this.#window.partBytes);
@@ -45,5 +49,15 @@ export class PacedFetch {
     endTurn();
     await Promise.all(parts);
     return failure ?? (matches(cid, bytes) ? { kind: "block", bytes } : { kind: "bad_block" });
+  }
+
+  /** Sends a request, and adapts the window to its response time. */
+  async #measure(bytes: number, ask: () => Promise<Answer>): Promise<Answer> {
+    const startedAt = performance.now();
+    const answer = await ask();
+    if (answer.kind !== "block") return answer;
+    const isWindowFull = this.#inFlight.waiting > 0;
+    this.#window.received({ bytes, startedAt, now: performance.now(), isWindowFull });
+    return answer;
   }
 }

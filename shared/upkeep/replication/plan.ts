@@ -46,15 +46,14 @@ export interface Sourced<Block, Peer> {
   readonly need?: number;
 }
 
-/**
- * Sorts blocks for fetching: the fewest copies first, otherwise in the given order. @throws never
- */
+/** Groups blocks by their number of copies, the fewest first. @throws never */
 export function rarestFirst<Block, Peer>(
   blocks: readonly Sourced<Block, Peer>[],
-): Sourced<Block, Peer>[] {
+): Sourced<Block, Peer>[][] {
   const copies = ({ holders, need = 1 }: Sourced<Block, Peer>) =>
     copiesOf({ need }, holders.length);
-  return blocks.filter((one) => copies(one) > 0).sort((one, other) => copies(one) - copies(other));
+  return [...Map.groupBy(blocks, copies)].filter(([count]) => count > 0)
+    .sort(([one], [other]) => one - other).map(([, group]) => group);
 }
 
 /** The speed of a source in smoothed bytes a second (0 unknown), and its open requests. */

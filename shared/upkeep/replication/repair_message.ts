@@ -7,12 +7,13 @@
 //   pushes  [2]                 what may still be written  -> [2, oldest push, quiet pass: ms ago]
 //   read    [3, after]          read the next blocks back  -> [3, next, read, held, bad]
 //   remake  [4, shard id]       check your shard           -> [4]
+//   locate  [5, [cid, ...]]     where on your disk         -> [5, [position, ...]]
 
 import { encode } from "cborg";
 import * as v from "valibot";
 import { readMessage } from "../../base/cbor.ts";
 import { asLineage, type Cid, type Lineage } from "../../base/ids.ts";
-import { lostCidsMax, replicasMax, vouchBlocksMax } from "../../base/limits.ts";
+import { haveCidsMax, lostCidsMax, replicasMax, vouchBlocksMax } from "../../base/limits.ts";
 import { cidToBytes } from "../../blocks/cid.ts";
 import { parseBlockId } from "../../blocks/shard_id.ts";
 
@@ -33,6 +34,7 @@ export type RepairRequest =
   /** `begin` starts a walk and repair now. Without it, the node only reports its progress. */
   | { readonly kind: "heal"; readonly begin: boolean }
   | { readonly kind: "pushes" }
+  | { readonly kind: "locate"; readonly cids: readonly Cid[] }
   /** Reads blocks back for about a second, in the order of their CIDs. null: from the first. */
   | { readonly kind: "read"; readonly after: Cid | null }
   /** Compares the answerer's shard with the others of its leaf, and replaces a wrong one. */
@@ -74,6 +76,7 @@ export type RepairReply =
   | { readonly kind: "healing"; readonly state: HealState }
   | { readonly kind: "read"; readonly step: ReadStep }
   | { readonly kind: "checked" }
+  | { readonly kind: "located"; readonly positions: readonly number[] }
   /**
    * `oldestMs`: ms since the oldest running push began, 0 when none runs. `quietMs`: ms since the
    * last quiet pass over the registers began, null without one (settlement.ts).
@@ -125,8 +128,16 @@ const request = v.union([
     v.strictTuple([v.literal(4), cid]),
     v.transform(([, id]): RepairRequest => ({ kind: "remake", cid: id })),
   ),
+  v.pipe(
+    v.strictTuple([v.literal(5), v.pipe(v.array(cid), v.maxLength(haveCidsMax))]),
+    v.transform(([, cids]): RepairRequest => ({ kind: "locate", cids })),
+  ),
 ]);
 const reply = v.union([
+  v.pipe(
+    v.strictTuple([v.literal(5), v.pipe(v.array(v.number()), v.maxLength(haveCidsMax))]),
+    v.transform(([, positions]): RepairReply => ({ kind: "located", positions })),
+  ),
   v.pipe(v.strictTuple([v.literal(4)]), v.transform((): RepairReply => ({ kind: "checked" }))),
   v.pipe(
     v.strictTuple([v.literal(3), v.nullable(cid), amount, amount, count]),
@@ -171,6 +182,8 @@ export function encodeRepairRequest(asked: RepairRequest): Uint8Array {
       return encode([2]);
     case "read":
       return encode([3, asked.after && cidToBytes(asked.after)]);
+    case "locate":
+      return encode([5, asked.cids.map(cidToBytes)]);
     case "remake":
       return encode([4, cidToBytes(asked.cid)]);
   }
@@ -190,6 +203,8 @@ export function encodeRepairReply(answer: RepairReply): Uint8Array {
       const { done, wanted, restored, lost } = answer.state;
       return encode([1, done, wanted, restored, lost.slice(0, lostCidsMax).map(cidToBytes)]);
     }
+    case "located":
+      return encode([5, answer.positions]);
     case "checked":
       return encode([4]);
     case "pushing":

@@ -9,7 +9,9 @@ import { creditWindowBytes, KiB } from "../../base/limits.ts";
 /** The queueing delay that repair may cause. */
 const targetDelayMs = 50;
 /** The smallest part in which repair fetches a block. It is the size of one TLS record. */
-export const partBytesMin = 16 * KiB;
+const partBytesMin = 16 * KiB;
+/** Blocks up to this size are fetched whole, and in batches. */
+export const smallBlockBytesMax = 32 * KiB;
 const windowBytesMin = 2 * partBytesMin;
 const partsPerWindow = 32;
 const burstMs = 5;
@@ -35,7 +37,7 @@ export class RepairWindow {
    * True during slow start, in which the congestion window doubles until queueing delay appears.
    */
   #isStarting = true;
-  #base = { currentMs: Infinity, previousMs: Infinity, since: -Infinity };
+  #base = { currentMs: Infinity, previousMs: Infinity, smallMs: Infinity, since: -Infinity };
   /**
    * Measurements since the congestion window was last resized. Only the fastest response time is
    * kept, because slower responses may include a disk seek.
@@ -58,18 +60,22 @@ export class RepairWindow {
    */
   received({ bytes, startedAt, now, isWindowFull }: ReceivedPart): void {
     if (now - this.#base.since >= basePeriodMs) {
-      this.#base = { currentMs: Infinity, previousMs: this.#base.currentMs, since: now };
+      this.#base = {
+        currentMs: Infinity,
+        previousMs: this.#base.currentMs,
+        smallMs: Infinity,
+        since: now,
+      };
       // Shrink the congestion window so that repair's queue drains. Otherwise, the next measurement
       // of the idle round trip would include that queue.
       this.#bytes = partBytesMin;
       this.#isStarting = true;
       this.#round = { fastestMs: Infinity, bytes: 0, since: now };
     }
-    // Measure the idle round trip only with full-size parts. Smaller parts arrive faster, and would
-    // make normal responses look delayed.
-    if (bytes >= partBytesMin) {
-      this.#base.currentMs = Math.min(this.#base.currentMs, now - startedAt);
-    }
+    // Small responses arrive faster, and would make full-size parts look delayed. So their round
+    // trip is the base only while there are no full-size parts.
+    const kind = bytes >= partBytesMin ? "currentMs" : "smallMs";
+    this.#base[kind] = Math.min(this.#base[kind], now - startedAt);
     const round = this.#round;
     // Ignore requests sent just after the congestion window was resized: their response times do
     // not reflect the new size yet.
@@ -77,7 +83,8 @@ export class RepairWindow {
     round.fastestMs = Math.min(round.fastestMs, now - startedAt);
     round.bytes += bytes;
     if (round.bytes < this.#bytes / 4) return;
-    const baseMs = Math.min(this.#base.currentMs, this.#base.previousMs);
+    const fullSizeMs = Math.min(this.#base.currentMs, this.#base.previousMs);
+    const baseMs = fullSizeMs < Infinity ? fullSizeMs : this.#base.smallMs;
     this.#isStarting &&= round.fastestMs - baseMs < targetDelayMs / 2;
     const factor = this.#isStarting ? 2 : (baseMs + targetDelayMs) / round.fastestMs;
     this.#resize(Math.max(1 / 2, Math.min(factor, isWindowFull ? 2 : 1)), now);

@@ -37,6 +37,8 @@ export class Disk {
   hasBirthTimes = true;
   /** Called before and after each write, commit and fsync. It may kill the process. */
   onWrite: ((point: WritePoint) => void) | undefined;
+  /** Called before each read of the block store that may miss the page cache. */
+  onRead: ((offset: number) => void) | undefined;
   /** Called before a directory is listed, so that a test can change files during a scan. */
   onList: ((path: string) => void) | undefined;
   /** Decides whether a file watcher misses an event. */

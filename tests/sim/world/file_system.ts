@@ -58,9 +58,10 @@ function simulateDescriptors(overrides: Overrides): void {
     process.cleanups.add(close);
     return descriptor;
   };
-  const read = (_: Process, ...args: never[]) => ({
-    bytesRead: Reflect.apply(fs.readSync, fs, args),
-  });
+  const read = ({ machine }: Process, ...args: never[]) => {
+    machine.disk.onRead?.(Number(args.at(-1)));
+    return { bytesRead: Reflect.apply(fs.readSync, fs, args) };
+  };
   overrides.value(fs, "open", promised(open));
   overrides.value(fs, "read", promised(read));
   overrides.methods(fs, {

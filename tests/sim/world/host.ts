@@ -51,6 +51,8 @@ export class SimulatedHost {
 
   readonly streams = {
     timing: this.timing,
+    firstHop: (id: NodeId) =>
+      this.process.world.network.uplinks.get(this.process.machine)?.isRemote ? id : undefined,
     reachable: (id: NodeId) => this.#links.has(id),
     onPeer: (listener: (event: PeerEvent) => void) => this.onPeer(listener),
     accept: (protocol: string, _: unknown, handler: never) => this.#handlers.set(protocol, handler),

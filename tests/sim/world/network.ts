@@ -18,6 +18,8 @@ export interface Uplink {
   readonly delayMs?: number;
   /** Its rate in each direction. */
   readonly megabits?: number;
+  /** Whether its node queues and paces blocks, as it does for peers on other hosts. */
+  readonly isRemote?: boolean;
 }
 
 export class Network {

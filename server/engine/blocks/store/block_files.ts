@@ -158,6 +158,7 @@ function storeOf(parts: Parts): Omit<BlockFiles, "missingAtStart"> {
     preload: parts.database.preload,
     has: (cid) => index.has(cid),
     sizeOf: (cid) => index.find(cid)?.bytes,
+    positionOf: (cid) => Number(index.find(cid)?.place ?? 0),
     pointOf: (cid) => index.find(cid)?.point,
     remove: (cid) => remove(parts, cid),
     removeUntouched: (cid, touchedBefore) => remove(parts, cid, touchedBefore),

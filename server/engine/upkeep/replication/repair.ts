@@ -1,7 +1,9 @@
 // Fetches blocks that this node owns and lacks. For a window of wanted blocks, one question asks
 // every usable member which of them it holds. The rarest blocks come first, from several holders at
 // once, and the fastest holder is preferred. A budget limits the speed, and pushes and pulls lower
-// it. For a shard, the node gets the leaf as a pull does, and encodes it at its own point. If too
+// it. Small blocks are fetched in batches (small_blocks.ts).
+//
+// For a shard, the node gets the leaf as a pull does, and encodes it at its own point. If too
 // few members have a block, another form of it may be left (other_forms.ts), or a tab may have it.
 // When nothing of its own is due, the node also fetches blocks for full owners, until there are
 // enough copies.
@@ -12,14 +14,7 @@
 import { counted } from "../../../../shared/base/words.ts";
 import { hasCode } from "../../../../shared/base/errors.ts";
 import type { Cid, NodeId } from "../../../../shared/base/ids.ts";
-import {
-  blockBytesMax,
-  haveCidsMax,
-  repairFetchesBusyMax,
-  repairFetchesMax,
-  repairFetchesPerPeerMax,
-  repairWindowBlocks,
-} from "../../../../shared/base/limits.ts";
+import { blockBytesMax, haveCidsMax } from "../../../../shared/base/limits.ts";
 import {
   holdersWanted,
   isShardId,
@@ -29,11 +24,7 @@ import {
 import type { ExchangeOptions } from "../../../../shared/peer/block_exchange.ts";
 import { Budget } from "../../../../shared/upkeep/replication/budget.ts";
 import { busyRepairRate } from "../../../../shared/upkeep/replication/upkeep_rates.ts";
-import {
-  fastestSource,
-  rarestFirst,
-  type Sourced,
-} from "../../../../shared/upkeep/replication/plan.ts";
+import { fastestSource, rarestFirst } from "../../../../shared/upkeep/replication/plan.ts";
 import { mayReplace, type SeenShard } from "../../../../shared/upkeep/replication/shard_rule.ts";
 import { slotOfCid } from "../../../../shared/cluster/ring/slot.ts";
 import { BlockFetcher } from "../../blocks/block_fetcher.ts";
@@ -44,6 +35,8 @@ import type { IncomingCopies } from "../../blocks/incoming_copies.ts";
 import { needsStandIn, pointOf } from "../../blocks/place.ts";
 import { blockFor } from "../../blocks/shards/shard_transfer.ts";
 import { heldForms, leafOfForms } from "./other_forms.ts";
+import type { RepairTalk } from "./repair_talk.ts";
+import { fetchSmallBlocks, type RepairJob } from "./small_blocks.ts";
 import { holdingOf } from "./references/stored_forms.ts";
 import type { References } from "./references/references.ts";
 import type { WantedBlock } from "./references/wanted.ts";
@@ -52,6 +45,9 @@ import type { StepReport, Workers } from "../../../platform/work/workers.ts";
 
 export interface RepairOptions extends HoldersPorts {
   readonly references: References;
+  readonly talk: RepairTalk;
+  /** Whether a member responds to `locate` requests. Nodes of 0.7.0 ignore them. */
+  readonly canLocate?: (id: NodeId) => boolean;
   readonly activity: Pick<Activity, "busy">;
   readonly workers: Pick<Workers, "start">;
   /** Bytes a second; Infinity for no limit. */
@@ -71,8 +67,25 @@ export interface RepairCounts {
   readonly bytes: number;
 }
 
-type Job = Sourced<WantedBlock, NodeId>;
+/** The state that the fetches of one window share. */
+interface WindowRun {
+  readonly fetcher: BlockFetcher;
+  /** Blocks with too few holders in their wanted form. */
+  readonly orphans: WantedBlock[];
+  readonly signal: AbortSignal;
+}
 
+/**
+ * Limits on the blocks that are planned together. A large window has its blocks close together on
+ * the source's disk, but its queries are wasted unless it finishes in time.
+ */
+const windowBlocks = { min: 4_096, max: 32_768 } as const;
+/** Concurrent fetches of single blocks. */
+const fetchesMax = { total: 32, perPeer: 12 } as const;
+/** The bytes of those fetches while pushes and pulls run here. */
+const busyBytesMax = 2 * blockBytesMax;
+/** Concurrent searches for other forms of a block, or for a copy in a tab. */
+const searchesMax = 2;
 const everyMs = 2_000;
 /** While nothing is wanted. The next wanted block wakes the loop. */
 const restMs = 60_000;
@@ -94,6 +107,7 @@ export class Repair {
   readonly #inFlight = new Map<NodeId, number>();
   #wake: () => void = () => undefined;
   #counts = { blocks: 0, bytes: 0 };
+  #windowBlocks: number = windowBlocks.max;
   #idle = true;
   #metSilence = false;
   /** Blocks that no tab had since `#inVainSince`; never more than are wanted. */
@@ -145,7 +159,7 @@ export class Repair {
     const { references: { wanted, stoodFor }, clock, writable } = this.#options;
     if (!writable()) return { more: false, progress: "waiting until the node is writable" };
     const [own, others] = [wanted, stoodFor].map((list) =>
-      list.due(clock.now(), repairWindowBlocks)
+      list.due(clock.now(), this.#windowBlocks)
     );
     const due = own?.length ? own : others ?? [];
     if (due.length === 0) {
@@ -153,22 +167,26 @@ export class Repair {
       return { more: false, restMs: isWhole ? restMs : everyMs, progress: this.#progress() };
     }
     this.#idle = false;
+    const [startedAt, before] = [clock.now(), this.#counts.blocks];
     try {
       await this.#fetchWindow(due, signal);
     } finally {
       this.#idle = true;
     }
+    const blocksPerMs = (this.#counts.blocks - before) / Math.max(1, clock.now() - startedAt);
+    const fitting = Math.ceil(blocksPerMs * windowMsMax);
+    this.#windowBlocks = Math.max(windowBlocks.min, Math.min(windowBlocks.max, fitting));
     return { more: !this.#options.store.use().full, progress: this.#progress() };
   }
 
   async #fetchWindow(blocks: readonly WantedBlock[], signal: AbortSignal): Promise<void> {
-    const { ring, store, activity, writable, clock } = this.#options;
+    const { ring, store } = this.#options;
     const cids = blocks.map(({ cid }) => cid);
     const { holders, silent } = await searchHolders(this.#options, cids, { lease: false, signal });
     await this.#options.incoming?.settled(signal);
     signal.throwIfAborted();
     this.#metSilence = silent.length > 0;
-    const jobs: Job[] = [];
+    const jobs: RepairJob[] = [];
     const orphans: WantedBlock[] = [];
     blocks.forEach((block, index) => {
       const others = (holders[index] ?? []).filter((id) => id !== ring.self);
@@ -179,27 +197,13 @@ export class Repair {
       if (others.length >= need && !replaces) jobs.push({ block, holders: others, need });
       else if (this.#isMissing(block)) orphans.push(block);
     });
-    const endsAt = clock.now() + windowMsMax;
-    const places = new Semaphore(() => activity.busy ? repairFetchesBusyMax : repairFetchesMax);
-    let room = true;
     const { extra: _tabs, ...members } = this.#options;
     const pacing = new Map(jobs.map((job) => [job.block.cid, this.#pacingOf(job)]));
     const fetcher = new BlockFetcher(members, { repairOf: (id) => pacing.get(id) });
     const stop = () => void fetcher.stop();
     signal.addEventListener("abort", stop);
     try {
-      await forEachConcurrent(rarestFirst(jobs), repairFetchesMax, async (job) => {
-        const release = await places.take();
-        try {
-          if (!room || signal.aborted || !writable() || clock.now() > endsAt) return;
-          const work = isShardId(job.block.cid)
-            ? this.#rebuild(job, { fetcher, orphans, signal })
-            : this.#fetch(job, signal);
-          if (!await work) room = false;
-        } finally {
-          release();
-        }
-      });
+      await this.#fetchJobs(jobs, { fetcher, orphans, signal });
     } finally {
       signal.removeEventListener("abort", stop);
       await fetcher.stop();
@@ -207,17 +211,48 @@ export class Repair {
     await this.#rescue(await this.#fromOtherForms(orphans, signal), signal);
   }
 
+  /** Runs jobs until the window's time is over or the store is full. */
+  async #fetchJobs(jobs: readonly RepairJob[], run: WindowRun): Promise<void> {
+    const { activity, writable, clock, talk, canLocate } = this.#options;
+    const { signal } = run;
+    const endsAt = clock.now() + windowMsMax;
+    const bytesInFlight = new Semaphore(() => activity.busy ? busyBytesMax : Infinity);
+    let hasSpace = true;
+    const shouldContinue = (): boolean =>
+      hasSpace && !signal.aborted && writable() && clock.now() <= endsAt;
+    for (const equallyRare of rarestFirst(jobs)) {
+      if (!shouldContinue()) return;
+      const remaining = await fetchSmallBlocks(equallyRare, {
+        shouldContinue,
+        locate: async (source, cids) => {
+          if (!canLocate?.(source)) return undefined;
+          const reply = await talk.ask(source, { kind: "locate", cids }, signal);
+          return reply?.kind === "located" ? reply.positions : undefined;
+        },
+        fetch: async (source, batch) => {
+          const outcomes = await this.#fetchBatch(source, batch, signal);
+          if (outcomes.includes("full")) hasSpace = false;
+          return batch.filter((_, index) => outcomes[index] === "failed");
+        },
+      });
+      await forEachConcurrent(remaining, fetchesMax.total, (job) =>
+        bytesInFlight.run(async () => {
+          if (!shouldContinue()) return;
+          const work = isShardId(job.block.cid)
+            ? this.#rebuild(job, run)
+            : this.#fetch(job, signal);
+          if (!await work) hasSpace = false;
+        }, transferBytes(job.block)));
+    }
+  }
+
   /** Makes one shard. If its leaf cannot be read, it joins `orphans`. @returns false when full */
   async #rebuild(
-    { block, holders }: Job,
-    { fetcher, orphans, signal }: {
-      readonly fetcher: BlockFetcher;
-      readonly orphans: WantedBlock[];
-      readonly signal: AbortSignal;
-    },
+    { block, holders }: RepairJob,
+    { fetcher, orphans, signal }: WindowRun,
   ): Promise<boolean> {
     if (!this.#isMissing(block)) return true;
-    await this.#awaitBudget(block.bytes * needOf(block.cid), signal);
+    await this.#awaitBudget(transferBytes(block), signal);
     const leaf = await fetcher.get(block.cid, holders).catch((error) => {
       if (!signal.aborted && !hasCode(error, "unavailable", "busy")) throw error;
     });
@@ -239,7 +274,7 @@ export class Repair {
     const forms = await heldForms(this.#options, blocks.map(({ cid }) => cid), signal);
     const orphans: WantedBlock[] = [];
     let room = true;
-    await forEachConcurrent(blocks.entries(), repairFetchesBusyMax, async ([index, block]) => {
+    await forEachConcurrent(blocks.entries(), searchesMax, async ([index, block]) => {
       if (!room || signal.aborted || !this.#options.writable() || !this.#isMissing(block)) return;
       const found = await leafOfForms(this.#options, forms[index] ?? [], signal);
       if (found.kind === "none") return void orphans.push(block);
@@ -292,7 +327,7 @@ export class Repair {
     let room = true;
     void clock.sleep(rescueMs, searching).then(() => over.abort());
     try {
-      await forEachConcurrent(waiting.entries(), repairFetchesBusyMax, async ([index, next]) => {
+      await forEachConcurrent(waiting.entries(), searchesMax, async ([index, next]) => {
         if (!room || signal.aborted || !writable()) return;
         const others = waiting.slice(index + 1, index + haveCidsMax)
           .map(({ cid }) => wholeCidOf(cid));
@@ -329,11 +364,11 @@ export class Repair {
   }
 
   /** Fetches one block. @returns false when the store is full */
-  async #fetch(job: Job, signal: AbortSignal): Promise<boolean> {
+  async #fetch(job: RepairJob, signal: AbortSignal): Promise<boolean> {
     const { block, holders } = job;
     const { clock } = this.#options;
     const left = holders.filter((id) => this.#options.ring.isUsable(id));
-    const bytes = block.bytes > 0 ? block.bytes : blockBytesMax / 4;
+    const bytes = transferBytes(block);
     await this.#awaitBudget(bytes, signal);
     while (left.length > 0 && !signal.aborted && this.#isMissing(block)) {
       const source = this.#sourceOf(left);
@@ -354,6 +389,28 @@ export class Repair {
     return true;
   }
 
+  /** Requests blocks together, and stores them together so that they share one fsync. */
+  async #fetchBatch(
+    source: NodeId,
+    batch: readonly RepairJob[],
+    signal: AbortSignal,
+  ): Promise<readonly ("done" | "failed" | "full")[]> {
+    await this.#awaitBudget(batch.reduce((sum, { block }) => sum + block.bytes, 0), signal);
+    const received = await Promise.all(
+      batch.map((job) => this.#isMissing(job.block) ? this.#want(source, job, signal) : undefined),
+    );
+    return await Promise.all(batch.map(async ({ block }, index) => {
+      const bytes = received[index];
+      if (bytes === undefined) {
+        this.#budget.giveBack(block.bytes);
+        return this.#isMissing(block) ? "failed" : "done";
+      }
+      const hadSpace = await this.#keep(block, bytes);
+      this.#options.buffers?.free(bytes);
+      return hadSpace ? "done" : "full";
+    }));
+  }
+
   async #awaitBudget(bytes: number, signal: AbortSignal): Promise<void> {
     const { clock, activity } = this.#options;
     for (;;) {
@@ -368,7 +425,7 @@ export class Repair {
    * Returns the throttling options for repairing a block. The repair is not throttled (undefined)
    * if the block should have three or more copies and has only one left.
    */
-  #pacingOf({ block, holders, need = 1 }: Job): ExchangeOptions["repair"] {
+  #pacingOf({ block, holders, need = 1 }: RepairJob): ExchangeOptions["repair"] {
     const { ring } = this.#options;
     const usable = holders.filter((id) => ring.isUsable(id));
     const possible = Math.min(block.replicas, ring.placement().members.length);
@@ -378,7 +435,7 @@ export class Repair {
   #sourceOf(holders: readonly NodeId[]): NodeId | undefined {
     const { exchange } = this.#options;
     return fastestSource(holders, {
-      perPeerMax: repairFetchesPerPeerMax,
+      perPeerMax: fetchesMax.perPeer,
       stateOf: (id) => ({
         bytesPerSecond: exchange.rating(id).bytesPerSecond,
         inFlight: this.#inFlight.get(id) ?? 0,
@@ -386,7 +443,7 @@ export class Repair {
     });
   }
 
-  async #want(peer: NodeId, job: Job, signal: AbortSignal): Promise<Uint8Array | undefined> {
+  async #want(peer: NodeId, job: RepairJob, signal: AbortSignal): Promise<Uint8Array | undefined> {
     this.#inFlight.set(peer, (this.#inFlight.get(peer) ?? 0) + 1);
     try {
       const options = { timeoutMs: wantTimeoutMs, signal, repair: this.#pacingOf(job) };
@@ -433,4 +490,9 @@ export class Repair {
     const left = missing === 0 ? "none wanted" : `${missing} wanted`;
     return `${left}, ${counted(blocks, "block")} (${bytes} bytes) restored`;
   }
+}
+
+/** The bytes that the repair of a block downloads; an estimate if its size is unknown. */
+function transferBytes({ cid, bytes }: WantedBlock): number {
+  return bytes > 0 ? bytes * needOf(cid) : blockBytesMax / 4;
 }

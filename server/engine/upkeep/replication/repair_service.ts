@@ -107,8 +107,8 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
   const references = new References(options);
   const ready = () => options.roster() !== undefined && options.synced();
   const sweep = new ReferenceSweep({ ...options, references, ready });
-  const repair = new Repair({ ...options, references });
   const talk = createRepairTalk(options.channel);
+  const repair = new Repair({ ...options, references, talk });
   const holds = new SlotHolds(options.monotonic());
   const upkeep = { ...options, references, talk, holds, sweep, repair };
   const trim = new Trim({ ...upkeep, known: () => sweep.known });
@@ -206,6 +206,11 @@ async function answer(
       return heal.answer(asked.begin);
     case "read":
       return { kind: "read", step: await scrub.readAfter(asked.after) };
+    case "locate": {
+      const positionOf = (cid: Cid): number => options.store.positionOf?.(cid) ?? 0;
+      await options.store.preload?.(asked.cids, positionOf);
+      return { kind: "located", positions: asked.cids.map(positionOf) };
+    }
     case "remake":
       await shards.remake(asked.cid);
       return { kind: "checked" };

@@ -32,7 +32,7 @@ Deno.test("rarestFirst() orders by copies, keeps the order of equals, leaves out
   const jobs = fc.array(fc.array(fc.nat(9), { maxLength: 5 }), { maxLength: 60 });
   fc.assert(fc.property(jobs, (lists) => {
     const given = lists.map((holders, block) => ({ block, holders }));
-    const ordered = rarestFirst(given);
+    const ordered = rarestFirst(given).flat();
     assert.equal(ordered.length, lists.filter((holders) => holders.length > 0).length);
     for (let at = 1; at < ordered.length; at++) {
       const [one, two] = [ordered[at - 1], ordered[at]];

@@ -310,26 +310,31 @@ Deno.test("quarantineUnreadable() makes a block wanted that could not be read fo
     assert.ok(node.store.has(cid));
   }));
 
-Deno.test("Repair fetches two blocks at once while pushes run, many when they are over", () =>
+Deno.test("Repair fetches 2 MiB at once while pushes run, and more when they are over", () =>
   inVirtualTime(async (clock) => {
     const upkeep = createUpkeepPool(clock);
     await upkeep.push("a", testBytes(12 * MiB));
     upkeep.setMembers([0, 1, 2]);
     const node = upkeep.at(1);
     await node.run("references");
+    for (const { cid, kind } of node.store.list(undefined, 1_000)) {
+      const hasSource = [0, 2].some((other) => upkeep.at(other).store.has(cid));
+      if (kind === "leaf" && hasSource && await node.store.remove(cid)) node.service.lost(cid);
+    }
     const missing = node.service.view.missing;
-    assert.ok(missing > 8);
+    assert.ok(missing > 32);
     for (const other of [0, 2]) upkeep.at(other).node.manner = "slow"; // a second for each block
     const end = node.activity.pushBegan();
-    const startedAt = clock.now();
     const repaired = node.run("repair");
-    while (clock.now() - startedAt < 4_000) await clock.sleep(500);
-    const slowly = node.service.counts().blocks;
-    assert.ok(slowly >= 2 && slowly <= 10, `${slowly} in four seconds`);
+    const fetched = () => node.service.counts().blocks;
+    while (fetched() === 0) await clock.sleep(100);
+    await clock.sleep(500);
+    assert.equal(fetched(), 8, "blocks of 256 KiB");
     end();
+    await clock.sleep(2_000);
+    assert.ok(fetched() > 3 * 8, `${fetched()} in three seconds`);
     await repaired;
-    assert.equal(node.service.counts().blocks, missing);
-    assert.ok(clock.now() - startedAt < 4_000 + missing * 500, "more than two at once");
+    assert.equal(fetched(), missing);
   }));
 
 Deno.test("Scrub ends its round when the blocks fill the last page exactly", () =>
