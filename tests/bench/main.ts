@@ -26,6 +26,7 @@ import { pullFromFive, pullFromOne } from "./remote_pull.ts";
 import { keyRates } from "./key_rates.ts";
 import { peakMemory } from "./peak_memory.ts";
 import { poolSizeCosts } from "./pool_size.ts";
+import { replacementCosts } from "./replacement.ts";
 import { Report } from "./report.ts";
 import { rivals } from "./rivals.ts";
 import { ringCost } from "./ring_cost.ts";
@@ -145,6 +146,8 @@ const longParts: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
       program: args["last-release"] ? await programOf(lastRelease) : presentProgram,
     }),
   memory: peakMemory,
+  replace: ({ report, smallFiles }) =>
+    replacementCosts(report, { files: smallFiles, rows: args.rows?.split(",") }),
   sync: async (bench) =>
     syncCosts(bench, {
       tools: args.rows?.split(","),

@@ -1,0 +1,158 @@
+// `deno task bench --only replace [--files N]` replaces one of three nodes that store 4 kB files,
+// on emulated home connections and hard disks. It needs root. Each case gets a pool of its own.
+
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { waitFor } from "../../shared/peer/wait.ts";
+import { agedRecords } from "../aged/aged_records.ts";
+import { NodeChild, type Program } from "../e2e/node_child.ts";
+import { until } from "../e2e/until.ts";
+import { testToken } from "../http/token_fetch.ts";
+import { Drive } from "../lab/drive.ts";
+import { hardDisk } from "../lab/drive_state.ts";
+import { Lab } from "../lab/lab.ts";
+import { formPool, labSecret, untilWhole } from "../lab/lab_pool.ts";
+import { runVerb } from "../pool/local_verbs.ts";
+import { lastRelease, presentProgram, programOf } from "../release/releases.ts";
+import { writeRecords } from "./aged_folders.ts";
+import { quantile, type Report } from "./report.ts";
+
+interface Homes extends AsyncDisposable {
+  readonly survivor: NodeChild;
+  readonly replaced: NodeChild;
+  /** Kills the node `replaced`, empties its disk, and forgets it. */
+  lose(): Promise<void>;
+  /** Starts it as a new node. Returns when it has received all names. */
+  replace(): Promise<void>;
+}
+
+const fileBytes = 4_000;
+const homeLine = { upMbit: 15, downMbit: 50, delayMs: 20 } as const;
+const polling = { everyMs: 250, withinMs: 900_000 } as const;
+const cases = ["alone", "reader", "release", "writer"];
+
+/** Measures the cases named in `rows`, by default all. */
+export async function replacementCosts(
+  report: Report,
+  { files, rows = cases }: { readonly files: number; readonly rows?: string[] | undefined },
+): Promise<void> {
+  assert.ok(rows.every((row) => cases.includes(row)), `Expected rows among: ${cases}`);
+  const rates: Record<string, number> = {};
+  for (const row of rows) {
+    const program = row === "release" ? await programOf(lastRelease) : presentProgram;
+    await using homes = await openHomes(files, program);
+    if (row === "writer") {
+      await measureWrites(report, homes);
+      continue;
+    }
+    await homes.lose();
+    await homes.replace();
+    const read = () => homes.replaced.request("/api/files/note");
+    const repaired = repairRate(homes.replaced);
+    if (row === "reader") assert.equal((await repeatDuring(repaired, read)).failures, 0);
+    report.add(`repair of 4 kB files: ${row}`, rates[row] = await repaired, "files/s");
+  }
+  const { alone, reader, release } = rates;
+  if (alone && reader) report.add("beside a reader / alone", reader / alone, "", "target: 0.8");
+  if (alone && release) report.add("alone / last release", alone / release, "", "3 against 0.7.0");
+}
+
+async function measureWrites(report: Report, homes: Homes): Promise<void> {
+  const write = () => put(homes.survivor, crypto.randomUUID());
+  const calm = await repeatDuring(waitFor(8_000), write);
+  report.add("median PUT in a calm pool", calm.medianMs, "ms");
+  await homes.lose();
+  const phases = { names: homes.replace, blocks: () => repairRate(homes.replaced) };
+  for (const [phase, run] of Object.entries(phases)) {
+    const { medianMs, failures } = await repeatDuring(run(), write);
+    const note = "target: at most 3";
+    report.add(`median PUT while ${phase} arrive / calm`, medianMs / calm.medianMs, "", note);
+    report.add(`failed PUTs while ${phase} arrive`, failures, "");
+  }
+}
+
+function put(node: NodeChild, name: string): Promise<Response> {
+  return node.request(`/api/files/${name}`, { method: "PUT", body: randomBytes(fileBytes) });
+}
+
+/** Starts three requests a second until `work` ends, even if earlier ones are still running. */
+async function repeatDuring(
+  work: Promise<unknown>,
+  request: () => Promise<Response>,
+): Promise<{ readonly medianMs: number; readonly failures: number }> {
+  const measure = async () => {
+    const startedAt = performance.now();
+    const ok = await request().then((reply) => reply.bytes().then(() => reply.ok))
+      .catch(() => false);
+    return { ok, ms: performance.now() - startedAt };
+  };
+  const running = [measure()];
+  const timer = setInterval(() => running.push(measure()), 333);
+  await work.finally(() => clearInterval(timer));
+  const results = await Promise.all(running);
+  const failures = results.filter(({ ok }) => !ok).length;
+  return { medianMs: quantile(results.map(({ ms }) => ms), 0.5), failures };
+}
+
+/** Resumes a node's repair. @returns its blocks per second, until the node lacks none */
+async function repairRate(node: NodeChild): Promise<number> {
+  const [before, startedAt] = [(await node.json("/api/status")).blocks.held, performance.now()];
+  await setRepair(node, "resume");
+  const { held } = await until("the repair", async () => {
+    const { phase, blocks } = await node.json("/api/status");
+    return phase.phase === "seeding" && blocks;
+  }, polling);
+  return 1_000 * (held - before) / (performance.now() - startedAt);
+}
+
+async function setRepair(node: NodeChild, command: "pause" | "resume"): Promise<void> {
+  await until(`repair to ${command}`, async () => {
+    const response = await node.request(`/api/workers/repair/${command}`, { method: "POST" });
+    await response.bytes();
+    return response.ok;
+  });
+}
+
+async function openHomes(files: number, program: Program): Promise<Homes> {
+  await using cleanup = new AsyncDisposableStack();
+  const lab = cleanup.use(new Lab());
+  const addHome = async (name: string) => {
+    const [host, drive] = [await lab.host(name), cleanup.use(await Drive.create())];
+    const { options } = host.node([labSecret, "--no-mdns", `--zone=${name}`]);
+    const node = new NodeChild({ ...options, folder: drive.path });
+    node.program = program;
+    cleanup.defer(() => node.end());
+    return { host, drive, node };
+  };
+  const homes = [await addHome("a"), await addHome("b"), await addHome("c")] as const;
+  const [{ node: survivor, host }, , { node: replaced }] = homes;
+  const [nodes, joinAt] = [homes.map(({ node }) => node), `http://${host.address}:8080`];
+  await formPool(nodes, joinAt);
+  await (await put(survivor, "note")).bytes();
+  await Promise.all(nodes.map((node) => node.stop()));
+  const age = { files, deleted: 0, links: 0, renames: 0, users: 0 };
+  const records = agedRecords(age, { now: Date.now(), replicas: 3, makerId: "", fileBytes });
+  writeRecords(nodes.map(({ data }) => data), records);
+  for (const { host } of homes) await host.shape(homeLine);
+  await Promise.all(nodes.map((node) => node.start()));
+  await untilWhole(nodes);
+  for (const { node, drive } of homes) {
+    await until("the index", async () => (await node.json("/api/index")).state === "ready");
+    await drive.evict("*/segments/*");
+    drive.set(hardDisk);
+  }
+  const replace = async (): Promise<void> => {
+    await replaced.start([`--join=${joinAt}`]);
+    // The blocks follow the names, so that each phase is measured by itself.
+    await setRepair(replaced, "pause");
+    await untilWhole(nodes);
+  };
+  const lose = async (): Promise<void> => {
+    await replaced.kill();
+    await Deno.remove(replaced.data, { recursive: true });
+    const client = { url: survivor.url, token: testToken, folder: host.home };
+    await until("forget", async () => (await runVerb(["forget", "c"], client)).code === 0);
+  };
+  const owned = cleanup.move();
+  return { survivor, replaced, lose, replace, [Symbol.asyncDispose]: () => owned.disposeAsync() };
+}
