@@ -286,7 +286,7 @@ export class Collector {
           if (bytes !== undefined && !await store.removeUntouched(cid, touchedBefore)) return;
           gone.push(cid);
           if (bytes === undefined) return;
-          references.lost(cid); // a file that came during the commit may want it again
+          references.recheck(cid); // a file that came during the commit may want it again
           [blocks, freedBytes] = [blocks + 1, freedBytes + bytes];
           this.#total = {
             blocks: this.#total.blocks + 1,

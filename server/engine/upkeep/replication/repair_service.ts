@@ -124,7 +124,7 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
   const copies = new CopyCounter({ ...options, references, known: () => sweep.known });
   const bad = badBlocksOf(options, { references, sweep });
   const lost = (cid: Cid) => {
-    references.lost(cid);
+    references.recheck(cid);
     sweep.wake();
     bad.note(cid);
   };

@@ -221,7 +221,7 @@ export class Trim {
     const may = writable() && this.#verdict(one) === "drop" && this.#mayDrop(cid) &&
       judgeBlock(facts) === "surplus" && facts.replicas <= one.replicas;
     if (may && await store.removeUntouched(cid, clock.now() - trimLeaseMs)) {
-      references.lost(cid); // a roster that came during the commit may want it again
+      references.recheck(cid); // a roster that came during the commit may want it again
       this.#dropped++;
       this.#droppedBytes += bytes;
     } else {

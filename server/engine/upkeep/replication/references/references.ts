@@ -178,11 +178,6 @@ export class References {
     return this.stoodFor.has(cid) ? this.stoodFor : undefined;
   }
 
-  /** Notes that a held block is gone. It is wanted at once if this node should have it. */
-  lost(cid: Cid): void {
-    this.recheck(cid);
-  }
-
   /** Judges a block now, and again if the table does not have all noted uses yet. */
   recheck(cid: Cid): void {
     if ((this.#judgedEarly?.size ?? 0) < judgedEarlyMax) this.#judgedEarly?.add(cid);

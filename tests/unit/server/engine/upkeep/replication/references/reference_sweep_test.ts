@@ -197,7 +197,7 @@ Deno.test("A block that is lost before its reference is committed counts as miss
   const note = references.note.bind(references);
   references.note = (use, file) => {
     note(use, file);
-    if (use.cid === first) void world.store.remove(first).then(() => references.lost(first));
+    if (use.cid === first) void world.store.remove(first).then(() => references.recheck(first));
   };
   await world.run();
   assert.deepEqual([...references.wanted.all()].map(({ cid }) => cid), [first]);
