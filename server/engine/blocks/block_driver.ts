@@ -283,7 +283,7 @@ export class BlockDriver implements BlockExchange, TabExchange {
     if (isInParts && !isDistant) return undefined;
     const paced = this.#paced.get(peer) ?? new PacedFetch();
     this.#paced.set(peer, paced);
-    const answer = await paced.fetch({ cid, bytes }, async (part) => {
+    const answer = await paced.fetch({ cid, bytes, signal: block.signal }, async (part) => {
       if (streams.timing.isStalled(peer, timeoutMs)) return { kind: "timeout" };
       return await this.#withLink(block, (link) => request(link, part));
     });

@@ -21,15 +21,26 @@ export class PacedFetch {
   readonly #inFlight = new Semaphore(() => this.#window.bytes);
   /** Only one block at a time requests its parts, so that blocks complete in order. */
   readonly #requesting = new Semaphore(() => 1);
+  #timeouts = 0;
 
   /** Resolves with the verified block, or with the first failure. Never rejects. */
   async fetch(
-    { cid, bytes: size }: { readonly cid: Cid; readonly bytes: number },
+    { cid, bytes: size, signal }: {
+      readonly cid: Cid;
+      readonly bytes: number;
+      readonly signal?: AbortSignal | undefined;
+    },
     ask: (part?: BlockPart) => Promise<Answer>,
   ): Promise<Answer> {
     if (size <= smallBlockBytesMax) {
-      const cost = Math.max(size, pageBytes);
-      return await this.#inFlight.run(() => this.#measure(cost, ask), cost);
+      const [cost, timeouts] = [Math.max(size, pageBytes), this.#timeouts];
+      return await this.#inFlight.run<Answer>(async () => {
+        // Behind a stalled disk, the queued blocks would otherwise time out one window at a time.
+        if (this.#timeouts > timeouts) return { kind: "timeout" };
+        const answer = await this.#measure(cost, ask);
+        if (answer.kind === "timeout" && !signal?.aborted) this.#timeouts++;
+        return answer;
+      }, cost);
     }
     const endTurn = await this.#requesting.take();
     const bytes = new Uint8Array(size);
