@@ -234,6 +234,11 @@ export function xmlOf(
   return `<${open}>${inner.join("")}</${name}>`;
 }
 
+/** The children that have one of these names; none without a parent. @throws never */
+export function childrenOf(parent: Element | undefined, ...names: readonly string[]): Element[] {
+  return parent?.children.filter(({ name }) => names.includes(name)) ?? [];
+}
+
 /** The text of a child without outer white space; undefined without such a child. @throws never */
 export function textOf(parent: Element, name: string): string | undefined {
   return parent.children.find((child) => child.name === name)?.text.trim();

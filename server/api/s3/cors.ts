@@ -3,9 +3,9 @@
 
 import type { BucketSettings } from "../../../shared/files/buckets/bucket_settings.ts";
 import { type CorsRule, corsRuleFor } from "../../../shared/files/buckets/cors.ts";
-import { type Element, element, text, textOf } from "../http/xml.ts";
+import { childrenOf, type Element, element, text, textOf } from "../http/xml.ts";
 import type { Operation } from "./operation.ts";
-import { childrenNamed, documentNamed, wholeIn } from "./request_body.ts";
+import { documentNamed, wholeIn } from "./request_body.ts";
 import { emptyAnswer, xmlAnswer } from "./s3_answers.ts";
 import { S3Error } from "./s3_error.ts";
 import { settingOperations } from "./setting_operations.ts";
@@ -30,7 +30,7 @@ export const corsOperations: readonly Operation[] = settingOperations({
   absent: "NoSuchCORSConfiguration",
   async read(request, ports) {
     const root = await documentNamed(request, { ports, name: "CORSConfiguration" });
-    const rules = childrenNamed(root, "CORSRule").map(corsRuleIn);
+    const rules = childrenOf(root, "CORSRule").map(corsRuleIn);
     if (rules.length > 0 && rules.length <= rulesMax) return rules;
     throw new S3Error("MalformedXML", `Cannot set CORS: expected 1 to ${rulesMax} rules`);
   },
@@ -39,7 +39,7 @@ export const corsOperations: readonly Operation[] = settingOperations({
 
 /** Reads one rule. @throws {S3Error} */
 export function corsRuleIn(rule: Element): CorsRule {
-  const all = (name: string) => childrenNamed(rule, name).map((child) => child.text.trim());
+  const all = (name: string) => childrenOf(rule, name).map((child) => child.text.trim());
   const read: CorsRule = {
     id: textOf(rule, "ID"),
     origins: all("AllowedOrigin"),

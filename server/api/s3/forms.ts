@@ -2,6 +2,7 @@
 // then runs with the rights of the key that signed the form, or as a stranger's.
 
 import { Buffer } from "node:buffer";
+import { encodeName } from "../../../shared/base/name.ts";
 import { counted } from "../../../shared/base/words.ts";
 import { tagsText } from "../../../shared/files/buckets/tags.ts";
 import { streamOf } from "../../../shared/peer/byte_stream.ts";
@@ -149,9 +150,7 @@ function successOf(
 ): Response {
   const [bucket = "", key = ""] = [fields.get("bucket"), fields.get("key")];
   const etag = stored.headers.get("etag") ?? "";
-  const location = `${bucketUrl.replace(/\/$/, "")}/${
-    encodeURIComponent(key).replaceAll("%2F", "/")
-  }`;
+  const location = `${bucketUrl.replace(/\/$/, "")}/${encodeName(key)}`;
   const { "content-length": _length, ...headers } = Object.fromEntries(stored.headers);
   const next = URL.parse(fields.get("success_action_redirect") ?? fields.get("redirect") ?? "");
   if (next !== null && /^https?:$/.test(next.protocol)) {

@@ -3,9 +3,9 @@
 
 import { createHash } from "node:crypto";
 import { dayMs, type LifecycleRule } from "../../../shared/files/buckets/lifecycle.ts";
-import { type Element, element, text, textOf } from "../http/xml.ts";
+import { childrenOf, type Element, element, text, textOf } from "../http/xml.ts";
 import type { Operation } from "./operation.ts";
-import { childrenNamed, documentNamed, wholeIn } from "./request_body.ts";
+import { documentNamed, wholeIn } from "./request_body.ts";
 import { xmlAnswer } from "./s3_answers.ts";
 import { missing, S3Error } from "./s3_error.ts";
 import { settingOperations } from "./setting_operations.ts";
@@ -44,7 +44,7 @@ export const lifecycleOperations: readonly Operation[] = settingOperations({
   getQuery: ["withUpdatedAt"], // mc asks for a header that it can do without.
   async read(request, ports) {
     const root = await documentNamed(request, { ports, name: "LifecycleConfiguration" });
-    const rules = childrenNamed(root, "Rule").map(lifecycleRuleIn);
+    const rules = childrenOf(root, "Rule").map(lifecycleRuleIn);
     if (rules.length === 0 || rules.length > rulesMax) {
       throw malformed(`expected 1 to ${rulesMax} rules`);
     }
@@ -62,7 +62,7 @@ export const lifecycleOperations: readonly Operation[] = settingOperations({
 
 /** Reads one rule. Its place gives it an id if it has none. @throws {S3Error} */
 export function lifecycleRuleIn(rule: Element, index: number): LifecycleRule {
-  const child = (name: string) => childrenNamed(rule, name)[0];
+  const child = (name: string) => childrenOf(rule, name)[0];
   const [expiration, noncurrent] = [child("Expiration"), child("NoncurrentVersionExpiration")];
   dateIn(child("Transition"));
   checkKnown(rule);
@@ -116,9 +116,9 @@ function checkKnown({ name, children }: Element): void {
 function filterIn(
   rule: Element,
 ): Pick<LifecycleRule, "prefix" | "hasNoFilter" | "tags" | "bytesOver" | "bytesUnder"> {
-  const filters = childrenNamed(rule, "Filter");
-  const places = [rule, ...filters, ...filters.flatMap((filter) => childrenNamed(filter, "And"))];
-  const prefixes = places.flatMap((place) => childrenNamed(place, "Prefix").map((one) => one.text));
+  const filters = childrenOf(rule, "Filter");
+  const places = [rule, ...filters, ...filters.flatMap((filter) => childrenOf(filter, "And"))];
+  const prefixes = places.flatMap((place) => childrenOf(place, "Prefix").map((one) => one.text));
   const [prefix = prefixes[0], second] = prefixes.filter((one) => one !== "");
   if (second !== undefined) throw malformed("a rule has two prefixes");
   const size = (name: string) =>

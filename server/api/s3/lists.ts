@@ -4,7 +4,7 @@
 import { Buffer } from "node:buffer";
 import { writtenAtOf } from "../../engine/files/file_info.ts";
 import { requireWhole } from "../../engine/files/pool_reads.ts";
-import type { EntryPage, EntryQuery, FileInfo, KnownFile } from "../../engine/files/pool.ts";
+import type { EntryPage, EntryQuery, KnownFile } from "../../engine/files/pool.ts";
 import { ownerXml, requireBucket } from "./buckets.ts";
 import { tagOf } from "./object_headers.ts";
 import { checkedVersionId } from "./object_versions.ts";
@@ -30,30 +30,34 @@ interface ListQuery {
 type Page = EntryPage & { readonly query: ListQuery };
 
 const common = ["prefix", "delimiter", "max-keys", "encoding-type"];
+const list = { method: "GET", on: "bucket", right: "read" } as const;
 const headers = ["x-amz-optional-object-attributes"];
 
 /** The lists of objects. */
 export const listOperations: readonly Operation[] = [
   {
     name: "ListObjects",
-    method: "GET",
-    on: "bucket",
+    ...list,
     query: [...common, "marker"],
     headers,
     action: "ListBucket",
-    right: "read",
     run: listObjects,
   },
   {
     name: "ListObjectsV2",
-    method: "GET",
-    on: "bucket",
+    ...list,
     when: ["list-type"],
     query: [...common, "continuation-token", "start-after", "fetch-owner", "metadata"],
     headers,
     action: "ListBucket",
-    right: "read",
     run: listObjectsV2,
+  },
+  {
+    name: "ListObjectVersions",
+    ...list,
+    when: ["versions"],
+    query: [...common, "key-marker", "version-id-marker", "metadata"],
+    run: listVersions,
   },
 ];
 
@@ -63,7 +67,7 @@ export async function listObjectsV2(request: S3Request, ports: S3Ports): Promise
   const token = query.get("continuation-token") || undefined;
   const start = query.get("start-after") || undefined;
   const page = await pageOf(request, ports, token === undefined ? start : plainToken(token));
-  const owner = query.get("fetch-owner") === "true";
+  const owner = query.get("fetch-owner") === "true" ? ownerXml : "";
   const encoded = encoderOf(page.query);
   const next = nextOf(page, request);
   const inner = [
@@ -72,7 +76,7 @@ export async function listObjectsV2(request: S3Request, ports: S3Ports): Promise
     text("ContinuationToken", query.get("continuation-token")),
     text("NextContinuationToken", next && Buffer.from(next).toString("base64url")),
     text("StartAfter", start && encoded(start)),
-    ...entriesXml(request, page, (info) => contentsXml(request, { info, page, owner })),
+    ...entriesXml(request, page, owner),
   ];
   return xmlAnswer("ListBucketResult", inner.join(""));
 }
@@ -87,13 +91,13 @@ async function listObjects(request: S3Request, ports: S3Ports): Promise<Response
     ...headXml(request, page),
     text("Marker", encoded(marker)),
     text("NextMarker", next && encoded(next)),
-    ...entriesXml(request, page, (info) => contentsXml(request, { info, page, owner: true })),
+    ...entriesXml(request, page, ownerXml),
   ];
   return xmlAnswer("ListBucketResult", inner.join(""));
 }
 
 /** GET /B?versions: versions and markers, the newest of a key first. @throws as listObjectsV2() */
-export async function listVersions(request: S3Request, ports: S3Ports): Promise<Response> {
+async function listVersions(request: S3Request, ports: S3Ports): Promise<Response> {
   const { bucket } = request;
   const marker = request.query.get("key-marker") ?? "";
   const versionId = checkedVersionId(request.query.get("version-id-marker") || undefined);
@@ -113,7 +117,7 @@ export async function listVersions(request: S3Request, ports: S3Ports): Promise<
       text("IsLatest", isLatest);
     return file === undefined
       ? element("DeleteMarker", head, text("LastModified", isoOf(writtenAt)), ownerXml)
-      : element("Version", head, ...factsXml(file), ownerXml, text("StorageClass", "STANDARD"));
+      : element("Version", head, ...factsXml(file, ownerXml));
   });
   const prefixes = page.items.flatMap((item) =>
     item.kind === "prefix" ? element("CommonPrefixes", text("Prefix", encoded(item.prefix))) : []
@@ -205,42 +209,22 @@ function headXml({ bucket }: S3Request, { query, next }: Pick<Page, "query" | "n
   ];
 }
 
-function entriesXml(
-  request: S3Request,
-  { items, query }: Page,
-  xmlOf: (info: FileInfo) => string,
-): string[] {
-  const encoded = encoderOf(query);
-  const files = items.flatMap((entry) => entry.kind === "file" ? [xmlOf(entry.info)] : []);
-  const prefixes = items.flatMap((entry) => {
-    if (entry.kind === "file") return [];
-    const prefix = encoded(keyOf(request, entry.prefix));
-    return [element("CommonPrefixes", text("Prefix", prefix))];
-  });
+function entriesXml(request: S3Request, { items, query }: Page, owner: string): string[] {
+  const encoded = (name: string) => encoderOf(query)(keyOf(request, name));
+  const files = items.filter((entry) => entry.kind === "file").map(({ info }) =>
+    element("Contents", text("Key", encoded(info.name)), ...factsXml(info, owner))
+  );
+  const prefixes = items.filter((entry) => entry.kind === "prefix")
+    .map(({ prefix }) => element("CommonPrefixes", text("Prefix", encoded(prefix))));
   return [...files, ...prefixes];
 }
 
-function contentsXml(
-  request: S3Request,
-  { info, page, owner }: {
-    readonly info: FileInfo;
-    readonly page: Page;
-    readonly owner: boolean;
-  },
-): string {
-  return element(
-    "Contents",
-    text("Key", encoderOf(page.query)(keyOf(request, info.name))),
-    ...factsXml(info),
-    owner ? ownerXml : "",
-    text("StorageClass", "STANDARD"),
-  );
-}
-
-function factsXml(info: KnownFile): string[] {
+function factsXml(info: KnownFile, owner: string): string[] {
   return [
     text("LastModified", isoOf(writtenAtOf(info))),
     text("ETag", `"${tagOf(info)}"`),
     text("Size", info.size),
+    owner,
+    text("StorageClass", "STANDARD"),
   ];
 }

@@ -7,7 +7,7 @@ import { requireCurrent } from "../../engine/files/pool_reads.ts";
 import { retentionModes, type VersionLock } from "../../../shared/files/file_record.ts";
 import { knownSettings } from "../../engine/files/buckets/settings.ts";
 import type { FileInfo } from "../../engine/files/pool.ts";
-import { type Element, element, text, textOf } from "../http/xml.ts";
+import { childrenOf, type Element, element, text, textOf } from "../http/xml.ts";
 import { requireBucket } from "./buckets.ts";
 import {
   bypassesGovernance,
@@ -71,14 +71,14 @@ async function putLock(request: S3Request, ports: S3Ports): Promise<Response> {
   if (root.name !== "ObjectLockConfiguration" || textOf(root, "ObjectLockEnabled") !== "Enabled") {
     throw malformed("ObjectLockEnabled must be Enabled, because object lock cannot be disabled");
   }
-  const rule = childOf(root, "Rule");
+  const [rule] = childrenOf(root, "Rule");
   const lock = rule === undefined ? {} : { retention: defaultIn(rule) };
   await changeVersioning(request, { ports, change: { lock } });
   return emptyAnswer(200);
 }
 
 function defaultIn(rule: Element): DefaultRetention {
-  const usual = childOf(rule, "DefaultRetention") ?? rule;
+  const [usual = rule] = childrenOf(rule, "DefaultRetention");
   const [days, years] = [textOf(usual, "Days"), textOf(usual, "Years")];
   if ((days === undefined) === (years === undefined)) throw malformed("expected Days or Years");
   const [mode, count] = [modeIn(usual), Number(days ?? years)];
@@ -158,10 +158,6 @@ function modeIn(parent: Element): DefaultRetention["mode"] {
   const mode = retentionModes.find((one) => one === textOf(parent, "Mode"));
   if (mode === undefined) throw malformed("Mode must be GOVERNANCE or COMPLIANCE");
   return mode;
-}
-
-function childOf(parent: Element, name: string): Element | undefined {
-  return parent.children.find((child) => child.name === name);
 }
 
 function unlocked(what: string): S3Error {

@@ -6,9 +6,8 @@ import { knownSettings } from "../../engine/files/buckets/settings.ts";
 import { writtenAtOf } from "../../engine/files/file_info.ts";
 import type { ChangeCaller, KnownFile } from "../../engine/files/pool.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
-import { type Element, element, text, textOf } from "../http/xml.ts";
+import { childrenOf, type Element, element, text, textOf } from "../http/xml.ts";
 import { requireBucket } from "./buckets.ts";
-import { tagOf } from "./object_headers.ts";
 import {
   bypassesGovernance,
   bypassHeader,
@@ -20,7 +19,7 @@ import type { Operation } from "./operation.ts";
 import { counted } from "../../../shared/base/words.ts";
 import { documentIn } from "./request_body.ts";
 import { asS3Error, emptyAnswer, xmlAnswer } from "./s3_answers.ts";
-import { bareTag } from "./s3_conditions.ts";
+import { hasTag } from "./s3_conditions.ts";
 import { noKey, S3Error } from "./s3_error.ts";
 import { callerOf, checkedKey, nameOf, type S3Ports, type S3Request } from "./s3_request.ts";
 import { headerOf } from "./signature.ts";
@@ -94,14 +93,14 @@ async function deleteObject(request: S3Request, ports: S3Ports): Promise<Respons
 /** POST ?delete: up to 1,000 keys, each with its own outcome. @throws {S3Error} */
 async function deleteObjects(request: S3Request, ports: S3Ports): Promise<Response> {
   const root = await documentIn(request, ports);
-  const objects = root.children.filter(({ name }) => name === "Object");
+  const objects = childrenOf(root, "Object");
   if (root.name !== "Delete" || objects.length === 0 || objects.length > deletedMax) {
     throw new S3Error("MalformedXML", `Cannot delete: expected 1 to ${deletedMax} objects`);
   }
   await requireBucket(request.bucket, ports);
   const isQuiet = textOf(root, "Quiet")?.toLowerCase() === "true";
   const [answers, removed] = [new Array<string>(), new Array<string>()];
-  const keyOf = ({ children }: Element) => children.find(({ name }) => name === "Key")?.text ?? "";
+  const keyOf = (object: Element) => childrenOf(object, "Key")[0]?.text ?? "";
   // Changes of one key would only compete with each other.
   const byKey = Map.groupBy(objects.entries(), ([, object]) => keyOf(object));
   const removeAll = () =>
@@ -185,7 +184,7 @@ async function remove(
 
 function fits(file: KnownFile, { tags = "*", size, time }: Deletion): boolean {
   const secondOf = (ms: number) => Math.floor(ms / 1_000);
-  return tags.split(",").some((tag) => ["*", tagOf(file)].includes(bareTag(tag))) &&
+  return hasTag(tags, file) &&
     (size === undefined || Number(size) === file.size) &&
     (time === undefined || secondOf(Date.parse(time)) === secondOf(writtenAtOf(file)));
 }

@@ -1,6 +1,5 @@
 // S3 keeps more than an object's bytes: its type, a few headers, metadata, and the ETag.
 
-import { Buffer } from "node:buffer";
 import { toHex } from "../../../shared/base/hash.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { digestOf } from "../../../shared/blocks/cid.ts";
@@ -11,7 +10,7 @@ import { tagsOf } from "../../../shared/files/buckets/tags.ts";
 import { contentHeaders } from "../http/media_types.ts";
 import { S3Error } from "./s3_error.ts";
 import type { UncheckedRequest } from "./s3_request.ts";
-import { trimmed, type WireRequest } from "./signature.ts";
+import { asHeaderBytes, trimmed, type WireRequest } from "./signature.ts";
 
 const kept: ReadonlySet<string> = new Set([
   "cache-control",
@@ -133,5 +132,5 @@ export function headerPair([name, value]: readonly [string, string]): readonly [
 
 /** Text as a header can hold it. */
 function latin(value: string): string {
-  return Buffer.from(value.replace(/\p{Cc}/gu, " ")).toString("latin1");
+  return asHeaderBytes(value.replace(/\p{Cc}/gu, " "));
 }

@@ -16,7 +16,7 @@ import { openObject } from "./object_reads.ts";
 import { keptSum, sumAnswer, sumHeadersOf, sumOf, sumXml } from "./object_sums.ts";
 import { tagHeaders, tagsAskedBy } from "./tag_sets.ts";
 import { lockIn, versionHeader } from "./object_versions.ts";
-import { newObjectHeaders, type Operation, sourceHeaders } from "./operation.ts";
+import { newObjectHeaders, objectWrite, type Operation, sourceHeaders } from "./operation.ts";
 import { emptyAnswer, xmlAnswer } from "./s3_answers.ts";
 import { absentAs404, changeCondition, checkSource } from "./s3_conditions.ts";
 import { missing, noBucket, S3Error } from "./s3_error.ts";
@@ -31,16 +31,14 @@ export const writeOperations: readonly Operation[] = [
   {
     name: "PutObject",
     method: "PUT",
-    on: "object",
+    ...objectWrite,
     headers: newObjectHeaders,
-    action: "PutObject",
-    right: "write",
     run: putObject,
   },
   {
     name: "CopyObject",
     method: "PUT",
-    on: "object",
+    ...objectWrite,
     when: ["x-amz-copy-source"],
     headers: [
       ...newObjectHeaders,
@@ -49,8 +47,6 @@ export const writeOperations: readonly Operation[] = [
       // No object has annotations, so copying them and leaving them out are the same.
       "x-amz-object-annotation-directive",
     ],
-    action: "PutObject",
-    right: "write",
     mayBeSlow: true,
     run: copyObject,
   },
@@ -69,9 +65,7 @@ async function putObject(request: S3Request, ports: S3Ports): Promise<Response> 
     lock: lockIn(request, ports.now()),
     contentLength: body.length,
     labels: () => ({ etag: body.md5(), headers: { ...headers, ...keptSum(body.sum()) } }),
-  }).catch((error) => {
-    throw absentAs404(request, error);
-  });
+  }).catch(absentAs404(request));
   return emptyAnswer(200, {
     etag: `"${tagOf(info)}"`,
     ...sumAnswer(sumOf(info)),
@@ -120,9 +114,7 @@ async function copyObject(request: S3Request, ports: S3Ports): Promise<Response>
     ...callerOf(request),
     condition: changeCondition(request),
     labels: () => ({ etag: tagOf(source), headers }),
-  }).catch((error) => {
-    throw absentAs404(request, error);
-  });
+  }).catch(absentAs404(request));
   return xmlAnswer("CopyObjectResult", versionXml(info), {
     ...expiryHeader(info, request),
     ...versionHeader(info),

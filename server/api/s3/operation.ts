@@ -25,6 +25,9 @@ export interface Operation {
   readonly run: (request: S3Request, ports: S3Ports) => Promise<Response>;
 }
 
+/** The target and permissions of every operation that writes an object or one of its parts. */
+export const objectWrite = { on: "object", action: "PutObject", right: "write" } as const;
+
 /** What clients say at the start of an upload in parts. Some repeat it with each later request. */
 export const repeatedHeaders: readonly string[] = [
   "x-amz-grant-*",

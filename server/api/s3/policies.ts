@@ -6,12 +6,12 @@ import type { BucketSettings } from "../../../shared/files/buckets/bucket_settin
 import { readPolicy } from "../../../shared/files/buckets/policy.ts";
 import { grantsOf } from "../../../shared/files/buckets/public_access.ts";
 import { bytesResponse } from "../http/responses.ts";
-import { element, parseXml, text, textOf } from "../http/xml.ts";
+import { childrenOf, element, parseXml, text, textOf } from "../http/xml.ts";
 import { aclAskedBy, checkedOwnership, ownerXml, requireBucket } from "./buckets.ts";
 import { aclRefusal, allUsers, checkGrantHeaders, requireOpen } from "./object_acls.ts";
 import { openObject } from "./object_reads.ts";
 import type { Operation } from "./operation.ts";
-import { childrenNamed, documentNamed, smallBody } from "./request_body.ts";
+import { documentNamed, smallBody } from "./request_body.ts";
 import { emptyAnswer, xmlAnswer } from "./s3_answers.ts";
 import { denied, S3Error } from "./s3_error.ts";
 import type { S3Ports, S3Request } from "./s3_request.ts";
@@ -73,7 +73,7 @@ export const policyOperations: readonly Operation[] = [
     absent: "OwnershipControlsNotFoundError",
     async read(request, ports) {
       const root = await documentNamed(request, { ports, name: "OwnershipControls" });
-      const [rule = root] = childrenNamed(root, "Rule");
+      const [rule = root] = childrenOf(root, "Rule");
       return checkedOwnership(textOf(rule, "ObjectOwnership") ?? "");
     },
     show: (ownership) =>
@@ -171,12 +171,12 @@ async function aclIn(request: S3Request, ports: S3Ports): Promise<BucketSettings
   if (root?.name !== "AccessControlPolicy") {
     throw new S3Error("MalformedXML", "Cannot read the ACL: expected AccessControlPolicy");
   }
-  const owners = ["skyring", ...childrenNamed(root, "Owner").map((one) => textOf(one, "ID") ?? "")];
+  const owners = ["skyring", ...childrenOf(root, "Owner").map((one) => textOf(one, "ID") ?? "")];
   const open = new Set<string | undefined>();
   for (
-    const grant of childrenNamed(root, "AccessControlList").flatMap(({ children }) => children)
+    const grant of childrenOf(root, "AccessControlList").flatMap(({ children }) => children)
   ) {
-    const [who = grant] = childrenNamed(grant, "Grantee");
+    const [who = grant] = childrenOf(grant, "Grantee");
     const name = textOf(who, "URI") ?? textOf(who, "EmailAddress") ?? textOf(who, "ID") ?? "";
     if (name === allUsers) open.add(textOf(grant, "Permission"));
     else if (!owners.includes(name)) {

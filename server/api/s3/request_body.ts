@@ -26,11 +26,6 @@ export async function documentNamed(
   throw new S3Error("MalformedXML", `Cannot read the XML body: expected the root element ${name}`);
 }
 
-/** The children of an element that have a name. */
-export function childrenNamed(parent: Element, name: string): Element[] {
-  return parent.children.filter((child) => child.name === name);
-}
-
 /** The whole number in a child; undefined without that child. @throws {S3Error} InvalidArgument */
 export function wholeIn(parent: Element, name: string): number | undefined {
   const digits = textOf(parent, name);

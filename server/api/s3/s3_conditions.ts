@@ -6,10 +6,11 @@ import { hasCode } from "../../../shared/base/errors.ts";
 import type { FileInfo, WriteCondition } from "../../engine/files/pool.ts";
 import { type Tagged, tagOf } from "./object_headers.ts";
 import { noKey, S3Error } from "./s3_error.ts";
+import type { S3Request } from "./s3_request.ts";
 import { headerOf, type WireRequest } from "./signature.ts";
 
 /** Whether a list of ETags, with or without quotes, has that of a file. `*` has all. */
-function hasTag(list: string, file: Tagged): boolean {
+export function hasTag(list: string, file: Tagged): boolean {
   const tags = list.split(",").map((tag) => bareTag(tag));
   return tags.includes("*") || tags.includes(tagOf(file));
 }
@@ -32,43 +33,25 @@ export function changeCondition(request: WireRequest): WriteCondition | undefine
   };
 }
 
-/** Names of the four conditions of a read or of the source of a copy. */
-const plainNames = {
-  match: "if-match",
-  none: "if-none-match",
-  since: "if-modified-since",
-  until: "if-unmodified-since",
-};
-const sourceNames = {
-  match: "x-amz-copy-source-if-match",
-  none: "x-amz-copy-source-if-none-match",
-  since: "x-amz-copy-source-if-modified-since",
-  until: "x-amz-copy-source-if-unmodified-since",
-};
-
-/**
- * Judges the conditions of a read. @returns whether the client has this version already
- * @throws {S3Error} PreconditionFailed
- */
-export function isUnchanged(request: WireRequest, info: FileInfo): boolean {
-  return judged(request, { info, names: plainNames });
-}
-
 /** Judges the conditions on the source of a copy. @throws {S3Error} PreconditionFailed */
 export function checkSource(request: WireRequest, info: FileInfo): void {
-  if (judged(request, { info, names: sourceNames })) throw failed();
+  if (isUnchanged(request, info, "x-amz-copy-source-")) throw failed();
 }
 
-function judged(
-  request: WireRequest,
-  { info, names }: { readonly info: FileInfo; readonly names: typeof plainNames },
-): boolean {
-  const match = headerOf(request, names.match);
-  const none = headerOf(request, names.none);
+/**
+ * Judges the conditions of a read, whose header names start with `prefix`.
+ * @returns whether the client has this version already @throws {S3Error} PreconditionFailed
+ */
+export function isUnchanged(request: WireRequest, info: FileInfo, prefix = ""): boolean {
+  const header = (name: string) => headerOf(request, prefix + name);
+  const match = header("if-match");
+  const none = header("if-none-match");
   const seconds = Math.floor(info.modifiedAt / 1_000);
-  const at = (name: string) => Date.parse(headerOf(request, name) ?? "") / 1_000;
-  if (match !== undefined ? !hasTag(match, info) : seconds > at(names.until)) throw failed();
-  return none !== undefined ? hasTag(none, info) : seconds <= at(names.since);
+  const at = (name: string) => Date.parse(header(name) ?? "") / 1_000;
+  if (match !== undefined ? !hasTag(match, info) : seconds > at("if-unmodified-since")) {
+    throw failed();
+  }
+  return none !== undefined ? hasTag(none, info) : seconds <= at("if-modified-since");
 }
 
 /** Whether Range applies: there is no If-Range, or it names this version. @throws never */
@@ -85,12 +68,11 @@ function failed(): S3Error {
   );
 }
 
-/** If-Match on nothing is a missing key. */
-export function absentAs404(
-  request: WireRequest & { readonly key: string },
-  error: unknown,
-): unknown {
-  const isAbsent = hasCode(error, "precondition_failed") &&
-    error.data["cid"] === "" && headerOf(request, "if-match") !== undefined;
-  return isAbsent ? noKey(request) : error;
+/** Returns a write's error handler, which reports If-Match on a missing object as NoSuchKey. */
+export function absentAs404(request: S3Request): (error: unknown) => never {
+  return (error) => {
+    const isAbsent = hasCode(error, "precondition_failed") &&
+      error.data["cid"] === "" && headerOf(request, "if-match") !== undefined;
+    throw isAbsent ? noKey(request) : error;
+  };
 }

@@ -69,6 +69,11 @@ export function trimmed(value: string): string {
   return value.replace(/^[ \t]+|(?<![ \t])[ \t]+$/g, "");
 }
 
+/** The UTF-8 bytes of a text as Latin-1 characters, the form that header values have. */
+export function asHeaderBytes(text: string): string {
+  return Buffer.from(text).toString("latin1");
+}
+
 /** Names and values of a query, decoded, in the order in which they came. @throws never */
 export function queryOf(target: string): readonly (readonly [string, string])[] {
   return pairsOf(target).map(([name, value]) => [decoded(name), decoded(value)]);

@@ -1,11 +1,10 @@
 // AWS Signature Version 2, in headers, presigned URLs and forms. boto3 signs the last two so.
 // Source: Amazon S3 User Guide, "Signing and authenticating REST requests (signature version 2)"
 
-import { Buffer } from "node:buffer";
 import { createHmac } from "node:crypto";
 import { isSame } from "../../engine/access/auth/signing.ts";
 import { S3Error } from "./s3_error.ts";
-import { checkSkew, headerOf, queryOf, type WireRequest } from "./signature.ts";
+import { asHeaderBytes, checkSkew, headerOf, queryOf, type WireRequest } from "./signature.ts";
 
 /**
  * The names of a query that version 2 leaves out of the resource. All others are signed, so that
@@ -69,13 +68,15 @@ export function checkOldSignature(
   }
   const valueOf = (name: string) =>
     headerOf(request, name) ??
-      pairs.filter(([one]) => one.toLowerCase() === name).map(([, one]) => latin(one)).join(",");
+      pairs.filter(([one]) => one.toLowerCase() === name).map(([, one]) => asHeaderBytes(one)).join(
+        ",",
+      );
   const names = [...request.headers, ...pairs].map(([name]) => name.toLowerCase());
   const headers = [...new Set(names)].filter((name) => name.startsWith("x-amz-")).sort()
     .map((name) => `${name}:${valueOf(name)}`);
   const parts = pairs.filter(([name]) => !unsigned.has(name) && !/^x-/i.test(name))
     .sort(([one], [other]) => one < other ? -1 : 1)
-    .map(([name, value]) => latin(value === "" ? name : `${name}=${value}`));
+    .map(([name, value]) => asHeaderBytes(value === "" ? name : `${name}=${value}`));
   const sent = (request.target.split("?", 1)[0] ?? "").replace(/^https?:\/\/[^/]*/i, "");
   const path = hostedBucket === undefined ? sent : `/${hostedBucket}${sent}`;
   const head = [request.method, valueOf("content-md5"), valueOf("content-type"), time];
@@ -108,8 +109,4 @@ export function hasOldSignature(
   return secrets.some((secret) =>
     isSame(signature, createHmac("sha1", secret).update(text, "latin1").digest("base64"))
   );
-}
-
-function latin(text: string): string {
-  return Buffer.from(text).toString("latin1");
 }

@@ -2,8 +2,7 @@
 
 import { Buffer } from "node:buffer";
 import { readTags, type Tags, tagsHeader, tagsText } from "../../../shared/files/buckets/tags.ts";
-import { type Element, element, text } from "../http/xml.ts";
-import { childrenNamed } from "./request_body.ts";
+import { childrenOf, type Element, element, text } from "../http/xml.ts";
 import { S3Error } from "./s3_error.ts";
 import { headerOf, type WireRequest } from "./signature.ts";
 
@@ -13,7 +12,7 @@ const valueCharactersMax = 256;
 
 /** The tags of a `Tagging` document. @throws {S3Error} InvalidTag, MalformedXML */
 export function tagSetIn(root: Element, most: number = objectTagsMax): Tags {
-  const [set] = childrenNamed(root, "TagSet");
+  const [set] = childrenOf(root, "TagSet");
   if (set === undefined) {
     throw new S3Error("MalformedXML", "Cannot read the tags: TagSet is missing");
   }
@@ -22,8 +21,8 @@ export function tagSetIn(root: Element, most: number = objectTagsMax): Tags {
 
 /** The `Tag` children of an element. */
 export function tagsIn(parent: Element): Tags {
-  const part = (tag: Element, name: string) => childrenNamed(tag, name)[0]?.text ?? "";
-  return childrenNamed(parent, "Tag").map((tag) => [part(tag, "Key"), part(tag, "Value")]);
+  const part = (tag: Element, name: string) => childrenOf(tag, name)[0]?.text ?? "";
+  return childrenOf(parent, "Tag").map((tag) => [part(tag, "Key"), part(tag, "Value")]);
 }
 
 /** The tags that come with an upload. @throws {S3Error} InvalidTag */

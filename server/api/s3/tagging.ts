@@ -1,5 +1,6 @@
 // The operations on the tags of objects and buckets. A change of tags makes no version.
 
+import type { PolicyAction } from "../../../shared/files/buckets/policy.ts";
 import { tagsHeader, tagsOf } from "../../../shared/files/buckets/tags.ts";
 import { openObject } from "./object_reads.ts";
 import { orNoVersion, versionHeader, versionPlaceOf } from "./object_versions.ts";
@@ -11,8 +12,6 @@ import { settingOperations } from "./setting_operations.ts";
 import { tagHeaders, tagSetIn, tagSetXml } from "./tag_sets.ts";
 
 const bucketTagsMax = 50;
-
-const ofObject = { on: "object", when: ["tagging"], query: ["versionId"] } as const;
 
 /** The operations on tags. */
 export const tagOperations: readonly Operation[] = [
@@ -27,31 +26,15 @@ export const tagOperations: readonly Operation[] = [
       tagSetIn(await documentNamed(request, { ports, name: "Tagging" }), bucketTagsMax),
     show: (tags) => xmlAnswer("Tagging", tagSetXml(tags)),
   }),
-  {
-    name: "GetObjectTagging",
-    method: "GET",
-    ...ofObject,
-    right: "read",
-    action: "GetObjectTagging",
-    run: getTags,
-  },
-  {
-    name: "PutObjectTagging",
-    method: "PUT",
-    ...ofObject,
-    right: "write",
-    action: "PutObjectTagging",
-    run: changeTags,
-  },
-  {
-    name: "DeleteObjectTagging",
-    method: "DELETE",
-    ...ofObject,
-    right: "write",
-    action: "DeleteObjectTagging",
-    run: changeTags,
-  },
+  { ...onObject("GetObjectTagging"), method: "GET", right: "read", run: getTags },
+  { ...onObject("PutObjectTagging"), method: "PUT", right: "write", run: changeTags },
+  { ...onObject("DeleteObjectTagging"), method: "DELETE", right: "write", run: changeTags },
 ];
+
+/** In a bucket policy, the action for each of these operations has the operation's name. */
+function onObject(name: PolicyAction): Omit<Operation, "method" | "right" | "run"> {
+  return { name, action: name, on: "object", when: ["tagging"], query: ["versionId"] };
+}
 
 async function getTags(request: S3Request, ports: S3Ports): Promise<Response> {
   const { info } = await openObject(request, ports);

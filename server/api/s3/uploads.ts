@@ -22,7 +22,13 @@ import { expiryHeader, tagOf } from "./object_headers.ts";
 import { joinedSums, keptSum, sumAnswer, sumAskedBy, sumOf, sumXml } from "./object_sums.ts";
 import { headersOfNew, openSource, versionXml } from "./object_writes.ts";
 import { lockHeaderNames, lockHeaders, lockIn, versionHeader } from "./object_versions.ts";
-import { newObjectHeaders, type Operation, repeatedHeaders, sourceHeaders } from "./operation.ts";
+import {
+  newObjectHeaders,
+  objectWrite,
+  type Operation,
+  repeatedHeaders,
+  sourceHeaders,
+} from "./operation.ts";
 import { documentIn } from "./request_body.ts";
 import { emptyAnswer, xmlAnswer } from "./s3_answers.ts";
 import { absentAs404, bareTag, changeCondition } from "./s3_conditions.ts";
@@ -30,7 +36,7 @@ import { missing, S3Error } from "./s3_error.ts";
 import { callerOf, nameOf, type S3Ports, type S3Request } from "./s3_request.ts";
 import { headerOf } from "./signature.ts";
 import { visitedUrl } from "../http/s3_routing.ts";
-import { type Element, text, textOf } from "../http/xml.ts";
+import { childrenOf, type Element, text, textOf } from "../http/xml.ts";
 
 const partsMax = 10_000;
 const partBytesMin = 5 * 1024 * 1024;
@@ -40,42 +46,34 @@ export const uploadOperations: readonly Operation[] = [
   {
     name: "CreateMultipartUpload",
     method: "POST",
-    on: "object",
+    ...objectWrite,
     when: ["uploads"],
     headers: newObjectHeaders,
-    action: "PutObject",
-    right: "write",
     run: createUpload,
   },
   {
     name: "UploadPart",
     method: "PUT",
-    on: "object",
+    ...objectWrite,
     when: ["uploadId", "partNumber"],
     headers: repeatedHeaders,
-    action: "PutObject",
-    right: "write",
     run: putPart,
   },
   {
     name: "UploadPartCopy",
     method: "PUT",
-    on: "object",
+    ...objectWrite,
     when: ["uploadId", "partNumber", "x-amz-copy-source"],
     headers: [...repeatedHeaders, ...sourceHeaders, "x-amz-copy-source-range"],
     mayBeSlow: true,
-    action: "PutObject",
-    right: "write",
     run: putPart,
   },
   {
     name: "CompleteMultipartUpload",
     method: "POST",
-    on: "object",
+    ...objectWrite,
     when: ["uploadId"],
     headers: [...repeatedHeaders, "x-amz-mp-object-size"],
-    action: "PutObject",
-    right: "write",
     mayBeSlow: true,
     run: completeUpload,
   },
@@ -283,9 +281,7 @@ async function joinParts(
     labels: () => ({ etag, headers: kept }),
     pendingCheck,
     condition: changeCondition(request),
-  }).catch((error) => {
-    throw absentAs404(request, error);
-  });
+  }).catch(absentAs404(request));
   await dropUpload(ports.own, upload);
   return completed(request, { info, ports });
 }
@@ -311,7 +307,7 @@ function completed(
 }
 
 function partsIn(root: Element): readonly NamedPart[] {
-  const parts = root.children.filter(({ name }) => name === "Part").map((part) => ({
+  const parts = childrenOf(root, "Part").map((part) => ({
     number: Number(textOf(part, "PartNumber")),
     tag: bareTag(textOf(part, "ETag") ?? "").toLowerCase(),
     sums: part.children.flatMap(({ name, text }) => {

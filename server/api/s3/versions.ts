@@ -1,9 +1,8 @@
-// The operations on the versions of a bucket.
+// The operations that read and change the versioning of a bucket.
 
 import { changeSettings, knownSettings } from "../../engine/files/buckets/settings.ts";
 import { text, textOf } from "../http/xml.ts";
 import { requireBucket } from "./buckets.ts";
-import { listVersions } from "./lists.ts";
 import type { Operation } from "./operation.ts";
 import { documentIn } from "./request_body.ts";
 import { emptyAnswer, xmlAnswer } from "./s3_answers.ts";
@@ -11,41 +10,12 @@ import { missing, S3Error } from "./s3_error.ts";
 import type { S3Ports, S3Request } from "./s3_request.ts";
 import type { VersioningChange } from "../../engine/files/buckets/bucket_rules.ts";
 
-/** The operations on the versions of a bucket. */
+const setting = { on: "bucket", when: ["versioning"] } as const;
+
+/** The operations on the versioning setting. */
 export const versionOperations: readonly Operation[] = [
-  {
-    name: "ListObjectVersions",
-    method: "GET",
-    on: "bucket",
-    when: ["versions"],
-    query: [
-      "prefix",
-      "delimiter",
-      "max-keys",
-      "encoding-type",
-      "key-marker",
-      "version-id-marker",
-      "metadata",
-    ],
-    right: "read",
-    run: listVersions,
-  },
-  {
-    name: "GetBucketVersioning",
-    method: "GET",
-    on: "bucket",
-    when: ["versioning"],
-    right: "read",
-    run: getVersioning,
-  },
-  {
-    name: "PutBucketVersioning",
-    method: "PUT",
-    on: "bucket",
-    when: ["versioning"],
-    right: "admin",
-    run: putVersioning,
-  },
+  { name: "GetBucketVersioning", ...setting, method: "GET", right: "read", run: getVersioning },
+  { name: "PutBucketVersioning", ...setting, method: "PUT", right: "admin", run: putVersioning },
 ];
 
 /** Changes versioning or object lock of a request's bucket. @throws {S3Error}, {SkyringError} */

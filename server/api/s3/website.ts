@@ -1,6 +1,7 @@
 // A bucket as a website, on a host of --site-domain. Only there do pages run their scripts: such a
 // host is never the dashboard's. A page is read as a stranger's GetObject, so the policy decides.
 
+import { encodeName } from "../../../shared/base/name.ts";
 import { redirectHeader } from "./object_headers.ts";
 import { runIfAllowed } from "./permission.ts";
 import { emptyAnswer } from "./s3_answers.ts";
@@ -25,7 +26,7 @@ export async function answerSite(request: UncheckedRequest, ports: S3Ports): Pro
   }
   const index = { key: `${key}/${website.index}`, method: "HEAD", headers: [] };
   if (!isFolder && !(await page(index) instanceof S3Error)) {
-    const path = key.split("/").map(encodeURIComponent).join("/");
+    const path = encodeName(key);
     return emptyAnswer(302, { location: `/${path}/${/\?.*/.exec(target)?.[0] ?? ""}` });
   }
   const instead = website.error ? await page({ key: website.error, headers: [] }) : found;

@@ -1,8 +1,8 @@
 // The website setting of a bucket as XML.
 
-import { element, text, textOf } from "../http/xml.ts";
+import { childrenOf, element, text, textOf } from "../http/xml.ts";
 import type { Operation } from "./operation.ts";
-import { childrenNamed, documentNamed } from "./request_body.ts";
+import { documentNamed } from "./request_body.ts";
 import { xmlAnswer } from "./s3_answers.ts";
 import { missing, S3Error } from "./s3_error.ts";
 import { checkedKey } from "./s3_request.ts";
@@ -19,8 +19,8 @@ export const websiteOperations: readonly Operation[] = settingOperations({
     const root = await documentNamed(request, { ports, name: "WebsiteConfiguration" });
     const other = root.children.find(({ name }) => !/^(Index|Error)Document$/.test(name));
     if (other !== undefined) throw missing(`${other.name} in a website configuration`);
-    const [index = ""] = childrenNamed(root, "IndexDocument").map((one) => textOf(one, "Suffix"));
-    const [error] = childrenNamed(root, "ErrorDocument").map((one) => textOf(one, "Key"));
+    const [index = ""] = childrenOf(root, "IndexDocument").map((one) => textOf(one, "Suffix"));
+    const [error] = childrenOf(root, "ErrorDocument").map((one) => textOf(one, "Key"));
     if (index === "" || index.includes("/")) {
       throw new S3Error(
         "InvalidArgument",

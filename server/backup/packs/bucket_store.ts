@@ -7,8 +7,8 @@
 
 import { createHash } from "node:crypto";
 import { type ErrorCode, hasCode, SkyringError } from "../../../shared/base/errors.ts";
-import { type Element, element, parseXml, text, textOf } from "../../api/http/xml.ts";
-import { childrenOf, type S3Ask, type S3Store, versionIn } from "../../transfer/s3/s3_store.ts";
+import { childrenOf, type Element, element, parseXml, text, textOf } from "../../api/http/xml.ts";
+import { type S3Ask, type S3Store, versionIn } from "../../transfer/s3/s3_store.ts";
 import { type RefusalCause, refusalCauseOf, statusOf } from "../../transfer/s3/store_errors.ts";
 import { lockBucket } from "./bucket_lock.ts";
 import {

@@ -2,8 +2,8 @@
 
 import { Buffer } from "node:buffer";
 import type { ListedVersion } from "../../../shared/files/buckets/import_plan.ts";
-import { type Element, textOf } from "../../api/http/xml.ts";
-import { childrenOf, keyIn, type S3Store, versionIn } from "../s3/s3_store.ts";
+import { childrenOf, type Element, textOf } from "../../api/http/xml.ts";
+import { keyIn, type S3Store, versionIn } from "../s3/s3_store.ts";
 
 /** A version with all that a list tells. */
 export interface Listed extends ListedVersion {

@@ -8,12 +8,11 @@ import type { LifecycleRule } from "../../../shared/files/buckets/lifecycle.ts";
 import { lengthOf } from "../../../shared/files/buckets/versioning.ts";
 import { isNewBucketName, newBucketRule } from "../../../shared/names/bucket_name.ts";
 import { readShape } from "../../../web/client/answer_shape.ts";
-import { element, parseXml, text, textOf } from "../../api/http/xml.ts";
+import { childrenOf, element, parseXml, text, textOf } from "../../api/http/xml.ts";
 import { lifecycleRuleIn } from "../../api/s3/lifecycle.ts";
 import { allUsers } from "../../api/s3/object_acls.ts";
 import { attempt, type BucketImport, ifThere, lose, needing } from "./bucket_import.ts";
 import { type Setting, settings } from "./portable_settings.ts";
-import { childrenOf } from "../s3/s3_store.ts";
 import { statusOf } from "../s3/store_errors.ts";
 import { shellWord } from "../../../shared/base/shell.ts";
 

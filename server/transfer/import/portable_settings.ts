@@ -3,11 +3,10 @@
 
 import { messageOf } from "../../../shared/base/errors.ts";
 import { checkOpening } from "../../../shared/files/buckets/public_access.ts";
-import { type Element, element, parseXml, textOf, xmlOf } from "../../api/http/xml.ts";
+import { childrenOf, type Element, element, parseXml, textOf, xmlOf } from "../../api/http/xml.ts";
 import { corsRuleIn } from "../../api/s3/cors.ts";
 import { lifecycleRuleIn } from "../../api/s3/lifecycle.ts";
 import { allUsers } from "../../api/s3/object_acls.ts";
-import { childrenOf } from "../s3/s3_store.ts";
 
 interface Reading {
   readonly bucket: string;

@@ -10,14 +10,14 @@ import {
   retentionModes,
   type VersionLock,
 } from "../../../shared/files/file_record.ts";
-import { type Element, element, parseXml, text, textOf } from "../../api/http/xml.ts";
+import { childrenOf, type Element, element, parseXml, text, textOf } from "../../api/http/xml.ts";
 import { allUsers } from "../../api/s3/object_acls.ts";
 import { bypassHeader, lockHeaderNames } from "../../api/s3/object_versions.ts";
 import { tagSetIn, tagSetXml } from "../../api/s3/tag_sets.ts";
 import { type BucketImport, ifThere, lose, needing } from "./bucket_import.ts";
 import type { Listed } from "./bucket_lists.ts";
 import type { BucketFacts } from "./import_settings.ts";
-import { childrenOf, type Download, type S3Ask } from "../s3/s3_store.ts";
+import type { Download, S3Ask } from "../s3/s3_store.ts";
 import { statusOf } from "../s3/store_errors.ts";
 
 const subjects = {

@@ -12,7 +12,7 @@ import { request as tlsRequest } from "node:https";
 import { backoffMs } from "../../../shared/base/backoff.ts";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
-import { type Element, parseXml, textOf } from "../../api/http/xml.ts";
+import { childrenOf, type Element, parseXml, textOf } from "../../api/http/xml.ts";
 import { type S3Login, signedHeaders } from "./signed_headers.ts";
 import { refusalError } from "./store_errors.ts";
 import { agentFor, type Environment } from "./store_proxy.ts";
@@ -346,11 +346,6 @@ function siteNamedIn(
   // The bucket stays in the path, and a redirect never leaves TLS.
   const bare = host?.startsWith(`${bucket}.`) ? host.slice(`${bucket}.`.length) : host;
   return { origin: (bare && URL.parse(`${protocol}//${bare}`)?.origin) || site.origin, region };
-}
-
-/** The children of an element that have a name. */
-export function childrenOf(parent: Element | undefined, ...names: readonly string[]): Element[] {
-  return parent?.children.filter(({ name }) => names.includes(name)) ?? [];
 }
 
 /** The action that a policy must allow. Source: Amazon S3 User Guide, "Required permissions" */
