@@ -28,6 +28,11 @@ export function isText(read: unknown, lengthMax: number): read is string {
   return typeof read === "string" && read.length <= lengthMax;
 }
 
+/** The schema of a byte string with exactly this length. */
+export function bytesOf(length: number): v.GenericSchema<Uint8Array> {
+  return v.custom((value) => value instanceof Uint8Array && value.length === length);
+}
+
 /** The message in a peer's bytes. @throws {SkyringError} bad_message */
 export function readMessage<Schema extends v.GenericSchema>(
   schema: Schema,

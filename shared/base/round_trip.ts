@@ -12,8 +12,6 @@ export interface RoundTrip {
   readonly latestMs: number;
   /** The minimum of the last three samples, which filters out spikes; 0 until there are three. */
   readonly floorMs: number;
-  /** The queueing delay in routers, sockets and event loops: `smoothedMs - minMs`. */
-  readonly queueMs: number;
   /** Nearly all responses arrive within this time. Use it to retry or hedge, never to fail. */
   readonly timeoutMs: number;
   /** Whether the minimum round-trip time is too high for the peer to be on the same LAN. */
@@ -56,7 +54,6 @@ export class RoundTripEstimator {
       variationMs,
       latestMs: sampleMs,
       floorMs,
-      queueMs: Math.max(0, smoothedMs - minMs),
       timeoutMs: smoothedMs + 4 * variationMs,
       isDistant: minMs >= distantMsMin,
     };

@@ -7,6 +7,7 @@
 import { fromString } from "uint8arrays/from-string";
 import type { Cid } from "../base/ids.ts";
 import { cidBytes, cidToBytes } from "./cid.ts";
+import { varintOf } from "./dag_node.ts";
 
 const text = (word: string) => [0x60 + word.length, ...fromString(word)];
 /** A CBOR map of two, up to the first root: tag 42, then bytes that begin with a zero. */
@@ -25,16 +26,12 @@ export function encodeCarProbe(): Uint8Array {
 
 /** What comes before the bytes of a block. @throws never */
 export function encodeCarSection(cid: Cid, blockBytes: number): Uint8Array {
-  return Uint8Array.of(...varint(cidBytes + blockBytes), ...cidToBytes(cid));
+  return Uint8Array.of(...varintOf(cidBytes + blockBytes), ...cidToBytes(cid));
 }
 
 function headerOf(root: Uint8Array): Uint8Array {
   const length = root.length + 1;
   const bytes = length < 24 ? [0x40 + length] : [0x58, length];
   const map = [...beforeRoot, ...bytes, 0, ...root, ...afterRoot];
-  return Uint8Array.of(...varint(map.length), ...map);
-}
-
-function varint(value: number): number[] {
-  return value < 0x80 ? [value] : [value % 0x80 + 0x80, ...varint(Math.floor(value / 0x80))];
+  return Uint8Array.of(...varintOf(map.length), ...map);
 }

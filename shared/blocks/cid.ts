@@ -23,9 +23,10 @@ const alphabet = "abcdefghijklmnopqrstuvwxyz234567";
 const alphabetCodes = Uint8Array.from(alphabet, (character) => character.charCodeAt(0));
 const charValues = valuesOfCharacters();
 const baseLetter = 0x62;
-const codeRaw = 0x55;
-const codeDagPb = 0x70;
-const codeSha256 = 0x12;
+/** Codes from the multicodec table. */
+export const codeRaw = 0x55;
+export const codeDagPb = 0x70;
+export const codeSha256 = 0x12;
 /** The bytes that isCid() looks at. */
 const looked = new Uint8Array(cidBytes);
 

@@ -45,6 +45,11 @@ export function readDagNode(bytes: Uint8Array): DagNode | undefined {
   return { data, hashes };
 }
 
+/** The bytes that readVarint() reads as this number. */
+export function varintOf(value: number): number[] {
+  return value < 0x80 ? [value] : [value % 0x80 + 0x80, ...varintOf(Math.floor(value / 0x80))];
+}
+
 /** An unsigned number within the safe integers; undefined when cut short or larger. */
 export function readVarint(bytes: Uint8Array, cursor: Cursor): number | undefined {
   let value = 0;

@@ -31,7 +31,6 @@ const queueMsMax = 4_000;
 const overdueFactor = 4;
 /** The minimum wait before a block request counts as overdue, or the peer as unresponsive. */
 export const overdueMinMs = 150;
-const overdueRestMs = 2_000;
 
 /** A holder about which only an estimate is known. @throws never */
 export function createPeer(id: NodeId, expectedMs: number): Peer {
@@ -61,11 +60,6 @@ export function recordAnswer(
   peer.lastAnswerMs = answer.elapsedMs;
   peer.restUntil = 0;
   peer.window++;
-}
-
-/** Learns that an answer is late: the plan prefers other holders for a while. @throws never */
-export function recordOverdue(peer: Peer, now: number): void {
-  restPeer(peer, now + overdueRestMs);
 }
 
 /** Lets a holder rest until then, or longer if it rests already. @throws never */

@@ -25,7 +25,6 @@ import {
   overdueMinMs,
   type Peer,
   recordAnswer,
-  recordOverdue,
   restPeer,
 } from "./fetch_peer.ts";
 
@@ -119,6 +118,7 @@ interface Task {
 
 const backoff = { firstMs: 100, maxMs: 1_000 };
 const unreachableRestMs = 5_000;
+const overdueRestMs = 2_000;
 const busyRestMs = 100;
 /** Maximum number of requests for one block beyond those that it needs. */
 const hedgesPerBlockMax = 2;
@@ -276,7 +276,7 @@ export class FetchPlan {
       if (at.now < overdueAt(request) || this.#isWorthWaiting(request, at.now)) inTime++;
       else if (!request.overdue) {
         request.overdue = true;
-        recordOverdue(request.peer, at.now);
+        restPeer(request.peer, at.now + overdueRestMs);
       }
     }
     if (inTime >= task.missing || hedgesOf(task) >= hedgesPerBlockMax) return;

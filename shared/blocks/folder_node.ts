@@ -13,11 +13,8 @@ import { UnixFS } from "ipfs-unixfs";
 import { fromString } from "uint8arrays/from-string";
 import type { Cid } from "../base/ids.ts";
 import type { CID } from "multiformats/cid";
-import { cidOfDigest, digestBytes } from "./cid.ts";
+import { parseCidBytes } from "./cid.ts";
 
-const codeSha256 = 0x12;
-const codeDagPb = 0x70;
-const codeRaw = 0x55;
 /** Places in a shard. Their numbers stand in front of the names, as hex digits. */
 export const shardPlaces = 256;
 const shardDigits = 2;
@@ -95,10 +92,9 @@ export function digitsOf(place: number): string {
  * The linked block as Skyring names it; undefined for kinds that it does not store. A CIDv0 link
  * names the same block as the CIDv1 with dag-pb.
  */
-function storedCid({ multihash, code }: CID): Cid | undefined {
-  if (multihash.code !== codeSha256 || multihash.digest.length !== digestBytes) return undefined;
-  if (code !== codeRaw && code !== codeDagPb) return undefined;
-  return cidOfDigest(multihash.digest, code === codeRaw ? "raw" : "dag-pb");
+function storedCid(link: CID): Cid | undefined {
+  const parsed = parseCidBytes(link.toV1().bytes);
+  return parsed.ok ? parsed.cid : undefined;
 }
 
 function kindOf(type: string | undefined): FolderNodeKind {

@@ -9,14 +9,13 @@
 import { assert } from "../base/assert.ts";
 import { codedBytesMin, needMax, needMin } from "../base/code_limits.ts";
 import { asCid, type Cid } from "../base/ids.ts";
-import { cidBytes, codecOf, isCid, parseCidBytes } from "./cid.ts";
+import { cidBytes, codecOf, codeSha256, isCid, parseCidBytes } from "./cid.ts";
 
 const leafPrefix = "bafkre";
 const shardPrefix = "bafkq";
 /** The character after the prefix, by `need`. */
 const needCharacters = "acegikmoq";
 const hashCodeAt = 2;
-const codeSha256 = 0x12;
 
 /** Whether an id names the shards of a leaf, and not a whole block. */
 export function isShardId(id: Cid): boolean {

@@ -10,15 +10,20 @@
 
 import { encode as encodeDagPb } from "@ipld/dag-pb";
 import { CID } from "multiformats/cid";
-import { create as createDigest } from "multiformats/hashes/digest";
 import type { Cid } from "../base/ids.ts";
 import { blockBytesMax } from "../base/limits.ts";
-import { cidBytes, type CidCodec, cidOfDigest, cidToBytes, digestBytes } from "./cid.ts";
-import { type Cursor, readBytes, readDagNode, readVarint } from "./dag_node.ts";
+import {
+  cidBytes,
+  type CidCodec,
+  cidOfDigest,
+  cidToBytes,
+  codeDagPb,
+  codeRaw,
+  codeSha256,
+  digestBytes,
+} from "./cid.ts";
+import { type Cursor, readBytes, readDagNode, readVarint, varintOf } from "./dag_node.ts";
 
-const codeSha256 = 0x12;
-const codeDagPb = 0x70;
-const codeRaw = 0x55;
 const typeRaw = 0;
 const typeFile = 2;
 const typeSymlink = 4;
@@ -62,16 +67,13 @@ export type FileNodeOutcome =
 /** Encodes an inner node without inline data. @returns the block's bytes. @throws never */
 export function encodeFileNode(links: readonly EncodableLink[]): Uint8Array {
   const size = links.reduce((sum, link) => sum + link.size, 0);
-  const fields: number[] = [0x08, typeFile, 0x18];
-  pushVarint(fields, size);
-  for (const link of links) {
-    fields.push(0x20);
-    pushVarint(fields, link.size);
-  }
-  return encodeDagPb({
-    Data: Uint8Array.from(fields),
-    Links: links.map((link) => ({ Hash: dagPbCid(link.cid), Name: "", Tsize: link.totalBytes })),
-  });
+  const fields = [0x08, typeFile, 0x18, size, ...links.flatMap((link) => [0x20, link.size])];
+  const Links = links.map(({ cid, totalBytes }) => ({
+    Hash: CID.decode(cidToBytes(cid)),
+    Name: "",
+    Tsize: totalBytes,
+  }));
+  return encodeDagPb({ Data: Uint8Array.from(fields.flatMap(varintOf)), Links });
 }
 
 /** Decodes and checks a dag-pb block as a file node. @throws never */
@@ -108,11 +110,6 @@ export function decodeFileNode(bytes: Uint8Array): FileNodeOutcome {
 export function linkTargetOf(bytes: Uint8Array): Uint8Array | undefined {
   const message = decodeMessage(readDagNode(bytes)?.data ?? new Uint8Array());
   return message?.type === typeSymlink ? message.data : undefined;
-}
-
-function dagPbCid(cid: Cid): CID {
-  const bytes = cidToBytes(cid);
-  return CID.createV1(bytes[1] as number, createDigest(codeSha256, bytes.subarray(4)));
 }
 
 /** A CIDv0 link, which is a bare hash, names the same block as the CIDv1 with dag-pb. */
@@ -190,13 +187,4 @@ function readField(message: Message, field: Field): boolean {
   if (skipped === undefined || cursor.at + skipped > bytes.length) return false;
   cursor.at += skipped;
   return true;
-}
-
-function pushVarint(into: number[], value: number): void {
-  let rest = value;
-  while (rest >= 0x80) {
-    into.push((rest % 0x80) | 0x80);
-    rest = Math.floor(rest / 0x80);
-  }
-  into.push(rest);
 }

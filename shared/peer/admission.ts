@@ -17,6 +17,7 @@ import { hmac } from "@noble/hashes/hmac.js";
 import { sha256 } from "@noble/hashes/sha2.js";
 import * as v from "valibot";
 import { assert } from "../base/assert.ts";
+import { bytesOf } from "../base/cbor.ts";
 import { admissionMessageBytesMax } from "../base/limits.ts";
 import { speaksShape } from "./speech.ts";
 import { bootShape, proofShape, startShape } from "./start_proof.ts";
@@ -47,8 +48,6 @@ export const refusalReasons = [
 ] as const;
 export type RefusalReason = typeof refusalReasons[number];
 
-const bytesOf = (length: number) =>
-  v.custom<Uint8Array>((value) => value instanceof Uint8Array && value.length === length);
 const macs = v.pipe(v.array(bytesOf(macBytes)), v.maxLength(secretsMax));
 
 const ticketShape = v.strictObject({

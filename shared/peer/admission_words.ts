@@ -106,12 +106,7 @@ export function judgeProofs(
     return theirs === 0 ? { ok: true, key: undefined } : refused("secret_here_missing");
   }
   if (theirs === 0) return refused("no_secret");
-  const key = provenKey(transcript, {
-    keys: options.proofs,
-    macs: options.macs,
-    side: options.side,
-    equal: options.equal,
-  });
+  const key = provenKey(transcript, { ...options, keys: options.proofs });
   return key === undefined ? refused("wrong_secret") : { ok: true, key };
 }
 

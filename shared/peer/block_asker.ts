@@ -6,9 +6,12 @@
 // arrive. It sends put bytes only within the peer's credit.
 
 import { BusyMap } from "../base/busy_map.ts";
+import { joined } from "../base/bytes.ts";
 import type { Cid, NodeId } from "../base/ids.ts";
 import { blockBytesMax, exchangePendingMax } from "../base/limits.ts";
 import type { NewBlock } from "../blocks/block_store.ts";
+import { cidToBytes } from "../blocks/cid.ts";
+import type { CheckShard, StartHash } from "./block_hash.ts";
 import {
   blockFrame,
   type BlockPart,
@@ -16,7 +19,6 @@ import {
   decodeCredit,
   decodeHeld,
   decodeStored,
-  encodeCid,
   encodeCredit,
   encodeHave,
   encodePart,
@@ -27,7 +29,6 @@ import {
 } from "./block_message.ts";
 import { type BlockDeadline, tabDeadline } from "./block_deadline.ts";
 import { encodeFrame, encodeFrameHeader, type FrameHeader } from "./frame.ts";
-import type { CheckShard, StartHash } from "./block_hash.ts";
 import { createIncomingBlock, type IncomingBlock, type MakeRoom } from "./incoming_block.ts";
 import { type ByteStream, Link } from "./link.ts";
 import { widenWindow } from "./stream_window.ts";
@@ -39,24 +40,40 @@ export type Answer =
   | { readonly kind: "stored"; readonly outcome: "ok" | "full" | "busy" | "refused" }
   | { readonly kind: "absent" | "busy" | "bad_block" | "closed" | "timeout" };
 
-/** One request; `expects` is the kind of a good answer. */
-interface Ask {
-  readonly id: number;
+/** What a request asks for, which determines the valid answers. */
+interface Subject {
   /** The CID of a want, relay or part. */
-  readonly want: Cid | undefined;
-  readonly partBytes: number | undefined;
-  readonly haveCount: number | undefined;
-  readonly put: NewBlock | undefined;
-  readonly timeoutMs: number;
+  readonly want?: Cid | undefined;
+  readonly partBytes?: number | undefined;
+  readonly haveCount?: number | undefined;
+  readonly put?: NewBlock | undefined;
+}
+
+/** One pending request. */
+interface Ask extends Subject {
+  readonly id: number;
+  readonly options: BlockAskOptions;
   cancelDeadline: (() => void) | undefined;
   readonly settle: (answer: Answer) => void;
-  /** Called when the first byte arrives, for the caller's ratings. */
-  readonly onFirstByte: () => void;
+}
+
+interface AskerOptions {
+  readonly startHash: StartHash;
+  readonly checkShard?: CheckShard;
+  readonly peer: NodeId;
+  readonly windowBytes: number;
+  /** Decides when a request times out. Defaults to the policy for browser tabs. */
+  readonly deadline?: BlockDeadline | undefined;
+  /** Returns memory for blocks; new memory if undefined. */
+  readonly makeRoom?: MakeRoom | undefined;
+  readonly onLie: (peer: NodeId) => void;
+  readonly onFault?: (reason: string) => void;
 }
 
 export interface BlockAskOptions {
   readonly timeoutMs: number;
   readonly signal: AbortSignal | undefined;
+  /** Called when the first byte arrives, for the caller's ratings. */
   readonly onFirstByte?: () => void;
 }
 
@@ -89,12 +106,7 @@ export class BlockAsker {
   readonly #puts: Ask[] = [];
   /** Requests that the caller gave up. The peer still answers each of them once. */
   readonly #givenUp = new Set<number>();
-  readonly #windowBytes: number;
-  readonly #onLie: (peer: NodeId) => void;
-  readonly #peer: NodeId;
-  readonly #startHash: StartHash;
-  readonly #checkShard: CheckShard | undefined;
-  readonly #makeRoom: MakeRoom | undefined;
+  readonly #options: AskerOptions;
   #nextId = 1;
   #putCredit = 0;
   /** Block bytes that the peer may still send, and bytes taken since the last grant. */
@@ -103,7 +115,6 @@ export class BlockAsker {
   #arriving: Arriving | undefined;
   #retired = false;
   #getsParts = false;
-  readonly #deadline: BlockDeadline;
   #timer: ReturnType<typeof setTimeout> | undefined;
   /** When block data was last sent or received on this stream. */
   #progressAt = 0;
@@ -111,26 +122,9 @@ export class BlockAsker {
   /** When the stream last went from no pending requests to one. */
   #busySince = 0;
 
-  constructor(stream: ByteStream, options: {
-    readonly peer: NodeId;
-    readonly windowBytes: number;
-    /** Decides when a request times out. Defaults to the policy for browser tabs. */
-    readonly deadline?: BlockDeadline | undefined;
-    readonly startHash: StartHash;
-    readonly checkShard?: CheckShard;
-    /** Returns memory for blocks; new memory if undefined. */
-    readonly makeRoom?: MakeRoom | undefined;
-    readonly onLie: (peer: NodeId) => void;
-    readonly onFault?: (reason: string) => void;
-  }) {
-    this.#peer = options.peer;
-    this.#deadline = options.deadline ?? tabDeadline;
-    this.#startHash = options.startHash;
-    this.#checkShard = options.checkShard;
-    this.#makeRoom = options.makeRoom;
-    this.#windowBytes = options.windowBytes;
+  constructor(stream: ByteStream, options: AskerOptions) {
+    this.#options = options;
     this.#granted = options.windowBytes;
-    this.#onLie = options.onLie;
     this.#link = new Link(stream, {
       sink: {
         begin: (header) => this.#begin(header),
@@ -173,7 +167,7 @@ export class BlockAsker {
 
   /** Asks for a block; with `relay` the peer also asks its tabs. Never rejects. */
   want(cid: Cid, options: BlockAskOptions & { readonly relay?: boolean }): Promise<Answer> {
-    const bytes = encodeCid(cid);
+    const bytes = cidToBytes(cid);
     const kind = options.relay ? blockFrame.relay : blockFrame.want;
     return this.#ask({ want: cid }, options, (ask) => this.#say(kind, ask.id, bytes));
   }
@@ -204,16 +198,7 @@ export class BlockAsker {
     });
   }
 
-  #ask(
-    what: {
-      readonly want?: Cid;
-      readonly partBytes?: number;
-      readonly haveCount?: number;
-      readonly put?: NewBlock;
-    },
-    options: BlockAskOptions,
-    send: (ask: Ask) => void,
-  ): Promise<Answer> {
+  #ask(what: Subject, options: BlockAskOptions, send: (ask: Ask) => void): Promise<Answer> {
     if (!this.open) return Promise.resolve({ kind: "closed" });
     const pendingMax = what.put === undefined ? exchangePendingMax : pendingBeforePutMax;
     if (this.#asks.size >= pendingMax) return Promise.resolve({ kind: "busy" });
@@ -232,9 +217,8 @@ export class BlockAsker {
       partBytes: what.partBytes,
       haveCount: what.haveCount,
       put: what.put,
-      timeoutMs: options.timeoutMs,
+      options,
       cancelDeadline: undefined,
-      onFirstByte: options.onFirstByte ?? (() => {}),
       settle: (answer) => {
         ask.cancelDeadline?.();
         options.signal?.removeEventListener("abort", giveUp);
@@ -263,8 +247,8 @@ export class BlockAsker {
         seenAt = this.#progressAt;
         return hasMoved && (this.#transfers < transfersMax || this.#arriving?.ask === ask);
       };
-      ask.cancelDeadline ??= this.#deadline(
-        { workMs: ask.timeoutMs, isProgressing },
+      ask.cancelDeadline ??= (this.#options.deadline ?? tabDeadline)(
+        { workMs: ask.options.timeoutMs, isProgressing },
         () => this.#giveUp(ask.id),
       );
     }
@@ -310,9 +294,7 @@ export class BlockAsker {
         id: ask.id,
         payloadBytes: putHeaderBytes + bytes.length,
       });
-      const start = new Uint8Array(header.length + head.length);
-      start.set(header);
-      start.set(head, header.length);
+      const start = joined([header, head]);
       if (!this.#link.send([start, bytes])) this.close("the peer has stopped reading blocks");
     }
   }
@@ -326,7 +308,7 @@ export class BlockAsker {
       this.#granted -= header.payloadBytes;
       if (header.payloadBytes > blockBytesMax || this.#granted < 0) return false;
     } else if (header.payloadBytes > smallPayloadBytesMax) return false;
-    if (ask !== undefined) ask.onFirstByte();
+    ask?.options.onFirstByte?.();
     this.#arriving = {
       header,
       ask,
@@ -335,12 +317,10 @@ export class BlockAsker {
       // If the caller gave up this want, the bytes are skipped.
       block: isBlock && ask?.want !== undefined
         ? createIncomingBlock({
+          ...this.#options,
           bytes: header.payloadBytes,
           cid: ask.want,
           partBytes: ask.partBytes,
-          checkShard: this.#checkShard,
-          startHash: this.#startHash,
-          makeRoom: this.#makeRoom,
         })
         : undefined,
     };
@@ -381,14 +361,14 @@ export class BlockAsker {
     const finished = block?.finish();
     this.#transfers++;
     this.#taken += header.payloadBytes;
-    if (this.#taken >= this.#windowBytes / 4) {
+    if (this.#taken >= this.#options.windowBytes / 4) {
       this.#say(blockFrame.credit, 0, encodeCredit(this.#taken));
       this.#granted += this.#taken;
       this.#taken = 0;
     }
     if (ask?.want === undefined) return true;
     const settle = (bytes: Uint8Array | undefined) => {
-      if (bytes === undefined) this.#onLie(this.#peer);
+      if (bytes === undefined) this.#options.onLie(this.#options.peer);
       ask.settle(bytes === undefined ? { kind: "bad_block" } : { kind: "block", bytes });
     };
     if (finished instanceof Promise) void finished.then(settle);

@@ -17,7 +17,7 @@
 import type { Cid } from "../base/ids.ts";
 import { blockBytesMax, haveCidsMax } from "../base/limits.ts";
 import type { BlockKind } from "../blocks/block_store.ts";
-import { cidToBytes } from "../blocks/cid.ts";
+import { cidBytes, cidToBytes } from "../blocks/cid.ts";
 import { isShardId, parseBlockId } from "../blocks/shard_id.ts";
 
 /** Frame kinds of the block protocol. */
@@ -43,8 +43,6 @@ export const blockFrame = {
  */
 export const progressId = 2 ** 32 - 1;
 
-/** Bytes of a CID on the wire. */
-export const cidBytes = 36;
 /** Bytes of a put before the block itself. */
 export const putHeaderBytes = 1 + cidBytes;
 /** Bytes of the payload of a part frame. */
@@ -73,20 +71,10 @@ export interface BlockPart {
 export type StoredOutcome = "ok" | "full" | "busy" | "refused";
 const storedOutcomes: readonly StoredOutcome[] = ["ok", "full", "busy", "refused"];
 
-/** The 36 bytes of a CID. @throws {AssertionError} when the text is not canonical */
-export function encodeCid(cid: Cid): Uint8Array {
-  return cidToBytes(cid);
-}
-
-/** A CID or shard id from its 36 bytes; undefined when they are not valid. */
-export function decodeCid(bytes: Uint8Array): Cid | undefined {
-  return parseBlockId(bytes);
-}
-
 /** Payload of a part. @returns Uint8Array[44] */
 export function encodePart({ cid, from, to }: BlockPart): Uint8Array {
   const payload = new Uint8Array(partBytes);
-  payload.set(encodeCid(cid));
+  payload.set(cidToBytes(cid));
   const view = new DataView(payload.buffer);
   view.setUint32(cidBytes, from);
   view.setUint32(cidBytes + 4, to);
@@ -96,7 +84,7 @@ export function encodePart({ cid, from, to }: BlockPart): Uint8Array {
 /** Reads a part; undefined when it is malformed, empty or beyond any block. @throws never */
 export function decodePart(payload: Uint8Array): BlockPart | undefined {
   if (payload.length !== partBytes) return undefined;
-  const cid = decodeCid(payload.subarray(0, cidBytes));
+  const cid = parseBlockId(payload.subarray(0, cidBytes));
   const view = new DataView(payload.buffer, payload.byteOffset + cidBytes);
   const [from, to] = [view.getUint32(0), view.getUint32(4)];
   return cid !== undefined && from < to && to <= blockBytesMax ? { cid, from, to } : undefined;
@@ -108,7 +96,7 @@ export function encodeHave(have: Have): Uint8Array {
   // A node that knows no shards would refuse the flag.
   const anyPoint = have.anyPoint === true && have.cids.some(isShardId);
   payload[0] = (have.lease ? leaseFlag : 0) | (anyPoint ? anyPointFlag : 0);
-  have.cids.forEach((cid, index) => payload.set(encodeCid(cid), 1 + index * cidBytes));
+  have.cids.forEach((cid, index) => payload.set(cidToBytes(cid), 1 + index * cidBytes));
   return payload;
 }
 
@@ -123,7 +111,7 @@ export function decodeHave(
   const cids: Cid[] = [];
   for (let index = 0; index < count; index++) {
     const start = 1 + index * cidBytes;
-    const cid = decodeCid(payload.subarray(start, start + cidBytes));
+    const cid = parseBlockId(payload.subarray(start, start + cidBytes));
     if (cid === undefined) return undefined;
     cids.push(cid);
   }
@@ -152,7 +140,7 @@ export function decodeHeld(payload: Uint8Array, count: number): boolean[] | unde
 export function encodePutHeader(put: { readonly kind: BlockKind; readonly cid: Cid }): Uint8Array {
   const header = new Uint8Array(putHeaderBytes);
   header[0] = put.kind === "leaf" ? 0 : 1;
-  header.set(encodeCid(put.cid), 1);
+  header.set(cidToBytes(put.cid), 1);
   return header;
 }
 
@@ -162,7 +150,7 @@ export function decodePutHeader(
 ): { readonly kind: BlockKind; readonly cid: Cid } | undefined {
   const flag = header[0];
   if (header.length !== putHeaderBytes || flag === undefined || flag > 1) return undefined;
-  const cid = decodeCid(header.subarray(1));
+  const cid = parseBlockId(header.subarray(1));
   if (cid === undefined) return undefined;
   return { kind: flag === 0 ? "leaf" : "inner", cid };
 }

@@ -14,13 +14,12 @@ import {
 } from "../base/limits.ts";
 import { seeksPerPeerMax, tabReadsMax } from "../base/tab_limits.ts";
 import type { BlockStore } from "../blocks/block_store.ts";
-import { isShardId } from "../blocks/shard_id.ts";
+import { cidBytes } from "../blocks/cid.ts";
+import { isShardId, parseBlockId } from "../blocks/shard_id.ts";
 import {
   blockFrame,
   type BlockPart,
   blockPayloadBytesMax,
-  cidBytes,
-  decodeCid,
   decodeCredit,
   decodeHave,
   decodePart,
@@ -54,6 +53,7 @@ const askPayloads: ReadonlyMap<number, readonly [number, number]> = new Map([
   [blockFrame.relay, [cidBytes, cidBytes]],
   [blockFrame.part, [partBytes, partBytes]],
 ]);
+const readsMaxByRole = { member: readsPerPeerMax, tab: tabReadsMax, stranger: strangerReadsMax };
 const creditMax = 64 * creditWindowBytes;
 const progressEveryMs = 250;
 
@@ -117,7 +117,7 @@ export function serveBlocks(stream: ByteStream, options: BlockServerOptions): Li
 
 class BlockServer {
   readonly #options: BlockServerOptions;
-  readonly #link: Link;
+  readonly link: Link;
   readonly #mayStore: boolean;
   readonly #readsMax: number;
   /** By id, in the order of arrival. */
@@ -138,12 +138,12 @@ class BlockServer {
     this.#options = options;
     const { role } = options.caller;
     this.#mayStore = role === "member";
-    this.#readsMax = options.readsMax ?? readsMaxOf(role);
+    this.#readsMax = options.readsMax ?? readsMaxByRole[role];
     this.#relays = role === "member" && options.tabs !== undefined
       ? this.#makeRelays(options.tabs)
       : undefined;
     this.#putCredit = this.#mayStore ? creditWindowBytes : 0;
-    this.#link = new Link(stream, {
+    this.link = new Link(stream, {
       sink: {
         begin: (header) => this.#begin(header),
         piece: (bytes) => this.#arriving !== undefined && this.#takePiece(this.#arriving, bytes),
@@ -158,10 +158,6 @@ class BlockServer {
     if (options.rooms !== undefined) stream.onWritten?.(options.rooms.giveBack);
     if (this.#mayStore) this.#say(blockFrame.credit, 0, encodeCredit(creditWindowBytes));
     this.#reportProgress();
-  }
-
-  get link(): Link {
-    return this.#link;
   }
 
   get #servesParts(): boolean {
@@ -210,12 +206,12 @@ class BlockServer {
 
   #sendBlock(id: number, bytes: Uint8Array, onSent: () => void): boolean {
     const header = encodeFrameHeader({ kind: blockFrame.block, id, payloadBytes: bytes.length });
-    return this.#link.send([header, bytes], onSent);
+    return this.link.send([header, bytes], onSent);
   }
 
   #say(kind: number, id: number, payload: Uint8Array = new Uint8Array(0)): void {
-    if (this.#link.send(encodeFrame({ kind, id, payload }))) return;
-    this.#link.fail("the peer has stopped reading responses");
+    if (this.link.send(encodeFrame({ kind, id, payload }))) return;
+    this.link.fail("the peer has stopped reading responses");
   }
 
   #mayName(cid: Cid): boolean {
@@ -259,7 +255,7 @@ class BlockServer {
   }
 
   #takeRelay(id: number, payload: Uint8Array): boolean {
-    const cid = decodeCid(payload);
+    const cid = parseBlockId(payload);
     if (cid === undefined || isShardId(cid) || this.#relays === undefined) return false;
     // This node has the block itself, so it answers like a want.
     if (this.#options.store.has(cid)) return this.#takeWant(id, cid);
@@ -271,9 +267,9 @@ class BlockServer {
   #restAfter(asks: number): void {
     const waitMs = this.#options.askPace?.take(asks, performance.now()) ?? 0;
     if (waitMs === 0) return;
-    this.#link.pause();
+    this.link.pause();
     clearTimeout(this.#rest);
-    this.#rest = setTimeout(() => this.#link.resume(), waitMs);
+    this.#rest = setTimeout(() => this.link.resume(), waitMs);
   }
 
   async #serve(want: Want, reserved: number): Promise<void> {
@@ -287,7 +283,7 @@ class BlockServer {
     };
     try {
       release = await this.#options.pace(reserved);
-      if (!this.#link.open) return;
+      if (!this.link.open) return;
       this.#releases.add(release);
       const { store, getPart } = this.#options;
       const bytes = await (want.part === undefined ? store.get(want.cid) : getPart?.(want.part));
@@ -307,7 +303,7 @@ class BlockServer {
 
   async #answerHave(id: number, payload: Uint8Array): Promise<void> {
     const have = decodeHave(payload);
-    if (!have?.cids.every((cid) => this.#mayName(cid))) return this.#link.fail("malformed have");
+    if (!have?.cids.every((cid) => this.#mayName(cid))) return this.link.fail("malformed have");
     this.#restAfter(Math.max(0, have.cids.length - 1));
     if (this.#asking >= readsPerPeerMax) return this.#say(blockFrame.busy, id);
     this.#asking += 1;
@@ -327,7 +323,7 @@ class BlockServer {
     const sought = decodeHave(payload);
     const { tabs } = this.#options;
     if (sought === undefined || sought.cids.some(isShardId) || tabs === undefined) {
-      return this.#link.fail("malformed seek");
+      return this.link.fail("malformed seek");
     }
     if (this.#seeking >= seeksPerPeerMax) return this.#say(blockFrame.busy, id);
     this.#seeking += 1;
@@ -406,7 +402,7 @@ class BlockServer {
 
   #take({ header, head }: Arriving): boolean {
     this.#restAfter(1);
-    if (header.kind === blockFrame.want) return this.#takeWant(header.id, decodeCid(head));
+    if (header.kind === blockFrame.want) return this.#takeWant(header.id, parseBlockId(head));
     if (header.kind === blockFrame.part) {
       const part = this.#servesParts ? decodePart(head) : undefined;
       return this.#takeWant(header.id, part?.cid, part);
@@ -430,7 +426,7 @@ class BlockServer {
     if (isPut) this.#putCredit -= header.payloadBytes - putHeaderBytes;
     // Check the peer's permission to store blocks as well as its flow-control credit. An empty
     // block uses no credit, so the credit check alone would accept one from any peer.
-    if (this.#putCredit < 0 || isPut && !(this.#mayStore && this.#link.open)) return false;
+    if (this.#putCredit < 0 || isPut && !(this.#mayStore && this.link.open)) return false;
     if (isPut) {
       this.#progressDueAt = performance.now() + progressEveryMs;
       this.#options.incoming?.begin();
@@ -451,16 +447,5 @@ class BlockServer {
     this.#arriving = undefined;
     void this.#storePut(arriving);
     return true;
-  }
-}
-
-function readsMaxOf(role: Caller["role"]): number {
-  switch (role) {
-    case "member":
-      return readsPerPeerMax;
-    case "tab":
-      return tabReadsMax;
-    case "stranger":
-      return strangerReadsMax;
   }
 }

@@ -155,17 +155,13 @@ export function createFrameScanner(
   };
 }
 
-/** A sink that puts each payload into one array. `accept` may refuse a frame by its header. */
-export function createFrameGatherer(options: {
-  readonly onFrame: (frame: Frame) => boolean;
-  readonly accept?: (header: FrameHeader) => boolean;
-}): FrameSink {
+/** A sink that puts each payload into one array. If `onFrame` returns false, the stream ends. */
+export function createFrameGatherer({ onFrame }: { onFrame(frame: Frame): boolean }): FrameSink {
   let current: FrameHeader | undefined;
   let payload = new Uint8Array(0);
   let held = 0;
   return {
     begin(header) {
-      if (options.accept !== undefined && !options.accept(header)) return false;
       current = header;
       payload = new Uint8Array(header.payloadBytes);
       held = 0;
@@ -178,7 +174,7 @@ export function createFrameGatherer(options: {
     },
     end() {
       assert(current !== undefined, "a frame ends only after it began");
-      return options.onFrame({ kind: current.kind, id: current.id, payload });
+      return onFrame({ kind: current.kind, id: current.id, payload });
     },
   };
 }

@@ -11,6 +11,7 @@ import { fromString } from "uint8arrays/from-string";
 import { toString } from "uint8arrays/to-string";
 import * as v from "valibot";
 import { assert } from "../base/assert.ts";
+import { joined } from "../base/bytes.ts";
 import { sha256 } from "../base/hash.ts";
 
 /** The longest token that is read; 16 addresses need far less. */
@@ -65,9 +66,7 @@ export function encodeInvite(invite: Invite): string {
   const content = [invite.group, [...invite.addresses], invite.secret ?? null];
   assert(v.is(schema, content), "an invite must keep to its limits");
   const body = encode(content);
-  const whole = new Uint8Array(body.length + checksumBytes);
-  whole.set(body);
-  whole.set(sha256(body).subarray(0, checksumBytes), body.length);
+  const whole = joined([body, sha256(body).subarray(0, checksumBytes)]);
   return prefix + toString(whole, "base32");
 }
 

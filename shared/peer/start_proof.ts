@@ -9,12 +9,11 @@
 // This file is pure: the keys are in server/platform/net/start_proofs.ts.
 
 import { encode } from "cborg";
+import { bytesOf } from "../base/cbor.ts";
 import * as v from "valibot";
 
 const signatureBytes = 64;
-const signature = v.custom<Uint8Array>((value) =>
-  value instanceof Uint8Array && value.length === signatureBytes
-);
+const signature = bytesOf(signatureBytes);
 
 /** Name of one start: eight random bytes as hex. */
 export const bootShape = v.pipe(v.string(), v.regex(/^[0-9a-f]{16}$/));

@@ -40,7 +40,7 @@ import {
 import { createBlockPaths, keepForInspection } from "./block_paths.ts";
 import { BlockReader, type ReaderOptions } from "./block_reader.ts";
 import { recoverBlocks } from "./block_recovery.ts";
-import { createBlockSpace, type SpaceOptions } from "./block_space.ts";
+import { BlockSpace, type SpaceOptions } from "./block_space.ts";
 import { type LeafRange, makeSums, matchesSums, piecesAround } from "./block_sums.ts";
 import { BufferedIndex } from "./buffered_index.ts";
 import { compact, type CompactionParts, type ReadChecked } from "./compaction.ts";
@@ -127,7 +127,7 @@ export async function openBlockFiles(options: BlockFilesOptions): Promise<BlockF
     database,
     index,
     paths,
-    space: createBlockSpace({
+    space: new BlockSpace({
       ...options,
       reserve,
       index,
@@ -181,7 +181,7 @@ function storeOf(parts: Parts): Omit<BlockFiles, "missingAtStart"> {
       return await compact(parts, read);
     },
     use: () => parts.space.use(),
-    resize: (capacityBytes) => parts.space.resize(capacityBytes),
+    resize: (capacityBytes) => void (parts.space.capacityBytes = capacityBytes),
     stop: async () => {
       parts.stopping = true;
       await parts.turns.idle();

@@ -176,13 +176,8 @@ export function readTotals(database: Database): BlockTotals {
   return { blocks, leafBytes, innerBytes, smallBytes, smallLeafBytes };
 }
 
-interface HeldRow {
-  readonly cid: Cid;
-  readonly bytes: number;
-  readonly kind: number;
-  readonly touched_at: number;
-  readonly verified_at: number;
-}
+type HeldRow = Omit<HeldBlock, "kind" | "point"> & { readonly kind: number };
+const heldColumns = "cid, bytes, kind, touched_at AS touchedAt, verified_at AS verifiedAt";
 
 /** Blocks after a CID, in text order. @throws as Database.read() */
 export function listBlocks(
@@ -190,8 +185,7 @@ export function listBlocks(
   page: { readonly after: Cid | undefined; readonly limit: number },
 ): readonly HeldBlock[] {
   return database.read<HeldRow>(
-    `SELECT cid, bytes, kind, touched_at, verified_at FROM blocks
-      WHERE cid > ? ORDER BY cid LIMIT ?`,
+    `SELECT ${heldColumns} FROM blocks WHERE cid > ? ORDER BY cid LIMIT ?`,
     page.after ?? "",
     page.limit,
   ).map(heldOf);
@@ -204,7 +198,7 @@ export function listBlocksByPlace(
 ): readonly BlockAtPlace[] {
   const [place = "", cid = ""] = page.after?.split(" ") ?? [`${-Number.MAX_SAFE_INTEGER}`];
   return database.read<HeldRow & { readonly placeText: string }>(
-    `SELECT cid, bytes, kind, touched_at, verified_at, CAST(place AS TEXT) AS placeText
+    `SELECT ${heldColumns}, CAST(place AS TEXT) AS placeText
       FROM blocks INDEXED BY blocks_by_place
       WHERE (place, cid) > (?, ?) ORDER BY place, cid LIMIT ?`,
     BigInt(place),
@@ -227,15 +221,8 @@ export function readVerifiedSpan(
   );
 }
 
-function heldOf(row: HeldRow): HeldBlock {
-  return {
-    cid: row.cid,
-    bytes: row.bytes,
-    kind: kindOf(row.kind),
-    touchedAt: row.touched_at,
-    verifiedAt: row.verified_at,
-    ...pointIn(row.kind),
-  };
+function heldOf({ cid, bytes, kind, touchedAt, verifiedAt }: HeldRow): HeldBlock {
+  return { cid, bytes, kind: kindOf(kind), touchedAt, verifiedAt, ...pointIn(kind) };
 }
 
 /**

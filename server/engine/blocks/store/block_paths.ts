@@ -6,6 +6,7 @@
 
 import { quarantinedBlocksMax } from "../../../../shared/base/disk_limits.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
+import type { Database } from "../../../platform/disk/database.ts";
 import { isDiskFull } from "../../../platform/disk/disk_errors.ts";
 import { removeIfThere, statIfThere } from "../../../platform/disk/durable_file.ts";
 import { syncFolder } from "../../../platform/work/system.ts";
@@ -23,14 +24,20 @@ export function createBlockPaths(root: string) {
 
 export type BlockPaths = ReturnType<typeof createBlockPaths>;
 
+/** The index and files of a store, and the clock that dates its rows. */
+export interface StoreDisk {
+  readonly database: Database;
+  readonly paths: BlockPaths;
+  readonly now: () => number;
+}
+
 /** Creates the folders. @returns the existing segments, lowest first. @throws disk errors */
 export async function openFolders(paths: BlockPaths): Promise<number[]> {
   await Deno.mkdir(paths.quarantine, { recursive: true });
   await Deno.mkdir(paths.segments, { recursive: true });
   await syncFolder(paths.root);
   await syncFolder(`${paths.root}/..`);
-  const segments: number[] = [];
-  for await (const { name } of Deno.readDir(paths.segments)) segments.push(Number(name));
+  const segments = await Array.fromAsync(Deno.readDir(paths.segments), ({ name }) => Number(name));
   return segments.filter(Number.isSafeInteger).sort((a, b) => a - b);
 }
 
@@ -46,8 +53,7 @@ export async function keepForInspection(
     if (!isDiskFull(thrown)) throw thrown;
     await removeIfThere(path);
   }
-  const names: string[] = [];
-  for await (const { name } of Deno.readDir(paths.quarantine)) names.push(name);
+  const names = await Array.fromAsync(Deno.readDir(paths.quarantine), ({ name }) => name);
   if (names.length <= quarantinedBlocksMax) return;
   const dated = await Promise.all(names.map(async (name) => {
     return { name, at: await changedAt(`${paths.quarantine}/${name}`) };

@@ -19,8 +19,8 @@ import {
   replaceBlock,
   usedOf,
 } from "./block_index.ts";
-import { type BlockPaths, openFolders } from "./block_paths.ts";
-import type { Database, Statement } from "../../../platform/disk/database.ts";
+import { openFolders, type StoreDisk } from "./block_paths.ts";
+import type { Statement } from "../../../platform/disk/database.ts";
 import { adoptLooseFiles, looseFolders } from "./loose_blocks.ts";
 import {
   type FoundRecord,
@@ -35,12 +35,6 @@ import { DirectReader } from "../../../platform/disk/direct_reader.ts";
 import { blockBytesMax } from "../../../../shared/base/limits.ts";
 import { matches } from "./verified_store.ts";
 
-interface Recovery {
-  readonly database: Database;
-  readonly paths: BlockPaths;
-  readonly now: () => number;
-}
-
 const entriesAtOnce = 500;
 /** Stands in the index while loose files are being entered: after a crash, that begins again. */
 const adoptingLoose = -1n;
@@ -50,7 +44,7 @@ const adoptingLoose = -1n;
  * @returns where to append next
  * @throws {SkyringError} as Database; disk errors as they are
  */
-export async function recoverBlocks(recovery: Recovery): Promise<SegmentEnd> {
+export async function recoverBlocks(recovery: StoreDisk): Promise<SegmentEnd> {
   const { database, paths } = recovery;
   const segments = await openFolders(paths);
   // Fsync the directory, in case the previous process was killed just after creating a segment.
@@ -116,7 +110,7 @@ async function isOnDisk(
  * Enters the blocks of a segment that an earlier start missed, unless repair has brought them
  * meanwhile.
  */
-async function enterAgain({ database, paths, now }: Recovery, segment: number): Promise<void> {
+async function enterAgain({ database, paths, now }: StoreDisk, segment: number): Promise<void> {
   using file = await Deno.open(paths.segment(segment));
   const rows: Statement[] = [];
   for (const record of scanRecords(file, 0)) {
@@ -148,7 +142,7 @@ function entryOf(
  * @returns where to append next if this segment is the last
  */
 async function enterRecords(
-  { database, paths, now }: Recovery,
+  { database, paths, now }: StoreDisk,
   { segment, end: from, trustsCache }: SegmentEnd & { readonly trustsCache: boolean },
 ): Promise<SegmentEnd> {
   using file = await Deno.open(paths.segment(segment), { read: true, write: true });

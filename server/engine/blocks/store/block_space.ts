@@ -32,107 +32,103 @@ const freeSpaceEveryMs = 5_000;
 
 export type Refusal = Extract<PutOutcome, { ok: false }>;
 
-export interface BlockSpace {
+/** The space accounting of one block store. */
+export class BlockSpace {
+  /** The hard limit for the bytes of leaves. */
+  capacityBytes: number;
+  readonly #options: SpaceOptions;
+  readonly #claimed: Record<BlockKind, number> = { leaf: 0, inner: 0 };
+  readonly #possible = { at: -Infinity, bytes: 0 };
+  #full = false;
+  #diskFull: boolean;
+  #triedAt: number;
+
+  constructor(options: SpaceOptions) {
+    this.#options = options;
+    this.capacityBytes = options.capacityBytes;
+    this.#diskFull = !options.reserve.held();
+    this.#triedAt = options.now();
+  }
+
   /** Claims space for a block, or returns the reason why not. Every claim needs a release(). */
-  claim(kind: BlockKind, bytes: number): Refusal | undefined;
-  /** Ends a claim: the totals now include the block, or it was not stored. */
-  release(kind: BlockKind, bytes: number): void;
-  use(): StoreUse;
-  resize(capacityBytes: number): void;
-  /** Whether the disk was full at the last attempt. */
-  isDiskFull(): boolean;
-  /** Notes that the disk is full, and frees the reserve. Never throws. */
-  noteDiskFull(): Promise<Refusal>;
-  /** Tries to restore the reserve after space was freed, or some time after the last attempt. */
-  recover(freed: boolean): Promise<void>;
-}
-
-/** Creates the limits for an open database. @throws never */
-export function createBlockSpace(options: SpaceOptions): BlockSpace {
-  const { reserve, now } = options;
-  const claimed: Record<BlockKind, number> = { leaf: 0, inner: 0 };
-  let capacityBytes = options.capacityBytes;
-  let full = false;
-  let diskFull = !reserve.held();
-  let triedAt = now();
-
-  const held = () => heldOf(options);
-  const possibleBytes = possibleMetadata(options);
-  const limitBy = (rule: typeof metadataLimit) =>
-    options.metadataBytesMax ?? rule({ capacityBytes, possibleBytes: possibleBytes() });
-  const isFull = (leafBytes: number) => {
-    if (leafBytes > capacityBytes) full = true;
-    else if (leafBytes < fullEndsBelow * capacityBytes) full = false;
-    return full || diskFull;
-  };
-
-  const claim = (kind: BlockKind, bytes: number): Refusal | undefined => {
+  claim(kind: BlockKind, bytes: number): Refusal | undefined {
     // Accept an empty block even if the node is full. Internal records use such blocks, and
     // deleting files or revoking access must still be able to write those records.
     if (bytes === 0) return undefined;
-    const used = held()[kind] + claimed[kind];
-    const limit = kind === "leaf" ? capacityBytes : limitBy(innerBlocksLimit);
+    const used = heldOf(this.#options)[kind] + this.#claimed[kind];
+    const limit = kind === "leaf" ? this.capacityBytes : this.#limitBy(innerBlocksLimit);
     const freeBytes = Math.max(0, limit - used);
-    if (diskFull) return { ok: false, code: "full", freeBytes: 0 };
-    if (kind === "leaf" && (isFull(used) || bytes > freeBytes)) {
-      full = true;
+    if (this.#diskFull) return { ok: false, code: "full", freeBytes: 0 };
+    if (kind === "leaf" && (this.#isFull(used) || bytes > freeBytes)) {
+      this.#full = true;
       return { ok: false, code: "full", freeBytes };
     }
     if (bytes > freeBytes) return { ok: false, code: "metadata_full", freeBytes };
-    claimed[kind] += bytes;
+    this.#claimed[kind] += bytes;
     return undefined;
-  };
+  }
 
-  const recover = async (freed: boolean) => {
-    if (!diskFull || (!freed && Math.abs(now() - triedAt) < reserveRetryMs)) return;
-    triedAt = now();
-    if (await reserve.restore()) diskFull = false;
-  };
+  /** Ends a claim: the totals now include the block, or it was not stored. */
+  release(kind: BlockKind, bytes: number): void {
+    this.#claimed[kind] -= bytes;
+  }
 
-  return {
-    claim,
-    release: (kind, bytes) => {
-      claimed[kind] -= bytes;
-    },
-    use: () => {
-      const { blocks, leaf, inner } = held();
-      return {
-        blocks,
-        blockBytes: leaf,
-        capacityBytes,
-        metadataBytes: inner,
-        metadataBytesMax: limitBy(metadataLimit),
-        full: isFull(leaf),
-      };
-    },
-    resize: (bytes) => {
-      capacityBytes = bytes;
-    },
-    isDiskFull: () => diskFull,
-    noteDiskFull: async () => {
-      diskFull = true;
-      triedAt = now();
-      await reserve.release();
-      return { ok: false, code: "full", freeBytes: 0 };
-    },
-    recover,
-  };
-}
+  use(): StoreUse {
+    const { blocks, leaf, inner } = heldOf(this.#options);
+    return {
+      blocks,
+      blockBytes: leaf,
+      capacityBytes: this.capacityBytes,
+      metadataBytes: inner,
+      metadataBytesMax: this.#limitBy(metadataLimit),
+      full: this.#isFull(leaf),
+    };
+  }
 
-/** The metadata and the free space together. Each request asks, so the disk is asked seldom. */
-function possibleMetadata(options: SpaceOptions): () => number {
-  let last = { at: -Infinity, bytes: 0 };
-  return () => {
-    const at = options.now();
+  /** Whether the disk was full at the last attempt. */
+  isDiskFull(): boolean {
+    return this.#diskFull;
+  }
+
+  /** Notes that the disk is full, and frees the reserve. Never throws. */
+  async noteDiskFull(): Promise<Refusal> {
+    this.#diskFull = true;
+    this.#triedAt = this.#options.now();
+    await this.#options.reserve.release();
+    return { ok: false, code: "full", freeBytes: 0 };
+  }
+
+  /** Tries to restore the reserve after space was freed, or some time after the last attempt. */
+  async recover(freed: boolean): Promise<void> {
+    const { reserve, now } = this.#options;
+    if (!this.#diskFull || (!freed && Math.abs(now() - this.#triedAt) < reserveRetryMs)) return;
+    this.#triedAt = now();
+    if (await reserve.restore()) this.#diskFull = false;
+  }
+
+  #isFull(leafBytes: number): boolean {
+    if (leafBytes > this.capacityBytes) this.#full = true;
+    else if (leafBytes < fullEndsBelow * this.capacityBytes) this.#full = false;
+    return this.#full || this.#diskFull;
+  }
+
+  #limitBy(rule: typeof metadataLimit): number {
+    return this.#options.metadataBytesMax ??
+      rule({ capacityBytes: this.capacityBytes, possibleBytes: this.#possibleBytes() });
+  }
+
+  /** The metadata plus the free space. It is cached, because every request needs it. */
+  #possibleBytes(): number {
+    const [last, at] = [this.#possible, this.#options.now()];
     if (Math.abs(at - last.at) < freeSpaceEveryMs) return last.bytes;
-    last = { at, bytes: last.bytes };
+    last.at = at;
     try {
-      last.bytes = heldOf(options).inner + options.freeBytes();
+      last.bytes = heldOf(this.#options).inner + this.#options.freeBytes();
     } catch {
       // The last figure stays. A disk that is gone is reported by the next write.
     }
     return last.bytes;
-  };
+  }
 }
 
 /** Bytes held by kind; the database without its small leaves counts as metadata. */

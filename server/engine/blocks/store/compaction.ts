@@ -14,11 +14,10 @@ import {
   segmentWasteShareFull,
 } from "../../../../shared/base/disk_limits.ts";
 import { deleteSegment, emptiestSegment, lastBlocks, usedOf } from "./block_index.ts";
-import type { BlockPaths } from "./block_paths.ts";
+import type { StoreDisk } from "./block_paths.ts";
 import type { BlockReader } from "./block_reader.ts";
 import type { BlockSpace } from "./block_space.ts";
 import type { BufferedIndex } from "./buffered_index.ts";
-import type { Database } from "../../../platform/disk/database.ts";
 import { freeAtOnce } from "../../../platform/disk/disk_space.ts";
 import type { KeyedTurns } from "../../../platform/work/keyed_turns.ts";
 import { removeLooseFiles, removeLooseFolders } from "./loose_blocks.ts";
@@ -26,16 +25,13 @@ import { offsetOf, recordHeaderBytes } from "./segment_format.ts";
 import type { SegmentWriter } from "./segment_writer.ts";
 
 /** The parts of the store that compaction needs. */
-export interface CompactionParts {
-  readonly database: Database;
+export interface CompactionParts extends StoreDisk {
   readonly index: BufferedIndex;
-  readonly paths: BlockPaths;
   readonly space: BlockSpace;
   readonly reader: BlockReader;
   readonly writer: SegmentWriter;
   readonly turns: KeyedTurns<Cid>;
   readonly segmentBytes: number;
-  readonly now: () => number;
 }
 
 /** A block's verified bytes; undefined when it is not held, or bad and now in quarantine. */

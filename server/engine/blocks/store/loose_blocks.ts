@@ -7,7 +7,7 @@
 import { asCid, type Cid } from "../../../../shared/base/ids.ts";
 import { codecOf, parseCid } from "../../../../shared/blocks/cid.ts";
 import { addBlock, usedOf } from "./block_index.ts";
-import type { BlockPaths } from "./block_paths.ts";
+import type { BlockPaths, StoreDisk } from "./block_paths.ts";
 import type { Database } from "../../../platform/disk/database.ts";
 import { removeIfThere } from "../../../platform/disk/durable_file.ts";
 
@@ -19,15 +19,9 @@ export function readSmallBlock(database: Database, place: bigint): Uint8Array | 
   return database.readOne<{ bytes: Uint8Array }>(sql, -place)?.bytes;
 }
 
-interface Parts {
-  readonly database: Database;
-  readonly paths: BlockPaths;
-  readonly now: () => number;
-}
-
 /** Enters the loose files whose blocks have no row. @throws disk errors; as Database */
 export async function adoptLooseFiles(
-  { database, paths, now }: Parts,
+  { database, paths, now }: StoreDisk,
 ): Promise<void> {
   for (const folder of await looseFolders(paths)) {
     const rows = [];
@@ -44,7 +38,7 @@ export async function adoptLooseFiles(
 }
 
 /** Removes some files whose blocks have moved or gone. @returns how many */
-export async function removeLooseFiles({ database, paths }: Parts): Promise<number> {
+export async function removeLooseFiles({ database, paths }: StoreDisk): Promise<number> {
   const sql = `SELECT cid, place FROM doomed_files AS doomed WHERE NOT EXISTS
     (SELECT 1 FROM blocks WHERE cid = doomed.cid AND place = doomed.place) LIMIT ?`;
   const doomed = database.read<{ cid: Cid; place: number }>(sql, filesAtOnce);
@@ -57,7 +51,7 @@ export async function removeLooseFiles({ database, paths }: Parts): Promise<numb
 }
 
 /** Removes the folders when no row is left, unless they hold blocks that were never entered. */
-export async function removeLooseFolders(parts: Parts): Promise<void> {
+export async function removeLooseFolders(parts: StoreDisk): Promise<void> {
   const { database, paths } = parts;
   while (await removeLooseFiles(parts) > 0);
   await adoptLooseFiles(parts);

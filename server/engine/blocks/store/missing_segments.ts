@@ -5,7 +5,6 @@
 // start enters its blocks again (block_recovery.ts).
 
 import { undefinedIf } from "../../../../shared/base/errors.ts";
-import type { Database } from "../../../platform/disk/database.ts";
 import { statIfThere } from "../../../platform/disk/durable_file.ts";
 import {
   deleteBlocksBeyond,
@@ -14,19 +13,16 @@ import {
   listSegments,
   readTotals,
 } from "./block_index.ts";
-import type { BlockPaths } from "./block_paths.ts";
+import type { StoreDisk } from "./block_paths.ts";
 import { offsetOf, recordHeaderBytes } from "./segment_format.ts";
-
-interface Parts {
-  readonly database: Database;
-  readonly paths: BlockPaths;
-}
 
 /**
  * Removes the rows of blocks that have no bytes. On a full disk they stay until they are read.
  * @returns how many blocks are gone @throws disk errors; as Database
  */
-export async function dropMissingBlocks({ database, paths }: Parts): Promise<number> {
+export async function dropMissingBlocks(
+  { database, paths }: Omit<StoreDisk, "now">,
+): Promise<number> {
   const before = readTotals(database).blocks;
   for (const { id } of listSegments(database)) {
     const last = id < 1 ? undefined : lastBlocks(database, { segment: id, limit: 1 })[0];

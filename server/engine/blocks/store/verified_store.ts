@@ -27,7 +27,10 @@ export async function getVerified(
   cid: Cid,
   how?: ReadOptions,
 ): Promise<Uint8Array | undefined> {
-  const bytes = await read(store, cid, how);
+  const bytes = await store.get(cid, how).catch(async (error) => {
+    if (hasCode(error, "corrupt")) await store.quarantine(cid);
+    throw error;
+  });
   if (bytes === undefined) return undefined;
   if (matches(cid, bytes)) {
     store.noteHashed?.(cid, bytes);
@@ -54,19 +57,6 @@ export async function isIntact(
   const bytes = await getVerified(store, cid, { fromDisk: true });
   if (bytes !== undefined) buffers?.free(bytes);
   return bytes !== undefined;
-}
-
-async function read(
-  store: BlockStore,
-  cid: Cid,
-  how?: ReadOptions,
-): Promise<Uint8Array | undefined> {
-  try {
-    return await store.get(cid, how);
-  } catch (thrown) {
-    if (hasCode(thrown, "corrupt")) await store.quarantine(cid);
-    throw thrown;
-  }
 }
 
 /** Whether bytes have the SHA-256 of the CID, or a shard its CRC. @throws on a bad id */

@@ -1,16 +1,15 @@
 import assert from "node:assert/strict";
+import { cidBytes, cidToBytes } from "../../../../shared/blocks/cid.ts";
+import { parseBlockId } from "../../../../shared/blocks/shard_id.ts";
 import { fc } from "../../../property.ts";
 import { asCid, type Cid } from "../../../../shared/base/ids.ts";
 import { haveCidsMax } from "../../../../shared/base/limits.ts";
 import {
-  cidBytes,
-  decodeCid,
   decodeCredit,
   decodeHave,
   decodeHeld,
   decodePutHeader,
   decodeStored,
-  encodeCid,
   encodeCredit,
   encodeHave,
   encodeHeld,
@@ -22,7 +21,7 @@ const cidArbitrary = fc.tuple(
   fc.constantFrom(0x55, 0x70),
   fc.uint8Array({ minLength: 32, maxLength: 32 }),
 ).map(([codec, digest]): Cid => {
-  const cid = decodeCid(new Uint8Array([1, codec, 0x12, 32, ...digest]));
+  const cid = parseBlockId(new Uint8Array([1, codec, 0x12, 32, ...digest]));
   assert.ok(cid !== undefined);
   return cid;
 });
@@ -34,7 +33,7 @@ Deno.test("every message decodes to what was encoded", () => {
     fc.array(fc.boolean(), { maxLength: 70 }),
     fc.integer({ min: 0, max: 2 ** 32 - 1 }),
     (cids, lease, held, credit) => {
-      for (const cid of cids) assert.equal(decodeCid(encodeCid(cid)), cid);
+      for (const cid of cids) assert.equal(parseBlockId(cidToBytes(cid)), cid);
       assert.deepEqual(decodeHave(encodeHave({ lease, cids })), { lease, cids });
       assert.deepEqual(decodeHeld(encodeHeld(held), held.length), held);
       assert.equal(decodeCredit(encodeCredit(credit)), credit);
@@ -52,7 +51,7 @@ Deno.test("every message decodes to what was encoded", () => {
 
 Deno.test("no decoder throws on any bytes", () => {
   fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
-    decodeCid(bytes);
+    parseBlockId(bytes);
     decodeHave(bytes);
     decodeHeld(bytes, 9);
     decodePutHeader(bytes);
@@ -61,14 +60,14 @@ Deno.test("no decoder throws on any bytes", () => {
   }));
 });
 
-Deno.test("decodeCid() refuses other versions, codecs, hashes and lengths", () => {
+Deno.test("parseBlockId() refuses other versions, codecs, hashes and lengths", () => {
   const good = [1, 0x55, 0x12, 32, ...new Uint8Array(32)];
-  assert.ok(decodeCid(new Uint8Array(good)) !== undefined);
+  assert.ok(parseBlockId(new Uint8Array(good)) !== undefined);
   for (const [index, value] of [[0, 0], [1, 0x71], [2, 0x11], [3, 31]] as const) {
-    assert.equal(decodeCid(new Uint8Array(good.with(index, value))), undefined);
+    assert.equal(parseBlockId(new Uint8Array(good.with(index, value))), undefined);
   }
-  assert.equal(decodeCid(new Uint8Array(good.slice(1))), undefined);
-  assert.equal(decodeCid(new Uint8Array([...good, 0])), undefined);
+  assert.equal(parseBlockId(new Uint8Array(good.slice(1))), undefined);
+  assert.equal(parseBlockId(new Uint8Array([...good, 0])), undefined);
 });
 
 Deno.test("decodeHave() refuses more CIDs than the limit", () => {
@@ -80,7 +79,7 @@ Deno.test("decodeHave() refuses more CIDs than the limit", () => {
   assert.equal(decodeHave(payload.subarray(0, payload.length - cidBytes))?.cids.length, 1_024);
 });
 
-Deno.test("encodeCid() refuses a CIDv0", () => {
+Deno.test("cidToBytes() refuses a CIDv0", () => {
   const cid = asCid("QmYwAPJzv5CZsnA625s3Xf2nemtYgPpHdWEz79ojWnPbdG");
-  assert.throws(() => encodeCid(cid));
+  assert.throws(() => cidToBytes(cid));
 });

@@ -14,13 +14,11 @@ const payloadBytesMax = 1_000;
 /** All frames that a scanner reads from some pieces. */
 function scan(pieces: readonly Uint8Array[], accept = (_: number) => true) {
   const frames: Frame[] = [];
-  const scanner = createFrameScanner(
-    createFrameGatherer({
-      onFrame: (frame) => frames.push(frame) > 0,
-      accept: ({ kind }) => accept(kind),
-    }),
-    { payloadBytesMax },
-  );
+  const gatherer = createFrameGatherer({ onFrame: (frame) => frames.push(frame) > 0 });
+  const scanner = createFrameScanner({
+    ...gatherer,
+    begin: (header) => accept(header.kind) && gatherer.begin(header),
+  }, { payloadBytesMax });
   let fault: FrameFault | undefined;
   for (const piece of pieces) fault = scanner.push(piece);
   return { frames, fault, partial: scanner.partial };

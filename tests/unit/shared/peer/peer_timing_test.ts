@@ -80,7 +80,8 @@ Deno.test("a frozen peer on a LAN stalls after the base time, even after earlier
   timing.onStall(peer, 1_000, () => stalls += 1);
   state.queueMs = 800;
   run(10_000);
-  assert.ok((timing.roundTrip(peer)?.queueMs ?? 0) > 700);
+  const { smoothedMs, minMs } = timing.roundTrip(peer) ?? assert.fail("no estimate");
+  assert.ok(smoothedMs - minMs > 700);
   assert.equal(timing.roundTrip(peer)?.isDistant, false);
   state.queueMs = 0;
   run(20_000);

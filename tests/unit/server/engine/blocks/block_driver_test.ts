@@ -4,8 +4,9 @@ import { CID } from "multiformats/cid";
 import { asNodeId, type NodeId } from "../../../../../shared/base/ids.ts";
 import { KiB, MiB } from "../../../../../shared/base/limits.ts";
 import type { BlockStore } from "../../../../../shared/blocks/block_store.ts";
+import { cidToBytes } from "../../../../../shared/blocks/cid.ts";
 import { createMemoryStore } from "../../../shared/blocks/memory_store.ts";
-import { blockFrame, encodeCid, encodeCredit } from "../../../../../shared/peer/block_message.ts";
+import { blockFrame, encodeCredit } from "../../../../../shared/peer/block_message.ts";
 import { encodeFrame } from "../../../../../shared/peer/frame.ts";
 import {
   BlockDriver,
@@ -327,7 +328,7 @@ Deno.test("a stranger of a public node gets blocks by CID and can put nothing", 
       await until(() => seen.bytes().length === 9 + block.bytes.length, { what: "the block" });
       assert.deepEqual(seen.bytes().subarray(9), block.bytes);
       // Shard ids are for members only.
-      const payload = encodeCid(storedIdOf(block.cid, 4));
+      const payload = cidToBytes(storedIdOf(block.cid, 4));
       stream.send(encodeFrame({ kind: blockFrame.want, id: 5, payload }));
       await seen.ended;
       assert.equal(seen.bytes().length, 9 + block.bytes.length);
