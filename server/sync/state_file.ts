@@ -7,7 +7,7 @@ import * as v from "valibot";
 import { sha256Text, toHex } from "../../shared/base/hash.ts";
 import { readStart } from "../platform/disk/text_file.ts";
 import { homeFolder } from "../platform/program/program.ts";
-import { infoAt, reasonOf } from "../transfer/local/local_entry.ts";
+import { infoAt, reasonOf, removeFiles } from "../transfer/local/local_entry.ts";
 import { replaceText } from "../transfer/local/local_files.ts";
 import { parseJsonSyncState } from "../../shared/formats/v0_6/sync_state.ts";
 import { StateDatabase, StateFailure } from "./state_database.ts";
@@ -115,7 +115,9 @@ export class StateStore {
     const path = this.#isWritable ? inner : outer;
     if (path === outer) Deno.mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
     if (this.#unsaved !== undefined || source.path !== path) this.#install(path, source);
-    if (path === inner && readOuter(root) !== undefined) removeFiles(note, outer);
+    if (path === inner && readOuter(root, "state", outerShape) !== undefined) {
+      removeFiles(note, outer);
+    }
     using undo = new DisposableStack();
     // Remove an empty database on close, so that the folder does not appear to have been synced.
     undo.defer(() => void (infoAt(path)?.size === 0 && removeFiles(path)));
@@ -198,7 +200,7 @@ export function hasLegacyState(root: string): boolean {
 
 /** Whether a folder has files, and the last one at its path could not be written. */
 export function wasReadOnly(root: string): boolean {
-  return readOuter(root) !== undefined && infoAt(root) !== undefined &&
+  return readOuter(root, "state", outerShape) !== undefined && infoAt(root) !== undefined &&
     [...Deno.readDirSync(root)].length > 0;
 }
 
@@ -208,7 +210,7 @@ export function outerPath(root: string, extension: string): string {
 }
 
 function findSource(root: string): Source {
-  const outer = readOuter(root);
+  const outer = readOuter(root, "state", outerShape);
   if (outer === undefined || outer.inner !== fingerprintOf(root)) return innerSource(root);
   const { inode, born } = identityOf(root);
   // The saved state may be for another disk, unless the root folder's inode and creation time both
@@ -251,19 +253,20 @@ function isDamage(error: unknown): boolean {
     : error instanceof SyntaxError || v.isValiError(error);
 }
 
-function removeFiles(...paths: readonly string[]): void {
-  for (const path of paths) if (infoAt(path) !== undefined) Deno.removeSync(path);
-}
-
 function hashOf(text: string): string {
   return toHex(sha256Text(text)).slice(0, 32);
 }
 
-function readOuter(root: string): v.InferOutput<typeof outerShape> | undefined {
+/** Reads the JSON file at outerPath(); undefined if it is unreadable or, as usual, absent. */
+export function readOuter<Value>(
+  root: string,
+  extension: string,
+  shape: v.GenericSchema<unknown, Value>,
+): Value | undefined {
   try {
-    return v.parse(outerShape, JSON.parse(Deno.readTextFileSync(outerPath(root, "state"))));
+    return v.parse(shape, JSON.parse(Deno.readTextFileSync(outerPath(root, extension))));
   } catch {
-    return undefined; // the folder could always be written
+    return undefined;
   }
 }
 

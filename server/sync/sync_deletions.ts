@@ -33,7 +33,6 @@ interface Consent {
   readonly refusal?: CliFailure;
 }
 
-const suspiciousNamesMax = 5;
 const choices = [
   { value: "restore", label: "Restore the files" },
   { value: "delete", label: "Delete them everywhere" },
@@ -75,7 +74,6 @@ export async function withConsent(
       names: gone.map((step) => `${step.deed} ${oldNameOf(step)}`),
       choices,
       suspicious: suspects.length,
-      suspiciousNames: suspects.slice(0, suspiciousNamesMax),
     },
     async () => await confirms(command, prompt, questions.declined) ? "delete" : undefined,
   );
@@ -119,7 +117,6 @@ async function withoutSuspects(
     names,
     choices: [{ value: "upload", label: "Upload them anyway" }],
     suspicious: names.length,
-    suspiciousNames: names.slice(0, suspiciousNamesMax),
   }, async () => await prompt() ? "upload" : undefined);
   if (answer) {
     state.suspects = [];

@@ -2,6 +2,7 @@
 // folder with one pool folder, and a process can run several.
 
 import { sha256Text, toHex } from "../../shared/base/hash.ts";
+import type { SyncDetails } from "../../shared/team/computers/sync_report.ts";
 import type { FailedFile } from "../command/command.ts";
 
 /** The error message for a local change in a folder that is read-only for the user. */
@@ -17,17 +18,10 @@ export interface SyncQuestion {
   readonly choices: readonly { readonly value: string; readonly label: string }[];
   /** The number of files that are not uploaded because ransomware may have written them. */
   readonly suspicious?: number;
-  /** The first few files that ransomware may have written, relative to the synced folder. */
-  readonly suspiciousNames?: readonly string[];
 }
 
 /** How much of the current batch of changes is done. */
-export interface SyncProgress {
-  readonly files: number;
-  readonly filesTotal: number;
-  readonly bytes: number;
-  readonly bytesTotal: number;
-}
+export type SyncProgress = Readonly<NonNullable<SyncDetails["progress"]>>;
 
 /**
  * The status of one synced folder. While a pass runs, the failures, conflicts, questions and
@@ -50,16 +44,13 @@ export interface SyncStatus {
 
 /** Optional services that the calling program provides to the engine. */
 export interface SyncHost {
-  /**
-   * Resolves when the pool may have changed, the user has answered a question, or the signal
-   * aborts. If the host provides this method, the engine does not poll the pool itself.
-   */
-  poolChanged?(signal: AbortSignal): Promise<void>;
+  /** If true, nudged() also reports changes in the pool, so the engine does not poll for them. */
+  readonly watchesPool?: boolean;
   /** Returns the user's answer to a question, or undefined, in which case the next pass re-asks. */
   ask?(question: SyncQuestion): string | undefined;
   /** Receives frequent status updates. The engine awaits only the last call of a pass. */
   onStatus?(status: SyncStatus): Promise<void> | void;
-  /** Resolves when sync should run even though no file changed, for example after a new login. */
+  /** Resolves when sync should run again, as after a new login or an answer, or on abort. */
   nudged?(signal: AbortSignal): Promise<void>;
   /** Whether a pool path is read-only. Local changes to it are kept and reported, not uploaded. */
   isReadOnly?(name: string): boolean;

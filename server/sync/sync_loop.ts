@@ -2,18 +2,18 @@
 // problem once.
 
 import { waitFor } from "../../shared/peer/wait.ts";
-import { CliFailure, type ExitCode, exitCodes, failureOf } from "../command/cli_failure.ts";
+import { type ExitCode, exitCodes, failureOf } from "../command/cli_failure.ts";
 import {
   type Command,
   failureLine,
   isFailureOfPool,
   requireNoneFailed,
 } from "../command/command.ts";
-import { type LocalEntry, reasonOf } from "../transfer/local/local_entry.ts";
+import type { LocalEntry } from "../transfer/local/local_entry.ts";
 import { OutwardLink } from "../transfer/local/local_files.ts";
 import type { SyncHost, SyncStatus } from "./sync_host.ts";
 import { createSession, type SyncedFolder, type SyncSession } from "./sync_pass.ts";
-import { requireItsDisk, requirePresent } from "./sync_root.ts";
+import { createRoot, requireItsDisk, requirePresent } from "./sync_root.ts";
 import type { RunResult } from "./sync_rounds.ts";
 import { runSync, scanForChanges } from "./sync_run.ts";
 import { pollMs, SyncWatch } from "./sync_watch.ts";
@@ -45,7 +45,8 @@ export async function syncFolder(
   const session = createSession(command, synced);
   using _store = { [Symbol.dispose]: () => session.store.close() };
   if (!flags.has("once")) return await keepInStep(command, session);
-  makeRoot(session);
+  requireAvailable(session);
+  createRoot(session.root);
   let result = await runPass(command, session);
   if (result.awaitsRename) terminal.remark("waiting for the pool to finish renaming a folder");
   while (result.awaitsRename) {
@@ -79,15 +80,9 @@ async function runPass(command: Command, session: SyncSession): Promise<RunResul
   }
 }
 
-function makeRoot({ root, resets, host }: SyncSession): void {
-  requirePresent({ root, host });
-  if (!resets) requireItsDisk(root);
-  try {
-    Deno.mkdirSync(root, { recursive: true });
-  } catch (cause) {
-    const why = cause instanceof Deno.errors.AlreadyExists ? "it is not a folder" : reasonOf(cause);
-    throw new CliFailure(exitCodes.failed, `Cannot sync ${root}: ${why}`, { cause });
-  }
+function requireAvailable(session: SyncSession): void {
+  requirePresent(session);
+  if (!session.resets) requireItsDisk(session.root);
 }
 
 async function keepInStep(command: Command, given: SyncSession): Promise<ExitCode> {
@@ -171,13 +166,12 @@ async function awaitChange(
 /** At the start of a system, `sync` may come before the folder's disk. Then it waits. */
 function hasRoot(session: SyncSession, tell: (lines: readonly string[]) => void): boolean {
   try {
-    requirePresent(session);
-    if (!session.resets) requireItsDisk(session.root);
+    requireAvailable(session);
   } catch (error) {
     tell([`${failureOf(error).message}; trying again`]);
     return false;
   }
-  makeRoot(session);
+  createRoot(session.root);
   return true;
 }
 

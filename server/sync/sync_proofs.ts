@@ -3,7 +3,7 @@
 
 import { fieldsOf } from "../../shared/api/fields.ts";
 import { statusAnswer } from "../../shared/api/node_answers.ts";
-import { hasCode } from "../../shared/base/errors.ts";
+import { hasCode, undefinedIf } from "../../shared/base/errors.ts";
 import { doubtedVersions } from "../../shared/sync/lost_versions.ts";
 import { isFolder, type Sides, topOf } from "../../shared/sync/sides.ts";
 import { readShape } from "../../web/client/answer_shape.ts";
@@ -100,7 +100,8 @@ export async function forgetLostVersions(
     if (!isOlderThere && !isRestarted) return;
     if ((await versionsOf(client, `${folder}/${name}`)).includes(cid)) return;
     // A file that was moved out of the folder leaves no version behind.
-    if (!isOlderThere && await isFound(client.request("HEAD", `/api/blocks/${cid}`))) return;
+    const block = `/api/blocks/${cid}`;
+    if (!isOlderThere && await undefinedIf("not_found", client.request("HEAD", block))) return;
     state.common.delete(name);
     if (sides.here.has(name)) lost.push(`${folder}/${name}`);
   });
@@ -117,11 +118,4 @@ async function versionsOf(client: Command["client"], name: string): Promise<stri
     if (!hasCode(error, "not_found", "bad_name")) throw error;
   });
   return past?.items.map(({ cid }) => cid) ?? [];
-}
-
-function isFound(answer: Promise<unknown>): Promise<boolean> {
-  return answer.then(() => true, (error) => {
-    if (!hasCode(error, "not_found")) throw error;
-    return false;
-  });
 }

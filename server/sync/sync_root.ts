@@ -6,9 +6,9 @@ import { dirname, join } from "node:path";
 import * as v from "valibot";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
-import { type MountPoint, mountPointOf } from "../transfer/local/local_disk.ts";
+import { mountPointOf } from "../transfer/local/local_disk.ts";
 import { reasonOf } from "../transfer/local/local_entry.ts";
-import { hasState, outerPath, wasReadOnly } from "./state_file.ts";
+import { hasState, outerPath, readOuter, wasReadOnly } from "./state_file.ts";
 import type { SyncHost } from "./sync_host.ts";
 import { type FolderIdentity, identityOf, isSameFolder } from "./sync_state.ts";
 import { replaceText } from "../transfer/local/local_files.ts";
@@ -18,9 +18,24 @@ const noteShape = v.object({ path: v.string(), born: v.number() });
 const lockMsMax = 60_000;
 const lockPollMs = 250;
 
+/** The error for a local folder that cannot be synced at all. */
+export function cannotSync(root: string, why: string, cause?: unknown): CliFailure {
+  return new CliFailure(exitCodes.failed, `Cannot sync ${root}: ${why}`, { cause });
+}
+
+/** Creates the local folder unless it exists. @throws {CliFailure} */
+export function createRoot(root: string): void {
+  try {
+    Deno.mkdirSync(root, { recursive: true });
+  } catch (cause) {
+    const why = cause instanceof Deno.errors.AlreadyExists ? "it is not a folder" : reasonOf(cause);
+    throw cannotSync(root, why, cause);
+  }
+}
+
 /** Requires that a folder lies on the disk where it was synced last. @throws {CliFailure} */
 export function requireItsDisk(root: string): void {
-  const noted = readNote(root);
+  const noted = readOuter(root, "json", noteShape);
   if (noted === undefined) return;
   const now = mountPointOf(root);
   const isSame = now.path === noted.path && now.born === noted.born;
@@ -28,15 +43,13 @@ export function requireItsDisk(root: string): void {
   // in it, and with exFAT its top folder gets a new date at each mount.
   const isMounted = now.path === noted.path || !noted.path.startsWith(join(now.path, "/"));
   if (isSame || (isMounted && (hasState(root) || wasReadOnly(root)))) return;
-  const message =
-    `Cannot sync ${root}: its disk is not mounted at ${noted.path}; mount it, or start over ` +
-    "on the current disk with --reset";
-  throw new CliFailure(exitCodes.failed, message);
+  const advice = "mount it, or start over on the current disk with --reset";
+  throw cannotSync(root, `its disk is not mounted at ${noted.path}; ${advice}`);
 }
 
 /** Notes the disk of a folder. The system's own disk is always there, and needs no note. */
 export function noteItsDisk(root: string): void {
-  const [noted, now] = [readNote(root), mountPointOf(root)];
+  const [noted, now] = [readOuter(root, "json", noteShape), mountPointOf(root)];
   const isSystemDisk = dirname(now.path) === now.path;
   if (isSystemDisk ? noted === undefined : noted?.path === now.path && noted.born === now.born) {
     return;
@@ -58,7 +71,7 @@ export function seeRoot(root: string): SeenRoot {
   try {
     return { ...identityOf(root), device: Deno.statSync(root).dev, hasState: hasState(root) };
   } catch (cause) {
-    throw new CliFailure(exitCodes.failed, `Cannot sync ${root}: ${reasonOf(cause)}`, { cause });
+    throw cannotSync(root, reasonOf(cause), cause);
   }
 }
 
@@ -79,13 +92,13 @@ export function requireSameRoot(root: string, seen: SeenRoot): void {
   const now = seeRoot(root);
   const isSame = now.device === seen.device && isSameFolder(now, seen);
   if (isSame && (now.hasState || !seen.hasState)) return;
-  throw new CliFailure(exitCodes.failed, `Cannot sync ${root}: it was replaced or unmounted`);
+  throw cannotSync(root, "it was replaced or unmounted");
 }
 
 /** Fails if the calling program reports that the local folder was removed. @throws {CliFailure} */
 export function requirePresent({ root, host }: { root: string; host: SyncHost }): void {
   if (host.isPresent?.() !== false) return;
-  throw new CliFailure(exitCodes.failed, `Cannot sync ${root}: it was removed from this computer`);
+  throw cannotSync(root, "it was removed from this computer");
 }
 
 /**
@@ -106,16 +119,5 @@ export async function lockRoot(root: string, signal: AbortSignal): Promise<Dispo
     await waitFor(lockPollMs, signal);
     signal.throwIfAborted();
   }
-  throw new CliFailure(
-    exitCodes.failed,
-    `Cannot sync ${root}: another process is already syncing it`,
-  );
-}
-
-function readNote(root: string): MountPoint | undefined {
-  try {
-    return v.parse(noteShape, JSON.parse(Deno.readTextFileSync(outerPath(root, "json"))));
-  } catch {
-    return undefined; // the folder was never synced from another disk
-  }
+  throw cannotSync(root, "another process is already syncing it");
 }

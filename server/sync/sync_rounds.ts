@@ -8,7 +8,7 @@ import { hasCode } from "../../shared/base/errors.ts";
 import { isConflictName } from "../../shared/sync/conflict_name.ts";
 import { bare, foldersAbove, isFolder, type Step, topOf } from "../../shared/sync/sides.ts";
 import { planRound, type SyncPlan } from "../../shared/sync/sync_plan.ts";
-import { CliFailure, exitCodes } from "../command/cli_failure.ts";
+import type { CliFailure } from "../command/cli_failure.ts";
 import type { FailedFile } from "../command/command.ts";
 import { ignoreFileName } from "../transfer/local/ignore_rules.ts";
 import { infoAt } from "../transfer/local/local_entry.ts";
@@ -26,7 +26,7 @@ import type { Pass } from "./sync_pass.ts";
 import { forgetForeignFiles, forgetLostVersions } from "./sync_proofs.ts";
 import { requireNotRenamed } from "./sync_renames.ts";
 import { RestoreGuard, sendingDeeds } from "./sync_restores.ts";
-import { requireSameRoot } from "./sync_root.ts";
+import { cannotSync, requireSameRoot } from "./sync_root.ts";
 import {
   type Batch,
   limitBatch,
@@ -145,8 +145,7 @@ async function runBatch(rounds: Rounds, after: string): Promise<string | undefin
     const held = await sendLocalRenames(rounds, { isPaused: restores.isHolding });
     if (held === undefined) {
       if (++renameRounds <= renameRoundsMax) continue;
-      const text = `Cannot sync ${root}: its folders are being renamed repeatedly; try again later`;
-      throw new CliFailure(exitCodes.failed, text);
+      throw cannotSync(root, "its folders are being renamed repeatedly; try again later");
     }
     for (const name of namesMovedInto(state.database, held.keys())) {
       if (!isFolder(name) && topOf(name, held) === undefined) held.set(name, {});

@@ -1,7 +1,6 @@
 // Begins and ends one sync pass: it checks and locks the local folder, opens its state, and makes
 // sure that the state belongs to this pool folder. sync_rounds.ts does the work in between.
 
-import { CliFailure, exitCodes } from "../command/cli_failure.ts";
 import type { Command } from "../command/command.ts";
 import { reasonOf } from "../transfer/local/local_entry.ts";
 import { RemoteTree } from "./remote_tree.ts";
@@ -11,6 +10,7 @@ import type { Pass, SyncSession } from "./sync_pass.ts";
 import { statusOf } from "./sync_proofs.ts";
 import { RootRenamed, wasRenamedTo } from "./sync_renames.ts";
 import {
+  cannotSync,
   isSwapped,
   lockRoot,
   noteItsDisk,
@@ -79,10 +79,8 @@ function checkRoot(session: SyncSession): SeenRoot {
   requirePresent(session);
   const seen = seeRoot(root);
   if (session.seen !== undefined && isSwapped(root, session.seen)) {
-    const message =
-      `Cannot sync ${root}: it was replaced or unmounted; mount it again, or restart sync to ` +
-      "use the folder that is there now";
-    throw new CliFailure(exitCodes.failed, message);
+    const advice = "mount it again, or restart sync to use the folder that is there now";
+    throw cannotSync(root, `it was replaced or unmounted; ${advice}`);
   }
   return session.seen = seen;
 }

@@ -4,6 +4,7 @@
 
 import * as v from "valibot";
 import { lineageBeginning } from "../../shared/base/ids.ts";
+import { deletionWindowShape } from "../../shared/sync/mass_deletion.ts";
 import type { CommonFile } from "../../shared/sync/sides.ts";
 import type { StateDatabase } from "./state_database.ts";
 
@@ -75,14 +76,7 @@ export const settingsShape = v.object({
   /** Whether a mass deletion is waiting for confirmation. */
   wereRefused: flag,
   /** The recent deletions that nobody has confirmed. */
-  windows: list(
-    v.object({
-      openedAt: v.number(),
-      newestAt: v.number(),
-      files: v.number(),
-      deleted: v.number(),
-    }),
-  ),
+  windows: list(deletionWindowShape),
   /** New files that are not uploaded because ransomware may have written them. */
   suspects: list(v.string()),
   /**

@@ -183,10 +183,7 @@ function newPlaceOf(round: Round, name: string): string {
   return placeOf(round, name);
 }
 
-/**
- * Adds a file that sync has just stored to its cached listing of the pool. A node without a change
- * feed would not report the write.
- */
+/** Adds a file that sync has just stored to its cached listing of the pool. */
 function stored({ remote }: Round, file: KnownFile): KnownFile {
   remote.record({ name: file.name, file });
   return file;
@@ -369,9 +366,7 @@ async function deleteHere(round: Round, name: string): Promise<string | undefine
     return common.delete(name) && isEmpty ? `deleted ${name} locally` : undefined;
   }
   // A list may lack a name after a crash of the pool. "Not found" needs a majority.
-  const found = await command.client.files.info(`${folder}/${name}`).catch((error) => {
-    if (!hasCode(error, "not_found")) throw error;
-  });
+  const found = await undefinedIf("not_found", command.client.files.info(`${folder}/${name}`));
   if (found !== undefined) throw changedMeanwhile(stored(round, found).name);
   await requireCommon(round, name);
   withholdIgnored(round, name);

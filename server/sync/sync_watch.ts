@@ -47,7 +47,7 @@ export class SyncWatch {
     this.#command = command;
     this.#synced = synced;
     this.#signal = AbortSignal.any([command.signal, this.#stopping.signal]);
-    this.#tasks.push(this.#watchDisk(), this.#watchHost("poolChanged"), this.#watchHost("nudged"));
+    this.#tasks.push(this.#watchDisk(), this.#watchHost());
   }
 
   get isWatchingDisk(): boolean {
@@ -77,7 +77,7 @@ export class SyncWatch {
       this.#noteLostEvents();
     }
     this.#last = pass;
-    if (!this.#synced.host?.poolChanged) this.#cursor = pass.cursor;
+    if (!this.#synced.host?.watchesPool) this.#cursor = pass.cursor;
   }
 
   /** Waits while files are being deleted. @returns whether it had to wait */
@@ -158,10 +158,10 @@ export class SyncWatch {
     this.#note();
   }
 
-  async #watchHost(method: "poolChanged" | "nudged"): Promise<void> {
+  async #watchHost(): Promise<void> {
     const { host } = this.#synced;
-    while (host?.[method] && !this.#signal.aborted) {
-      await host[method](this.#signal).catch(() => waitFor(pollMs, this.#signal));
+    while (host?.nudged && !this.#signal.aborted) {
+      await host.nudged(this.#signal).catch(() => waitFor(pollMs, this.#signal));
       this.#note();
     }
   }

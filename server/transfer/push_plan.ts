@@ -47,12 +47,13 @@ export async function planPush(
   const found = await client.files.find(sources.map(({ name }) => name));
   const known = new Map(found.map((file) => [file.name, file]));
   const tasks = new Map<Source, Task>();
+  const send = (source: Source) => tasks.set(source, { ...taskOf(source), deed: "send" });
   const others: Source[] = [];
   let same = 0;
   await forEachConcurrent(sources, hashedAtOnce, async (source) => {
     const file = known.get(source.name);
     const likeness = file && await likenessOf(command, source, file);
-    if (file === undefined) tasks.set(source, { ...taskOf(source), deed: "send" });
+    if (file === undefined) send(source);
     else if (likeness === "other") others.push(source);
     else if (
       likeness === "same" && sources.length > 1 && !flags.has("replicas") && !flags.has("code")
@@ -60,13 +61,11 @@ export async function planPush(
     else if (flags.has("encrypt")) {
       // Nobody can see for whom a file is encrypted, and "pushed" must mean: for these keys.
       if (flags.has("skip-existing")) others.push(source);
-      else tasks.set(source, { ...taskOf(source), deed: "send" });
+      else send(source);
     } else tasks.set(source, { ...taskOf(source), deed: "name", cid: file.cid });
   });
   const replaces = others.length > 0 && await mayReplace(command, { others, isGuess });
-  if (replaces) {
-    for (const source of others) tasks.set(source, { ...taskOf(source), deed: "send" });
-  }
+  if (replaces) others.forEach(send);
   return {
     tasks: sources.flatMap((source) => tasks.get(source) ?? []),
     same,

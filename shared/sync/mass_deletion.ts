@@ -3,6 +3,7 @@
 //
 // A running `sync` sees a slow deletion in many small rounds, so it also counts over time windows.
 
+import * as v from "valibot";
 import {
   type CommonFile,
   foldersAround,
@@ -19,14 +20,15 @@ const windowMs = 3_600_000;
 const windowEveryMs = 60_000;
 
 /** The files that a folder had before a deletion, and how many of them it has lost since. */
-export interface DeletionWindow {
+export const deletionWindowShape = v.object({
   /** In ms since the epoch. */
-  readonly openedAt: number;
+  openedAt: v.number(),
   /** The pool's time of the newest file. Later files, such as temporary ones, do not count. */
-  readonly newestAt: number;
-  readonly files: number;
-  readonly deleted: number;
-}
+  newestAt: v.number(),
+  files: v.number(),
+  deleted: v.number(),
+});
+export type DeletionWindow = Readonly<v.InferOutput<typeof deletionWindowShape>>;
 
 /** What the decision needs to know about earlier rounds. */
 export interface DeletionHistory {

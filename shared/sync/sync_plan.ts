@@ -1,7 +1,8 @@
 // Decides one round of `sync`, in this order:
 //
 //   1. names that the disk takes as equal are held (name_clashes.ts)
-//   2. each file is compared with its common version (three_way.ts)
+//   2. each file is compared with its common version: a change on one side goes to the other,
+//      changes on both sides are both kept, and a change wins over a deletion
 //   3. each folder follows from what remains in it, the innermost first
 //   4. where a file and a folder would remain under one name, the local one is set aside
 //   5. a renamed file leaves its old name before another file takes it (reused_names.ts)
@@ -29,7 +30,6 @@ import {
   type Step,
   topOf,
 } from "./sides.ts";
-import { mergeStep, modeStep } from "./three_way.ts";
 
 /** What has to be read from one local file before a round can be planned. */
 export interface ContentCheck {
@@ -151,22 +151,32 @@ function fileDeed(name: string, sides: CheckedSides): Deed | "nothing" {
   if (base?.isUnflushed === true && there !== undefined) {
     return here === undefined || has(base) ? "pull" : "keep both";
   }
-  const deed = mergeStep({
-    base: base !== undefined,
-    here: here !== undefined,
-    there: there !== undefined,
-    isHereBase: has(base),
-    isThereBase: base !== undefined && there?.cid === base.cid && kindOf(there) === kindOf(base),
-    isSame: has(there),
-  });
-  return deed === "nothing" ? modeDeed(name, sides) : deed;
+  const isThereBase = base && there?.cid === base.cid && kindOf(there) === kindOf(base);
+  if (here === undefined && there === undefined) return "nothing";
+  if (there === undefined) return has(base) ? "delete here" : "push";
+  if (here === undefined) return isThereBase ? "delete there" : "pull";
+  if (has(there)) return modeDeed(name, sides);
+  return has(base) ? "pull" : isThereBase ? "push" : "keep both";
 }
 
+/**
+ * Compares the permissions of a name whose content is the same. Each side is compared with its own
+ * last mode, because some disks keep none. If both have changed, the pool's mode wins.
+ */
 function modeDeed(name: string, sides: Sides): Deed | "nothing" {
   const [here, there, base] = [sides.here.get(name), sides.there.get(name), sides.common.get(name)];
   // Systems differ in the permissions that they show for links, and use none of them.
   if (here === undefined || there === undefined || kindOf(here) === "link") return "nothing";
-  return modeStep({ here, there, base: base && { here: base, there: { mode: base.poolMode } } });
+  if (here.mode === undefined || there.mode === undefined || here.mode === there.mode) {
+    return "nothing";
+  }
+  if (base !== undefined) {
+    if (there.mode !== (base.poolMode ?? there.mode)) return "set mode here";
+    return here.mode === (base.mode ?? here.mode) ? "nothing" : "set mode there";
+  }
+  // The first sync of a folder must not make a private folder public.
+  if (kindOf(here) !== "folder" || isPrivate(here) === isPrivate(there)) return "nothing";
+  return isPrivate(there) ? "set mode here" : "set mode there";
 }
 
 /** The names of one side that the round does not delete. */

@@ -107,7 +107,7 @@ export class DashboardLink implements AsyncDisposable {
   attach(folder: string): LinkedFolder {
     const isWholeView = this.#command.args.flags.has("all");
     const wakeup = new Wakeup();
-    const wait = (signal: AbortSignal) => wakeup.wait(signal);
+    const nudged = (signal: AbortSignal) => wakeup.wait(signal);
     const given = new Map<string, number>();
     const ask: SyncHost["ask"] = (question) => {
       const id = questionIdOf(linked.status.folder, question);
@@ -138,10 +138,10 @@ export class DashboardLink implements AsyncDisposable {
         status.questions.length === previous.questions.length ? undefined : 0,
       );
     };
-    const waits = isWholeView ? { poolChanged: wait } : { nudged: wait };
+    const userId = () => this.#options.login.userId();
     const linked: LinkedFolder = {
       wakeup,
-      host: { ask, onStatus, userId: () => this.#options.login.userId(), ...waits },
+      host: { ask, onStatus, userId, nudged, watchesPool: isWholeView },
       status: { phase: "scanning", folder, failed: [], conflicts: [], questions: [], remarks: [] },
       hasFinishedPass: false,
     };

@@ -3,11 +3,10 @@
 
 import { lineageBeginning } from "../../../shared/base/ids.ts";
 import { ifKnown } from "../../command/folder_reports.ts";
-import { CliFailure, exitCodes } from "../../command/cli_failure.ts";
 import type { Command } from "../../command/command.ts";
 import { readSyncedAccount } from "../state_file.ts";
 import { statusOf } from "../sync_proofs.ts";
-import { lockRoot, requireItsDisk } from "../sync_root.ts";
+import { cannotSync, lockRoot, requireItsDisk } from "../sync_root.ts";
 import type { SyncedAccount } from "../sync_state.ts";
 
 /**
@@ -47,8 +46,9 @@ export async function requireFolderAccount(
   // --all, the folder is one user's home, so a different saved login is almost certainly a mistake.
   const switchesAtStart = !flags.has("all") || flags.has("reset");
   if (source === "explicit" || (source === "saved" && switchesAtStart)) return account;
-  const recorded = await readWhileLocked(root, signal);
-  const refusal = (why: string) => new CliFailure(exitCodes.failed, `Cannot sync ${root}: ${why}`);
+  using _lock = await lockRoot(root, signal);
+  const recorded = readSyncedAccount(root);
+  const refusal = (why: string) => cannotSync(root, why);
   if (recorded === undefined || matchesAccount(account, recorded)) {
     if (source === "saved" || recorded?.user !== undefined) return account;
     throw refusal("the new login cannot be verified as the same user's; restart sync to use it");
@@ -57,12 +57,4 @@ export async function requireFolderAccount(
   throw refusal(
     `it was last synced with another pool or user; log in to that account, or ${alternative}`,
   );
-}
-
-async function readWhileLocked(
-  root: string,
-  signal: AbortSignal,
-): Promise<SyncedAccount | undefined> {
-  using _lock = await lockRoot(root, signal);
-  return readSyncedAccount(root);
 }

@@ -22,6 +22,7 @@ import { CliFailure, exitCodes } from "../../command/cli_failure.ts";
 import { parseJsonAs } from "../../platform/work/json.ts";
 import { infoAt, isAbsence } from "../../transfer/local/local_entry.ts";
 import { replaceText } from "../../transfer/local/local_files.ts";
+import { cannotSync } from "../sync_root.ts";
 import { identityOf } from "../sync_state.ts";
 import { randomBytes } from "../../platform/work/random.ts";
 
@@ -93,8 +94,8 @@ export interface Offer {
  * @throws {CliFailure} if the folder is synced with another user's account
  */
 export function openView(root: string, user: ViewState["user"]): ViewState {
-  const { ino, birthtime } = Deno.statSync(root);
-  const identity: ViewState["root"] = [ino ?? 0, birthtime?.getTime() ?? 0];
+  const { inode, born } = identityOf(root);
+  const identity: ViewState["root"] = [inode, born];
   const old = infoAt(join(root, stateName)) && readView(root);
   if (old && old.user.id !== user.id) {
     const message = `Cannot sync ${root} as ${user.name}: it is synced with another account ` +
@@ -114,7 +115,7 @@ export function readView(root: string): ViewState {
   const why = text === undefined
     ? "it was replaced or unmounted; mount it again, or restart sync"
     : `its ${stateName} is damaged; delete that file to download the shared folders again`;
-  throw new CliFailure(exitCodes.failed, `Cannot sync ${root}: ${why}`);
+  throw cannotSync(root, why);
 }
 
 /** Whether the folder at a path is still the local folder of this share. */

@@ -16,7 +16,7 @@ import {
 import { changesAtOnce, type Command } from "../../command/command.ts";
 import { ReaderGone } from "../../command/terminal.ts";
 import { reasonOf } from "../../transfer/local/local_entry.ts";
-import { requireItsDisk } from "../sync_root.ts";
+import { cannotSync, createRoot, requireItsDisk } from "../sync_root.ts";
 import { ifKnown } from "../../command/folder_reports.ts";
 import type { CurrentLogin } from "./current_login.ts";
 import { DashboardLink } from "./dashboard_link.ts";
@@ -109,13 +109,11 @@ function openRoot(root: string, caller: Caller): ViewState {
         'under "Connect a device", or sync a single folder without --all',
     );
   }
+  createRoot(root);
   try {
-    Deno.mkdirSync(root, { recursive: true });
     return openView(root, { id, name });
   } catch (cause) {
-    if (cause instanceof CliFailure) throw cause;
-    const why = cause instanceof Deno.errors.AlreadyExists ? "it is not a folder" : reasonOf(cause);
-    throw new CliFailure(exitCodes.failed, `Cannot sync ${root}: ${why}`, { cause });
+    throw cause instanceof CliFailure ? cause : cannotSync(root, reasonOf(cause), cause);
   }
 }
 
@@ -211,7 +209,7 @@ function planOf(view: View, { share, active, container }: {
         if (!selection?.deselect.includes(shareKey(folder))) return;
         if (selection.id === readView(view.root).selectionId) return;
         view.link.restartPoll();
-        throw new CliFailure(exitCodes.failed, `Cannot sync ${root}: it was deselected`);
+        throw cannotSync(root, "it was deselected");
       },
       onUploaded: (mtime) => view.removals.recordEdit(id, mtime),
       tagDeletion: () => view.removals.recordDeletion(id),

@@ -54,7 +54,8 @@ export class VersionLabels {
     headers: Download["headers"],
   ): Promise<{ readonly tags: Tags; readonly lock: VersionLock }> {
     await (this.#hasTags ??= this.#probe(version));
-    const tags = Number(headers["x-amz-tagging-count"]) > 0 ? await this.#tagsOf(version) : [];
+    const isTagged = Number(headers["x-amz-tagging-count"]) > 0;
+    const tags = isTagged ? tagsIn(await this.#ask(version, "tagging")) : [];
     return { tags, lock: await this.#lockOf(version, headers) };
   }
 
@@ -113,10 +114,6 @@ export class VersionLabels {
       if (hasCode(error, "forbidden")) lose(this.#run, `tags of objects in ${bucket}`, error);
       return statusOf(error) !== 501;
     });
-  }
-
-  async #tagsOf(version: Listed): Promise<Tags> {
-    return tagsIn(await this.#ask(version, "tagging"));
   }
 
   async #lockOf(version: Listed, headers: Download["headers"]): Promise<VersionLock> {

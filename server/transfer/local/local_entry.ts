@@ -1,6 +1,5 @@
 // One file, link or folder on this disk: what the disk says about it, and the CID of its content.
 
-import { createHash } from "node:crypto";
 import { messageOf } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { linksMaxOf } from "../../../shared/blocks/file_layout.ts";
@@ -9,6 +8,7 @@ import { createDagBuilder } from "../../../shared/blocks/dag_builder.ts";
 import { type FileKind, kindOf, modeOf } from "../../../shared/files/file_attributes.ts";
 import { type DiskFile, isRecent, type Stamp } from "../../../shared/sync/sides.ts";
 import { CliFailure, exitCodes } from "../../command/cli_failure.ts";
+import { hashBlock } from "../../engine/blocks/block_hash.ts";
 import { hashLeaves } from "./leaf_worker.ts";
 import { leavesOf } from "./local_leaves.ts";
 
@@ -47,6 +47,11 @@ export function infoAt(path: string): Deno.FileInfo | undefined {
     if (isAbsence(error)) return undefined;
     throw error;
   }
+}
+
+/** Removes those of the files that exist. @throws the system's error */
+export function removeFiles(...paths: readonly string[]): void {
+  for (const path of paths) if (infoAt(path) !== undefined) Deno.removeSync(path);
 }
 
 /** Whether an error says that nothing is at a path. */
@@ -142,7 +147,7 @@ export async function cidOfLocal(
   { path, ...entry }: Pick<LocalEntry, "path" | "mode">,
   chunkBytes: number,
 ): Promise<Cid> {
-  const dag = createDagBuilder({ linksMax: linksMaxOf(chunkBytes), hash: sha256 });
+  const dag = createDagBuilder({ linksMax: linksMaxOf(chunkBytes), hash: hashBlock });
   const kind = kindOf(entry);
   let isEmpty = true;
   for await (const { digest, size } of kind === "file" ? leavesOf(path, chunkBytes) : []) {
@@ -150,15 +155,11 @@ export async function cidOfLocal(
     isEmpty = false;
   }
   if (!isEmpty) return dag.finish().root;
-  return cidOfDigest(sha256(kind === "link" ? targetOf(path) : new Uint8Array(0)), "raw");
+  return cidOfDigest(hashBlock(kind === "link" ? targetOf(path) : new Uint8Array(0)), "raw");
 }
 
 /** The CID of a file's first block; undefined if it is empty. @throws the system's error */
 export function firstCidOfLocal(path: string, chunkBytes: number): Cid | undefined {
   const [leaf] = hashLeaves({ path, chunkBytes, first: 0, count: 1 });
   return leaf && cidOfDigest(leaf.digest, "raw");
-}
-
-function sha256(bytes: Uint8Array): Uint8Array {
-  return new Uint8Array(createHash("sha256").update(bytes).digest());
 }

@@ -6,7 +6,7 @@ import { dateOf, kindOf } from "../../../shared/files/file_attributes.ts";
 import type { KnownFile } from "../../../web/client/file_info.ts";
 import { syncFileNow } from "../../platform/work/system.ts";
 import { CliFailure, exitCodes } from "../../command/cli_failure.ts";
-import { infoAt } from "./local_entry.ts";
+import { removeFiles } from "./local_entry.ts";
 import { partName } from "./local_name.ts";
 
 /** Files must still fit into a folder that was read-only. */
@@ -65,7 +65,7 @@ export async function makeLink(
   }
   // Made beside its place, so that a disk without links loses no file over it.
   const part = join(dirname(path), `${partName(basename(path))}.link`);
-  if (infoAt(part) !== undefined) Deno.removeSync(part);
+  removeFiles(part);
   Deno.symlinkSync(target, part);
   try {
     await onPlace();
@@ -102,7 +102,7 @@ export function replaceText(path: string, text: string): void {
     for (let at = 0; at < bytes.length;) at += file.writeSync(bytes.subarray(at));
     syncFileNow(file);
   } catch (error) {
-    if (infoAt(`${path}.new`) !== undefined) Deno.removeSync(`${path}.new`);
+    removeFiles(`${path}.new`);
     throw error;
   }
   Deno.renameSync(`${path}.new`, path);

@@ -7,7 +7,8 @@
 
 import { basename, dirname, join } from "node:path";
 import { CliFailure, exitCodes } from "../../command/cli_failure.ts";
-import { infoAt } from "./local_entry.ts";
+import { ifExists } from "../../platform/disk/disk_errors.ts";
+import { infoAt, removeFiles } from "./local_entry.ts";
 import { partName } from "./local_name.ts";
 import { appendSparse } from "./sparse_file.ts";
 import { syncFile, syncFileNow } from "../../platform/work/system.ts";
@@ -58,8 +59,10 @@ export async function openPart(
   try {
     refuseClaimed(identity, { path, claims });
     claims.add(identity);
-    const note = await readNote(`${part}.cid`);
-    const length = note?.cid === cid ? Math.min(note.length, (await file.stat()).size) : 0;
+    const note = ifExists(() => Deno.readTextFileSync(`${part}.cid`));
+    // Earlier releases recorded only the CID, so a missing length means the whole partial file.
+    const [notedCid, noted = Infinity] = note?.trimEnd().split("\n") ?? [];
+    const length = notedCid === cid ? Math.min(Number(noted) || 0, (await file.stat()).size) : 0;
     return partFile({ path, part, file, identity, claims, length, hasNote: note !== undefined });
   } catch (error) {
     file.close();
@@ -131,7 +134,7 @@ function partFile({ path, part, file, identity, claims, length, hasNote }: Opene
       unfinishedCid = undefined;
       close();
       claims.delete(identity); // the disk gives its number to another file
-      for (const each of [part, `${part}.cid`]) if (infoAt(each)) Deno.removeSync(each);
+      removeFiles(part, `${part}.cid`);
     },
     close,
   };
@@ -180,17 +183,4 @@ function identityAt(path: string): string | undefined {
 /** Without inode numbers (Windows, some network disks), the real path identifies a file. */
 function identityOf({ dev, ino }: Deno.FileInfo, path: string): string {
   return ino ? `${dev}:${ino}` : Deno.realPathSync(path);
-}
-
-async function readNote(
-  path: string,
-): Promise<{ readonly cid: string; readonly length: number } | undefined> {
-  try {
-    // Earlier releases recorded only the CID, so a missing length means the whole partial file.
-    const [cid = "", length = Infinity] = (await Deno.readTextFile(path)).trimEnd().split("\n");
-    return { cid, length: Number(length) || 0 };
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return undefined;
-    throw error;
-  }
 }

@@ -5,7 +5,7 @@
 
 import { join } from "node:path";
 import { decodeLines, readStart } from "../../platform/disk/text_file.ts";
-import { infoAt } from "./local_entry.ts";
+import { infoAt, removeFiles } from "./local_entry.ts";
 import { replaceText } from "./local_files.ts";
 
 /** No push and no sync sends this file (local_name.ts). */
@@ -38,7 +38,7 @@ export function writeUnsent(folder: string, names: readonly string[]): void {
   // The pool takes no name with a line end.
   const lines = names.filter((name) => !/[\r\n]/.test(name)).map((name) => `/${name}\n`);
   if (lines.length > 0) replaceText(path, heading + [...new Set(lines)].join(""));
-  else if (infoAt(path) !== undefined) Deno.removeSync(path);
+  else removeFiles(path);
 }
 
 /** Why the names of a list stay here, and how to send them. */
