@@ -15,7 +15,7 @@
 
 import { encode } from "cborg";
 import * as v from "valibot";
-import { decodeCbor } from "../base/cbor.ts";
+import { bytesOf, decodeCbor } from "../base/cbor.ts";
 import { asLineage, type Lineage, type NodeId } from "../base/ids.ts";
 import {
   catalogDigestEntriesMax,
@@ -86,8 +86,6 @@ export interface CatalogEnvelope {
   readonly request: CatalogRequest;
 }
 
-const bytesOf = (length: number) =>
-  v.pipe(v.instance(Uint8Array), v.check((bytes) => bytes.length === length));
 const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 const mark = v.pipe(
   v.tuple([v.pipe(count, v.maxValue(2 ** 48 - 1)), bytesOf(16)]),

@@ -46,14 +46,9 @@ import {
 import { CatalogRows } from "./catalog_rows.ts";
 import {
   clearCatalog,
-  type DeletedPage,
   dropEntry,
   endRebuilding,
-  type KeyPage,
   keyPages,
-  type LevelPage,
-  type LevelRow,
-  type NamePage,
   putContent,
   putEntry,
   readEntryIds,
@@ -100,13 +95,12 @@ const tombstonesDroppedAtOnce = 500;
 const cachedBytesMax = 16 * 2 ** 20;
 
 /** The catalog of this node. Methods throw as Database.read() and write() do. */
-export class Catalog implements CatalogView {
+export class Catalog extends CatalogRows implements CatalogView {
   /** The index for folder totals, search and other queries that a sorted name list cannot serve. */
   readonly index: FileIndex;
   /** Dates history. It has observed every entry, including those that are still being merged. */
   readonly clock: HybridClock;
   readonly #options: CatalogOptions;
-  readonly #rows: CatalogRows;
   #summary = new CatalogSummary();
   readonly #queue = new MergeQueue((merges) => this.#merge(this.#entriesOf(merges)));
   /** Ranges of a saved summary that audit() has not compared yet. */
@@ -128,12 +122,12 @@ export class Catalog implements CatalogView {
 
   /** Only for a database without entries. Any other needs open(). */
   constructor(options: CatalogOptions) {
+    super(options.database);
     this.#options = options;
     this.clock = options.clock ?? new HybridClock({ wall: options.now });
-    this.#rows = new CatalogRows(options.database);
     this.#known = new TableFilter(keyPages(options.database));
     const source = indexSourceOf({
-      rows: this.#rows,
+      rows: this,
       database: options.database,
       fingerprint: () => this.fingerprint({ depth: 0, index: 0 }),
       betweenMerges: (read) => this.betweenMerges(read),
@@ -160,7 +154,7 @@ export class Catalog implements CatalogView {
    * the tree from all rows.
    */
   async audit(ranges = 1): Promise<void> {
-    if (!this.isSaved) await this.#queue.inTurn(() => this.#rows.save());
+    if (!this.isSaved) await this.#queue.inTurn(() => this.save());
     while (ranges-- > 0 && this.#unaudited > 0) await this.#auditRange();
   }
 
@@ -188,7 +182,7 @@ export class Catalog implements CatalogView {
     await this.#queue.settled();
     await this.index.close();
     await this.#queue.inTurn(async () => {
-      await this.#rows.save();
+      await this.save();
       if (this.isSaved) await this.#options.summaryFile?.close(this.#summary);
     });
   }
@@ -254,7 +248,7 @@ export class Catalog implements CatalogView {
     const cached = this.#cache.get(register);
     if (cached !== undefined) return cached.atEnd ? undefined : { key, value: readValue(cached) };
     if (!this.#known.mayHave(register)) return undefined;
-    const entry = this.#rows.entry(key);
+    const entry = this.uncached(key);
     if (entry !== undefined) this.#keep(register, entry);
     else if (isOwnName(key.name)) this.#cache.set(register, new Uint8Array(0));
     return entry;
@@ -269,7 +263,7 @@ export class Catalog implements CatalogView {
     const cached = this.#cache.get(register);
     if (cached !== undefined) return cached.atEnd ? undefined : readBallot(cached);
     if (!this.#known.mayHave(register)) return undefined;
-    return this.#rows.entry(key)?.value.version;
+    return this.uncached(key)?.value.version;
   }
 
   #keep(register: string, { value }: CatalogEntry): void {
@@ -277,45 +271,9 @@ export class Catalog implements CatalogView {
     this.#cache.set(register, this.#out.done());
   }
 
-  /** Live entries by name, in byte order. */
-  names(
-    kind: RecordKind,
-    page: NamePage,
-  ): CatalogEntry[] {
-    return this.#rows.names(kind, page);
-  }
-
-  /** The same with the deleted names that have kept versions. */
-  withVersions(kind: RecordKind, page: NamePage): CatalogEntry[] {
-    return this.#rows.withVersions(kind, page);
-  }
-
   /** Runs a read between two merges: listeners have heard of exactly the changes that it sees. */
   betweenMerges<Result>(read: () => Result): Promise<Result> {
     return this.#queue.inTurn(() => Promise.resolve(read()));
-  }
-
-  /** Live names in byte order, without their values. */
-  namesOnly(
-    kind: RecordKind,
-    page: NamePage,
-  ): string[] {
-    return this.#rows.namesOnly(kind, page);
-  }
-
-  /** Live names and common prefixes below a prefix, in byte order. */
-  level(kind: RecordKind, page: LevelPage): LevelRow[] {
-    return this.#rows.level(kind, page);
-  }
-
-  /** The number of live entries with a prefix, and the bytes of their bodies. */
-  bodyBytes(kind: RecordKind, prefix: string): { readonly count: number; readonly bytes: number } {
-    return this.#rows.bodyBytes(kind, prefix);
-  }
-
-  /** Tombstones that have a body, newest first. */
-  deleted(kind: RecordKind, page: DeletedPage): CatalogEntry[] {
-    return this.#rows.deleted(kind, page);
   }
 
   /** Live entries of a kind. */
@@ -332,26 +290,6 @@ export class Catalog implements CatalogView {
     return this.#summary.tree.at(range);
   }
 
-  marksIn(range: TreeRange): readonly EntryMark[] {
-    return this.#rows.marks(pointsOfRange(range));
-  }
-
-  /** The present entries with these marks. */
-  marked(marks: readonly EntryMark[]): CatalogEntry[] {
-    return marks.flatMap((mark) => this.#rows.marked(mark) ?? []);
-  }
-
-  /** Entries after a key in key order, with tombstones. null: from the first. */
-  page(options: KeyPage): CatalogEntry[] {
-    return this.#rows.after(options);
-  }
-
-  /** Those of the marks that have no entry here. */
-  async missing(marks: readonly EntryMark[]): Promise<EntryMark[]> {
-    await this.preloadEach(marks, (mark) => this.#rows.marked(mark));
-    return marks.filter((mark) => this.#rows.marked(mark) === undefined);
-  }
-
   /** Calls `listener` with each batch of changes on disk, in order. It must not throw. */
   onChange(listener: (changes: readonly CatalogChange[]) => void): Disposable {
     this.#listeners.add(listener);
@@ -361,16 +299,6 @@ export class Catalog implements CatalogView {
   /** Whether it was emptied and may still lack files. Then no block may count as unreferenced. */
   get rebuilding(): boolean {
     return readRebuilding(this.#options.database);
-  }
-
-  /** Whether all entries are on disk. */
-  get isSaved(): boolean {
-    return this.#rows.isSaved;
-  }
-
-  /** Whether it lacks entries because neither the disk nor the memory has room for them. */
-  get overflows(): boolean {
-    return this.#rows.overflows;
   }
 
   /** The place after the last change on disk. */
@@ -429,7 +357,7 @@ export class Catalog implements CatalogView {
     return this.#queue.inTurn(async () => {
       await this.#options.summaryFile?.drop();
       await this.#options.database.write([...clearCatalog]);
-      this.#rows.forget();
+      this.forget();
       this.#cache.clear();
       this.#cleared++;
       this.#summary = new CatalogSummary();
@@ -492,11 +420,11 @@ export class Catalog implements CatalogView {
         await summaryFile?.drop(); // it describes the disk, and the summary no longer does
       }
     }
-    await this.#rows.hold(changes.map(({ entry }) => entry));
+    await this.hold(changes.map(({ entry }) => entry));
   }
 
   async #saveAll(): Promise<void> {
-    await this.#rows.save();
+    await this.save();
     if (this.isSaved) return;
     throw new SkyringError("metadata_full", "Cannot save file metadata: the disk is full", {
       retriable: true,

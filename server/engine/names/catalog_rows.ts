@@ -9,6 +9,7 @@ import { Buffer } from "node:buffer";
 import { hasCode } from "../../../shared/base/errors.ts";
 import type { RecordKey, RecordKind } from "../../../shared/cluster/consensus/value.ts";
 import { type CatalogEntry, type EntryMark, markOf } from "../../../shared/names/catalog_entry.ts";
+import { pointsOfRange, type TreeRange } from "../../../shared/names/fingerprint_tree.ts";
 import type { Database } from "../../platform/disk/database.ts";
 import { type Tables, tablesInMemory } from "../../platform/disk/memory_tables.ts";
 import {
@@ -35,7 +36,7 @@ import {
 
 const savedAtOnce = 500;
 
-/** The reads are those of catalog_table.ts. One write may run at a time. */
+/** The uncached reads of a catalog. Its subclass runs the writes, one at a time. */
 export class CatalogRows {
   readonly #disk: Database;
   #memory: Tables | undefined;
@@ -56,7 +57,7 @@ export class CatalogRows {
   }
 
   /** Puts entries into memory. @throws {SkyringError} metadata_full */
-  async hold(entries: readonly CatalogEntry[]): Promise<void> {
+  protected async hold(entries: readonly CatalogEntry[]): Promise<void> {
     this.#memory ??= tablesInMemory(catalogMigrations);
     await this.#memory.write(entries.map((entry) => putEntry(entry, markOf(entry)))).catch(
       (error) => {
@@ -67,7 +68,7 @@ export class CatalogRows {
   }
 
   /** Moves rows from memory to the disk, as far as it has room. @throws as Database.write() */
-  async save(): Promise<void> {
+  protected async save(): Promise<void> {
     while (this.#memory !== undefined) {
       const entries = readAfter(this.#memory, { after: null, limit: savedAtOnce });
       if (entries.length === 0) return this.forget();
@@ -82,22 +83,35 @@ export class CatalogRows {
   }
 
   /** Drops the rows in memory. */
-  forget(): void {
+  protected forget(): void {
     void this.#memory?.stop();
     [this.#memory, this.#overflows] = [undefined, false];
   }
 
-  entry(key: RecordKey): CatalogEntry | undefined {
+  /** Reads the row under a key, even a tombstone. */
+  uncached(key: RecordKey): CatalogEntry | undefined {
     return (this.#memory && readEntry(this.#memory, key)) ?? readEntry(this.#disk, key);
   }
 
-  marked(mark: EntryMark): CatalogEntry | undefined {
+  /** The current entries with these marks. */
+  marked(marks: readonly EntryMark[]): CatalogEntry[] {
+    return marks.flatMap((mark) => this.#withMark(mark) ?? []);
+  }
+
+  /** Those of the marks that have no entry here. */
+  async missing(marks: readonly EntryMark[]): Promise<EntryMark[]> {
+    await this.#disk.preload(marks, (mark) => this.#withMark(mark));
+    return marks.filter((mark) => this.#withMark(mark) === undefined);
+  }
+
+  #withMark(mark: EntryMark): CatalogEntry | undefined {
     const saved = readMarked(this.#disk, mark);
     if (saved !== undefined && !this.#hides(saved)) return saved;
     return this.#memory && readMarked(this.#memory, mark);
   }
 
-  marks(range: { from: number; to: number }): EntryMark[] {
+  marksIn(part: TreeRange): readonly EntryMark[] {
+    const range = pointsOfRange(part);
     const saved = readMarks(this.#disk, range);
     const held = this.#memory ? readMarks(this.#memory, range) : [];
     if (held.length === 0) return saved;
@@ -111,30 +125,39 @@ export class CatalogRows {
       .sort((one, other) => one.point - other.point || Buffer.compare(one.id, other.id));
   }
 
+  /** Live entries by name, in byte order. */
   names(kind: RecordKind, page: NamePage): CatalogEntry[] {
-    return this.#page((tables, limit) => readNames(tables, kind, { ...page, limit }), page);
+    return this.#merged((tables, limit) => readNames(tables, kind, { ...page, limit }), page);
   }
 
+  /** The same, including the deleted names that have kept versions. */
   withVersions(kind: RecordKind, page: NamePage): CatalogEntry[] {
-    return this.#page((tables, limit) => readWithVersions(tables, kind, { ...page, limit }), page);
+    return this.#merged(
+      (tables, limit) => readWithVersions(tables, kind, { ...page, limit }),
+      page,
+    );
   }
 
-  after(page: KeyPage): CatalogEntry[] {
-    return this.#page((tables, limit) => readAfter(tables, { ...page, limit }), page);
+  /** Entries after a key in key order, including tombstones. */
+  page(page: KeyPage): CatalogEntry[] {
+    return this.#merged((tables, limit) => readAfter(tables, { ...page, limit }), page);
   }
 
+  /** Tombstones that have a body, newest first. */
   deleted(kind: RecordKind, page: DeletedPage): CatalogEntry[] {
-    return this.#page((tables, limit) => readDeleted(tables, kind, { ...page, limit }), {
+    return this.#merged((tables, limit) => readDeleted(tables, kind, { ...page, limit }), {
       limit: page.limit,
       order: (one, other) => other.value.stamp[0] - one.value.stamp[0] || byKey(other, one),
     });
   }
 
+  /** Live names in byte order, without their values. */
   namesOnly(kind: RecordKind, page: NamePage): string[] {
     if (this.isSaved) return readNamesOnly(this.#disk, kind, page);
     return this.names(kind, page).map(({ key }) => key.name);
   }
 
+  /** Live names and common prefixes below a prefix, in byte order. */
   level(kind: RecordKind, page: LevelPage): LevelRow[] {
     if (this.isSaved) return readLevel(this.#disk, kind, page);
     const { prefix, delimiter } = page;
@@ -154,6 +177,7 @@ export class CatalogRows {
     return rows;
   }
 
+  /** The number of live entries with a prefix, and the bytes of their bodies. */
   bodyBytes(kind: RecordKind, prefix: string): { readonly count: number; readonly bytes: number } {
     let { count, bytes } = readBodyBytes(this.#disk, kind, prefix);
     if (this.#memory === undefined) return { count, bytes };
@@ -171,7 +195,7 @@ export class CatalogRows {
   }
 
   /** A page of both places. Hidden rows take places on the disk's page, so it may have to grow. */
-  #page(
+  #merged(
     read: (tables: Tables, limit: number) => CatalogEntry[],
     { limit, order = byKey }: { readonly limit: number; readonly order?: typeof byKey },
   ): CatalogEntry[] {

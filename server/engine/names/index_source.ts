@@ -58,8 +58,8 @@ export function indexSourceOf({ rows, database, fingerprint, betweenMerges }: {
       database.whenCached(() => database.readOne(touchBodies, after)),
     page(prefix, after) {
       // Include the record whose name equals the prefix, such as the entry of the folder `a/`.
-      const first = after === undefined ? rows.entry(fileKey(prefix)) : undefined;
-      const page = rows.after({ after: fileKey(after ?? prefix), limit: pageRows })
+      const first = after === undefined ? rows.uncached(fileKey(prefix)) : undefined;
+      const page = rows.page({ after: fileKey(after ?? prefix), limit: pageRows })
         .filter(({ key }) => key.kind === "file" && key.name.startsWith(prefix));
       const records = [first ?? [], page].flat().map((entry) => indexedRecord(entry));
       return { records, last: page[pageRows - 1]?.key.name };
@@ -69,7 +69,7 @@ export function indexSourceOf({ rows, database, fingerprint, betweenMerges }: {
       return (await database.whenCached(() => rows.level("file", page))).map(({ name }) => name);
     },
     records: (names) =>
-      names.flatMap((name) => rows.entry(fileKey(name)) ?? []).map((one) => indexedRecord(one)),
+      names.flatMap((name) => rows.uncached(fileKey(name)) ?? []).map((one) => indexedRecord(one)),
     betweenMerges,
   };
 }

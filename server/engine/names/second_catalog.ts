@@ -5,7 +5,7 @@
 
 import type { Lineage, NodeId } from "../../../shared/base/ids.ts";
 import { secondCatalogMs } from "../../../shared/base/limits.ts";
-import { SkyringError } from "../../../shared/base/errors.ts";
+import { isSkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
 import { decodeCatalogReply, encodeCatalogRequest } from "../../../shared/names/catalog_message.ts";
 import type { Channel } from "../../platform/net/network.ts";
@@ -30,24 +30,18 @@ export interface SecondCatalogOptions {
 export function createSecondCatalog(
   { self, catalog, channel, lineage, other }: SecondCatalogOptions,
 ): (entry: CatalogEntry, sole: NodeId) => Promise<boolean> {
-  async function giveTo(member: NodeId, entry: CatalogEntry): Promise<boolean> {
-    const of = lineage();
-    if (of === undefined) return false;
+  async function give(entry: CatalogEntry, sole: NodeId): Promise<boolean> {
+    if (sole !== self) {
+      await catalog.keep([entry]);
+      return true;
+    }
+    const [member, of] = [other(), lineage()];
+    if (member === undefined || of === undefined) return false;
     const message = encodeCatalogRequest({ lineage: of, request: { kind: "keep", entry } });
     const reply = await channel.request(member, message, { timeoutMs: secondCatalogMs });
     return decodeCatalogReply(reply)?.kind === "done";
   }
-  return async (entry, sole) => {
-    try {
-      if (sole !== self) {
-        await catalog.keep([entry]);
-        return true;
-      }
-      const member = other();
-      return member !== undefined && await giveTo(member, entry);
-    } catch (error) {
-      if (error instanceof SkyringError) return false; // no member is there, or its disk is full
-      throw error;
-    }
-  };
+
+  // The member may be unreachable, or its disk full.
+  return async (entry, sole) => await undefinedIf(isSkyringError, give(entry, sole)) ?? false;
 }

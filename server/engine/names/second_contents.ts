@@ -8,11 +8,10 @@
 // leaver stays (CONSENSUS.md H4, R8). In larger pools, three registers have each value.
 
 import { counted } from "../../../shared/base/words.ts";
-import { SkyringError } from "../../../shared/base/errors.ts";
+import { isSkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { asSlot, type NodeId } from "../../../shared/base/ids.ts";
 import { sameBallot } from "../../../shared/cluster/consensus/ballot.ts";
 import { registerKey } from "../../../shared/cluster/consensus/register_key.ts";
-import type { Value } from "../../../shared/cluster/consensus/value.ts";
 import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
 import { decodeKeyRecord, keyOf } from "../../../shared/names/key_record.ts";
 import type { Roster } from "../../../shared/cluster/ring/roster.ts";
@@ -171,23 +170,11 @@ async function copyContents(
   await forEachConcurrent(entries, readsAtOnce, async ({ key, value }) => {
     const own = readRegister(database, registerKey(key));
     const isOwn = own?.content !== undefined && sameBallot(own.version, value.version);
-    const last = isOwn ? own : unanswered === 0 ? await decided(read, key) : "no answer";
-    if (last === "no answer") unanswered++;
-    else if (last?.content !== undefined) found.push({ key, value: last });
+    if (isOwn) return found.push({ key, value: own });
+    const decided = unanswered === 0 ? await undefinedIf(isSkyringError, read(key)) : undefined;
+    if (decided === undefined || decided.stale) unanswered++;
+    else if (decided.last?.content !== undefined) found.push({ key, value: decided.last });
   });
   if (found.length > 0) await catalog.keep(found, era);
   return { copied: found.length, unanswered };
-}
-
-async function decided(
-  read: Records["read"],
-  key: CatalogEntry["key"],
-): Promise<Value | undefined | "no answer"> {
-  try {
-    const { last, stale } = await read(key);
-    return stale ? "no answer" : last;
-  } catch (error) {
-    if (error instanceof SkyringError) return "no answer";
-    throw error;
-  }
 }

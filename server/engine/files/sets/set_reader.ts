@@ -3,6 +3,7 @@
 // member mostly reads its neighbours too.
 
 import { assert } from "../../../../shared/base/assert.ts";
+import { joined } from "../../../../shared/base/bytes.ts";
 import { setPagesKept } from "../../../../shared/base/limits.ts";
 import { RecentMap } from "../../../../shared/base/recent_map.ts";
 import {
@@ -60,23 +61,11 @@ export class SetReader {
     { start, bytes }: { readonly start: number; readonly bytes: number },
   ): Promise<Uint8Array> {
     const key = `${dag.root} ${start}`;
-    const page = this.#pages.get(key) ?? readWhole(dag, { start, end: start + bytes });
+    const page = this.#pages.get(key) ??
+      Array.fromAsync(dag.read({ start, end: start + bytes })).then(joined);
     this.#pages.set(key, page);
     // A page that could not be read is read again by the next caller.
     page.catch(() => this.#pages.get(key) === page && this.#pages.delete(key));
     return page;
   }
-}
-
-async function readWhole(
-  dag: OpenDag,
-  range: { readonly start: number; readonly end: number },
-): Promise<Uint8Array> {
-  const whole = new Uint8Array(range.end - range.start);
-  let at = 0;
-  for await (const bytes of dag.read(range)) {
-    whole.set(bytes, at);
-    at += bytes.length;
-  }
-  return whole;
 }

@@ -6,7 +6,7 @@
 // them to find the members' blocks.
 
 import { counted } from "../../../../shared/base/words.ts";
-import { SkyringError } from "../../../../shared/base/errors.ts";
+import { isSkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { setPagesStayMs } from "../../../../shared/base/limits.ts";
 import { membersIn } from "../../../../shared/files/sets/member_page.ts";
 import {
@@ -58,7 +58,11 @@ export function startSetSweep(options: SetSweepOptions): void {
     const prefix = pagePrefix(page.id, page.life);
     // Names of pages have digits after the prefix, so this is behind the last one.
     after = `${prefix}~`;
-    if (options.talk.isFirst(setKey(page.id)) && await isOver(options, page)) {
+    // If too few nodes respond, the next sweep tries again.
+    if (
+      options.talk.isFirst(setKey(page.id)) &&
+      await undefinedIf(isSkyringError, isOver(options, page))
+    ) {
       const names = catalog.namesOnly("member", { prefix, after: undefined, limit: pagesAtOnce });
       await forEachConcurrent(names, removesAtOnce, (one) => options.registers.removePage(one));
       removed += names.length;
@@ -77,19 +81,13 @@ async function isOver(
   const { catalog, registers, completion, clock } = options;
   const known = catalog.get(setKey(id))?.value;
   const set = known && decodeSetRecord(known.body);
-  try {
-    if (known === undefined || set?.life !== life) {
-      // The set was deleted, unless this catalog lacks its record.
-      const { record, stale } = await registers.read(id);
-      return !stale && record?.life !== life;
-    }
-    if (isComplete(set)) return clock.now() - known.stamp[0] > setPagesStayMs;
-    const { count: pages, bytes } = catalog.bodyBytes("member", pagePrefix(id, life));
-    if (membersIn({ pages, bytes }) === set.count) await completion.finish(id, set);
-    return false;
-  } catch (error) {
-    // Too few nodes answer now. The next turn tries again.
-    if (!(error instanceof SkyringError)) throw error;
-    return false;
+  if (known === undefined || set?.life !== life) {
+    // The set was deleted, unless this catalog lacks its record.
+    const { record, stale } = await registers.read(id);
+    return !stale && record?.life !== life;
   }
+  if (isComplete(set)) return clock.now() - known.stamp[0] > setPagesStayMs;
+  const { count: pages, bytes } = catalog.bodyBytes("member", pagePrefix(id, life));
+  if (membersIn({ pages, bytes }) === set.count) await completion.finish(id, set);
+  return false;
 }

@@ -3,7 +3,7 @@
 // need one operation, and not five that disturb each other. If that node does not answer in time,
 // the asker does the work itself. The registers decide in any case.
 
-import { SkyringError } from "../../../../shared/base/errors.ts";
+import { isSkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import type { NodeId } from "../../../../shared/base/ids.ts";
 import { controlMessageBytesMax } from "../../../../shared/base/limits.ts";
 import type { RecordKey } from "../../../../shared/cluster/consensus/value.ts";
@@ -107,11 +107,8 @@ export class SetTalk {
     timeoutMs: number,
   ): Promise<Uint8Array | undefined> {
     if (to === this.#ports.ring.self) return undefined;
-    try {
-      return await this.#ports.channel.request(to, encodeSetRequest(request), { timeoutMs });
-    } catch (error) {
-      if (error instanceof SkyringError) return undefined; // away or busy: the asker does the work
-      throw error;
-    }
+    // If that node is offline or busy, this one does the work.
+    const reply = this.#ports.channel.request(to, encodeSetRequest(request), { timeoutMs });
+    return await undefinedIf(isSkyringError, reply);
   }
 }

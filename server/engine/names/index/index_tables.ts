@@ -15,7 +15,7 @@
 import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite";
 import { foldName } from "../../../../shared/base/name.ts";
 import { visitorName } from "../../../../shared/access/people/account_forms.ts";
-import { bindable, prepareOnce } from "../../../platform/disk/sqlite_statement.ts";
+import { bindable, cacheStatements } from "../../../platform/disk/sqlite_statement.ts";
 
 /**
  * The index format version. Increase it whenever the schema or record_facts.ts changes. An index
@@ -104,11 +104,12 @@ const schema = `
 /** The only connection to an index file. All methods throw SQLite's errors. */
 export class IndexTables {
   readonly #database: DatabaseSync;
-  readonly #statements = new Map<string, StatementSync>();
+  readonly #prepare: (sql: string) => StatementSync;
 
   /** Opens or creates the file, and begins a transaction. */
   constructor(path: string) {
     this.#database = new DatabaseSync(path);
+    this.#prepare = cacheStatements(this.#database);
     try {
       this.exec(`PRAGMA locking_mode = EXCLUSIVE; PRAGMA synchronous = NORMAL;
         PRAGMA journal_mode = WAL; PRAGMA checkpoint_fullfsync = ON; PRAGMA temp_store = MEMORY;
@@ -146,12 +147,6 @@ export class IndexTables {
   /** Discards uncommitted changes. */
   close(): void {
     if (this.#database.isOpen) this.#database.close();
-  }
-
-  #prepare(sql: string): StatementSync {
-    let statement = this.#statements.get(sql);
-    if (!statement) this.#statements.set(sql, statement = prepareOnce(this.#database, sql));
-    return statement;
   }
 }
 
