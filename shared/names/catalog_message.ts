@@ -16,7 +16,7 @@
 import { encode } from "cborg";
 import * as v from "valibot";
 import { bytesOf, decodeCbor } from "../base/cbor.ts";
-import { asLineage, type Lineage, type NodeId } from "../base/ids.ts";
+import { asLineage, type Lineage } from "../base/ids.ts";
 import {
   catalogDigestEntriesMax,
   catalogPageBytesMax,
@@ -43,42 +43,9 @@ export const claimsMax = 256;
 export type JournalMark = readonly [journal: string, changes: number];
 
 /** A question or notice. */
-export type CatalogRequest =
-  | {
-    readonly kind: "compare";
-    readonly claims: readonly RangeClaim[];
-    readonly since?: JournalMark | undefined;
-  }
-  | { readonly kind: "fetch"; readonly marks: readonly EntryMark[] }
-  /** The entries after a key, in order of the keys; from the first when null. */
-  | { readonly kind: "copy"; readonly after: RecordKey | null }
-  /** A decided entry with its content. The asker's client waits until a second member has it. */
-  | { readonly kind: "keep"; readonly entry: CatalogEntry }
-  /** Entries that were decided just now. */
-  | { readonly kind: "news"; readonly entries: readonly CatalogEntry[] }
-  /** Asked before a list: `makers` do not answer, and may not have sent their last changes. */
-  | { readonly kind: "settle"; readonly makers: readonly NodeId[] }
-  /** Asks what the peer still offers under this key, of a pool that ended. */
-  | { readonly kind: "offered"; readonly key: RecordKey }
-  | { readonly kind: "digest"; readonly marks: readonly EntryMark[]; readonly all: Fingerprint };
+export type CatalogRequest = MessageOf<typeof requestParts, "lineage">;
 
-/** `refused`: the peer has another lineage, or does not know its own yet. */
-export type CatalogReply =
-  | {
-    readonly kind: "answers";
-    readonly answers: readonly RangeAnswer[];
-    readonly changes?: readonly CatalogEntry[] | undefined;
-    readonly mark?: JournalMark | undefined;
-    /** Whether there are changes after the mark. */
-    readonly more?: boolean | undefined;
-  }
-  | { readonly kind: "entries"; readonly entries: readonly CatalogEntry[] }
-  | { readonly kind: "page"; readonly entries: readonly CatalogEntry[]; readonly more: boolean }
-  | { readonly kind: "done" }
-  | { readonly kind: "left"; readonly latest: OfferedValue | undefined }
-  | { readonly kind: "refused"; readonly lineage: Lineage | null }
-  /** The peer's catalog is too old, or incomplete. `at`: its last comparison, 0 if incomplete. */
-  | { readonly kind: "old"; readonly at: number };
+export type CatalogReply = MessageOf<typeof replyParts>;
 
 /** A request with the sender's lineage. Catalogs of two lineages never mix. */
 export interface CatalogEnvelope {
@@ -91,7 +58,8 @@ const mark = v.pipe(
   v.tuple([v.pipe(count, v.maxValue(2 ** 48 - 1)), bytesOf(16)]),
   v.transform(([point, id]): EntryMark => ({ point, id })),
 );
-const marks = (most: number) => v.pipe(v.array(mark), v.maxLength(most));
+const listOf = <Item>(item: v.GenericSchema<unknown, Item>, most: number) =>
+  v.pipe(v.array(item), v.maxLength(most), v.readonly());
 const range = v.pipe(
   v.tuple([v.pipe(count, v.maxValue(treeDepth)), count]),
   v.check(([depth, index]) => index < treeFanout ** depth),
@@ -112,10 +80,10 @@ const key = v.pipe(
   v.transform(([ofKind, ofName]): RecordKey => ({ kind: ofKind, name: ofName })),
 );
 const stamp = v.tuple([count, count]);
-const body = v.pipe(v.instance(Uint8Array), v.check((bytes) => bytes.length <= valueBytesMax));
+const body = v.pipe(v.instance(Uint8Array), v.maxLength(valueBytesMax));
 const content = v.pipe(
   v.instance(Uint8Array),
-  v.check((bytes) => bytes.length <= registerContentBytesMax),
+  v.maxLength(registerContentBytesMax),
 );
 const offer = v.pipe(
   v.tuple([stamp, v.boolean(), body, v.nullable(content)]),
@@ -136,7 +104,7 @@ const entries = v.pipe(
 );
 const answer = v.union([
   v.pipe(
-    v.tuple([v.literal("s"), range, v.pipe(v.array(fingerprint), v.maxLength(treeFanout))]),
+    v.tuple([v.literal("s"), range, listOf(fingerprint, treeFanout)]),
     v.transform(([, of, children]): RangeAnswer => ({ kind: "split", range: of, children })),
   ),
   v.pipe(
@@ -149,46 +117,51 @@ const answer = v.union([
   ),
 ]);
 const lineage = v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/), v.transform(asLineage));
-const journalMark = v.optional(v.tuple([v.pipe(v.string(), v.maxLength(36)), count]));
+const journalMark = v.optional(
+  v.pipe(v.tuple([v.pipe(v.string(), v.maxLength(36)), count]), v.readonly()),
+);
 
-/** For each kind of message, the parts that follow the kind, in order. */
-type PartsOf<Message extends { readonly kind: string }> = {
-  readonly [Kind in Message["kind"]]: {
-    readonly [Part in Exclude<keyof Extract<Message, { kind: Kind }>, "kind">]-?: v.GenericSchema<
-      unknown,
-      Extract<Message, { kind: Kind }>[Part]
-    >;
-  };
-};
-const requestParts: PartsOf<CatalogRequest & Pick<CatalogEnvelope, "lineage">> = {
-  compare: {
-    lineage,
-    claims: v.pipe(v.array(claim), v.maxLength(claimsMax)),
-    since: journalMark,
-  },
-  fetch: { lineage, marks: marks(catalogPageEntriesMax) },
+/** The messages of a table that lists, for each kind, the parts that follow the kind, in order. */
+type MessageOf<Kinds extends Record<string, v.ObjectEntries>, Omitted extends string = never> = {
+  [Kind in keyof Kinds]: Readonly<
+    { kind: Kind } & Omit<v.InferOutput<v.ObjectSchema<Kinds[Kind], undefined>>, Omitted>
+  >;
+}[keyof Kinds];
+
+const requestParts = {
+  compare: { lineage, claims: listOf(claim, claimsMax), since: journalMark },
+  fetch: { lineage, marks: listOf(mark, catalogPageEntriesMax) },
+  /** The entries after a key, in order of the keys; from the first when null. */
   copy: { lineage, after: v.nullable(key) },
+  /** A decided entry with its content. The asker's client waits until a second member has it. */
   keep: {
     lineage,
     entry: v.pipe(entries, v.minLength(1), v.transform(([first]) => first as CatalogEntry)),
   },
+  /** Entries that were decided just now. */
   news: { lineage, entries },
-  settle: { lineage, makers: v.pipe(v.array(nodeIdText), v.maxLength(rosterMembersMax)) },
+  /** Asked before a list: `makers` do not answer, and may not have sent their last changes. */
+  settle: { lineage, makers: listOf(nodeIdText, rosterMembersMax) },
+  /** Asks what the peer still offers under this key, of a pool that ended. */
   offered: { lineage, key },
-  digest: { lineage, marks: marks(catalogDigestEntriesMax), all: fingerprint },
+  digest: { lineage, marks: listOf(mark, catalogDigestEntriesMax), all: fingerprint },
 };
-const replyParts: PartsOf<CatalogReply> = {
+
+const replyParts = {
   answers: {
-    answers: v.pipe(v.array(answer), v.maxLength(claimsMax)),
+    answers: listOf(answer, claimsMax),
     mark: journalMark,
     changes: v.optional(entries),
+    /** Whether there are changes after the mark. */
     more: v.optional(v.boolean()),
   },
   entries: { entries },
   page: { entries, more: v.boolean() },
   done: {},
   left: { latest: v.pipe(v.nullable(offer), v.transform((found) => found ?? undefined)) },
+  /** The peer has another lineage, or does not know its own yet. */
   refused: { lineage: v.nullable(lineage) },
+  /** The peer's catalog is too old, or incomplete. `at`: its last comparison, 0 if incomplete. */
   old: { at: count },
 };
 

@@ -1,6 +1,7 @@
 // An app over a memory pool and fixed snapshots, for tests of routes without sockets.
 
 import { createLinkedFiles } from "../../server/engine/access/links/linked_files.ts";
+import type { Sets } from "../../server/engine/files/sets/set_service.ts";
 import type { NodeSnapshot, StatusSnapshot } from "../../shared/cluster/membership/status.ts";
 import { createApp } from "../../server/apps/node/app.ts";
 import { createEventHub } from "../../server/api/app/event_hub.ts";
@@ -11,7 +12,6 @@ import type { HttpConfig } from "../../server/api/http/auth.ts";
 import type { Services, TabService } from "../../server/api/app/services.ts";
 import { OwnRecords } from "../../server/engine/files/own/own_records.ts";
 import { unknownSet } from "../../server/engine/files/sets/set_refusals.ts";
-import type { Sets } from "../../server/engine/files/sets/sets.ts";
 import { PoolHistory } from "../../shared/cluster/membership/pool_history.ts";
 import { asCid, asNodeId } from "../../shared/base/ids.ts";
 import { SkyringError } from "../../shared/base/errors.ts";

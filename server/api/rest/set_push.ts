@@ -11,7 +11,8 @@ import {
 import type { addedAnswer, addedManyAnswer } from "../../../shared/api/set_answers.ts";
 import type { Shaped } from "../../../shared/api/fields.ts";
 import { smallBytesMax } from "../../engine/files/sets/member_store.ts";
-import type { Sets, WholeMember } from "../../engine/files/sets/sets.ts";
+import type { Sets } from "../../engine/files/sets/set_service.ts";
+import type { WholeMember } from "../../engine/files/sets/sets.ts";
 import { formParts } from "../http/form_parts.ts";
 import { bytesOfHex, hexOf } from "../http/hex.ts";
 import { chunksOf } from "../http/plain_request.ts";

@@ -24,7 +24,7 @@ import {
   type RestoredDisk,
   watchRestoredDisk,
 } from "../../engine/cluster/consensus/restored_disk.ts";
-import { type RecordSweep, startRecordSweep } from "../../engine/names/record_sweep.ts";
+import { RecordSweep } from "../../engine/names/record_sweep.ts";
 import { type SecondContents, startSecondContents } from "../../engine/names/second_contents.ts";
 import { openSweepFile } from "../../engine/names/sweep_file.ts";
 import { startSnapshots } from "../../engine/upkeep/rescue/snapshots.ts";
@@ -355,7 +355,7 @@ async function startLoops(parts: NodeParts): Promise<void> {
     roster: () => netmap.roster(),
     settled: () => copiesKnown({ ...view, now: Date.now }),
   });
-  parts.sweeping.records = startRecordSweep({
+  parts.sweeping.records = new RecordSweep({
     database,
     isDiskFull: () => parts.disk.blocks.isDiskFull(),
     catalog,

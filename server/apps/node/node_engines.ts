@@ -43,7 +43,7 @@ import {
 } from "../../engine/upkeep/replication/repair_service.ts";
 import { type Buckets, createBucketRules } from "../../engine/files/buckets/bucket_rules.ts";
 import { type WantedBuckets, wantedBuckets } from "../../engine/files/buckets/wanted_buckets.ts";
-import { createSets, type SetService } from "../../engine/files/sets/set_service.ts";
+import { createSets, type Sets } from "../../engine/files/sets/set_service.ts";
 import { setChannelLimits } from "../../engine/files/sets/set_talk.ts";
 import type { TabBlocks } from "../../engine/blocks/tabs/tab_blocks.ts";
 import { makeRing } from "./node_ring.ts";
@@ -85,7 +85,7 @@ export interface NodeEngines extends NodeCatalog {
   readonly accounts: Accounts;
   readonly links: LinkEngine;
   readonly poolRecords: PoolRecords;
-  readonly sets: SetService;
+  readonly sets: Sets;
   readonly keys: Keys;
   readonly changes: ChangeFeed;
   readonly presence: Presence;

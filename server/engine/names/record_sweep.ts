@@ -60,16 +60,6 @@ export interface RecordSweepOptions {
   readonly wall?: () => number;
 }
 
-export interface RecordSweep {
-  /**
-   * Milliseconds since the first of the last two quiet passes began; undefined before there were
-   * two. It never throws.
-   */
-  quietMs(): number | undefined;
-  /** Saves the rows that are left to judge, once the loop and consensus have stopped. */
-  save(): Promise<void>;
-}
-
 const everyMs = 250;
 /** The collector waits for a whole pass, so it should take no longer than this. */
 const wholePassMs = 120_000;
@@ -94,87 +84,12 @@ const lackedMax = 2_000;
 /** Parallel reads, since an emptied catalog needs every row. */
 const readsAtOnce = 8;
 
-/** Starts the loop. */
-export function startRecordSweep(options: RecordSweepOptions): RecordSweep {
-  const { catalog, settledIn } = options;
-  const now = options.now ?? (() => performance.now());
-  const isDue = patience({ now, wall: options.wall ?? Date.now });
-  const state: State = {
-    passes: 0,
-    restUntil: 0,
-    pass: undefined,
-    ended: undefined,
-    before: catalog.rebuilding ? undefined : { cleared: 0, lacked: options.saved?.rows?.slice() },
-  };
-  const progress = () => `${counted(state.passes, "pass")} over this node's records`;
-  let quiet: { readonly beganAt: number; readonly endedAt: number } | undefined;
-  let settledSince: number | undefined;
-  const endQuiet = async (pass: Pass) => {
-    if (!isQuiet(pass, options)) return;
-    state.ended = undefined;
-    if (pass.epoch === undefined || settledIn() !== pass.epoch) return;
-    const apart = quiet !== undefined && pass.beganAt - quiet.endedAt >= settleApartMs;
-    if (apart) settledSince = quiet?.beganAt;
-    if (apart || quiet === undefined) quiet = { beganAt: pass.beganAt, endedAt: now() };
-    if (catalog.rebuilding) await catalog.rebuilt(pass.cleared);
-  };
-  const step = async (signal: AbortSignal): Promise<StepReport> => {
-    if (!options.ready()) return { more: false, progress: "waiting for a quorum" };
-    if (state.ended !== undefined) await endQuiet(state.ended);
-    const left = state.restUntil - now();
-    if (left > 0) return { more: false, restMs: left, progress: progress() };
-    const pass = state.pass ??= await beginPass(options, { state, beganAt: now(), signal });
-    if (pass.rows === undefined && now() - pass.writtenAt >= writtenEveryMs) {
-      pass.writtenAt = now();
-      await judgeWritten(options, { pass, signal });
-    }
-    if (await readOn(options, { pass, isDue, signal })) {
-      return { more: false, progress: progress() };
-    }
-    state.before = pass;
-    state.passes++;
-    state.restUntil = now() + restMs;
-    state.pass = undefined;
-    // This pass also saw the rows that an earlier one left open.
-    state.ended = pass;
-    await endQuiet(pass);
-    const mayTrim = catalog.isSaved && catalog.cleared === pass.cleared && !options.isDiskFull?.();
-    if (pass.lacked !== undefined && mayTrim) {
-      const except = pass.lacked.map(({ key }) => key);
-      await trimVoteLog(options.database, { through: pass.lastVote, except });
-    }
-    return { more: false, progress: progress() };
-  };
-  options.workers.start({ name: "record sweep", everyMs, step });
-  return {
-    quietMs: () => settledSince === undefined ? undefined : now() - settledSince,
-    async save() {
-      const { pass, before } = state;
-      const left = (pass ?? before)?.cleared === catalog.cleared
-        ? pass?.rows ?? before?.lacked
-        : undefined;
-      const rows = left && joined(left, await options.takeWritten());
-      if (rows !== undefined) await options.saved?.write(rows);
-    },
-  };
-}
-
 /** The rows of both, each in its last state; undefined if the written ones are not known. */
 function joined(
   earlier: readonly RegisterHead[],
   written: Map<string, RegisterHead> | undefined,
 ): RegisterHead[] | undefined {
   return written && [...written.values(), ...earlier.filter(({ key }) => !written.has(key))];
-}
-
-interface State {
-  passes: number;
-  restUntil: number;
-  pass: Pass | undefined;
-  /** The last complete pass, until it is quiet. */
-  ended: Pass | undefined;
-  /** The last complete pass, until the next one begins. */
-  before: Pick<Pass, "cleared" | "lacked"> | undefined;
 }
 
 interface Pass {
@@ -197,77 +112,174 @@ interface Pass {
   readonly epoch: number | undefined;
 }
 
-async function beginPass(
-  options: RecordSweepOptions,
-  { state, beganAt, signal }: {
-    readonly state: State;
-    readonly beganAt: number;
-    readonly signal: AbortSignal;
-  },
-): Promise<Pass> {
-  const { cleared } = options.catalog;
-  const lacked = state.before?.cleared === cleared ? state.before.lacked : undefined;
-  state.before = undefined; // an abort loses the written rows, so that a whole pass must follow
-  // A handover may end during the wait, and `written` does not have its rows.
-  const epoch = options.settledIn();
-  await options.database.preload([options.database], readLastRegisterNumber);
-  const lastVote = await options.database.whenCached(() => readLastVote(options.database));
-  const written = await orAborted(options.takeWritten(), signal);
-  const rows = lacked && joined(lacked, written);
-  const last = rows === undefined ? readLastRegisterNumber(options.database) : rows.length;
-  const times = { beganAt, writtenAt: beganAt };
-  return { rows, after: 0, last, lastVote, open: new Map(), lacked: [], ...times, cleared, epoch };
-}
+/** The sweep of one node. Its loop starts on construction. */
+export class RecordSweep {
+  readonly #options: RecordSweepOptions;
+  readonly #now: () => number;
+  /** When each row that the catalog lacks was first seen. */
+  readonly #behindSince = new Map<string, number>();
+  #passes = 0;
+  #restUntil = 0;
+  #pass: Pass | undefined;
+  /** The last complete pass, until it is quiet. */
+  #ended: Pass | undefined;
+  /** The last complete pass, until the next one begins. */
+  #before: Pick<Pass, "cleared" | "lacked"> | undefined;
+  #quiet: { readonly beganAt: number; readonly endedAt: number } | undefined;
+  #settledSince: number | undefined;
 
-/**
- * Leaves only those of the written rows to the next pass that the catalog lacks. Otherwise, on a
- * busy node, each whole pass would cause the next one.
- */
-async function judgeWritten(
-  { takeWritten, catalog, database }: RecordSweepOptions,
-  { pass, signal }: { readonly pass: Pass; readonly signal: AbortSignal },
-): Promise<void> {
-  const { lacked } = pass;
-  if (lacked === undefined) return;
-  pass.lacked = undefined; // an abort loses the written rows, so that a whole pass must follow
-  const rows = joined(lacked, await orAborted(takeWritten(), signal));
-  const isLacked = (row: RegisterHead) => {
-    const key = recordKeyOf(row.key);
-    return key !== undefined && isBehind(row.version, catalog.versionOf(key));
-  };
-  const left = rows && database.together(() => rows.filter(isLacked));
-  if (left !== undefined && left.length <= lackedMax) pass.lacked = left;
-}
-
-/** Judges the next rows of a pass, and reads those that are due. @returns whether more follow */
-async function readOn(
-  options: RecordSweepOptions,
-  { pass, isDue, signal }: {
-    readonly pass: Pass;
-    readonly isDue: ReturnType<typeof patience>;
-    readonly signal: AbortSignal;
-  },
-): Promise<boolean> {
-  const { database, catalog } = options;
-  const needed = pass.last / pageRows / (wholePassMs / everyMs);
-  const pagesPerStep = Math.min(pagesPerStepMax, Math.max(pagesPerStepMin, needed));
-  for (let pages = 0; pages < pagesPerStep; pages++) {
-    if (pages > 0) await nextTurn();
-    const page = await database.whenCached(() =>
-      pass.rows === undefined
-        ? readRegisterPage(database, { after: pass.after, limit: pageRows })
-        : pageOf(pass.rows, pass.after)
-    );
-    const keys = page.rows.flatMap(({ key }) => recordKeyOf(key) ?? []);
-    await database.preload(keys, (key) => catalog.versionOf(key));
-    await database.preload(page.rows, (row) => namesBlocks(row, database));
-    const due = database.together(() => judge(page.rows, { pass, catalog, database, isDue }));
-    const { next } = page;
-    await readAll(due, options, signal);
-    pass.after = next;
-    if (next === undefined || next >= pass.last) return false;
+  constructor(options: RecordSweepOptions) {
+    const { catalog, saved, workers } = options;
+    this.#options = options;
+    this.#now = options.now ?? (() => performance.now());
+    if (!catalog.rebuilding) this.#before = { cleared: 0, lacked: saved?.rows?.slice() };
+    workers.start({ name: "record sweep", everyMs, step: (signal) => this.#step(signal) });
   }
-  return true;
+
+  /** Milliseconds since the first of the last two quiet passes began, once there have been two. */
+  quietMs(): number | undefined {
+    return this.#settledSince === undefined ? undefined : this.#now() - this.#settledSince;
+  }
+
+  /** Saves the rows that are left to judge, once the loop and consensus have stopped. */
+  async save(): Promise<void> {
+    const { catalog, takeWritten, saved } = this.#options;
+    if ((this.#pass ?? this.#before)?.cleared !== catalog.cleared) return;
+    const left = this.#pass?.rows ?? this.#before?.lacked;
+    const rows = left && joined(left, await takeWritten());
+    if (rows !== undefined) await saved?.write(rows);
+  }
+
+  async #step(signal: AbortSignal): Promise<StepReport> {
+    const progress = () => `${counted(this.#passes, "pass")} over this node's records`;
+    if (!this.#options.ready()) return { more: false, progress: "waiting for a quorum" };
+    if (this.#ended !== undefined) await this.#endQuiet(this.#ended);
+    const left = this.#restUntil - this.#now();
+    if (left > 0) return { more: false, restMs: left, progress: progress() };
+    const pass = this.#pass ??= await this.#beginPass(signal);
+    if (pass.rows === undefined && this.#now() - pass.writtenAt >= writtenEveryMs) {
+      pass.writtenAt = this.#now();
+      await this.#judgeWritten(pass, signal);
+    }
+    if (!await this.#readOn(pass, signal)) await this.#endPass(pass);
+    return { more: false, progress: progress() };
+  }
+
+  async #beginPass(signal: AbortSignal): Promise<Pass> {
+    const { database, catalog: { cleared }, settledIn, takeWritten } = this.#options;
+    const beganAt = this.#now();
+    const lacked = this.#before?.cleared === cleared ? this.#before.lacked : undefined;
+    this.#before = undefined; // an abort loses the written rows, so that a whole pass must follow
+    // A handover may end during the wait, and `written` does not have its rows.
+    const epoch = settledIn();
+    await database.preload([database], readLastRegisterNumber);
+    const lastVote = await database.whenCached(() => readLastVote(database));
+    const written = await orAborted(takeWritten(), signal);
+    const rows = lacked && joined(lacked, written);
+    const last = rows === undefined ? readLastRegisterNumber(database) : rows.length;
+    const start = { beganAt, writtenAt: beganAt, cleared, epoch };
+    return { ...start, rows, after: 0, last, lastVote, open: new Map(), lacked: [] };
+  }
+
+  async #endPass(pass: Pass): Promise<void> {
+    const { catalog, database, isDiskFull } = this.#options;
+    this.#before = pass;
+    this.#passes++;
+    this.#restUntil = this.#now() + restMs;
+    this.#pass = undefined;
+    // This pass also saw the rows that an earlier one left open.
+    this.#ended = pass;
+    await this.#endQuiet(pass);
+    const mayTrim = catalog.isSaved && catalog.cleared === pass.cleared && !isDiskFull?.();
+    if (pass.lacked === undefined || !mayTrim) return;
+    const except = pass.lacked.map(({ key }) => key);
+    await trimVoteLog(database, { through: pass.lastVote, except });
+  }
+
+  async #endQuiet(pass: Pass): Promise<void> {
+    const { catalog, settledIn } = this.#options;
+    if (!isQuiet(pass, this.#options)) return;
+    this.#ended = undefined;
+    if (pass.epoch === undefined || settledIn() !== pass.epoch) return;
+    if (this.#quiet === undefined || pass.beganAt - this.#quiet.endedAt >= settleApartMs) {
+      this.#settledSince = this.#quiet?.beganAt;
+      this.#quiet = { beganAt: pass.beganAt, endedAt: this.#now() };
+    }
+    if (catalog.rebuilding) await catalog.rebuilt(pass.cleared);
+  }
+
+  /**
+   * Leaves to the next pass only those written rows that the catalog lacks. Otherwise, on a busy
+   * node, each whole pass would cause the next one.
+   */
+  async #judgeWritten(pass: Pass, signal: AbortSignal): Promise<void> {
+    const { takeWritten, catalog, database } = this.#options;
+    const { lacked } = pass;
+    if (lacked === undefined) return;
+    pass.lacked = undefined; // an abort loses the written rows, so that a whole pass must follow
+    const rows = joined(lacked, await orAborted(takeWritten(), signal));
+    const isLacked = (row: RegisterHead) => {
+      const key = recordKeyOf(row.key);
+      return key !== undefined && isBehind(row.version, catalog.versionOf(key));
+    };
+    const left = rows && database.together(() => rows.filter(isLacked));
+    if (left !== undefined && left.length <= lackedMax) pass.lacked = left;
+  }
+
+  /** Judges the next rows of a pass, and reads those that are due. @returns whether more follow */
+  async #readOn(pass: Pass, signal: AbortSignal): Promise<boolean> {
+    const { database, catalog } = this.#options;
+    const needed = pass.last / pageRows / (wholePassMs / everyMs);
+    const pagesPerStep = Math.min(pagesPerStepMax, Math.max(pagesPerStepMin, needed));
+    for (let pages = 0; pages < pagesPerStep; pages++) {
+      if (pages > 0) await nextTurn();
+      const page = await database.whenCached(() =>
+        pass.rows === undefined
+          ? readRegisterPage(database, { after: pass.after, limit: pageRows })
+          : pageOf(pass.rows, pass.after)
+      );
+      const keys = page.rows.flatMap(({ key }) => recordKeyOf(key) ?? []);
+      await database.preload(keys, (key) => catalog.versionOf(key));
+      await database.preload(page.rows, (row) => namesBlocks(row, database));
+      const due = database.together(() => this.#judge(page.rows, pass));
+      const { next } = page;
+      await readAll(due, this.#options, signal);
+      pass.after = next;
+      if (next === undefined || next >= pass.last) return false;
+    }
+    return true;
+  }
+
+  /** Notes rows that the catalog lacks. @returns those to read through a quorum now */
+  #judge(rows: readonly RegisterHead[], pass: Pass): Due[] {
+    const { catalog, database } = this.#options;
+    const due: Due[] = [];
+    for (const row of rows) {
+      const key = recordKeyOf(row.key);
+      if (key === undefined) continue;
+      const behind = isBehind(row.version, catalog.versionOf(key));
+      if (behind && (pass.lacked?.push(row) ?? 0) > lackedMax) pass.lacked = undefined;
+      if (behind && row.version !== null && namesBlocks(row, database)) {
+        pass.open?.set(row.key, { key, version: row.version });
+        if ((pass.open?.size ?? 0) > behindMax) pass.open = undefined;
+      }
+      if (this.#isDue(row, behind)) due.push({ key, version: row.version });
+    }
+    return due;
+  }
+
+  /** Decides whether to read a row now. A row that was missing for long is read at once. */
+  #isDue({ key, stampMs }: RegisterHead, behind: boolean): boolean {
+    const { wall = Date.now } = this.#options;
+    const now = this.#now();
+    const since = this.#behindSince.get(key) ?? now;
+    if (!behind || wall() - stampMs >= patienceMs || now - since >= patienceMs) {
+      this.#behindSince.delete(key);
+      return behind;
+    }
+    if (this.#behindSince.size < behindMax) this.#behindSince.set(key, since);
+    return false;
+  }
 }
 
 function pageOf(rows: readonly RegisterHead[], after = 0): ReturnType<typeof readRegisterPage> {
@@ -279,31 +291,6 @@ function pageOf(rows: readonly RegisterHead[], after = 0): ReturnType<typeof rea
 interface Due {
   readonly key: RecordKey;
   readonly version: Ballot | null;
-}
-
-/** Notes rows that the catalog lacks. @returns those to read through a quorum now */
-function judge(
-  rows: readonly RegisterHead[],
-  { pass, catalog, database, isDue }: {
-    readonly pass: Pass;
-    readonly database: Database;
-    readonly catalog: Catalog;
-    readonly isDue: (row: RegisterHead, behind: boolean) => boolean;
-  },
-): Due[] {
-  const due: Due[] = [];
-  for (const row of rows) {
-    const key = recordKeyOf(row.key);
-    if (key === undefined) continue;
-    const behind = isBehind(row.version, catalog.versionOf(key));
-    if (behind && (pass.lacked?.push(row) ?? 0) > lackedMax) pass.lacked = undefined;
-    if (behind && row.version !== null && namesBlocks(row, database)) {
-      pass.open?.set(row.key, { key, version: row.version });
-      if ((pass.open?.size ?? 0) > behindMax) pass.open = undefined;
-    }
-    if (isDue(row, behind)) due.push({ key, version: row.version });
-  }
-  return due;
 }
 
 /** A deleted name keeps blocks if it has kept versions. */
@@ -324,21 +311,6 @@ function isQuiet({ open, cleared }: Pass, { catalog }: RecordSweepOptions): bool
 
 function isBehind(version: Ballot | null, held: Ballot | undefined): boolean {
   return version !== null && (held === undefined || compareBallots(held, version) < 0);
-}
-
-/** Decides whether to read a row now. A row that was missing for long is read at once. */
-function patience({ now, wall }: { readonly now: () => number; readonly wall: () => number }) {
-  const behindSince = new Map<string, number>();
-  return ({ key, stampMs }: RegisterHead, behind: boolean): boolean => {
-    const since = behindSince.get(key);
-    const old = wall() - stampMs >= patienceMs;
-    if (!behind || old || (since !== undefined && now() - since >= patienceMs)) {
-      behindSince.delete(key);
-      return behind;
-    }
-    if (since === undefined && behindSince.size < behindMax) behindSince.set(key, now());
-    return false;
-  };
 }
 
 /** Reads keys through a quorum. A key that cannot be decided now does not stop the others. */

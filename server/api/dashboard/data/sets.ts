@@ -7,7 +7,8 @@ import { isLeft, nodesOfProof, proofPlaces } from "../../../../shared/files/merk
 import { SetPage, SetPart } from "../../../../web/pages/data/set.tsx";
 import type { MemberView, SetRow, SetView } from "../../../../web/pages/data/set_view.ts";
 import { SetsPage, SetsPart } from "../../../../web/pages/data/sets.tsx";
-import type { SetInfo, Sets } from "../../../engine/files/sets/sets.ts";
+import type { Sets } from "../../../engine/files/sets/set_service.ts";
+import type { SetInfo } from "../../../engine/files/sets/sets.ts";
 import { hashBlock } from "../../../engine/blocks/block_hash.ts";
 import { hexOf } from "../../http/hex.ts";
 import { encodeCursor, pageOf } from "../../http/requests.ts";

@@ -72,16 +72,7 @@ export interface KeyPage {
 }
 
 /** Keys through this node. Methods throw SkyringError: no_quorum, outcome_unknown, busy ... */
-export interface Keys {
-  /** With `stale`, single owners may answer. @throws {SkyringError} not_found, unavailable */
-  get(key: string, options?: KeyRead): Promise<KeyValue>;
-  /** @throws {SkyringError} bad_name, too_large, precondition_failed, full */
-  put(put: KeyPut): Promise<{ readonly created: boolean; readonly info: KeyInfo }>;
-  /** @throws {SkyringError} not_found, precondition_failed */
-  remove(key: string, options?: KeyRemoval): Promise<void>;
-  /** Keys in the order of their bytes, after the key `after`. */
-  list(page: Omit<NameQuery, "words">): Promise<KeyPage>;
-}
+export type Keys = ReturnType<typeof createKeys>;
 
 export interface KeyRead {
   readonly stale?: boolean;
@@ -101,9 +92,10 @@ export interface KeysPorts extends PullPorts, ChangePorts, FreshPagePorts {
 }
 
 /** The keys of a pool. @throws never */
-export function createKeys(ports: KeysPorts): Keys {
+export function createKeys(ports: KeysPorts) {
   return {
-    async get(key, { stale: mayBeStale = false, signal } = {}) {
+    /** With `stale`, single owners may answer. @throws {SkyringError} not_found, unavailable */
+    async get(key: string, { stale: mayBeStale = false, signal }: KeyRead = {}): Promise<KeyValue> {
       await ports.assertReadable();
       const limits = mayBeStale ? { deadlineMs: staleReadMs } : {};
       const found = await ports.records.read(keyOf(key), limits);
@@ -117,7 +109,8 @@ export function createKeys(ports: KeysPorts): Keys {
       return { key, version, type, size, modifiedAt, bytes, stale: found.stale };
     },
 
-    async put(put) {
+    /** @throws {SkyringError} bad_name, too_large, precondition_failed, full */
+    async put(put: KeyPut): Promise<{ readonly created: boolean; readonly info: KeyInfo }> {
       const { key, bytes, type, condition } = put;
       await ports.assertReadable();
       ports.assertWritable();
@@ -125,7 +118,7 @@ export function createKeys(ports: KeysPorts): Keys {
       if (bytes.length > valueBytesMax) throw tooLarge(bytes.length);
       const end = ports.activity.pushBegan();
       try {
-        const written = await store(ports, { bytes, type, signal: put.signal });
+        const written = await store(ports, put);
         const options = changeOf(put, () => `put ${type} ${digestOf(bytes)}`);
         const done = await ports.records.change(
           keyOf(key),
@@ -142,7 +135,8 @@ export function createKeys(ports: KeysPorts): Keys {
       }
     },
 
-    async remove(key, { condition, ...caller } = {}) {
+    /** @throws {SkyringError} not_found, precondition_failed */
+    async remove(key: string, { condition, ...caller }: KeyRemoval = {}): Promise<void> {
       await ports.assertReadable();
       ports.assertWritable();
       const done = await ports.records.change(
@@ -157,7 +151,8 @@ export function createKeys(ports: KeysPorts): Keys {
       throw done.value === undefined ? notFound(key) : conditionFailed(key, done.value);
     },
 
-    async list(query) {
+    /** Keys in the order of their bytes, after the key `after`. */
+    async list(query: Omit<NameQuery, "words">): Promise<KeyPage> {
       await ports.assertReadable();
       const { prefix, after } = query;
       const scope = { kind: "key", prefix, after, fresh: after === undefined } as const;
@@ -185,11 +180,7 @@ function pageOf(
 /** Stores a large value as blocks. @returns what the register gets */
 async function store(
   ports: KeysPorts,
-  { bytes, type, signal }: {
-    readonly bytes: Uint8Array;
-    readonly type: string;
-    readonly signal: AbortSignal | undefined;
-  },
+  { bytes, type, signal }: KeyPut,
 ): Promise<Omit<Written, "stamp">> {
   const replicas = ports.policyReplicas?.() ?? ports.replicas;
   const size = bytes.length;

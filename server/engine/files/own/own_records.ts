@@ -42,6 +42,8 @@ export interface OwnKind<Value extends Fields> extends IndexedKind<Value> {
   readonly endsForGood?: boolean;
 }
 
+type AnyKind = Omit<OwnKind<Fields>, "shape" | "keysOf">;
+
 /** The fields to set in a record that passes a test. The test may run several times. */
 export interface ConditionalChange<Value> {
   readonly test: (value: Value) => boolean;
@@ -220,7 +222,7 @@ export class OwnRecords {
 
   /** The same for a value that change() is about to store. @throws as change() */
   prepareForValue(
-    { folder }: Omit<OwnKind<Fields>, "shape" | "keysOf">,
+    { folder }: AnyKind,
     value: Fields,
   ): Promise<void> {
     return this.prepareFor(folder, { [valueHeader]: JSON.stringify(value) });
@@ -269,7 +271,7 @@ export class OwnRecords {
   }
 
   /** Deletes a record, which may be gone already. It does not go to the trash. */
-  async remove(kind: Omit<OwnKind<Fields>, "shape" | "keysOf">, id: string): Promise<void> {
+  async remove(kind: AnyKind, id: string): Promise<void> {
     const removal = { isOwn: true, isForGood: kind.endsForGood };
     await undefinedIf("not_found", this.files.remove(kind.folder + id, removal));
     await this.#changed(kind, id);
@@ -298,7 +300,7 @@ export class OwnRecords {
   }
 
   async #changed(
-    { folder, isUrgent }: Omit<OwnKind<Fields>, "shape" | "keysOf">,
+    { folder, isUrgent }: AnyKind,
     id: string,
   ): Promise<void> {
     if (isUrgent) await this.#ports.spread?.(folder + id);

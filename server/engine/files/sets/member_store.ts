@@ -12,6 +12,7 @@ import { hashBlock } from "../../blocks/block_hash.ts";
 import { pushBytes, type PushPorts } from "../../blocks/push.ts";
 import type { GivenBlock } from "../../blocks/store_blocks.ts";
 import { SentCopies } from "../../blocks/send_copies.ts";
+import type { StreamedMember } from "./sets.ts";
 
 /** The largest content that is one block. */
 export const smallBytesMax = chunkBytesDefault;
@@ -52,11 +53,7 @@ export function smallMember(index: number, bytes: Uint8Array): SetMember & Given
 /** Pushes a member of any size. @throws as pushBytes() */
 export async function pushMember(
   ports: PushPorts,
-  { index, body, contentLength }: {
-    readonly index: number;
-    readonly body: AsyncIterable<Uint8Array>;
-    readonly contentLength?: number | undefined;
-  },
+  { index, body, contentLength }: StreamedMember,
   options: StoreOptions,
 ): Promise<SetMember> {
   const hashed = hashLeaf(body);

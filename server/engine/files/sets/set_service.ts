@@ -16,9 +16,11 @@ import {
   pagePrefix,
   type SetRecord,
 } from "../../../../shared/files/sets/set_record.ts";
+import type { NamePage } from "../../names/catalog_table.ts";
 import { readCounted } from "../activity.ts";
 import type { Catalog } from "../../names/catalog.ts";
 import type { Records } from "../../names/records.ts";
+import type { ChangeCaller } from "../pool.ts";
 import { SetCompletion } from "./set_completion.ts";
 import { SetReader } from "./set_reader.ts";
 import { assertIndex, setIdOf, unknownSet } from "./set_refusals.ts";
@@ -26,7 +28,7 @@ import { type ReadSet, SetRegisters } from "./set_registers.ts";
 import { type SetSweepOptions, startSetSweep } from "./set_sweep.ts";
 import { SetTalk, type SetTalkPorts } from "./set_talk.ts";
 import { SetUploads, type UploadPorts } from "./set_uploads.ts";
-import type { SetInfo, Sets } from "./sets.ts";
+import type { OpenMember, SetInfo, SetList, SetState } from "./sets.ts";
 
 export interface SetPorts extends Omit<UploadPorts, "registers" | "completion" | "reader"> {
   readonly records: Pick<Records, "read" | "change">;
@@ -39,16 +41,14 @@ export interface SetPorts extends Omit<UploadPorts, "registers" | "completion" |
   readonly channel: SetTalkPorts["channel"];
 }
 
-/** Sets with a background loop, which start() starts. */
-export interface SetService extends Sets {
-  start(): void;
-}
+/** The file sets of a node. All methods throw SkyringError, which may have a `set_*` code. */
+export type Sets = ReturnType<typeof createSets>;
 
 /** After so many pages, other work gets its turn. */
 const pagesPerTurn = 64;
 
 /** Creates the service over a node's engines. */
-export function createSets(ports: SetPorts): SetService {
+export function createSets(ports: SetPorts) {
   const talk = new SetTalk(ports);
   const registers = new SetRegisters(ports.records, talk);
   const completion = new SetCompletion({ ...ports, talk }, registers);
@@ -69,10 +69,11 @@ export function createSets(ports: SetPorts): SetService {
     return { ...read, id, set };
   };
   return {
-    add: async (id, member, signal) => await uploads.add(setIdOf(id), member, signal),
-    addAll: async (id, members, signal) => await uploads.addAll(setIdOf(id), members, signal),
+    add: uploads.add.bind(uploads),
+    addAll: uploads.addAll.bind(uploads),
 
-    async open(text, index, signal) {
+    /** @throws {SkyringError} set_unknown, set_incomplete, set_index_out_of_range */
+    async open(text: string, index: number, signal?: AbortSignal): Promise<OpenMember> {
       const { id, set, stale } = await opened(text, signal);
       const { count } = set;
       assertIndex(id, index, count);
@@ -95,7 +96,8 @@ export function createSets(ports: SetPorts): SetService {
       };
     },
 
-    async stat(text) {
+    /** @throws {SkyringError} set_unknown */
+    async stat(text: string): Promise<SetState> {
       const { id, set, ...read } = await opened(text);
       if (isComplete(set)) return { ...infoOf(ports, id, { set, ...read }), missing: [] };
       const stale = !await ports.freshCatalog() || read.stale;
@@ -103,7 +105,10 @@ export function createSets(ports: SetPorts): SetService {
       return { ...infoOf(ports, id, { set, ...read, stale }), missing };
     },
 
-    async list({ prefix, after, limit, fresh = false }) {
+    /** Sets in the order of their ids. `fresh` first fetches the other members' changes. */
+    async list(
+      { prefix, after, limit, fresh = false }: NamePage & { readonly fresh?: boolean },
+    ): Promise<SetList> {
       await ports.assertReadable();
       const stale = fresh && !await ports.freshCatalog();
       const entries = await ports.catalog.whenCached(() =>
@@ -118,13 +123,15 @@ export function createSets(ports: SetPorts): SetService {
       return { items, next: entries.length > limit ? shown.at(-1)?.key.name ?? null : null, stale };
     },
 
-    async remove(text, caller = {}) {
+    /** @throws {SkyringError} set_unknown */
+    async remove(text: string, caller: ChangeCaller = {}): Promise<void> {
       const id = setIdOf(text);
       await ports.assertReadable();
       ports.assertWritable();
       if (!await registers.remove(id, caller)) throw unknownSet(id);
     },
 
+    /** Starts the background loop. */
     start: () => startSetSweep({ ...ports, registers, completion, talk }),
   };
 }

@@ -4,6 +4,7 @@
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { leafIn, pageOfMember, type SetMember } from "../../../../shared/files/sets/member_page.ts";
 import { isComplete, pageKey, type SetRecord } from "../../../../shared/files/sets/set_record.ts";
+import { allInOrder } from "../../../platform/work/all_in_order.ts";
 import type { Activity } from "../activity.ts";
 import type { PullPorts } from "../../blocks/pull.ts";
 import type { ChangePorts } from "../pool.ts";
@@ -16,10 +17,11 @@ import {
   assertIndex,
   assertSameCount,
   assertSameLeaf,
+  setIdOf,
   unknownSet,
 } from "./set_refusals.ts";
 import type { Entered, SetRegisters } from "./set_registers.ts";
-import type { MemberPlace, Sets, WholeMember } from "./sets.ts";
+import type { MemberPlace, StreamedMember, WholeMember } from "./sets.ts";
 
 export interface UploadPorts extends PullPorts, ChangePorts {
   readonly catalog: Pick<Catalog, "get">;
@@ -34,7 +36,7 @@ const recordFreshMs = 10_000;
 /** How long the answer to the last member waits for the root. A large set needs longer. */
 const rootWaitMs = 5_000;
 
-/** Adds members through this node. See Sets for the methods. */
+/** Adds members through this node. */
 export class SetUploads {
   readonly #ports: UploadPorts;
 
@@ -42,11 +44,13 @@ export class SetUploads {
     this.#ports = ports;
   }
 
-  async add(
-    id: string,
-    member: Parameters<Sets["add"]>[1],
-    signal?: AbortSignal,
-  ): Promise<Uint8Array> {
+  /**
+   * Adds a member of any size. The same content again is no error.
+   * @returns its leaf hash, 32 bytes @throws {SkyringError} set_index_taken, set_count_mismatch,
+   * set_index_out_of_range, and as a push
+   */
+  async add(text: string, member: StreamedMember, signal?: AbortSignal): Promise<Uint8Array> {
+    const id = setIdOf(text);
     const { activity, clock, assertRoom } = this.#ports;
     const { index, count, contentLength } = member;
     await this.#assertTakes(id, [member]);
@@ -70,7 +74,12 @@ export class SetUploads {
     });
   }
 
-  async addAll(id: string, members: readonly WholeMember[], signal?: AbortSignal): Promise<void> {
+  /**
+   * Adds members of at most `smallBytesMax` bytes together. If one is refused, others may have been
+   * added. @throws as add()
+   */
+  async addAll(text: string, members: readonly WholeMember[], signal?: AbortSignal): Promise<void> {
+    const id = setIdOf(text);
     const { activity, assertRoom } = this.#ports;
     const [first] = members;
     if (first === undefined) return;
@@ -135,9 +144,7 @@ export class SetUploads {
       assertSameLeaf(id, member.index, { there: entered.leaf, leaf: member.leaf });
       return entered;
     };
-    const outcomes = await Promise.allSettled(members.map(enter));
-    for (const outcome of outcomes) if (outcome.status === "rejected") throw outcome.reason;
-    if (!outcomes.some((outcome) => outcome.status === "fulfilled" && outcome.value.isFull)) return;
+    if (!(await allInOrder(members.map(enter))).some(({ isFull }) => isFull)) return;
     // If this fails, the members are there all the same, and the next reader completes the set.
     const finished = completion.finish(id, set).catch(() => undefined);
     await Promise.race([finished, clock.sleep(rootWaitMs)]);

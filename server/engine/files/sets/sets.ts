@@ -1,8 +1,7 @@
-// The interface of file sets for all APIs. A set has a fixed number of members. They may come in
+// The types of file sets for all APIs. A set has a fixed number of members. They may come in
 // any order and through any node. When all are there, the set is complete, and each member can be
-// read with a proof that it belongs to the set. There is one implementation (set_service.ts).
+// read with a proof that it belongs to the set. set_service.ts has the operations.
 
-import type { ChangeCaller } from "../pool.ts";
 import type { InclusionProof } from "../../../../shared/files/merkle/proof.ts";
 
 /** Where a member belongs. Checked by the service. */
@@ -11,6 +10,12 @@ export interface MemberPlace {
   readonly index: number;
   /** The number of members of the whole set; all uploads must name the same. */
   readonly count: number;
+}
+
+/** A member of any size. */
+export interface StreamedMember extends MemberPlace {
+  readonly body: AsyncIterable<Uint8Array>;
+  readonly contentLength?: number | undefined;
 }
 
 /** A small member of a batch. */
@@ -57,40 +62,4 @@ export interface OpenMember {
     range: { readonly start: number; readonly end: number },
     signal?: AbortSignal,
   ): AsyncIterable<Uint8Array>;
-}
-
-/** All methods throw SkyringError; the codes `set_*` are theirs. */
-export interface Sets {
-  /**
-   * Adds a member of any size. The same content again is no error.
-   * @returns its leaf hash, 32 bytes @throws {SkyringError} set_index_taken, set_count_mismatch,
-   * set_index_out_of_range, and as a push
-   */
-  add(
-    id: string,
-    member: MemberPlace & {
-      readonly body: AsyncIterable<Uint8Array>;
-      readonly contentLength?: number | undefined;
-    },
-    signal?: AbortSignal,
-  ): Promise<Uint8Array>;
-  /**
-   * Adds members of at most `smallBytesMax` bytes together. If one is refused, others may have been
-   * added. @throws as add()
-   */
-  addAll(id: string, members: readonly WholeMember[], signal?: AbortSignal): Promise<void>;
-  /** Opens a member. @throws {SkyringError} set_unknown, set_incomplete, set_index_out_of_range */
-  open(id: string, index: number, signal?: AbortSignal): Promise<OpenMember>;
-  /** @throws {SkyringError} set_unknown */
-  stat(id: string): Promise<SetState>;
-  /** Sets in the order of their ids, after the id `after`. */
-  list(page: {
-    readonly prefix: string;
-    readonly after: string | undefined;
-    readonly limit: number;
-    /** Asks the other members first, so that no change is missing that was answered before. */
-    readonly fresh?: boolean;
-  }): Promise<SetList>;
-  /** @throws {SkyringError} set_unknown */
-  remove(id: string, caller?: ChangeCaller): Promise<void>;
 }

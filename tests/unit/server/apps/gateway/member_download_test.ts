@@ -1,8 +1,8 @@
 // Members of file sets through a gateway whose nodes die in the middle of a download.
 
 import assert from "node:assert/strict";
+import type { Sets } from "../../../../../server/engine/files/sets/set_service.ts";
 import { SkyringError } from "../../../../../shared/base/errors.ts";
-import type { Sets } from "../../../../../server/engine/files/sets/sets.ts";
 import { assertSameBytes } from "../../../../e2e/content.ts";
 import { fetchWithToken as fetch } from "../../../../http/token_fetch.ts";
 import { openSetNodes } from "../../engine/files/sets/set_nodes.ts";

@@ -15,10 +15,7 @@ import {
   writtenRowsMax,
 } from "../../../../../server/engine/cluster/consensus/written_rows.ts";
 import { Catalog } from "../../../../../server/engine/names/catalog.ts";
-import {
-  type RecordSweep,
-  startRecordSweep,
-} from "../../../../../server/engine/names/record_sweep.ts";
+import { RecordSweep, startRecordSweep } from "../../../../../server/engine/names/record_sweep.ts";
 import { openSweepFile, type SweepFile } from "../../../../../server/engine/names/sweep_file.ts";
 import { inFolder } from "../../../../temp_folder.ts";
 import type { StepReport } from "../../../../../server/platform/work/workers.ts";
@@ -80,7 +77,7 @@ async function withSweep(names: number, use: (sweep: Sweep) => Promise<void>): P
     async open(saved) {
       const opened = await Catalog.open({ database, tombstoneAgeMs: 30 * dayMs, now: Date.now });
       catalog = opened;
-      running = startRecordSweep({
+      running = new RecordSweep({
         database,
         isDiskFull: () => sweep.isDiskFull === true,
         catalog: opened,
@@ -144,7 +141,7 @@ function valueOf(round: number): Value {
   return { version, n: 1, stamp, deleted: false, recent: [version], body: new Uint8Array(8) };
 }
 
-Deno.test("startRecordSweep() fills an emptied catalog in one pass, however many rows it lacks", () =>
+Deno.test("RecordSweep fills an emptied catalog in one pass, however many rows it lacks", () =>
   withSweep(10_500, async (sweep) => {
     const catalog = await sweep.open();
     await catalog.clear();
@@ -156,7 +153,7 @@ Deno.test("startRecordSweep() fills an emptied catalog in one pass, however many
     assert.ok(!catalog.rebuilding);
   }));
 
-Deno.test("startRecordSweep() skips a key without a quorum, and rebuilds until it has it", () =>
+Deno.test("RecordSweep skips a key without a quorum, and rebuilds until it has it", () =>
   withSweep(3, async (sweep) => {
     let catalog = await sweep.open();
     await catalog.clear();
@@ -171,7 +168,7 @@ Deno.test("startRecordSweep() skips a key without a quorum, and rebuilds until i
     assert.ok(!catalog.rebuilding);
   }));
 
-Deno.test("startRecordSweep() rebuilds while records of another lineage are offered", () =>
+Deno.test("RecordSweep rebuilds while records of another lineage are offered", () =>
   withSweep(1, async (sweep) => {
     const catalog = await sweep.open();
     await catalog.clear();
@@ -183,7 +180,7 @@ Deno.test("startRecordSweep() rebuilds while records of another lineage are offe
     assert.ok(!catalog.rebuilding);
   }));
 
-Deno.test("startRecordSweep() calls a pass quiet only when the catalog has all rows of the pass", () =>
+Deno.test("RecordSweep calls a pass quiet only when the catalog has all rows of the pass", () =>
   withSweep(3, async (sweep) => {
     const catalog = await sweep.open();
     assert.equal(sweep.quietMs(), undefined);
@@ -202,7 +199,7 @@ Deno.test("startRecordSweep() calls a pass quiet only when the catalog has all r
     assert.equal(sweep.quietMs(), 25_000, "only quiet ones count");
   }));
 
-Deno.test("startRecordSweep() calls no pass quiet in which registers were taken over", () =>
+Deno.test("RecordSweep calls no pass quiet in which registers were taken over", () =>
   withSweep(250, async (sweep) => {
     await sweep.open();
     for (let turn = 0; turn < 3; turn++) await sweep.pass();
@@ -215,7 +212,7 @@ Deno.test("startRecordSweep() calls no pass quiet in which registers were taken 
     assert.equal(sweep.quietMs(), 18_000);
   }));
 
-Deno.test("startRecordSweep() settles a value that lost and is only in this node's row", () =>
+Deno.test("RecordSweep settles a value that lost and is only in this node's row", () =>
   withSweep(3, async (sweep) => {
     const catalog = await sweep.open();
     await sweep.pass();
@@ -254,7 +251,7 @@ async function afterWholePass(sweep: Sweep) {
 
 const roundOf = (catalog: Catalog, name: string) => catalog.get(keyOf(name))?.value.version[1];
 
-Deno.test("startRecordSweep() judges only written rows after a whole pass, and its passes count", () =>
+Deno.test("RecordSweep judges only written rows after a whole pass, and its passes count", () =>
   withSweep(3, async (sweep) => {
     const catalog = await sweep.open();
     const write = await afterWholePass(sweep);
@@ -268,7 +265,7 @@ Deno.test("startRecordSweep() judges only written rows after a whole pass, and i
     assert.equal(roundOf(catalog, "f0"), 98);
   }));
 
-Deno.test("startRecordSweep() judges a written row in each pass, until the catalog has it", () =>
+Deno.test("RecordSweep judges a written row in each pass, until the catalog has it", () =>
   withSweep(3, async (sweep) => {
     const catalog = await sweep.open();
     const write = await afterWholePass(sweep);
@@ -280,7 +277,7 @@ Deno.test("startRecordSweep() judges a written row in each pass, until the catal
     assert.equal(roundOf(catalog, "new"), 99);
   }));
 
-Deno.test("startRecordSweep() finds all of more written rows than it leaves to the next pass", () =>
+Deno.test("RecordSweep finds all of more written rows than it leaves to the next pass", () =>
   withSweep(1_000, async (sweep) => {
     const catalog = await sweep.open();
     const write = await afterWholePass(sweep);
@@ -291,7 +288,7 @@ Deno.test("startRecordSweep() finds all of more written rows than it leaves to t
     assert.equal(catalog.count("file"), 3_300);
   }));
 
-Deno.test("startRecordSweep() reads all rows again for an emptied catalog, or after an abort", () =>
+Deno.test("RecordSweep reads all rows again for an emptied catalog, or after an abort", () =>
   withSweep(3, async (sweep) => {
     const catalog = await sweep.open();
     const write = await afterWholePass(sweep);
@@ -311,7 +308,7 @@ Deno.test("startRecordSweep() reads all rows again for an emptied catalog, or af
     assert.equal(roundOf(catalog, "new"), 99);
   }));
 
-Deno.test("startRecordSweep() calls no pass quiet that began before a handover ended", () =>
+Deno.test("RecordSweep calls no pass quiet that began before a handover ended", () =>
   withSweep(3, async (sweep) => {
     await sweep.open();
     sweep.settledIn = undefined;
@@ -327,7 +324,7 @@ Deno.test("startRecordSweep() calls no pass quiet that began before a handover e
     assert.equal(sweep.quietMs(), undefined, "the second pass is the first quiet one");
   }));
 
-Deno.test("startRecordSweep() ends its passes while rows come faster than it reads", () =>
+Deno.test("RecordSweep ends its passes while rows come faster than it reads", () =>
   withSweep(300, async (sweep) => {
     await sweep.open();
     sweep.onPage = async () => {
@@ -339,7 +336,7 @@ Deno.test("startRecordSweep() ends its passes while rows come faster than it rea
     assert.equal(sweep.progress, "1 pass over this node's records");
   }));
 
-Deno.test("startRecordSweep() needs no second whole pass after many writes during the first", () =>
+Deno.test("RecordSweep needs no second whole pass after many writes during the first", () =>
   withSweep(1_000, async (sweep) => {
     const catalog = await sweep.open();
     const known = [...sweep.rows].map(([name, value]) => ({ key: keyOf(name), value }));
@@ -367,7 +364,7 @@ Deno.test("startRecordSweep() needs no second whole pass after many writes durin
     assert.deepEqual([roundOf(catalog, "lacked"), roundOf(catalog, "f0")], [7, 1]);
   }));
 
-Deno.test("startRecordSweep() goes on where the last run stopped, and only then", () =>
+Deno.test("RecordSweep goes on where the last run stopped, and only then", () =>
   inFolder((folder) =>
     withSweep(3, async (sweep) => {
       const file = (run: string, last: string) =>

@@ -10,10 +10,7 @@ import { Catalog } from "../../../../../../server/engine/names/catalog.ts";
 import { catalogMigrations } from "../../../../../../server/engine/names/catalog_table.ts";
 import type { CatalogSync } from "../../../../../../server/engine/names/catalog_sync.ts";
 import { clockMigrations, Records } from "../../../../../../server/engine/names/records.ts";
-import {
-  createSets,
-  type SetService,
-} from "../../../../../../server/engine/files/sets/set_service.ts";
+import { createSets, type Sets } from "../../../../../../server/engine/files/sets/set_service.ts";
 import { openDatabase } from "../../../../../../server/platform/disk/database.ts";
 import type { Channel, ChannelHandler } from "../../../../../../server/platform/net/network.ts";
 import { type Clock, systemClock } from "../../../../../../server/platform/work/clock.ts";
@@ -22,7 +19,7 @@ import type { Form } from "../../../../../../shared/upkeep/policies/form.ts";
 import { createTestPool, type TestPool } from "../../blocks/test_pool.ts";
 
 export interface SetNode {
-  readonly sets: SetService;
+  readonly sets: Sets;
   readonly catalog: Catalog;
   /** One turn of the loop that looks after sets, until it has no more to do. */
   sweep(): Promise<void>;
