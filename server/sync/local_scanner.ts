@@ -7,6 +7,7 @@
 // whose timestamps have changed. It repeats this until it finds no further move.
 
 import { join, relative } from "node:path";
+import { lastSegment } from "../../shared/base/name.ts";
 import { kindOf } from "../../shared/files/file_attributes.ts";
 import { foldCase } from "../../shared/sync/name_clashes.ts";
 import {
@@ -34,7 +35,7 @@ import {
   reasonOf,
   stampOf,
 } from "../transfer/local/local_entry.ts";
-import { isPartName, lastSegment } from "../transfer/local/local_name.ts";
+import { isPartName } from "../transfer/local/local_name.ts";
 import {
   addIgnoreFile,
   type LeftOut,

@@ -5,6 +5,7 @@
 
 import { basename } from "node:path";
 import { hasCode } from "../../shared/base/errors.ts";
+import { lastSegment } from "../../shared/base/name.ts";
 import { isConflictName } from "../../shared/sync/conflict_name.ts";
 import { bare, foldersAbove, isFolder, type Step, topOf } from "../../shared/sync/sides.ts";
 import { planRound, type SyncPlan } from "../../shared/sync/sync_plan.ts";
@@ -13,7 +14,7 @@ import type { FailedFile } from "../command/command.ts";
 import { ignoreFileName } from "../transfer/local/ignore_rules.ts";
 import { infoAt } from "../transfer/local/local_entry.ts";
 import { OutwardLink } from "../transfer/local/local_files.ts";
-import { isPartName, lastSegment } from "../transfer/local/local_name.ts";
+import { isPartName } from "../transfer/local/local_name.ts";
 import { reportedMax } from "./local_scanner.ts";
 import { followPoolRenames } from "./pool_renames.ts";
 import { conditions } from "./state_database.ts";

@@ -1,11 +1,11 @@
 // Keeps `sync` from sending what the lists of unsent_list.ts name. It still brings what the pool
 // has under such a name.
 
+import { lastSegment } from "../../shared/base/name.ts";
 import { bare, type Hold, type Step, topOf } from "../../shared/sync/sides.ts";
 import { unknownToPool } from "../../shared/sync/sync_plan.ts";
 import { someOf } from "../command/question.ts";
 import { ignoreFileName } from "../transfer/local/ignore_rules.ts";
-import { lastSegment } from "../transfer/local/local_name.ts";
 import { patternSources, shortenLists } from "../transfer/local/pattern_changes.ts";
 import { whyUnsent } from "../transfer/local/unsent_list.ts";
 import type { Survey } from "./sync_survey.ts";

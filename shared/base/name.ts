@@ -85,6 +85,16 @@ export function foldName(name: string): string {
   return lower.normalize("NFD").replace(/\p{M}+/gu, "");
 }
 
+/** The part of a name up to and including its last slash. @throws never */
+export function folderOf(name: string): string {
+  return name.slice(0, name.lastIndexOf("/") + 1);
+}
+
+/** The part of a name after its last slash. @throws never */
+export function lastSegment(name: string): string {
+  return name.slice(name.lastIndexOf("/") + 1);
+}
+
 /** A name as a URL path: each segment percent-encoded, `/` kept. @throws never */
 export function encodeName(name: string): string {
   return name.split("/").map(encodeURIComponent).join("/");

@@ -3,44 +3,35 @@
 // sfc32, Chris Doty-Humphrey, PractRand (2010); seeded by splitmix32.
 
 /** A deterministic stream of random numbers. */
-export interface Prng {
-  /** Uniform in [0, 1). */
-  next(): number;
-  /** Uniform integer in [0, bound). */
-  int(bound: number): number;
-  /** Uniform in [low, high). */
-  between(low: number, high: number): number;
-  /** True with the given probability. */
-  chance(probability: number): boolean;
-  /** One element, or undefined of an empty list. */
-  pick<T>(items: readonly T[]): T | undefined;
-  /** A shuffled copy (Fisher and Yates). */
-  shuffle<T>(items: readonly T[]): T[];
-}
+export type Prng = ReturnType<typeof createPrng>;
 
 /** A generator for `seed`, any 32-bit integer. @throws never */
-export function createPrng(seed: number): Prng {
+export function createPrng(seed: number) {
   const next = sfc32(seed);
   const int = (bound: number) => Math.floor(next() * bound);
   return {
+    /** Uniform in [0, 1). */
     next,
+    /** Uniform integer in [0, bound). */
     int,
-    between: (low, high) => low + next() * (high - low),
-    chance: (probability) => next() < probability,
-    pick: (items) => items[int(items.length)],
-    shuffle: (items) => shuffled(items, int),
+    /** Uniform in [low, high). */
+    between: (low: number, high: number): number => low + next() * (high - low),
+    /** True with the given probability. */
+    chance: (probability: number): boolean => next() < probability,
+    /** One element, or undefined of an empty list. */
+    pick: <T>(items: readonly T[]): T | undefined => items[int(items.length)],
+    /** A shuffled copy (Fisher and Yates). */
+    shuffle<T>(items: readonly T[]): T[] {
+      const copy = items.slice();
+      for (let last = copy.length - 1; last > 0; last--) {
+        const other = int(last + 1);
+        const held = copy[last] as T;
+        copy[last] = copy[other] as T;
+        copy[other] = held;
+      }
+      return copy;
+    },
   };
-}
-
-function shuffled<T>(items: readonly T[], int: (bound: number) => number): T[] {
-  const copy = items.slice();
-  for (let last = copy.length - 1; last > 0; last--) {
-    const other = int(last + 1);
-    const held = copy[last] as T;
-    copy[last] = copy[other] as T;
-    copy[other] = held;
-  }
-  return copy;
 }
 
 function sfc32(seed: number): () => number {

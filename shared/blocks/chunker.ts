@@ -6,17 +6,6 @@
 
 import { assert } from "../base/assert.ts";
 
-/** Cuts a stream; use one per file. */
-export interface Chunker {
-  /** Copies a piece. @returns the chunks that it completed, in order, often none */
-  push(piece: Uint8Array): Uint8Array[];
-  /**
-   * Ends the input. @returns the last chunk, as a view of a buffer of `chunkBytes`; undefined when
-   * the input ended on a boundary
-   */
-  end(): Uint8Array | undefined;
-}
-
 export interface ChunkerOptions {
   /** Bytes of every chunk but the last, at least 1. */
   readonly chunkBytes: number;
@@ -25,14 +14,15 @@ export interface ChunkerOptions {
 }
 
 /** A chunker for one input. @throws {AssertionError} a chunk size below 1 */
-export function createChunker(options: ChunkerOptions): Chunker {
+export function createChunker(options: ChunkerOptions) {
   const { chunkBytes, allocate = (bytes: number) => new Uint8Array(bytes) } = options;
   assert(Number.isSafeInteger(chunkBytes) && chunkBytes > 0, "a chunk has at least one byte");
   let chunk: Uint8Array | undefined;
   let filled = 0;
   let isEmpty = true;
   return {
-    push(piece) {
+    /** Copies a piece. @returns the chunks that it completed, in order, often none */
+    push(piece: Uint8Array): Uint8Array[] {
       const done: Uint8Array[] = [];
       for (let at = 0; at < piece.length; isEmpty = false) {
         const part = piece.subarray(at, at + chunkBytes - filled);
@@ -45,6 +35,10 @@ export function createChunker(options: ChunkerOptions): Chunker {
       }
       return done;
     },
-    end: () => isEmpty ? new Uint8Array(0) : chunk?.subarray(0, filled),
+    /**
+     * Ends the input. @returns the last chunk, as a view of a buffer of `chunkBytes`; undefined
+     * when the input ended on a boundary
+     */
+    end: (): Uint8Array | undefined => isEmpty ? new Uint8Array(0) : chunk?.subarray(0, filled),
   };
 }

@@ -44,16 +44,7 @@ export interface FrameSink {
 }
 
 /** Reads frames from arriving bytes. */
-export interface FrameScanner {
-  /** Takes the next bytes. @returns undefined, or the fault that stopped the scanner */
-  push(bytes: Uint8Array): FrameFault | undefined;
-  /** Whether a frame has begun but not ended. */
-  readonly partial: boolean;
-  /** Bytes that the present frame still lacks; 0 before its header is complete. */
-  readonly missingBytes: number;
-  /** Frames completed so far. */
-  readonly frames: number;
-}
+export type FrameScanner = ReturnType<typeof createFrameScanner>;
 
 /** Only the header, for payloads that are sent without a copy. @returns Uint8Array[9] */
 export function encodeFrameHeader(header: FrameHeader): Uint8Array {
@@ -81,10 +72,7 @@ function writeHeader(bytes: Uint8Array, header: FrameHeader): void {
 }
 
 /** A scanner that accepts payloads of at most `payloadBytesMax`. @throws never from push() */
-export function createFrameScanner(
-  sink: FrameSink,
-  options: { readonly payloadBytesMax: number },
-): FrameScanner {
+export function createFrameScanner(sink: FrameSink, options: { readonly payloadBytesMax: number }) {
   const header = new Uint8Array(frameHeaderBytes);
   const view = new DataView(header.buffer);
   let headerHeld = 0;
@@ -134,7 +122,8 @@ export function createFrameScanner(
   }
 
   return {
-    push(bytes) {
+    /** Takes the next bytes. @returns undefined, or the fault that stopped the scanner */
+    push(bytes: Uint8Array): FrameFault | undefined {
       let offset = 0;
       while (broken === undefined && offset < bytes.length) {
         const { next, fault } = step(bytes, offset);
@@ -143,13 +132,16 @@ export function createFrameScanner(
       }
       return broken;
     },
-    get partial() {
+    /** Whether a frame has begun but not ended. */
+    get partial(): boolean {
       return headerHeld > 0;
     },
-    get missingBytes() {
+    /** Bytes that the current frame still lacks; 0 before its header is complete. */
+    get missingBytes(): number {
       return payloadLeft;
     },
-    get frames() {
+    /** Frames completed so far. */
+    get frames(): number {
       return frames;
     },
   };

@@ -7,20 +7,13 @@ import { createFrameGatherer, createFrameScanner, encodeFrame } from "./frame.ts
 const unreadMax = 4;
 
 /** One side of an exchange. */
-export interface Mailbox {
-  /** Sends one message; does nothing once the stream is closed. */
-  send(message: Uint8Array): void;
-  /** The next message; undefined when none will come: closed, faulty or too late. */
-  next(): Promise<Uint8Array | undefined>;
-  /** Ends the exchange when the last message has left. */
-  close(): Promise<void>;
-}
+export type Mailbox = ReturnType<typeof createMailbox>;
 
 /** Exchanges messages over `stream`. When `signal` aborts, the stream is reset. */
 export function createMailbox(
   stream: Stream,
   options: { readonly messageBytesMax: number; readonly signal: AbortSignal },
-): Mailbox {
+) {
   const unread: Uint8Array[] = [];
   let over = stream.status !== "open";
   let waiting: ((message: Uint8Array | undefined) => void) | undefined;
@@ -61,18 +54,21 @@ export function createMailbox(
   stream.addEventListener("close", () => options.signal.removeEventListener("abort", onAbort));
 
   return {
-    send(message) {
+    /** Sends one message; does nothing once the stream is closed. */
+    send(message: Uint8Array): void {
       if (stream.writeStatus !== "writable") return;
       stream.send(encodeFrame({ kind: 1, id: 0, payload: message }));
     },
-    next() {
+    /** The next message; undefined when none will come: closed, faulty or too late. */
+    next(): Promise<Uint8Array | undefined> {
       const message = unread.shift();
       if (message !== undefined || over) return Promise.resolve(message);
       const { promise, resolve } = Promise.withResolvers<Uint8Array | undefined>();
       waiting = resolve;
       return promise;
     },
-    async close() {
+    /** Ends the exchange when the last message has left. */
+    async close(): Promise<void> {
       try {
         await stream.close({ signal: options.signal });
       } catch (error) {

@@ -4,6 +4,7 @@
 // A running `sync` sees a slow deletion in many small rounds, so it also counts over time windows.
 
 import * as v from "valibot";
+import { lastSegment } from "../base/name.ts";
 import {
   type CommonFile,
   foldersAround,
@@ -81,8 +82,7 @@ export function massDeletion(
 export function lossesIn(steps: readonly Step[], common: DeletionHistory["common"]): Loss[] {
   const ending = steps.filter((step) => isFileDeletion(step) || step.deed === "move edited");
   if (ending.length === 0) return [];
-  const keyOf = (name: string) =>
-    `${common.get(name)?.cid} ${name.slice(name.lastIndexOf("/") + 1)}`;
+  const keyOf = (name: string) => `${common.get(name)?.cid} ${lastSegment(name)}`;
   const ended = new Set(ending.map(oldNameOf));
   const remaining = new Set(common.keys().filter((name) => !ended.has(name)).map(keyOf));
   return ending.filter((step) => !remaining.has(keyOf(oldNameOf(step))))

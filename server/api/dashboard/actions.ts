@@ -3,11 +3,12 @@
 // refused cross-site requests before, and GET changes nothing.
 
 import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
+import { folderOf } from "../../../shared/base/name.ts";
 import { newOperationId } from "../../engine/jobs/bulk/job_ids.ts";
 import { type Cid } from "../../../shared/base/ids.ts";
 import { parseForm } from "../../../shared/upkeep/policies/form.ts";
 import { FilePage } from "../../../web/pages/files/file.tsx";
-import { fileHref, folderOf } from "../../../web/pages/base/words.ts";
+import { fileHref } from "../../../web/pages/base/words.ts";
 import { ShareBox } from "../../../web/pages/files/share_box.tsx";
 import { transferFile } from "../../engine/jobs/bulk/file_transfer.ts";
 import { parseCid } from "../http/requests.ts";

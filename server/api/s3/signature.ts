@@ -10,15 +10,11 @@ import { Buffer } from "node:buffer";
 import { createHmac, hash } from "node:crypto";
 import type { RecentMap } from "../../../shared/base/recent_map.ts";
 import { isSame } from "../../engine/access/auth/signing.ts";
+import type { RawRequest } from "../http/raw_request.ts";
 import { S3Error } from "./s3_error.ts";
 
 /** A request as it came: header names in lower case, values as Latin-1. */
-export interface WireRequest {
-  readonly method: string;
-  /** Path and query, undecoded. */
-  readonly target: string;
-  readonly headers: readonly (readonly [name: string, value: string])[];
-}
+export type WireRequest = Pick<RawRequest, "method" | "target" | "headers">;
 
 /** What a request says of its signature. */
 export interface Claim {

@@ -1,6 +1,6 @@
 // Lists of unfinished uploads, and of the parts of one.
 
-import { Buffer } from "node:buffer";
+import { compareAsListed } from "../../../shared/access/people/rights.ts";
 import { partName, uploadsTo } from "../../engine/files/buckets/uploads.ts";
 import { requireWhole } from "../../engine/files/pool_reads.ts";
 import { ownerXml, requireBucket } from "./buckets.ts";
@@ -13,6 +13,9 @@ import { openUpload } from "./uploads.ts";
 import { element, text } from "../http/xml.ts";
 
 const pageNames = 1_000;
+/** The elements that are the same for every upload. */
+const uploadFacts = ownerXml.replaceAll("Owner>", "Initiator>") + ownerXml +
+  text("StorageClass", "STANDARD");
 
 /** The lists of uploads and of their parts. */
 export const uploadListOperations: readonly Operation[] = [
@@ -67,9 +70,7 @@ async function listParts(request: S3Request, ports: S3Ports): Promise<Response> 
     text("Bucket", bucket),
     text("Key", key),
     text("UploadId", query.get("uploadId")),
-    initiator,
-    ownerXml,
-    text("StorageClass", "STANDARD"),
+    uploadFacts,
     text("PartNumberMarker", marker),
     text("NextPartNumberMarker", last === undefined ? marker : numberOf(last)),
     text("MaxParts", most),
@@ -80,8 +81,6 @@ async function listParts(request: S3Request, ports: S3Ports): Promise<Response> 
   ];
   return xmlAnswer("ListPartsResult", inner.join(""));
 }
-
-const initiator = ownerXml.replaceAll("Owner>", "Initiator>");
 
 /** GET /B?uploads: unfinished uploads by key. @throws {S3Error}, {SkyringError} */
 async function listUploads(request: S3Request, ports: S3Ports): Promise<Response> {
@@ -101,13 +100,11 @@ async function listUploads(request: S3Request, ports: S3Ports): Promise<Response
     const { key, id } = end === -1 ? upload : { key: upload.key.slice(0, end) + delimiter, id: "" };
     if (id === "" && folders.has(key)) continue;
     if (id === "") folders.add(key);
-    const order = Buffer.compare(Buffer.from(key), Buffer.from(keyMarker));
+    const order = compareAsListed(key, keyMarker);
     const isAfter = order > 0 || (order === 0 && idMarker !== "" && id > idMarker);
     if (isAfter) found.push({ key, id, at: upload.begunAt });
   }
-  found.sort((one, other) =>
-    Buffer.compare(Buffer.from(one.key), Buffer.from(other.key)) || (one.id < other.id ? -1 : 1)
-  );
+  found.sort((one, other) => compareAsListed(one.key, other.key) || (one.id < other.id ? -1 : 1));
   const shown = found.slice(0, most);
   const last = found.length > most ? shown.at(-1) : undefined;
   const inner = [
@@ -126,9 +123,7 @@ async function listUploads(request: S3Request, ports: S3Ports): Promise<Response
         "Upload",
         text("Key", encoded(key)),
         text("UploadId", id),
-        initiator,
-        ownerXml,
-        text("StorageClass", "STANDARD"),
+        uploadFacts,
         text("Initiated", new Date(at).toISOString()),
       )
     ),

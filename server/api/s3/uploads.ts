@@ -130,6 +130,8 @@ async function openOwnUpload(request: S3Request, ports: S3Ports): Promise<Upload
 
 /** A multipart upload, with a promise that rejects if it turns out to be completed or aborted. */
 interface OpenedUpload {
+  readonly request: S3Request;
+  readonly ports: S3Ports;
   readonly upload: Upload;
   readonly pendingCheck: Promise<unknown>;
 }
@@ -149,7 +151,10 @@ async function withUpload(
   const pendingCheck = openOwnUpload(request, ports);
   const isUsable = known?.key === request.key && known.terms === undefined;
   const upload = isUsable ? known : await pendingCheck;
-  const [, response] = await allInOrder([pendingCheck, write({ upload, pendingCheck })]);
+  const [, response] = await allInOrder([
+    pendingCheck,
+    write({ request, ports, upload, pendingCheck }),
+  ]);
   return response;
 }
 
@@ -159,18 +164,11 @@ async function putPart(request: S3Request, ports: S3Ports): Promise<Response> {
   if (!Number.isInteger(number) || number < 1 || number > partsMax) {
     throw new S3Error("InvalidArgument", `Cannot use partNumber: expected 1 to ${partsMax}`);
   }
-  return await withUpload(
-    request,
-    ports,
-    (opened) => storePart(request, ports, { ...opened, number }),
-  );
+  return await withUpload(request, ports, (opened) => storePart(opened, number));
 }
 
-async function storePart(
-  request: S3Request,
-  ports: S3Ports,
-  { upload, pendingCheck, number }: OpenedUpload & { readonly number: number },
-): Promise<Response> {
+async function storePart(opened: OpenedUpload, number: number): Promise<Response> {
+  const { request, ports, upload, pendingCheck } = opened;
   const isCopy = headerOf(request, "x-amz-copy-source") !== undefined;
   const algorithm = sumOf(upload)?.algorithm;
   const body = isCopy
@@ -227,11 +225,7 @@ async function completeUpload(request: S3Request, ports: S3Ports): Promise<Respo
   for (const { tag } of named) sum.update(Buffer.from(tag, "hex"));
   const etag = `${sum.digest("hex")}-${named.length}`;
   try {
-    return await withUpload(
-      request,
-      ports,
-      (opened) => joinParts(request, ports, { ...opened, named, etag }),
-    );
+    return await withUpload(request, ports, (opened) => joinParts(opened, named, etag));
   } catch (error) {
     // Asked again after a lost answer: the object is there already.
     const hasEnded = error instanceof S3Error && error.code === "NoSuchUpload";
@@ -242,12 +236,9 @@ async function completeUpload(request: S3Request, ports: S3Ports): Promise<Respo
 }
 
 async function joinParts(
-  request: S3Request,
-  ports: S3Ports,
-  { upload, pendingCheck, named, etag }: OpenedUpload & {
-    readonly named: readonly NamedPart[];
-    readonly etag: string;
-  },
+  { request, ports, upload, pendingCheck }: OpenedUpload,
+  named: readonly NamedPart[],
+  etag: string,
 ): Promise<Response> {
   const parts = await foundParts(upload, { ports, named });
   const sumOfPart = async (part: FileInfo, algorithm: SumName) => {

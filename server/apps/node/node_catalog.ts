@@ -17,8 +17,8 @@ import { createCatalogWitness } from "../../engine/names/catalog_witness.ts";
 import { createFreshCatalog } from "../../engine/names/fresh_catalog.ts";
 import { CatalogSync, type CatalogSyncOptions } from "../../engine/names/catalog_sync.ts";
 import type { FreshCatalog } from "../../engine/names/fresh_page.ts";
+import { Offers } from "../../engine/names/offers.ts";
 import { systemClock } from "../../platform/work/clock.ts";
-import { createOffers, type Offers } from "../../engine/names/offers.ts";
 import { type Operate, Records } from "../../engine/names/records.ts";
 import { createSecondCatalog } from "../../engine/names/second_catalog.ts";
 import { SummaryFile } from "../../engine/names/summary_file.ts";
@@ -166,7 +166,7 @@ function makeOffers(
   const { self, netmap, consensus, host, features } = network;
   let renamed = 0;
   const isGone = (id: NodeId) => ["dead", "left"].includes(netmap.stateOf(id) ?? "alive");
-  return createOffers({
+  return new Offers({
     database,
     catalog,
     workers: options.workers,

@@ -1,13 +1,14 @@
 // Implements the Pool methods that query the file index. They use only this node's catalog.
 
 import type { Cid } from "../../../shared/base/ids.ts";
+import { folderOf } from "../../../shared/base/name.ts";
 import { decodeCurrent } from "../../../shared/files/file_entry.ts";
 import type { FileRecord } from "../../../shared/files/file_record.ts";
 import type { FolderRow, LevelPage, LevelQuery } from "../../../shared/names/folder_level.ts";
 import type { RecentChange } from "../../../shared/names/recent_changes.ts";
 import { compareAsListed } from "../../../shared/access/people/rights.ts";
 import type { FileIndex } from "../names/index/file_index.ts";
-import { folderPart, trees } from "../names/index/index_tables.ts";
+import { trees } from "../names/index/index_tables.ts";
 import { deepFilesKey, type IndexedRecord } from "../names/index/record_facts.ts";
 import { searchWords } from "../names/index/word_search.ts";
 import { isOwnName } from "../../../shared/names/own_names.ts";
@@ -82,7 +83,7 @@ export function createIndexedReads({ catalog: { index }, assertReadable }: {
         return { items: rows.map((row) => marked(row, isWhole)), isWhole };
       }),
     adjacentPictures: (name) =>
-      read([folderPart(name)], (call) => call("readAdjacentPictures", name)),
+      read([folderOf(name)], (call) => call("readAdjacentPictures", name)),
     async *filesByContent(prefixes, key) {
       await assertReadable();
       for await (const { name, deleted, body } of recordsByContent(index, { prefixes, key })) {

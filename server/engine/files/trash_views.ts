@@ -5,6 +5,7 @@
 // renamed folder can have deleted files that the caller must not see. Such a folder's deleted files
 // are read and checked one by one.
 
+import { folderOf } from "../../../shared/base/name.ts";
 import { decodeEntry } from "../../../shared/files/file_entry.ts";
 import { seesAllVersions } from "../../../shared/files/scopes.ts";
 import {
@@ -16,7 +17,7 @@ import {
 } from "../../../shared/files/trash_level.ts";
 import { newestFirst, RecentChanges } from "../../../shared/names/recent_changes.ts";
 import type { IndexCall } from "../names/index/index_build.ts";
-import { folderPart, trees } from "../names/index/index_tables.ts";
+import { trees } from "../names/index/index_tables.ts";
 import { searchWords } from "../names/index/word_search.ts";
 import { cutoffsOf, deletedFileOf, listTrash, type PastFilesPorts } from "./past_files.ts";
 import type {
@@ -161,7 +162,7 @@ async function readSection(
   const whole = (rows: readonly TrashRow<DeletedFile>[]): Section => (
     { rows: rows.map((row) => ({ ...row, row })), omitted: 0 }
   );
-  if (!seesAll(prefix) || prefix !== folderPart(prefix)) {
+  if (!seesAll(prefix) || prefix !== folderOf(prefix)) {
     const files: DeletedFile[] = [];
     for await (const file of deletedFiles(ports, { prefix, mayRead })) {
       if (files.push(file) === filteredMax) break;

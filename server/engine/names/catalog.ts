@@ -126,13 +126,7 @@ export class Catalog extends CatalogRows implements CatalogView {
     this.#options = options;
     this.clock = options.clock ?? new HybridClock({ wall: options.now });
     this.#known = new TableFilter(keyPages(options.database));
-    const source = indexSourceOf({
-      rows: this,
-      database: options.database,
-      fingerprint: () => this.fingerprint({ depth: 0, index: 0 }),
-      betweenMerges: (read) => this.betweenMerges(read),
-    });
-    this.index = new FileIndex(source, options.indexFile);
+    this.index = new FileIndex(indexSourceOf(this, options.database), options.indexFile);
   }
 
   /** Opens the catalog, with the summary of the last run if there is one. @throws as its reads */

@@ -4,11 +4,13 @@ import { toHex } from "../../../shared/base/hash.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
 import { type CatalogEntry, type EntryMark, markOf } from "../../../shared/names/catalog_entry.ts";
 import { isSecretName } from "../../../shared/names/own_names.ts";
+import type { CatalogView } from "../../../shared/names/reconcile.ts";
 import type { Database } from "../../platform/disk/database.ts";
 import type { IndexSource } from "./index/index_build.ts";
 import type { IndexedRecord } from "./index/record_facts.ts";
 import type { CatalogRows } from "./catalog_rows.ts";
-import type { Fingerprint } from "../../../shared/names/fingerprint_tree.ts";
+
+type IndexedCatalog = CatalogRows & CatalogView & Pick<IndexSource, "betweenMerges">;
 
 /** The length of a record's version ID in the index. It need only be unique within one name. */
 const markBytes = 6;
@@ -36,19 +38,14 @@ export function indexedRecord(entry: CatalogEntry, mark: EntryMark = markOf(entr
 }
 
 /** Creates the functions through which the file index reads the catalog. */
-export function indexSourceOf({ rows, database, fingerprint, betweenMerges }: {
-  readonly rows: CatalogRows;
-  readonly database: Database;
-  readonly fingerprint: () => Fingerprint;
-  readonly betweenMerges: IndexSource["betweenMerges"];
-}): IndexSource {
+export function indexSourceOf(catalog: IndexedCatalog, database: Database): IndexSource {
   return {
     fingerprint() {
-      const { count, sum } = fingerprint();
+      const { count, sum } = catalog.fingerprint({ depth: 0, index: 0 });
       return `${count}/${toHex(sum)}`;
     },
     async marks({ from, to }) {
-      if (!rows.isSaved) return undefined;
+      if (!catalog.isSaved) return undefined;
       type Row = { marks: string | null; last: string };
       const row = await database.whenCached(() => database.readOne<Row>(selectMarks, from, to));
       const marks = row?.marks ?? "";
@@ -58,18 +55,20 @@ export function indexSourceOf({ rows, database, fingerprint, betweenMerges }: {
       database.whenCached(() => database.readOne(touchBodies, after)),
     page(prefix, after) {
       // Include the record whose name equals the prefix, such as the entry of the folder `a/`.
-      const first = after === undefined ? rows.uncached(fileKey(prefix)) : undefined;
-      const page = rows.page({ after: fileKey(after ?? prefix), limit: pageRows })
+      const first = after === undefined ? catalog.uncached(fileKey(prefix)) : undefined;
+      const page = catalog.page({ after: fileKey(after ?? prefix), limit: pageRows })
         .filter(({ key }) => key.kind === "file" && key.name.startsWith(prefix));
       const records = [first ?? [], page].flat().map((entry) => indexedRecord(entry));
       return { records, last: page[pageRows - 1]?.key.name };
     },
     async children(prefix) {
       const page = { prefix, after: undefined, delimiter: "/", limit: pageRows };
-      return (await database.whenCached(() => rows.level("file", page))).map(({ name }) => name);
+      return (await database.whenCached(() => catalog.level("file", page))).map(({ name }) => name);
     },
     records: (names) =>
-      names.flatMap((name) => rows.uncached(fileKey(name)) ?? []).map((one) => indexedRecord(one)),
-    betweenMerges,
+      names.flatMap((name) => catalog.uncached(fileKey(name)) ?? []).map((one) =>
+        indexedRecord(one)
+      ),
+    betweenMerges: (read) => catalog.betweenMerges(read),
   };
 }

@@ -66,18 +66,6 @@ export interface OffersOptions {
   readonly part: number;
 }
 
-/** The offers of one node. */
-export interface Offers {
-  /** Begins to bring over everything, page by page. */
-  start(): void;
-  /** Whether this node has no offers left. */
-  done(): boolean;
-  /** What this node still offers under a key. */
-  left(key: RecordKey): OfferedValue | undefined;
-  /** Runs an operation after bringing over what any member offers for its key. It never rejects. */
-  readonly operate: Operate;
-}
-
 const everyMs = 500;
 /** The same while there are no offers. */
 const restMs = 2_000;
@@ -89,134 +77,133 @@ const secondNamesMax = 100;
 const offersAtOnce = 32;
 
 /** The offers of one node. */
-export function createOffers(options: OffersOptions): Offers {
-  const { database } = options;
-  const isDone = () => someOffer(database, 0) === undefined;
-  return {
-    start: () => startLoop(options, isDone),
-    done: isDone,
-    left: (key) => latestOf(readOffer(database, registerKey(key))),
-    operate: (key, change, { deadlineMs = operationDeadlineMs } = {}) =>
-      operateWithOffers(options, { key, change, deadlineAt: options.now() + deadlineMs }),
-  };
-}
+export class Offers {
+  readonly #options: OffersOptions;
 
-async function operateWithOffers(
-  options: OffersOptions,
-  request: { readonly key: RecordKey; readonly change: Change; readonly deadlineAt: number },
-): Promise<Outcome> {
-  const { database, offering, mayOffer, now } = options;
-  const { key, change, deadlineAt } = request;
-  const run = (asked: Change) => options.operate(key, asked, { deadlineMs: deadlineAt - now() });
-  const offerers = offering();
-  if (offerers === undefined) {
-    // This waits until the node is a member. Only then does it know whom to ask.
-    const outcome = await run({ kind: "get" });
-    if (outcome.kind !== "ok") return outcome;
+  constructor(options: OffersOptions) {
+    this.#options = options;
   }
-  const others = offerers?.length === 0 ? [] : await offeredByOthers(options, key, deadlineAt);
-  if (others === undefined) return { kind: "no_quorum" };
-  const own = mayOffer() ? readOffer(database, registerKey(key)) : [];
-  const latest = own.length + others.length === 0 ? undefined : latestOf([...own, ...others]);
-  if (latest !== undefined && !await bringOver(options, key, latest)) return { kind: "no_quorum" };
-  const outcome = await run(change);
-  // The pool has ended meanwhile, so nothing was done. It is done again in the next one.
-  const hasEnded = outcome.kind === "no_quorum" && offering() === undefined && now() < deadlineAt;
-  return hasEnded ? await operateWithOffers(options, request) : outcome;
-}
 
-function startLoop(options: OffersOptions, isDone: () => boolean): void {
-  const { database, workers, part } = options;
-  let after: string | undefined;
-  let offered = 0;
-  const step = async (signal: AbortSignal): Promise<StepReport> => {
-    const progress = `${counted(offered, "metadata record")} copied from a merged pool`;
-    if (isDone()) return { more: false, restMs, progress };
-    after ??= someOffer(database, part) ?? "";
-    if (options.lineage() === undefined) return { more: false, progress: "waiting for a quorum" };
-    const page = readOffers(database, { after, limit: offersAtOnce });
-    after = page.at(-1)?.key ?? "";
-    const offering = Promise.all(page.map((offer) => bringOverAll(options, offer)));
-    const settled = await orAborted(offering, signal);
-    const done = page.filter((_, at) => settled[at]);
-    if (done.length > 0) await database.write(done.map(dropOffer));
-    offered += done.length;
-    return { more: done.length > 0 || page.length === 0, progress };
-  };
-  workers.start({ name: "offers", everyMs, step });
-}
-
-/**
- * What other members offer under a key. One that does not answer is asked again until the deadline,
- * or until it is dead. @returns undefined if one of them never answered
- */
-async function offeredByOthers(
-  { offering, ask, now }: Pick<OffersOptions, "offering" | "ask" | "now">,
-  key: RecordKey,
-  deadlineAt: number,
-): Promise<readonly OfferedValue[] | undefined> {
-  for (;;) {
-    const others = offering() ?? [];
-    if (others.length === 0) return [];
-    const answers = await Promise.allSettled(others.map((peer) => ask(peer, key)));
-    const offers = answers.flatMap((one) => one.status === "fulfilled" ? [one.value] : []);
-    if (offers.length === others.length) return offers.flatMap((offer) => offer ?? []);
-    if (now() + askAgainMs >= deadlineAt) return undefined;
-    await waitFor(askAgainMs);
+  /** Whether this node has no offers left. */
+  done(): boolean {
+    return someOffer(this.#options.database, 0) === undefined;
   }
-}
 
-function bringOverAll(options: OffersOptions, { key, values }: Offered): Promise<boolean> {
-  const of = recordKeyOf(key);
-  const latest = latestOf(values);
-  if (of === undefined || latest === undefined) return Promise.resolve(true);
-  return bringOver(options, of, latest);
-}
+  /** What this node still offers under a key. */
+  left(key: RecordKey): OfferedValue | undefined {
+    return latestOf(readOffer(this.#options.database, registerKey(key)));
+  }
 
-/** @returns whether the present chain has the record, or something later */
-async function bringOver(
-  options: OffersOptions,
-  key: RecordKey,
-  offered: OfferedValue,
-): Promise<boolean> {
-  const { database, catalog, lineage, operate } = options;
-  // The present pool may have a node that would serve or damage the record.
-  if (!featuresOfRecord(key, offered).every(options.hasFeature)) return false;
-  const wallMs = options.wallNow();
-  const latest = wallMs === undefined ? offered : offeredAt(offered, wallMs);
-  // Until the catalog follows this chain, it holds the offered records themselves.
-  const copied = readCatalogLineage(database) === (lineage() ?? asLineage(""))
-    ? catalog.getAny(key)?.value
-    : undefined;
-  // The catalog cannot tell whether the register has the content.
-  const order = copied === undefined ? -1 : compareStamps(copied.stamp, latest.stamp);
-  const isOther = key.kind === "file" && copied !== undefined && areStrangers(copied, latest);
-  // A later record may lack kept versions of the offer.
-  const isOutdated = order > 0 && !(key.kind === "file" && hasVersions(latest.body));
-  if (!isOther && (isOutdated || (order === 0 && latest.content === undefined))) return true;
-  if (key.kind === "file") return await bringFile(options, key.name, latest);
-  return isDecided(await operate(key, offerOf(latest)));
+  /** Runs an operation after bringing over what any member offers for its key. It never rejects. */
+  readonly operate: Operate = (key, change, { deadlineMs = operationDeadlineMs } = {}) =>
+    this.#operate(key, change, this.#options.now() + deadlineMs);
+
+  async #operate(key: RecordKey, change: Change, deadlineAt: number): Promise<Outcome> {
+    const { database, offering, mayOffer, operate, now } = this.#options;
+    const run = (asked: Change) => operate(key, asked, { deadlineMs: deadlineAt - now() });
+    const offerers = offering();
+    if (offerers === undefined) {
+      // This waits until the node is a member. Only then does it know whom to ask.
+      const outcome = await run({ kind: "get" });
+      if (outcome.kind !== "ok") return outcome;
+    }
+    const others = offerers?.length === 0 ? [] : await this.#offeredByOthers(key, deadlineAt);
+    if (others === undefined) return { kind: "no_quorum" };
+    const own = mayOffer() ? readOffer(database, registerKey(key)) : [];
+    const latest = own.length + others.length === 0 ? undefined : latestOf([...own, ...others]);
+    if (latest !== undefined && !await this.#bringOver(key, latest)) return { kind: "no_quorum" };
+    const outcome = await run(change);
+    // The pool has ended meanwhile, so nothing was done. It is done again in the next one.
+    const hasEnded = outcome.kind === "no_quorum" && offering() === undefined && now() < deadlineAt;
+    return hasEnded ? await this.#operate(key, change, deadlineAt) : outcome;
+  }
+
+  /** Begins to bring over everything, page by page. */
+  start(): void {
+    const { database, workers, part } = this.#options;
+    let after: string | undefined;
+    let offered = 0;
+    const step = async (signal: AbortSignal): Promise<StepReport> => {
+      const progress = `${counted(offered, "metadata record")} copied from a merged pool`;
+      if (this.done()) return { more: false, restMs, progress };
+      after ??= someOffer(database, part) ?? "";
+      if (this.#options.lineage() === undefined) {
+        return { more: false, progress: "waiting for a quorum" };
+      }
+      const page = readOffers(database, { after, limit: offersAtOnce });
+      after = page.at(-1)?.key ?? "";
+      const offering = Promise.all(page.map((offer) => this.#bringOverAll(offer)));
+      const settled = await orAborted(offering, signal);
+      const done = page.filter((_, at) => settled[at]);
+      if (done.length > 0) await database.write(done.map(dropOffer));
+      offered += done.length;
+      return { more: done.length > 0 || page.length === 0, progress };
+    };
+    workers.start({ name: "offers", everyMs, step });
+  }
+
+  /**
+   * What other members offer under a key. One that does not answer is asked again until the
+   * deadline, or until it is dead. @returns undefined if one of them never answered
+   */
+  async #offeredByOthers(key: RecordKey, deadlineAt: number): Promise<OfferedValue[] | undefined> {
+    const { offering, ask, now } = this.#options;
+    for (;;) {
+      const others = offering() ?? [];
+      if (others.length === 0) return [];
+      const answers = await Promise.allSettled(others.map((peer) => ask(peer, key)));
+      const offers = answers.flatMap((one) => one.status === "fulfilled" ? [one.value] : []);
+      if (offers.length === others.length) return offers.flatMap((offer) => offer ?? []);
+      if (now() + askAgainMs >= deadlineAt) return undefined;
+      await waitFor(askAgainMs);
+    }
+  }
+
+  #bringOverAll({ key, values }: Offered): Promise<boolean> {
+    const of = recordKeyOf(key);
+    const latest = latestOf(values);
+    if (of === undefined || latest === undefined) return Promise.resolve(true);
+    return this.#bringOver(of, latest);
+  }
+
+  /** @returns whether the present chain has the record, or something later */
+  async #bringOver(key: RecordKey, offered: OfferedValue): Promise<boolean> {
+    const { database, catalog, lineage, operate } = this.#options;
+    // The present pool may have a node that would serve or damage the record.
+    if (!featuresOfRecord(key, offered).every(this.#options.hasFeature)) return false;
+    const wallMs = this.#options.wallNow();
+    const latest = wallMs === undefined ? offered : offeredAt(offered, wallMs);
+    // Until the catalog follows this chain, it holds the offered records themselves.
+    const copied = readCatalogLineage(database) === (lineage() ?? asLineage(""))
+      ? catalog.getAny(key)?.value
+      : undefined;
+    // The catalog cannot tell whether the register has the content.
+    const order = copied === undefined ? -1 : compareStamps(copied.stamp, latest.stamp);
+    const isOther = key.kind === "file" && copied !== undefined && areStrangers(copied, latest);
+    // A later record may lack kept versions of the offer.
+    const isOutdated = order > 0 && !(key.kind === "file" && hasVersions(latest.body));
+    if (!isOther && (isOutdated || (order === 0 && latest.content === undefined))) return true;
+    if (key.kind === "file") return await this.#bringFile(key.name, latest);
+    return isDecided(await operate(key, offerOf(latest)));
+  }
+
+  /** Offers a file under its name, and under a second one if the pool has another file there. */
+  async #bringFile(name: string, latest: OfferedValue): Promise<boolean> {
+    const { operate, onSecondName } = this.#options;
+    for (let number = 0; number < secondNamesMax; number++) {
+      const offer = offerOfFile(latest);
+      const as = number === 0 ? name : secondName(name, latest, number);
+      const outcome = await operate({ kind: "file", name: as }, offer.change);
+      if (!isDecided(outcome)) return false;
+      if (offer.isOther() && !latest.deleted) continue;
+      if (outcome.kind === "ok" && number > 0) onSecondName(name, as);
+      return true;
+    }
+    return false; // it stays an offer
+  }
 }
 
 /** An offer whose edit threw was not compared with the present value, so it stays an offer. */
 function isDecided(outcome: Outcome): boolean {
   return outcome.kind === "ok" || (outcome.kind === "failed" && !("thrown" in outcome));
-}
-
-/** Offers a file under its name, and under a second one if the pool has another file there. */
-async function bringFile(
-  { operate, onSecondName }: OffersOptions,
-  name: string,
-  latest: OfferedValue,
-): Promise<boolean> {
-  for (let number = 0; number < secondNamesMax; number++) {
-    const offer = offerOfFile(latest);
-    const as = number === 0 ? name : secondName(name, latest, number);
-    const outcome = await operate({ kind: "file", name: as }, offer.change);
-    if (!isDecided(outcome)) return false;
-    if (offer.isOther() && !latest.deleted) continue;
-    if (outcome.kind === "ok" && number > 0) onSecondName(name, as);
-    return true;
-  }
-  return false; // it stays an offer
 }

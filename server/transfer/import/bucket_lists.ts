@@ -1,6 +1,6 @@
 // The lists of an S3 store, page by page: its buckets, and the versions in one of them.
 
-import { Buffer } from "node:buffer";
+import { compareAsListed } from "../../../shared/access/people/rights.ts";
 import type { ListedVersion } from "../../../shared/files/buckets/import_plan.ts";
 import { childrenOf, type Element, textOf } from "../../api/http/xml.ts";
 import { keyIn, type S3Store, versionIn } from "../s3/s3_store.ts";
@@ -99,20 +99,15 @@ export async function versionsAmong(
   },
 ): Promise<ReadonlyMap<string, readonly Listed[]>> {
   const known = new Map<string, readonly Listed[]>();
-  const sorted = keys.toSorted(compareKeys);
+  const sorted = keys.toSorted(compareAsListed);
   const [first, last] = [sorted[0], sorted.at(-1)];
   if (first === undefined || last === undefined) return known;
-  const afterKey = compareKeys(before, first) < 0 ? before : "";
+  const afterKey = compareAsListed(before, first) < 0 ? before : "";
   for await (const page of keysOf(store, { bucket, withVersions: true, afterKey })) {
     for (const [key, versions] of page) {
-      if (compareKeys(key, last) > 0) return known;
+      if (compareAsListed(key, last) > 0) return known;
       if (keys.includes(key)) known.set(key, versions);
     }
   }
   return known;
-}
-
-/** In the order of S3's lists. */
-function compareKeys(one: string, other: string): number {
-  return Buffer.compare(Buffer.from(one), Buffer.from(other));
 }

@@ -3,11 +3,11 @@
 // back the default litter. Nothing takes back --exclude.
 
 import ignore from "ignore";
+import { lastSegment } from "../../../shared/base/name.ts";
 import { counted } from "../../../shared/base/words.ts";
 import { foldersAbove } from "../../../shared/sync/sides.ts";
 import type { Command } from "../../command/command.ts";
 import { noMatch, type PatternLine, patternLineOf, patternLinesOf } from "./ignore_file.ts";
-import { lastSegment } from "./local_name.ts";
 
 /** The file with the patterns for its folder. It is sent like any other file. */
 export const ignoreFileName = ".skyringignore";

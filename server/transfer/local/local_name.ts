@@ -52,11 +52,6 @@ export function isPartName(fileName: string): boolean {
   return fileName.startsWith(partPrefix);
 }
 
-/** The last part of a name. @throws never */
-export function lastSegment(name: string): string {
-  return name.slice(name.lastIndexOf("/") + 1);
-}
-
 /** The name of a file while it is incomplete. @throws never */
 export function partName(fileName: string): string {
   return partPrefix + toHex(sha256Text(fileName)).slice(0, partHashCharacters);

@@ -23,23 +23,7 @@ const checkpointEveryMs = 5_000;
 export type Claims = Set<string>;
 
 /** A part file that only this process writes. */
-export interface PartFile {
-  readonly path: string;
-  /** Bytes that an earlier pull of the same content left. */
-  readonly length: number;
-  /** Cuts the part to `length` bytes of content `cid` and continues after them. */
-  begin(length: number, cid: string): Promise<void>;
-  write(bytes: Uint8Array): Promise<void>;
-  /**
-   * Syncs the part and gives it its name. `onPlace` is called in between, and may throw.
-   * @throws {CliFailure} when a pulled file is there
-   */
-  finish(onPlace?: () => Promise<void> | void): Promise<void>;
-  /** Closes and deletes the part. */
-  discard(): void;
-  /** Keeps an unfinished part for the next pull. */
-  close(): void;
-}
+export type PartFile = ReturnType<typeof partFile>;
 
 /**
  * Opens the part of the file at `path`; the expected content is `cid`.
@@ -80,7 +64,7 @@ interface Opened {
   readonly hasNote: boolean;
 }
 
-function partFile({ path, part, file, identity, claims, length, hasNote }: Opened): PartFile {
+function partFile({ path, part, file, identity, claims, length, hasNote }: Opened) {
   let isOpen = true;
   let end = 0;
   let unfinishedCid: string | undefined;
@@ -100,8 +84,10 @@ function partFile({ path, part, file, identity, claims, length, hasNote }: Opene
   };
   return {
     path: part,
+    /** Bytes that an earlier pull of the same content left. */
     length,
-    begin: async (from, cid) => {
+    /** Cuts the part to `from` bytes of content `cid` and continues after them. */
+    async begin(from: number, cid: string): Promise<void> {
       await file.truncate(from);
       await file.seek(from, Deno.SeekMode.Start);
       [unfinishedCid, end] = [cid, from];
@@ -109,7 +95,7 @@ function partFile({ path, part, file, identity, claims, length, hasNote }: Opene
       // Flush the progress file, so a power failure cannot bring back its outdated CID and length.
       if (hasNote) await flushContents([`${part}.cid`]);
     },
-    write: async (bytes) => {
+    async write(bytes: Uint8Array): Promise<void> {
       await appendSparse(file, { bytes, length: end });
       end += bytes.length;
       if (performance.now() - checkpointAt < checkpointEveryMs) return;
@@ -117,7 +103,11 @@ function partFile({ path, part, file, identity, claims, length, hasNote }: Opene
       writeNote();
       checkpointAt = performance.now();
     },
-    finish: async (onPlace) => {
+    /**
+     * Syncs the part and gives it its name. `onPlace` is called in between, and may throw.
+     * @throws {CliFailure} when a pulled file is there
+     */
+    async finish(onPlace?: () => Promise<void> | void): Promise<void> {
       await syncFile(file);
       await onPlace?.();
       // No wait between check and rename, so no other file of this command comes between.
@@ -130,12 +120,14 @@ function partFile({ path, part, file, identity, claims, length, hasNote }: Opene
       if (now !== undefined) claims.add(now);
       await Deno.remove(`${part}.cid`);
     },
-    discard: () => {
+    /** Closes and deletes the part. */
+    discard(): void {
       unfinishedCid = undefined;
       close();
       claims.delete(identity); // the disk gives its number to another file
       removeFiles(part, `${part}.cid`);
     },
+    /** Keeps an unfinished part for the next pull. */
     close,
   };
 }

@@ -7,6 +7,7 @@
 //   lifecycle rules and an undo
 //   the work of git and restic, as long as their repository is intact
 
+import { lastSegment } from "../../base/name.ts";
 import type { FileEntry } from "../../files/file_entry.ts";
 import type { ExpiringVersion } from "../../files/file_record.ts";
 import { shortCid } from "../../files/renames.ts";
@@ -142,11 +143,6 @@ export function extensionOf(name: string): string {
   return /\.[^./]*$/.exec(name)?.[0] ?? "";
 }
 
-/** The last part of a name. */
-export function lastPart(name: string): string {
-  return name.slice(name.lastIndexOf("/") + 1);
-}
-
 /**
  * Whether renames have just brought several files to one name, as a wrong script does. That name
  * cannot keep them all. Editors rename temporary files, which do not count.
@@ -154,7 +150,7 @@ export function lastPart(name: string): string {
 export function isPiledUp(entry: FileEntry, now: number): boolean {
   const arrivals = timelineOf(entry).slice(0, 2).filter((state) =>
     hasFile(state) && !state.isCopy && !state.isRoutine && now - state.from < pauseMs &&
-    state.other !== undefined && !temporaryName.test(lastPart(state.other))
+    state.other !== undefined && !temporaryName.test(lastSegment(state.other))
   );
   return new Set(arrivals.map(({ other }) => other)).size === 2;
 }
@@ -162,7 +158,7 @@ export function isPiledUp(entry: FileEntry, now: number): boolean {
 /** The counted changes that ended a file of this name, the oldest first. */
 export function lossesOf({ name, entry }: Named, counted: Counted): Overwrite[] {
   const { from, counts, wasCopied } = counted;
-  const isIgnored = !counted.includesTemporary && temporaryName.test(lastPart(name));
+  const isIgnored = !counted.includesTemporary && temporaryName.test(lastSegment(name));
   if (entry.changedAt < from || name.endsWith("/") || isIgnored) return [];
   const timeline = timelineOf(entry);
   const [present] = timeline;
@@ -215,8 +211,8 @@ export function changesOf(
 }
 
 function isRenamed(from: string | undefined, to: string): boolean {
-  return from !== undefined && lastPart(from) !== lastPart(to) &&
-    !temporaryName.test(lastPart(from));
+  return from !== undefined && lastSegment(from) !== lastSegment(to) &&
+    !temporaryName.test(lastSegment(from));
 }
 
 function fileOf(entry: FileEntry, { content }: NameState): StoredFile | undefined {

@@ -2,8 +2,9 @@
 // begins before the changes that raised the alarm. For example, it may first write a ransom note,
 // or encrypt files in another folder or of unknown formats.
 
+import { lastSegment } from "../../base/name.ts";
 import type { Evidence } from "./file_evidence.ts";
-import { extensionOf, lastPart, massWindowMs, pauseMs } from "./mass_change.ts";
+import { extensionOf, massWindowMs, pauseMs } from "./mass_change.ts";
 
 /** The name and creation time of a file that the suspected attacker created. */
 export interface Addition {
@@ -46,11 +47,11 @@ export function startBeforeAdditions(
   },
 ): number {
   const later = additions.filter(({ at }) => at > start).map(({ name }) => name);
-  const [byName, byExtension] = [Map.groupBy(later, lastPart), Map.groupBy(later, extensionOf)];
+  const [byName, byExtension] = [Map.groupBy(later, lastSegment), Map.groupBy(later, extensionOf)];
   for (const name of lostNames) byExtension.delete(extensionOf(name));
   for (const { name, at } of additions.slice(later.length)) {
     const extension = extensionOf(name);
-    const isSuspicious = noteName.test(lastPart(name)) || byName.has(lastPart(name)) ||
+    const isSuspicious = noteName.test(lastSegment(name)) || byName.has(lastSegment(name)) ||
       lostNames.has(name.slice(0, -extension.length)) ||
       (byExtension.get(extension)?.length ?? 0) >= newExtensionFilesMin;
     // A file that the attack later damaged is not a ransom note, even if it is called README.

@@ -69,11 +69,6 @@ export function baseOf(name: string): string {
   return name.replace(/\/$/, "").split("/").at(-1) ?? "";
 }
 
-/** The folder that a name lies in, with its slash; a folder itself; "" at the top. */
-export function folderOf(name: string): string {
-  return name.slice(0, name.lastIndexOf("/") + 1);
-}
-
 /** Display names by the names of their users. */
 export type People = ReadonlyMap<string, string>;
 

@@ -1,11 +1,12 @@
 // Edits a small text. When saving fails, the page comes back with the visitor's text.
 
+import { folderOf } from "../../../shared/base/name.ts";
 import { Hidden } from "../base/fields.tsx";
 import { filesHref, Folders } from "./file_list.tsx";
 import { Head, Page, pageOfName, type PageProps } from "../base/frame.tsx";
 import { Refusal } from "../base/picture.tsx";
 import { LoneBox } from "../base/lone_page.tsx";
-import { baseOf, fileHref, folderOf } from "../base/words.ts";
+import { baseOf, fileHref } from "../base/words.ts";
 
 export interface EditView {
   readonly name: string;

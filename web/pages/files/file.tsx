@@ -2,6 +2,7 @@
 // holders. All forms work without script; with it, they open as sheets.
 
 import { raw } from "hono/html";
+import { folderOf } from "../../../shared/base/name.ts";
 import { formatBinarySize, formatSize } from "../../../shared/base/units.ts";
 import { agreeing } from "../../../shared/base/plurals.ts";
 import { dag, dagLevels } from "../../charts/dag.ts";
@@ -35,7 +36,6 @@ import {
   counted,
   exactTime,
   fileHref,
-  folderOf,
   listed,
   whole,
 } from "../base/words.ts";

@@ -10,7 +10,7 @@ import {
   type LevelOrder,
   levelOrders,
 } from "../../../shared/names/folder_level.ts";
-import { encodeName } from "../../../shared/base/name.ts";
+import { encodeName, folderOf } from "../../../shared/base/name.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { versionMarkOf } from "../../../shared/files/thumbnails/thumbnail_rules.ts";
 import { type FilesLook, type FilesView, pageRows } from "./files_view.ts";
@@ -20,7 +20,7 @@ import { holdersFor } from "./file_holders.ts";
 import { Picture, When } from "../base/picture.tsx";
 import type { FileRow } from "../base/pool_view.ts";
 import { type Column, Table } from "../base/table.tsx";
-import { authorText, baseOf, counted, fileHref, folderOf, whole } from "../base/words.ts";
+import { authorText, baseOf, counted, fileHref, whole } from "../base/words.ts";
 
 /** The id of the form to which the boxes of all rows belong. */
 export const pickForm = "picked";

@@ -1,6 +1,7 @@
 // The list of files, by folder and by words in their names, and a place to drop more.
 // A member sees no blocks and copies here.
 
+import { folderOf } from "../../../shared/base/name.ts";
 import { agreeing } from "../../../shared/base/plurals.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { InputField, SearchField } from "../base/fields.tsx";
@@ -28,7 +29,7 @@ import { RenameForm } from "./row_menu.tsx";
 import type { ShareLink } from "../base/file_view.ts";
 import { LinkDays, type LinkToDeleted, ShareAddress, StillLinked } from "./share_box.tsx";
 import { Sheet } from "../base/sheet.tsx";
-import { capital, counted, folderOf, indexingWords } from "../base/words.ts";
+import { capital, counted, indexingWords } from "../base/words.ts";
 import { replicasDefault } from "../../../shared/base/limits.ts";
 import { type AttachedView, type FilesView, pageRows } from "./files_view.ts";
 import { SplitNotice, type SplitView } from "./split_notice.tsx";

@@ -1,8 +1,9 @@
 // The actions for one row of the list. Without script this is a page. With script,
 // web/static/row_menu.js shows its list as a menu, and its form in place of the row's name.
 
+import { folderOf } from "../../../shared/base/name.ts";
 import { Page, pageOfName, type PageProps } from "../base/frame.tsx";
-import { baseOf, fileHref, folderOf } from "../base/words.ts";
+import { baseOf, fileHref } from "../base/words.ts";
 import { sharingHref } from "./share_mark.tsx";
 import { downloadHref, filesHref } from "./file_list.tsx";
 import { Hidden } from "../base/fields.tsx";

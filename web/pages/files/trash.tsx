@@ -1,5 +1,6 @@
 // The trash by folder: who deleted what, and the forms that restore or purge a selection or all.
 
+import { folderOf } from "../../../shared/base/name.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import type { TrashRow } from "../../../shared/files/trash_level.ts";
 import { foreignWords } from "../../../shared/files/purge_rights.ts";
@@ -11,14 +12,7 @@ import { Notice, When } from "../base/picture.tsx";
 import type { DeletedRow } from "../base/pool_view.ts";
 import { Confirm, Sheet } from "../base/sheet.tsx";
 import { Table } from "../base/table.tsx";
-import {
-  authorText,
-  counted,
-  exactTime,
-  folderOf,
-  indexingWords,
-  sinceText,
-} from "../base/words.ts";
+import { authorText, counted, exactTime, indexingWords, sinceText } from "../base/words.ts";
 import { Box, filesHref, folderTitle, Pager, pickForm } from "./file_list.tsx";
 import type { FilesView } from "./files_view.ts";
 import { Icon } from "./photo_grid.tsx";

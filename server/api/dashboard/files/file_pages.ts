@@ -1,12 +1,13 @@
 // The list of a folder, and the page of one file.
 
 import { undefinedIf } from "../../../../shared/base/errors.ts";
+import { folderOf } from "../../../../shared/base/name.ts";
 import { listed } from "../../../../shared/base/words.ts";
 import { whyNotAccept } from "../../../../shared/jobs/undo/hold.ts";
 import { FileGone, FilePage, FilePart } from "../../../../web/pages/files/file.tsx";
 import { type ActionResult, FilesPage, FilesPart } from "../../../../web/pages/files/files.tsx";
 import { RowMenuPage } from "../../../../web/pages/files/row_menu.tsx";
-import { baseOf, folderOf } from "../../../../web/pages/base/words.ts";
+import { baseOf } from "../../../../web/pages/base/words.ts";
 import { may } from "../../../../shared/access/people/rights.ts";
 import { ShareGone, ShareState } from "../../../../web/pages/files/share_box.tsx";
 import { seeOther } from "../../app/page_answer.ts";

@@ -1,10 +1,9 @@
 // One step of the folder picker: opens or creates a folder, and lists where the visitor may write.
 
-import { allowed, checkName } from "../../../../shared/base/name.ts";
+import { allowed, checkName, folderOf } from "../../../../shared/base/name.ts";
 import { parentOf } from "../../../../shared/jobs/folders/attachment.ts";
 import { isShare, sharesOfRows } from "../../../../shared/jobs/folders/row_shares.ts";
 import { allowedBelow, homeOf, may } from "../../../../shared/access/people/rights.ts";
-import { folderOf } from "../../../../web/pages/base/words.ts";
 import type { PickerView } from "../../../../web/pages/files/transfer.tsx";
 import { keepFolder } from "../../../engine/files/folder_marks.ts";
 import { attachmentsOfRows } from "../../../engine/jobs/folders/folder_view.ts";

@@ -2,11 +2,11 @@
 // delete, share, and download as one archive. They are plain forms, so they work without script.
 
 import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
-import { allowed, checkName } from "../../../../shared/base/name.ts";
+import { allowed, checkName, folderOf } from "../../../../shared/base/name.ts";
 import { type ActionResult, FilesPage } from "../../../../web/pages/files/files.tsx";
 import { filesHref } from "../../../../web/pages/files/file_list.tsx";
 import { ConfirmMovePage, TransferPage } from "../../../../web/pages/files/transfer.tsx";
-import { baseOf, counted, folderOf } from "../../../../web/pages/base/words.ts";
+import { baseOf, counted } from "../../../../web/pages/base/words.ts";
 import { parentOf } from "../../../../shared/jobs/folders/attachment.ts";
 import type { Outcome } from "../../../engine/jobs/folders/operations.ts";
 import { checkedFolder } from "../../rest/folders.ts";

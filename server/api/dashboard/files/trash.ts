@@ -2,13 +2,14 @@
 // files. They work without script.
 
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import { folderOf } from "../../../../shared/base/name.ts";
 import { pageRows } from "../../../../web/pages/files/files_view.ts";
 import { replicasMax } from "../../../../shared/base/limits.ts";
 import { heldWords } from "../../../../shared/jobs/undo/hold.ts";
 import { foreignWords } from "../../../../shared/files/purge_rights.ts";
 import { allowedBelow, may } from "../../../../shared/access/people/rights.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
-import { counted, fileHref, folderOf } from "../../../../web/pages/base/words.ts";
+import { counted, fileHref } from "../../../../web/pages/base/words.ts";
 import { trashHref, TrashPage, type TrashView } from "../../../../web/pages/files/trash.tsx";
 import { assertNoFailure } from "../../../../shared/files/tally.ts";
 import type { Outcome } from "../../../engine/jobs/folders/operations.ts";

@@ -2,11 +2,11 @@
 
 import { basename, resolve } from "node:path";
 import { asCid, type Cid } from "../../../../shared/base/ids.ts";
+import { lastSegment } from "../../../../shared/base/name.ts";
 import { kindOf } from "../../../../shared/files/file_attributes.ts";
 import { bodyOf } from "../../../../web/client/sent_body.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import { changesAtOnce, type Command, type Verb } from "../../../command/command.ts";
-import { lastSegment } from "../../../transfer/local/local_name.ts";
 import { checkedName, checkedNewName, filesBelow, statFile } from "../../../command/remote_file.ts";
 import { fileAt } from "./set_verb.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";

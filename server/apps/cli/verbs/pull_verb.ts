@@ -1,6 +1,7 @@
 // `pull`: gets files and folders (-r), but only what is not here yet (pull_plan.ts).
 
 import { dirname, resolve } from "node:path";
+import { lastSegment } from "../../../../shared/base/name.ts";
 import { agreeing } from "../../../../shared/base/plurals.ts";
 import { formatCount, formatSize } from "../../../../shared/base/units.ts";
 import { printable } from "../../../../shared/base/visible.ts";
@@ -16,7 +17,7 @@ import {
   type Verb,
 } from "../../../command/command.ts";
 import { excludeHelp } from "../../../transfer/local/ignore_rules.ts";
-import { lastSegment, localPath } from "../../../transfer/local/local_name.ts";
+import { localPath } from "../../../transfer/local/local_name.ts";
 import type { Claims } from "../../../transfer/local/part_file.ts";
 import { guardPatterns } from "../../../transfer/local/pattern_changes.ts";
 import { type Progress, startProgress, unchangedWords } from "../../../command/progress.ts";

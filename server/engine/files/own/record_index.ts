@@ -67,7 +67,17 @@ export class RecordIndex<Value> {
 
   /** Loads the index. Call this at startup, so that synchronous queries need not wake the disk. */
   load(): this {
-    this.#load();
+    const [catalog, prefix] = [this.#catalog, this.#kind.folder];
+    if (this.#loadedAt === catalog.cleared) return this;
+    this.#records.clear();
+    this.#unreadable.clear();
+    let page: CatalogEntry[] = [];
+    do {
+      page = catalog.names("file", { prefix, after: page.at(-1)?.key.name, limit: pageRows });
+      for (const entry of page) this.#store(entry);
+    } while (page.length === pageRows);
+    this.#postings = [...this.#records.keys()].flatMap((id) => this.#postingsOf(id)).sort(compare);
+    this.#loadedAt = catalog.cleared;
     return this;
   }
 
@@ -85,13 +95,13 @@ export class RecordIndex<Value> {
 
   /** The id of any record that does not match the schema. Queries omit such records. */
   findUnreadable(): string | undefined {
-    this.#load();
+    this.load();
     return this.#unreadable.values().next().value;
   }
 
   /** All records, in no particular order. */
   *all(): Generator<OwnRecord<Value>> {
-    this.#load();
+    this.load();
     yield* this.#records.values();
   }
 
@@ -113,27 +123,13 @@ export class RecordIndex<Value> {
   }
 
   *#range(start: Posting, matches: (key: string) => boolean): Generator<OwnRecord<Value>> {
-    this.#load();
+    this.load();
     for (let index = this.#lowerBound(start);; index++) {
       const posting = this.#postings[index];
       const record = posting && matches(posting.key) && this.#records.get(posting.id);
       if (!record) return;
       yield record;
     }
-  }
-
-  #load(): void {
-    const [catalog, prefix] = [this.#catalog, this.#kind.folder];
-    if (this.#loadedAt === catalog.cleared) return;
-    this.#records.clear();
-    this.#unreadable.clear();
-    let page: CatalogEntry[] = [];
-    do {
-      page = catalog.names("file", { prefix, after: page.at(-1)?.key.name, limit: pageRows });
-      for (const entry of page) this.#store(entry);
-    } while (page.length === pageRows);
-    this.#postings = [...this.#records.keys()].flatMap((id) => this.#postingsOf(id)).sort(compare);
-    this.#loadedAt = catalog.cleared;
   }
 
   #apply(entry: CatalogEntry): void {

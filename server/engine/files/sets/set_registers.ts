@@ -48,6 +48,7 @@ export interface Entered {
 
 /** Attempts at a change while owners stop answering midway. */
 const attemptsMax = 3;
+const deletion: RecordEdit = (current) => current && { deleted: true, body: new Uint8Array() };
 
 /** Reads and changes the registers of sets. Methods throw as Records. */
 export class SetRegisters {
@@ -109,19 +110,12 @@ export class SetRegisters {
 
   /** Deletes a set. @returns false when there is none */
   async remove(id: string, caller: ChangeCaller): Promise<boolean> {
-    const written = await this.#records.change(
-      setKey(id),
-      (current) => current && { deleted: true, body: new Uint8Array() },
-      changeOf(caller, "delete"),
-    );
-    return written.ok;
+    return (await this.#records.change(setKey(id), deletion, changeOf(caller, "delete"))).ok;
   }
 
   /** Deletes a page of members. */
   async removePage(name: string): Promise<void> {
-    await this.#records.change({ kind: "member", name }, (current) => {
-      return current && { deleted: true, body: new Uint8Array() };
-    });
+    await this.#records.change({ kind: "member", name }, deletion);
   }
 
   async #read(id: string, begin: Beginning | undefined): Promise<ReadSet> {

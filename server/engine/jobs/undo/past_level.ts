@@ -1,6 +1,7 @@
 // One page of a folder as it was at a time. Files that have not changed since then come from the
 // file index, so only the histories of the changed ones are read.
 
+import { folderOf } from "../../../../shared/base/name.ts";
 import { isFinderFile } from "../../../../shared/files/file_kind.ts";
 import {
   addToFolder,
@@ -11,7 +12,6 @@ import {
   sortLevel,
   totalOf,
 } from "../../../../shared/names/folder_level.ts";
-import { folderPart } from "../../names/index/index_tables.ts";
 import { PastFolder, type PastPorts } from "./past_folder.ts";
 import { type Looking, viewpointOf } from "./past_pool.ts";
 
@@ -78,7 +78,7 @@ async function readIndexed(
   { folder, limit }: { readonly folder: string; readonly limit: number },
 ): Promise<Part[] | undefined> {
   const { folder: prefix, changedSince: since } = past;
-  if (prefix !== folderPart(prefix)) return undefined;
+  if (prefix !== folderOf(prefix)) return undefined;
   return await catalog.index.tryRead(prefix, async (call) => {
     const changed = await readHistories(past, { folder, isChanged: true });
     if (prefix === folder) {

@@ -1,10 +1,11 @@
 // Recognizes files that a client moves by copying or uploading them, and then deleting the
 // originals. Such a deletion loses nothing, provided that the copy still exists.
 
+import { lastSegment } from "../../../../shared/base/name.ts";
 import { RecentMap } from "../../../../shared/base/recent_map.ts";
 import { hasFile, type NameState } from "../../../../shared/files/timeline.ts";
 import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
-import { type Counted, lastPart } from "../../../../shared/jobs/undo/mass_change.ts";
+import type { Counted } from "../../../../shared/jobs/undo/mass_change.ts";
 import type { Named } from "../../../../shared/jobs/undo/past_state.ts";
 import { contentHash } from "../../names/index/record_facts.ts";
 
@@ -55,7 +56,7 @@ export class RecentCopies {
 }
 
 function keysOf(name: string, { isCopy, other = "", content }: NameState): number[] {
-  const source = isCopy && lastPart(other) === lastPart(name) ? [other] : [];
+  const source = isCopy && lastSegment(other) === lastSegment(name) ? [other] : [];
   return [namesakeKey(name), ...source].map((key) => hashOf(key + content));
 }
 
@@ -64,7 +65,7 @@ function keysOf(name: string, { isCopy, other = "", content }: NameState): numbe
  * original, since an upload does not record a source.
  */
 function namesakeKey(name: string): string {
-  return `${name.slice(0, name.indexOf("/"))}//${lastPart(name)}`;
+  return `${name.slice(0, name.indexOf("/"))}//${lastSegment(name)}`;
 }
 
 /** FNV-1a, cut to a small integer. A collision lets one deleted file pass as a moved one. */

@@ -1,5 +1,6 @@
 // Index queries for folder pages: sorted children, totals and recent changes.
 
+import { folderOf } from "../../../../shared/base/name.ts";
 import {
   addToFolder,
   type FolderRow,
@@ -15,7 +16,6 @@ import {
 import { visitorName } from "../../../../shared/access/people/account_forms.ts";
 import { isShownPicture } from "../../../../shared/files/file_kind.ts";
 import {
-  folderPart,
   type IndexTables,
   kinds,
   prefixRange,
@@ -55,7 +55,7 @@ function readLevel(
   tables: IndexTables,
   { prefix, order = "name", from = 0, limit }: LevelQuery & { readonly prefix: string },
 ): Omit<LevelPage, "isWhole"> {
-  const folder = tables.folder(trees.live, folderPart(prefix));
+  const folder = tables.folder(trees.live, folderOf(prefix));
   const params = [folder?.id ?? -1, ...prefix === folder?.name ? [] : prefixRange(prefix)];
   const where = `WHERE parent = ? ${params.length > 1 ? inRange : ""}`;
   const [folderRows, fileRows] = [`folders ${where}`, `names ${where} AND kind = ${kinds.file}`];
@@ -93,7 +93,7 @@ function readLevel(
 /** The totals of everything below a prefix. */
 function readTotals(tables: IndexTables, prefix: string): FolderRow {
   const empty = { prefix, files: 0, bytes: 0, changedAt: 0 };
-  if (prefix === folderPart(prefix)) {
+  if (prefix === folderOf(prefix)) {
     const folder = tables.folder(trees.live, prefix);
     return folder === undefined ? empty : folderRowOf(folder);
   }
@@ -162,7 +162,7 @@ function branchesAt(
   tables: IndexTables,
   { tree, prefix }: { readonly tree: Tree; readonly prefix: string },
 ): Branch[] {
-  const folder = tables.folder(tree, folderPart(prefix));
+  const folder = tables.folder(tree, folderOf(prefix));
   if (folder === undefined) return [];
   const sql = `SELECT id, stored FROM folders WHERE parent = ? ${inRange}`;
   return folder.name === prefix ? [folder] : tables.all(sql, folder.id, ...prefixRange(prefix));

@@ -3,11 +3,11 @@
 // incrementally. The newest change time is read again from the folder's children, because the
 // newest file may have been removed.
 
+import { folderOf } from "../../../../shared/base/name.ts";
 import { ownFolder } from "../../../../shared/names/own_names.ts";
 import { hourMs } from "../../../../shared/names/recent_changes.ts";
 import { sortKeyOf } from "../../../../shared/names/sort_key.ts";
 import {
-  folderPart,
   type IndexTables,
   kinds,
   searchTextOf,
@@ -59,7 +59,7 @@ export class FolderTotals {
     if (known !== undefined) return known;
     // Internal records form a separate root, so no listing or total of the pool includes them.
     const isRoot = name === "" || name === ownFolder;
-    const parent = isRoot ? undefined : this.open(tree, folderPart(name.slice(0, -1)));
+    const parent = isRoot ? undefined : this.open(tree, folderOf(name.slice(0, -1)));
     const row = this.#tables.folder(tree, name);
     const id = row?.id ?? this.#create({ tree, name, parent });
     const folder = { id, name, tree, parent, recent: new Map(), deleters: new Map() } as OpenFolder;

@@ -162,8 +162,3 @@ export function prefixRange(prefix: string): [from: string, to: string] {
 export function searchTextOf(name: string): string {
   return `${foldName(name)}//`;
 }
-
-/** The part of a name up to and including its last slash. */
-export function folderPart(name: string): string {
-  return name.slice(0, name.lastIndexOf("/") + 1);
-}

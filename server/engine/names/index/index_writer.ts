@@ -1,6 +1,7 @@
 // Applies file records to the index: subtracts what the stored record contributed, and adds the new
 // one. Applying a record twice changes nothing, so a rebuild can overlap with live changes.
 
+import { folderOf } from "../../../../shared/base/name.ts";
 import type { FileEntry } from "../../../../shared/files/file_entry.ts";
 import { countedIn, quotaPrefixOf } from "../../../../shared/files/quota.ts";
 import { unknownFile } from "../../../../shared/files/timeline.ts";
@@ -8,7 +9,7 @@ import { isOwnName } from "../../../../shared/names/own_names.ts";
 import { sortKeyOf } from "../../../../shared/names/sort_key.ts";
 import { changesOf } from "../../../../shared/jobs/undo/mass_change.ts";
 import { FolderTotals, type OpenFolder } from "./folder_totals.ts";
-import { folderPart, type IndexTables, searchTextOf, trees } from "./index_tables.ts";
+import { type IndexTables, searchTextOf, trees } from "./index_tables.ts";
 import { factsOf, type IndexedRecord, type RecordFacts } from "./record_facts.ts";
 
 /**
@@ -108,7 +109,7 @@ export class IndexWriter {
   #insert(id: number | null, record: IndexedRecord, facts: RecordFacts): number {
     const { name, mark, stamp, deleted, body } = record;
     const { item, entry, lastExpired, nextExpiring } = facts;
-    const folder = folderPart(name);
+    const folder = folderOf(name);
     const place = item === undefined ? Array<null>(8).fill(null) : [
       item.tree,
       this.#folders.open(item.tree, folder).id,
@@ -134,7 +135,7 @@ export class IndexWriter {
     const prefix = quotaPrefixOf(name);
     if (prefix !== undefined) this.#countUsage(prefix, entry, sign);
     if (item === undefined) return;
-    const folder = this.#folders.open(item.tree, folderPart(name));
+    const folder = this.#folders.open(item.tree, folderOf(name));
     this.#folders.count(folder, item, sign);
     if (item.tree !== trees.trash) return;
     const sql = sign > 0

@@ -1,8 +1,8 @@
 // Index queries that find names by words or by content, and read quota usage.
 
-import { foldName } from "../../../../shared/base/name.ts";
+import { folderOf, foldName } from "../../../../shared/base/name.ts";
 import { hiddenFrom } from "../../../../shared/names/own_names.ts";
-import { folderPart, type IndexTables, prefixRange, type Tree } from "./index_tables.ts";
+import { type IndexTables, prefixRange, type Tree } from "./index_tables.ts";
 import { contentHash, type IndexedRecord } from "./record_facts.ts";
 
 /** A search for the names whose paths contain all the words, ignoring case and accents. */
@@ -186,7 +186,7 @@ function filterMatches(
     if (!folded.every((word) => path.includes(word))) return false;
     // For a folder, require a match that ends in the last path segment. Otherwise all subfolders of
     // a matching folder would match too.
-    const start = table === "folders" ? folderPart(path.slice(0, -1)).length : 0;
+    const start = table === "folders" ? folderOf(path.slice(0, -1)).length : 0;
     return folded.some((word) => path.includes(word, start - word.length + 1));
   });
 }

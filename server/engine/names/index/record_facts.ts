@@ -1,6 +1,7 @@
 // Derives the facts that the index stores for a file. It removes a record by deriving the same
 // facts again and subtracting them, so they must depend only on the arguments.
 
+import { folderOf } from "../../../../shared/base/name.ts";
 import { linksMaxOf } from "../../../../shared/blocks/file_layout.ts";
 import { decodeEntry, type FileEntry } from "../../../../shared/files/file_entry.ts";
 import { arrivalOf, wasMovedAway } from "../../../../shared/files/file_moves.ts";
@@ -10,7 +11,7 @@ import { retainedFrom } from "../../../../shared/files/linked_versions.ts";
 import { isOwnRecord } from "../../../../shared/names/own_names.ts";
 import type { Arrival } from "../../../../shared/names/recent_changes.ts";
 import { isFinderFile } from "../../../../shared/files/file_kind.ts";
-import { folderPart, kinds, type Tree, trees } from "./index_tables.ts";
+import { kinds, type Tree, trees } from "./index_tables.ts";
 import { markedFilesKey } from "../../../../shared/files/rename_marks.ts";
 
 /** A file record as the index stores it. */
@@ -61,7 +62,7 @@ export const deepFilesKey = "deep";
  * has overflowed from the file's record into separate pages.
  */
 export function pagedVersionsKey(name: string): string {
-  return `paged/${name.slice(folderPart(name).length)}`;
+  return `paged/${name.slice(folderOf(name).length)}`;
 }
 
 /**

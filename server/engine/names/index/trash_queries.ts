@@ -1,15 +1,9 @@
 // Index queries for deleted files and earlier versions. They ignore permissions.
 
+import { folderOf } from "../../../../shared/base/name.ts";
 import type { TrashRow, TrashSelection } from "../../../../shared/files/trash_level.ts";
 import { hiddenFrom } from "../../../../shared/names/own_names.ts";
-import {
-  folderPart,
-  type IndexTables,
-  kinds,
-  prefixRange,
-  type StoredFolder,
-  trees,
-} from "./index_tables.ts";
+import { type IndexTables, kinds, prefixRange, type StoredFolder, trees } from "./index_tables.ts";
 import type { IndexedRecord } from "./record_facts.ts";
 
 /** The record of a name, without the fields that only the index needs. */
@@ -44,13 +38,13 @@ function readTombstones(tables: IndexTables, { prefix, after, limit }: {
   const [stamp, name] = after ?? [Number.MAX_SAFE_INTEGER, ""];
   // A prefix such as `a/rep` selects only part of the folder `a/`. If few deleted files match, look
   // them up by name and sort them. Otherwise scan the trash of `a/` in time order and filter it.
-  const isByTime = prefix === folderPart(prefix) ||
+  const isByTime = prefix === folderOf(prefix) ||
     tables.get(`SELECT 1 FROM ${byName} LIMIT 1 OFFSET ${sortedMax}`, ...visibleRange(prefix));
   const [time, rows, params] = isByTime
     ? [
       "trash.stamp",
       "trash CROSS JOIN names ON id = file WHERE folder = ? AND name >= ? AND name < ?",
-      [tables.folder(trees.trash, folderPart(prefix))?.id ?? -1, ...prefixRange(prefix)],
+      [tables.folder(trees.trash, folderOf(prefix))?.id ?? -1, ...prefixRange(prefix)],
     ]
     : ["stamp", byName, visibleRange(prefix)];
   const sql = `SELECT name, ${time} AS stamp, body FROM ${rows}
@@ -63,7 +57,7 @@ function readTrashSize(
   tables: IndexTables,
   { prefix, by, since }: Pick<TrashSelection, "by" | "since"> & { readonly prefix: string },
 ): { readonly files: number; readonly bytes: number } {
-  const [count, rows, params] = prefix === folderPart(prefix) && since === undefined
+  const [count, rows, params] = prefix === folderOf(prefix) && since === undefined
     ? ["names", "deleters WHERE folder = ?", [tables.folder(trees.trash, prefix)?.id ?? -1]]
     : ["1", `${byName} AND changed >= ?`, [...visibleRange(prefix), since ?? 0]];
   const sql = `SELECT total(${count}) AS files, total(size) AS bytes FROM ${rows}

@@ -1,6 +1,7 @@
 // Records of an ended chain reach the present one, or stay until they do.
 
 import assert from "node:assert/strict";
+import { Offers } from "../../../../../server/engine/names/offers.ts";
 import { asLineage, asNodeId, asSlot } from "../../../../../shared/base/ids.ts";
 import type { Change } from "../../../../../shared/cluster/consensus/consensus_port.ts";
 import { judge } from "../../../../../shared/cluster/consensus/operation.ts";
@@ -14,7 +15,6 @@ import {
 import { openDatabase } from "../../../../../server/platform/disk/database.ts";
 import { putOffer, setAside } from "../../../../../server/engine/cluster/consensus/offer_table.ts";
 import { registerStatements } from "../../../../../server/engine/cluster/consensus/register_rows.ts";
-import { createOffers } from "../../../../../server/engine/names/offers.ts";
 import type { StepReport, WorkerOptions } from "../../../../../server/platform/work/workers.ts";
 
 const ballot = [1, 1, asNodeId("n"), 1] as const;
@@ -33,7 +33,7 @@ function valueOf(stampMs: number): Value {
   };
 }
 
-Deno.test("createOffers() offers each record until its outcome is known, unless the pool has it", async () => {
+Deno.test("Offers offers each record until its outcome is known, unless the pool has it", async () => {
   const folder = await Deno.makeTempDir();
   const migrations = [catalogMigrations, ...consensusMigrations];
   const database = await openDatabase({ path: `${folder}/test.sqlite`, migrations });
@@ -62,7 +62,7 @@ Deno.test("createOffers() offers each record until its outcome is known, unless 
       return Promise.resolve(verdict.outcome);
     };
     let step = (_: AbortSignal): Promise<StepReport> => Promise.reject();
-    const offers = createOffers({
+    const offers = new Offers({
       database,
       operate,
       part: 0.5,
@@ -122,7 +122,7 @@ Deno.test("no name is missing while a member that may offer it does not answer",
   let asked = 0;
   let found: Value | undefined;
   try {
-    const offers = createOffers({
+    const offers = new Offers({
       database,
       part: 0,
       lineage: () => present,
@@ -171,7 +171,7 @@ Deno.test("an offer from the future gets today's stamp, and replaces nothing", a
   const keys = ["absent", "deleted", "bare"].map((name) => ({ kind: "key", name } as const));
   try {
     await database.write(keys.map((key) => putOffer(registerKey(key), ahead)));
-    const offers = createOffers({
+    const offers = new Offers({
       database,
       part: 0,
       lineage: () => present,
@@ -216,7 +216,7 @@ Deno.test("a secret is offered only once the pool keeps out the nodes that serve
     await database.write([...stored, ...setAside({ late: false })]);
     const [written, features] = [new Set<string>(), new Set<string>()];
     let step = (_: AbortSignal): Promise<StepReport> => Promise.reject();
-    const offers = createOffers({
+    const offers = new Offers({
       database,
       operate(key, change) {
         written.add(key.name);

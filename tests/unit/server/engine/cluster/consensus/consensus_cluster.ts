@@ -3,6 +3,7 @@
 // or arrives.
 
 import { join } from "node:path";
+import { Offers } from "../../../../../../server/engine/names/offers.ts";
 import { asNodeId, type NodeId } from "../../../../../../shared/base/ids.ts";
 import { consensusMigrations } from "../../../../../../server/engine/cluster/consensus/consensus_tables.ts";
 import { catalogMigrations } from "../../../../../../server/engine/names/catalog_table.ts";
@@ -15,7 +16,6 @@ import {
   ConsensusDriver,
 } from "../../../../../../server/engine/cluster/consensus/consensus_driver.ts";
 import { registerKey } from "../../../../../../shared/cluster/consensus/register_key.ts";
-import { createOffers, type Offers } from "../../../../../../server/engine/names/offers.ts";
 import { Workers } from "../../../../../../server/platform/work/workers.ts";
 import type {
   Channel,
@@ -110,7 +110,7 @@ export function createTestCluster(folder: string): TestCluster {
     const workers = new Workers((name, error) => {
       throw new Error(`worker ${name} failed`, { cause: error });
     });
-    const offers = createOffers({
+    const offers = new Offers({
       database,
       workers,
       catalog: { getAny: () => undefined },
