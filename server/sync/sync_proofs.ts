@@ -10,18 +10,12 @@ import { readShape } from "../../web/client/answer_shape.ts";
 import { forEachConcurrent } from "../platform/work/semaphore.ts";
 import type { Command } from "../command/command.ts";
 import { someOf } from "../command/question.ts";
-import type { SyncState } from "./sync_state.ts";
+import type { Pass } from "./sync_pass.ts";
 import { nodeTooOld } from "../../web/client/old_node.ts";
 import { isOlderRelease, oldestPeerVersion } from "../../shared/base/version.ts";
 
 const askedAtOnce = 4;
 const statusShape = fieldsOf(statusAnswer, ["roster", "bootId", "version"]);
-
-interface ProofOptions {
-  readonly folder: string;
-  readonly state: SyncState;
-  readonly sides: Sides;
-}
 
 /** Which pool answers, and which start of which node. @throws {SkyringError} as nodeTooOld() */
 export async function statusOf(
@@ -37,8 +31,8 @@ export async function statusOf(
  * cause a deletion: the pool has it as an earlier version, or under another name.
  */
 export async function forgetForeignFiles(
-  { client }: Command,
-  { folder, state, sides: { here, there, held } }: ProofOptions,
+  { command: { client }, folder, state }: Pass,
+  { here, there, held }: Sides,
 ): Promise<void> {
   const { common } = state;
   if (state.isUnproven && !isMostlyHere(here, common)) common.clear();
@@ -87,11 +81,8 @@ function isMostlyHere(here: Sides["here"], common: Sides["common"]): boolean {
  * The pool may have been put back to an earlier state (lost_versions.ts). That takes a restart.
  * Without one, a version that is gone was given up on purpose, as when the trash is emptied.
  */
-export async function forgetLostVersions(
-  command: Command,
-  { folder, state, sides }: ProofOptions,
-): Promise<void> {
-  const { client, terminal } = command;
+export async function forgetLostVersions(pass: Pass, sides: Sides): Promise<void> {
+  const { command, command: { client, terminal }, folder, state } = pass;
   const doubted = doubtedVersions(sides);
   if (doubted.length === 0) return;
   const isRestarted = (await statusOf(command)).bootId !== state.bootId;

@@ -195,15 +195,15 @@ async function runRound(
   rounds: Rounds,
   { names, held, isLast }: { names: readonly string[]; held: Survey["held"]; isLast: boolean },
 ): Promise<boolean> {
-  const { command, folder, state } = rounds;
+  const { command, state } = rounds;
   const sides = loadSides(rounds, names);
   const stored = new Map(sides.common);
   state.common = sides.common;
   state.mounts = [...sides.expectedMounts];
   for (const [name, hold] of held) if (!sides.held.get(name)?.why) sides.held.set(name, hold);
   markIgnored(sides);
-  await forgetForeignFiles(command, { folder, state, sides });
-  await forgetLostVersions(command, { folder, state, sides });
+  await forgetForeignFiles(rounds, sides);
+  await forgetLostVersions(rounds, sides);
   recoverLostWrites(command, sides);
   const checked = await checkContents(command, sides);
   // Rescan files that have moved since the scan, or their old names would be planned as deletions.

@@ -41,19 +41,21 @@ export type CidRefusal =
   | "bad_codec" // neither raw nor dag-pb
   | "bad_hash"; // not sha2-256 of 32 bytes
 
-/** A parsed CID; `digest` is a fresh array of 32 bytes. */
+/** A parsed CID, or the reason why it is refused. */
 export type CidOutcome =
-  | {
-    readonly ok: true;
-    readonly cid: Cid;
-    readonly codec: CidCodec;
-    readonly digest: Uint8Array;
-  }
+  | { readonly ok: true; readonly cid: Cid; readonly codec: CidCodec }
   | { readonly ok: false; readonly code: CidRefusal };
 
 /** The CID of a block with this sha2-256 digest. @throws {AssertionError} unless of 32 bytes */
 export function cidOfDigest(digest: Uint8Array, codec: CidCodec): Cid {
-  return textOf(binaryOf(digest, codec));
+  assert(digest.length === digestBytes, "a sha2-256 digest has 32 bytes");
+  const bytes = new Uint8Array(cidBytes);
+  bytes[0] = 1;
+  bytes[1] = codec === "raw" ? codeRaw : codeDagPb;
+  bytes[2] = codeSha256;
+  bytes[3] = digestBytes;
+  bytes.set(digest, prefixBytes);
+  return textOf(bytes);
 }
 
 /** Whether a text is a CID that parseCid() accepts. Lists ask this for each file. @throws never */
@@ -94,18 +96,6 @@ export function codecOf(cid: Cid): CidCodec {
   return cid.charCodeAt(3) === 0x6b ? "raw" : "dag-pb";
 }
 
-/** Binary form of a digest and codec. @throws {AssertionError} digest not of 32 bytes */
-function binaryOf(digest: Uint8Array, codec: CidCodec): Uint8Array {
-  assert(digest.length === digestBytes, "a sha2-256 digest has 32 bytes");
-  const bytes = new Uint8Array(cidBytes);
-  bytes[0] = 1;
-  bytes[1] = codec === "raw" ? codeRaw : codeDagPb;
-  bytes[2] = codeSha256;
-  bytes[3] = digestBytes;
-  bytes.set(digest, prefixBytes);
-  return bytes;
-}
-
 function refusalOf(bytes: Uint8Array): CidRefusal | undefined {
   if (bytes[0] !== 1) return "bad_version";
   if (bytes[1] !== codeRaw && bytes[1] !== codeDagPb) return "bad_codec";
@@ -118,7 +108,6 @@ function outcomeOf(bytes: Uint8Array, text: string | undefined): CidOutcome {
     ok: true,
     cid: text === undefined ? textOf(bytes) : asCid(text),
     codec: bytes[1] === codeRaw ? "raw" : "dag-pb",
-    digest: bytes.slice(prefixBytes),
   };
 }
 

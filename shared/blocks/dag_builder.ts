@@ -30,12 +30,7 @@ export interface BuiltDag {
   readonly inner: readonly InnerBlock[];
 }
 
-export interface DagBuilder {
-  /** Adds the next leaf. @returns the inner blocks that this leaf completed */
-  add(leaf: { readonly cid: Cid; readonly size: number }): readonly InnerBlock[];
-  /** Ends the file. @throws {AssertionError} without any leaf */
-  finish(): BuiltDag;
-}
+export type DagBuilder = ReturnType<typeof createDagBuilder>;
 
 export interface DagBuilderOptions {
   /** Maximum number of children of an inner node: 174, or 1024 in profile unixfs-v1-2025. */
@@ -48,7 +43,7 @@ export interface DagBuilderOptions {
  * A builder for one file. @throws {AssertionError} on a width below 2.
  * Source: boxo, ipld/unixfs/importer/balanced
  */
-export function createDagBuilder(options: DagBuilderOptions): DagBuilder {
+export function createDagBuilder(options: DagBuilderOptions) {
   const { linksMax, hash } = options;
   assert(linksMax >= 2, "an inner node joins at least two children");
   const levels: EncodableLink[][] = [[]];
@@ -62,14 +57,9 @@ export function createDagBuilder(options: DagBuilderOptions): DagBuilder {
     const bytes = encodeFileNode(links);
     const cid = cidOfDigest(hash(bytes), "dag-pb");
     made.push({ cid, bytes });
-    const totals = links.reduce(
-      (sum, link) => ({
-        size: sum.size + link.size,
-        totalBytes: sum.totalBytes + link.totalBytes,
-      }),
-      { size: 0, totalBytes: bytes.length },
-    );
-    rise(level + 1, { cid, ...totals }, made);
+    const size = links.reduce((sum, link) => sum + link.size, 0);
+    const totalBytes = links.reduce((sum, link) => sum + link.totalBytes, bytes.length);
+    rise(level + 1, { cid, size, totalBytes }, made);
   };
   const rise = (level: number, link: EncodableLink, made: InnerBlock[]) => {
     assert(level <= dagDepthMax, "a file fits the deepest DAG");
@@ -79,14 +69,16 @@ export function createDagBuilder(options: DagBuilderOptions): DagBuilder {
   };
 
   return {
-    add(leaf) {
+    /** Adds the next leaf. @returns the inner blocks that this leaf completed */
+    add(leaf: { readonly cid: Cid; readonly size: number }): readonly InnerBlock[] {
       const made: InnerBlock[] = [];
       size += leaf.size;
       leaves++;
       rise(0, { cid: leaf.cid, size: leaf.size, totalBytes: leaf.size }, made);
       return made;
     },
-    finish() {
+    /** Ends the file. @throws {AssertionError} without any leaf */
+    finish(): BuiltDag {
       assert(leaves > 0, "a file has at least one leaf, an empty one if need be");
       const inner: InnerBlock[] = [];
       for (let level = 0; level < levels.length; level++) {

@@ -12,6 +12,7 @@ import { SkyringError } from "../base/errors.ts";
 import { sha256 } from "../base/hash.ts";
 import type { Cid } from "../base/ids.ts";
 import { cidOfDigest, cidToBytes } from "./cid.ts";
+import { InnerBlock } from "./dag_builder.ts";
 import { digitsOf, type FolderLink, hashOfName, shardPlaces } from "./folder_node.ts";
 
 /** A larger folder is cut into shards. Other programs do the same, so that CIDs are equal. */
@@ -21,13 +22,8 @@ const murmurCode = 0x22n;
 
 type Entry = FolderLink & { readonly cid: Cid };
 
-export interface FolderBlock {
-  readonly cid: Cid;
-  readonly bytes: Uint8Array;
-}
-
 /** The root comes first. */
-type FolderBlocks = readonly [FolderBlock, ...FolderBlock[]];
+type FolderBlocks = readonly [InnerBlock, ...InnerBlock[]];
 
 /**
  * The blocks of a folder with these entries, in any order. Each shard comes before those below
@@ -46,7 +42,7 @@ function encodeShard(
 ): FolderBlocks {
   const taken = new Uint8Array(shardPlaces / 8);
   const links: Entry[] = [];
-  const below: FolderBlock[] = [];
+  const below: InnerBlock[] = [];
   for (const [place, sharing] of Map.groupBy(entries, ({ hash }) => hash[depth])) {
     if (place === undefined) {
       throw new SkyringError("conflict", "Cannot write folder: two names have the same hash");
@@ -70,7 +66,7 @@ function encodeShard(
   return [blockOf(new UnixFS({ ...node, fanout: BigInt(shardPlaces) }), links), ...below];
 }
 
-function blockOf(data: UnixFS, entries: readonly Entry[]): FolderBlock {
+function blockOf(data: UnixFS, entries: readonly Entry[]): InnerBlock {
   const Links = entries.map(({ name, cid, totalBytes }) => ({
     Name: name,
     Hash: CID.decode(cidToBytes(cid)),

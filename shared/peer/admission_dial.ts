@@ -13,7 +13,6 @@ import {
 import { clashOf, ownSpeech, type Speaks } from "./speech.ts";
 import type { SignedStart, StartProof } from "./start_proof.ts";
 import {
-  ended,
   type ExchangeOutcome,
   hear,
   judgeProofs,
@@ -80,7 +79,7 @@ export async function dialExchange(
     ...(context.ticket === undefined ? {} : { ticket: context.ticket }),
   }));
   const challenge = await hear(mail, "challenge");
-  if (!challenge.ok) return ended(mail, challenge);
+  if (!challenge.ok) return challenge;
   const other = challenge.message.speaks;
   if (clashOf(speaks, other) !== undefined) return refuseVersion(mail, { own: speaks, other });
   const transcript: Transcript = {
@@ -96,7 +95,7 @@ export async function dialExchange(
   const macs = proofs.map((key) => proofOf(transcript, { key, side: "dialler" }));
   mail.send(encodeAdmission({ t: "proof", macs }));
   const welcome = await hear(mail, "welcome");
-  if (!welcome.ok) return ended(mail, welcome);
+  if (!welcome.ok) return welcome;
   const beginning = beginningOf(challenge.message, "member");
   if (role === "member") {
     const judged = judgeProofs(transcript, {

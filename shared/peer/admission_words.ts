@@ -35,12 +35,14 @@ export type ExchangeOutcome =
     readonly proof?: StartProof | undefined;
   };
 
+type Refusal = Extract<ExchangeOutcome, { ok: false }>;
+
 /** One kind of message. */
 export type Said<T extends AdmissionMessage["t"]> = Extract<AdmissionMessage, { t: T }>;
 /** The expected message, or the end of the exchange. */
 export type Heard<T extends AdmissionMessage["t"]> =
   | { readonly ok: true; readonly message: Said<T> }
-  | { readonly ok: false; readonly refused: Said<"refused"> | undefined };
+  | Refusal;
 
 /** Waits for one message of a kind. Any other message, such as a refusal, ends the exchange. */
 export async function hear<T extends AdmissionMessage["t"]>(
@@ -50,15 +52,13 @@ export async function hear<T extends AdmissionMessage["t"]>(
   const bytes = await mail.next();
   const message = bytes === undefined ? undefined : decodeAdmission(bytes);
   if (message?.t === kind) return { ok: true, message: message as Said<T> };
-  return { ok: false, refused: message?.t === "refused" ? message : undefined };
+  if (message?.t !== "refused") return refuse(mail, "bad_message");
+  const { reason, speaks, proof } = message;
+  return { ok: false, reason, by: "them", speaks, proof };
 }
 
 /** Sends the reason of a refusal, then ends. */
-export function refuse(
-  mail: Mailbox,
-  reason: RefusalReason,
-  proof?: StartProof,
-): ExchangeOutcome {
+export function refuse(mail: Mailbox, reason: RefusalReason, proof?: StartProof): Refusal {
   mail.send(encodeAdmission({ t: "refused", reason, ...(proof === undefined ? {} : { proof }) }));
   return { ok: false, reason, by: "us" };
 }
@@ -73,16 +73,6 @@ export function refuseVersion(
     encodeAdmission({ t: "refused", reason, speaks: refusalSpeech(speaks.own, speaks.other) }),
   );
   return { ok: false, reason, by: "us", speaks: speaks.other };
-}
-
-/** The result after a broken or refused exchange. */
-export function ended(
-  mail: Mailbox,
-  heard: { readonly refused: Said<"refused"> | undefined },
-): ExchangeOutcome {
-  if (heard.refused === undefined) return refuse(mail, "bad_message");
-  const { reason, speaks, proof } = heard.refused;
-  return { ok: false, reason, by: "them", speaks, proof };
 }
 
 /** Whether the other side knows a secret, and which key proved it. */

@@ -1,17 +1,16 @@
 // The block protocol for engines: put and want by CID at one peer. The driver uses one long-lived
 // stream per peer and direction. Arriving bytes are hashed once, before the promise resolves.
 
-import type { BlockKind } from "../blocks/block_store.ts";
+import type { NewBlock } from "../blocks/block_store.ts";
 import type { Cid, NodeId } from "../base/ids.ts";
+import type { FetchFault } from "../blocks/fetch_plan.ts";
 import type { Have } from "./block_message.ts";
+import type { Rating } from "./peer_rating.ts";
 
 /** The peer's answer to a want. */
 export type WantOutcome =
   | { readonly ok: true; readonly bytes: Uint8Array }
-  | {
-    readonly ok: false;
-    readonly code: "dont_have" | "busy" | "bad_block" | "unreachable" | "timeout";
-  };
+  | { readonly ok: false; readonly code: FetchFault };
 
 /** The peer's answer to a put. `ok` means that the block is on its disk. */
 export type OfferOutcome =
@@ -38,11 +37,7 @@ export interface ExchangeOptions {
 /** Exchanges blocks with other peers. A peer's fault is a returned result, not an exception. */
 export interface BlockExchange {
   want(peer: NodeId, cid: Cid, options: ExchangeOptions): Promise<WantOutcome>;
-  put(
-    peer: NodeId,
-    block: { readonly cid: Cid; readonly bytes: Uint8Array; readonly kind: BlockKind },
-    options: ExchangeOptions,
-  ): Promise<OfferOutcome>;
+  put(peer: NodeId, block: NewBlock, options: ExchangeOptions): Promise<OfferOutcome>;
   /** Which of these blocks the peer has on disk. With `lease`, the call renews their leases. */
   have(
     peer: NodeId,
@@ -62,7 +57,5 @@ export interface BlockExchange {
    */
   stalledMs?(peer: NodeId): number | undefined;
   /** Smoothed bytes per second and waiting time, to choose among several peers. */
-  rating(
-    peer: NodeId,
-  ): { readonly bytesPerSecond: number; readonly latencyMs: number; readonly inFlight: number };
+  rating(peer: NodeId): Rating & { readonly inFlight: number };
 }

@@ -3,13 +3,13 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import * as dagPb from "@ipld/dag-pb";
+import type { InnerBlock } from "../../shared/blocks/dag_builder.ts";
 import { fc } from "../property.ts";
 import { UnixFS } from "ipfs-unixfs";
 import { CID } from "multiformats/cid";
 import { sha256 } from "../../shared/base/hash.ts";
 import { encodeCarHeader, encodeCarSection } from "../../shared/blocks/car.ts";
 import { cidOfDigest } from "../../shared/blocks/cid.ts";
-import type { FolderBlock } from "../../shared/blocks/folder_blocks.ts";
 import { cuts, damaged, inPieces, seeded } from "../hostile_input.ts";
 import { createFixture } from "./app_fixture.ts";
 import { openFolders } from "./ipfs_folders.ts";
@@ -17,7 +17,7 @@ import { openFolders } from "./ipfs_folders.ts";
 const plain = new UnixFS({ type: "directory" });
 const shard = new UnixFS({ type: "hamt-sharded-directory", fanout: 256n, hashType: 0x22n });
 
-function folderOf(kind: UnixFS, names: readonly string[], below?: FolderBlock): FolderBlock {
+function folderOf(kind: UnixFS, names: readonly string[], below?: InnerBlock): InnerBlock {
   const Links = below === undefined
     ? []
     : names.map((Name) => ({ Name, Hash: CID.parse(below.cid), Tsize: 1 }));
@@ -26,7 +26,7 @@ function folderOf(kind: UnixFS, names: readonly string[], below?: FolderBlock): 
 }
 
 /** Folders inside each other, each with the next one under all of `names`. The root is first. */
-function nested(levels: number, { kind = plain, names = ["a", "b"] } = {}): FolderBlock[] {
+function nested(levels: number, { kind = plain, names = ["a", "b"] } = {}): InnerBlock[] {
   const bytes = Uint8Array.of(1);
   const file = { cid: cidOfDigest(sha256(bytes), "raw"), bytes };
   const blocks = [kind === shard ? folderOf(shard, []) : file];
@@ -34,7 +34,7 @@ function nested(levels: number, { kind = plain, names = ["a", "b"] } = {}): Fold
   return blocks;
 }
 
-async function post(blocks: readonly FolderBlock[], { ask } = createFixture()) {
+async function post(blocks: readonly InnerBlock[], { ask } = createFixture()) {
   const body = Buffer.concat([
     encodeCarHeader(blocks[0]?.cid ?? assert.fail()),
     ...blocks.flatMap(({ cid, bytes }) => [encodeCarSection(cid, bytes.length), bytes]),

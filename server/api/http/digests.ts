@@ -5,7 +5,7 @@
 
 import { fromString } from "uint8arrays/from-string";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { parseCid } from "../../../shared/blocks/cid.ts";
+import { digestOf, parseCid } from "../../../shared/blocks/cid.ts";
 import type { PushOptions } from "../../engine/files/pool.ts";
 
 type Digests = NonNullable<PushOptions["digests"]>;
@@ -26,7 +26,8 @@ export function requestDigests(headers: Headers): Digests {
 /** Repr-Digest of content whose root is one raw block, else undefined. @throws never */
 export function knownDigest(cid: string): string | undefined {
   const parsed = parseCid(cid);
-  return parsed.ok && parsed.codec === "raw" ? `sha-256=:${parsed.digest.toBase64()}:` : undefined;
+  if (!parsed.ok || parsed.codec !== "raw") return undefined;
+  return `sha-256=:${digestOf(parsed.cid).toBase64()}:`;
 }
 
 function parseDigests(header: string, name: string): Digests {

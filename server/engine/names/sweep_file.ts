@@ -6,9 +6,9 @@ import { join } from "node:path";
 import * as v from "valibot";
 import { asNodeId } from "../../../shared/base/ids.ts";
 import { readIfThere, writeDurably } from "../../platform/disk/durable_file.ts";
-import type { LastRun } from "../../platform/disk/last_run.ts";
 import { parseJsonAs } from "../../platform/work/json.ts";
 import type { RegisterHead } from "../cluster/consensus/written_rows.ts";
+import type { SummaryFileOptions } from "./summary_file.ts";
 
 const ballot = v.tuple([
   v.number(),
@@ -35,11 +35,7 @@ export interface SweepFile {
 
 /** Reads the file of a data folder. @throws {SkyringError} disk_failed */
 export async function openSweepFile(
-  { folder, run, last }: {
-    readonly folder: string;
-    readonly run: string;
-    readonly last: LastRun | undefined;
-  },
+  { folder, run, last }: Pick<SummaryFileOptions, "folder" | "run" | "last">,
 ): Promise<SweepFile> {
   const path = join(folder, "sweep.json");
   const saved = parseJsonAs(fileSchema, await readIfThere(path));

@@ -12,7 +12,6 @@ import {
 } from "../../../shared/peer/admission.ts";
 import { beginningOf, type DialContext, toldStart } from "../../../shared/peer/admission_dial.ts";
 import {
-  ended,
   type ExchangeOutcome,
   hear,
   type Judged,
@@ -40,7 +39,7 @@ export async function acceptExchange(
   context: AcceptContext,
 ): Promise<ExchangeOutcome> {
   const hello = await hear(mail, "hello");
-  if (!hello.ok) return ended(mail, hello);
+  if (!hello.ok) return hello;
   const speaks = context.speaks ?? ownSpeech;
   const other = hello.message.speaks;
   if (clashOf(speaks, other) !== undefined) return refuseVersion(mail, { own: speaks, other });
@@ -50,7 +49,7 @@ export async function acceptExchange(
   const own = { nonce, boot: context.bootId, speaks, ...toldStart(context) };
   mail.send(encodeAdmission({ t: "challenge", ...own }));
   const proof = await hear(mail, "proof");
-  if (!proof.ok) return ended(mail, proof);
+  if (!proof.ok) return proof;
   const transcript: Transcript = {
     group: context.group,
     role: hello.message.role,
@@ -75,7 +74,7 @@ export async function acceptExchange(
   if (refusal !== undefined) return refuse(mail, refusal);
   mail.send(encodeAdmission({ t: "welcome", macs }));
   const done = await hear(mail, "done");
-  if (!done.ok) return ended(mail, done);
+  if (!done.ok) return done;
   const { role, boot, start } = beginning;
   const signed = role === "member" ? start : undefined;
   return { ok: true, role, bootId: boot, start: signed, speaks: other };

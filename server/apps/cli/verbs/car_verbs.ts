@@ -3,6 +3,7 @@
 import { basename, resolve } from "node:path";
 import { asCid, type Cid } from "../../../../shared/base/ids.ts";
 import { lastSegment } from "../../../../shared/base/name.ts";
+import type { InnerBlock } from "../../../../shared/blocks/dag_builder.ts";
 import { kindOf } from "../../../../shared/files/file_attributes.ts";
 import { bodyOf } from "../../../../web/client/sent_body.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
@@ -13,7 +14,7 @@ import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import { sha256 } from "../../../../shared/base/hash.ts";
 import { encodeCarHeader, encodeCarSection } from "../../../../shared/blocks/car.ts";
 import { cidOfDigest, codecOf } from "../../../../shared/blocks/cid.ts";
-import { encodeFolder, type FolderBlock } from "../../../../shared/blocks/folder_blocks.ts";
+import { encodeFolder } from "../../../../shared/blocks/folder_blocks.ts";
 import { encodeSymlinkNode, readFolderNode } from "../../../../shared/blocks/folder_node.ts";
 import type { KnownFile } from "../../../../web/client/file_info.ts";
 import { importStore } from "../../../transfer/import/import_s3.ts";
@@ -210,7 +211,7 @@ function linkItem(target: Uint8Array): Item {
   return { cid, totalBytes: bytes.length, sections: () => joined(sectionsOf([{ cid, bytes }])) };
 }
 
-function sectionsOf(blocks: readonly FolderBlock[]): readonly Uint8Array[] {
+function sectionsOf(blocks: readonly InnerBlock[]): readonly Uint8Array[] {
   return blocks.flatMap(({ cid, bytes }) => [encodeCarSection(cid, bytes.length), bytes]);
 }
 

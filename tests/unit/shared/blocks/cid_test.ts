@@ -34,7 +34,7 @@ Deno.test("parseCid() and parseCidBytes() give back what went in", () => {
       assert.ok(parsed.ok);
       assert.equal(parsed.cid, cid);
       assert.equal(parsed.codec, codec);
-      assert.deepEqual([...parsed.digest], [...digest]);
+      assert.deepEqual([...digestOf(parsed.cid)], [...digest]);
     }
   }));
 });
@@ -74,6 +74,6 @@ Deno.test("parseCid() takes only texts that it would give itself", () => {
   );
   fc.assert(fc.property(texts, (text) => {
     const parsed = parseCid(text);
-    if (parsed.ok) assert.equal(cidOfDigest(parsed.digest, parsed.codec), text);
+    if (parsed.ok) assert.equal(cidOfDigest(digestOf(parsed.cid), parsed.codec), text);
   }));
 });
