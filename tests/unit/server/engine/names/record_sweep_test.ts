@@ -15,7 +15,7 @@ import {
   writtenRowsMax,
 } from "../../../../../server/engine/cluster/consensus/written_rows.ts";
 import { Catalog } from "../../../../../server/engine/names/catalog.ts";
-import { RecordSweep, startRecordSweep } from "../../../../../server/engine/names/record_sweep.ts";
+import { RecordSweep } from "../../../../../server/engine/names/record_sweep.ts";
 import { openSweepFile, type SweepFile } from "../../../../../server/engine/names/sweep_file.ts";
 import { inFolder } from "../../../../temp_folder.ts";
 import type { StepReport } from "../../../../../server/platform/work/workers.ts";
@@ -91,7 +91,7 @@ async function withSweep(names: number, use: (sweep: Sweep) => Promise<void>): P
             step = options.step;
             return { wake: () => undefined };
           },
-        } as unknown as Parameters<typeof startRecordSweep>[0]["workers"],
+        } as unknown as ConstructorParameters<typeof RecordSweep>[0]["workers"],
         read: async (key: RecordKey, { settle }: { readonly settle: boolean }) => {
           if (settle) sweep.settledKeys.push(key.name);
           if (failing.has(key.name)) {
