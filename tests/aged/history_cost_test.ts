@@ -5,6 +5,8 @@ import { Catalog } from "../../server/engine/names/catalog.ts";
 import { Lineage } from "../../shared/files/lineage.ts";
 import { type Office, withOffice } from "../http/office.ts";
 import { moment, put } from "../http/past_steps.ts";
+import { followedMoves } from "../../server/engine/jobs/undo/renamed_folders.ts";
+import { encodeEntry, noEntry } from "../../shared/files/file_entry.ts";
 
 /** The source and the target of each rename, below `team/`. */
 const histories: Record<string, (index: number) => [string, string]> = {
@@ -43,6 +45,42 @@ for (const [title, pairOf] of Object.entries(histories)) {
         assert.ok(three - two <= two - one + 10, `${name}: ${costs[name]}`);
       }
     });
+  });
+}
+
+/** The renames of one round, and how many of them a view of the parent folder hides. */
+const returns: Record<string, [renamesOf: (index: number) => string[], hidden: number]> = {
+  "round trips through one name": [(index) => [`p${index} new`, `new p${index}`], 2],
+  "round trips through another folder's old name": [() => ["p old", "old p"], 0],
+  "both kinds of round trips": [() => ["p old", "old p", "q new", "new q"], 2],
+};
+
+for (const [title, [renamesOf, hidden]] of Object.entries(returns)) {
+  Deno.test(`followedMoves() costs linear time after ${title}`, async () => {
+    const timeline = [{ from: 2, content: "" }, { from: 1, content: "file" }];
+    const value = { ...encodeEntry({ ...noEntry, timeline }), stamp: [2, 0] };
+    const catalog = {
+      whenCached: (read) => read(),
+      page: ({ within: { kind, prefix } }) =>
+        prefix === "team/new/" ? [] : [{ key: { kind, name: `${prefix}file` }, value }],
+    };
+    const costOf = async (rounds: number, author: string | undefined) => {
+      using scans = countCalls(catalog, "page", (page) => page.within.prefix);
+      using steps = countCalls(Lineage.prototype, "nextMove", (name) => name);
+      const moves = [...Array(rounds).keys()].flatMap(renamesOf).map((pair, index) => {
+        const [from, to] = pair.split(" ").map((name) => `team/${name}/`);
+        return { from, to, movedAt: index + 2 };
+      });
+      const subfolders = new Map(moves.map(({ from }) => [from, []]));
+      const view = { folder: "team/", at: 1, author, lineage: new Lineage(moves), subfolders };
+      const followed = await followedMoves({ catalog, clock: { now: () => 0 } }, view);
+      assert.equal(followed.moves.length, author ? moves.length : hidden * rounds);
+      return scans.count + steps.count;
+    };
+    for (const author of [undefined, "somebody else"]) {
+      const [few, many] = [await costOf(20, author), await costOf(80, author)];
+      assert.ok(many <= 4 * few + 10, `${few} calls, and ${many} for four times the renames`);
+    }
   });
 }
 

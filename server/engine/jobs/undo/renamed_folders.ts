@@ -6,14 +6,14 @@
 //   ... that has its old name again      followed
 
 import { decodeEntry } from "../../../../shared/files/file_entry.ts";
-import { type FolderMove, Lineage, movedName } from "../../../../shared/files/lineage.ts";
-import { FormerNames, type Subfolders } from "../../../../shared/files/past/former_names.ts";
 import {
-  hasFile,
-  type NameState,
-  placeAt,
-  unknownFile,
-} from "../../../../shared/files/timeline.ts";
+  firstMatch,
+  type FolderMove,
+  Lineage,
+  movedName,
+} from "../../../../shared/files/lineage.ts";
+import { FormerNames, type Subfolders } from "../../../../shared/files/past/former_names.ts";
+import { hasFile, unknownFile } from "../../../../shared/files/timeline.ts";
 import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
 import { isMadeBy } from "../../../../shared/jobs/undo/authors.ts";
 import { readSubfolders, type SubfolderCatalog } from "../../files/recorded_subfolders.ts";
@@ -31,6 +31,8 @@ interface View {
 
 /** The record of a job has room for names of this total length. Further folders go file by file. */
 const renamedCharactersMax = 12_000;
+/** Rejecting a round trip can invalidate others. After this many checks, a view follows none. */
+const tripChecksMax = 4;
 
 /** Selects from all renames those that a view needs. */
 export async function readRecentMoves(
@@ -41,57 +43,36 @@ export async function readRecentMoves(
   return { ...view, lineage, subfolders: await readSubfolders(catalog, lineage) };
 }
 
-/** The renames that a view hides. */
+/** The renames that a view hides. The cost is linear in the number of renames. */
 export async function followedMoves(ports: ScanPorts, view: View): Promise<Lineage> {
-  const { folder, at, author, lineage: recent } = view;
+  const { folder, at, lineage: recent, subfolders } = view;
   const outer = await outerMoves(ports, view);
-  const followed = new Set(outer.moves);
-  /** Whether these renames as well would show another folder of that time under a new name. */
-  const displaces = async (path: readonly FolderMove[]): Promise<boolean> => {
-    const added = new Set(path);
-    const all = recent.filter((move) => followed.has(move) || added.has(move));
-    const accepted = recent.filter((move) => followed.has(move));
-    for (const from of foldersAffectedBy(path, { ...view, lineage: all })) {
-      const name = all.currentName(from, at);
-      const isDisplaced = [outer, accepted].every((one) => one.currentName(from, at) !== name);
-      if (isDisplaced && await hadFiles(ports, from, { at, orGaps: true })) return true;
+  const [outerSet, walked] = [new Set(outer.moves), new Set<string>()];
+  const inner = recent.moves.filter((move) =>
+    !outerSet.has(move) && recent.currentName(move.from, move.movedAt).startsWith(folder)
+  );
+  const required = new Lineage([...outerSet, ...await movesByOthers(ports, inner, view)]);
+  // A round trip is a sequence of renames that brings a folder back to its name.
+  let trips = inner.filter(({ from, movedAt }) =>
+    recent.currentName(from, movedAt) === outer.currentName(from, movedAt)
+  ).map(({ from, movedAt }) =>
+    Array.from(recent.stepsOf(from, movedAt, walked), ({ move }) => move)
+  );
+  // Following a trip through a name must not move the folder that had this name at the viewed time.
+  for (let check = 0; check < tripChecksMax && trips.length > 0; check++) {
+    const followed = new Lineage(new Set([...required.moves, ...trips.flat()]));
+    const [displacing, visited] = [new Set<FolderMove>(), new Set<string>()];
+    for (const name of subfolders.keys()) {
+      const shown = followed.currentName(name, at);
+      const isDisplaced = [outer, required].every((one) => one.currentName(name, at) !== shown);
+      if (!isDisplaced || !await hadFiles(ports, name, { at, orGaps: true })) continue;
+      for (const { move } of followed.stepsOf(name, at, visited)) displacing.add(move);
     }
-    return false;
-  };
-  for (const move of recent.moves) {
-    const current = recent.currentName(move.from, move.movedAt);
-    if (followed.has(move) || !current.startsWith(folder)) continue;
-    const hasReturned = current === outer.currentName(move.from, move.movedAt);
-    const path = hasReturned ? recent.pathOf(move.from, move.movedAt) : [];
-    if (hasReturned && !await displaces(path)) {
-      for (const step of path) followed.add(step);
-    } else if (author !== undefined && !await isMovedBy(ports, move, { at, author })) {
-      followed.add(move);
-    }
+    if (displacing.size === 0) return followed;
+    for (const move of required.moves) displacing.delete(move);
+    trips = trips.filter((trip) => !trip.some((move) => displacing.has(move)));
   }
-  return new Lineage(followed);
-}
-
-/**
- * Yields the old names of folders that a restore may have to rename back. These are the sources of
- * `moves`, and the former names in any chain of renames that involves the same folders. The chains
- * matter because a folder can be back under its original name while one of its subfolders is not.
- */
-function* foldersAffectedBy(
-  moves: readonly FolderMove[],
-  { lineage, subfolders }: View,
-): Generator<string> {
-  yield* new Set(moves.map(({ from }) => from));
-  const names = new Set(moves.flatMap(({ from, to }) => [from, to]));
-  const sources = new Set<string>();
-  for (const move of names.values().flatMap((name) => lineage.touching(name))) {
-    sources.add(move.from);
-    names.add(move.from).add(move.to);
-  }
-  for (const source of sources) {
-    yield source;
-    for (const child of subfolders.get(source) ?? []) sources.add(child);
-  }
+  return required;
 }
 
 /** How a restore gives folders their old names. */
@@ -160,45 +141,43 @@ async function hadFiles(
   folder: string,
   { at, orGaps = false }: { readonly at: number; readonly orGaps?: boolean },
 ): Promise<boolean> {
-  const found = await findState(ports, folder, (_, timeline) => {
-    const state = timeline[placeAt(timeline, at)];
-    // Records from early releases have a gap from time 0, which is no evidence of a purged file.
-    const isGap = state?.content === unknownFile && state.from > 0;
-    return state && (hasFile(state) || orGaps && isGap) ? state : undefined;
-  });
-  return found !== undefined;
-}
-
-/** The record of a rename names no author, but the files that it has moved do. */
-async function isMovedBy(
-  ports: ScanPorts,
-  move: FolderMove,
-  { at, author }: { readonly at: number; readonly author: string },
-): Promise<boolean> {
-  const departure = await findState(
-    ports,
-    move.from,
-    (name, timeline) =>
-      timeline.find((state) =>
-        !hasFile(state) && state.other === movedName(name, move) && state.from > at &&
-        state.from <= move.movedAt
-      ),
-  );
-  return departure !== undefined && isMadeBy(departure, author);
-}
-
-async function findState(
-  ports: ScanPorts,
-  prefix: string,
-  pick: (name: string, timeline: readonly NameState[]) => NameState | undefined,
-): Promise<NameState | undefined> {
-  for await (const page of scanCatalog(ports, { kind: "file", prefix })) {
-    for (const { key, value } of page) {
-      const state = pick(key.name, timelineOf(decodeEntry(value)));
-      if (state !== undefined) return state;
+  for await (const page of scanCatalog(ports, { kind: "file", prefix: folder })) {
+    for (const { value } of page) {
+      const state = timelineOf(decodeEntry(value)).find(({ from }) => from <= at);
+      // Records from early releases have a gap from time 0, which is no evidence of a purged file.
+      const isGap = state?.content === unknownFile && state.from > 0;
+      if (state && hasFile(state) || orGaps && isGap) return true;
     }
   }
-  return undefined;
+  return false;
+}
+
+/**
+ * Selects the renames that the view's author did not make. A rename record names no key or
+ * operation, so this reads them from the moved files, with one scan for each old name.
+ */
+async function movesByOthers(
+  ports: ScanPorts,
+  moves: readonly FolderMove[],
+  { at, author }: View,
+): Promise<FolderMove[]> {
+  if (author === undefined) return [];
+  const isByAuthor = new Map<FolderMove, boolean>();
+  for (const [prefix, group] of Map.groupBy(moves, ({ from }) => from)) {
+    const unresolved = new Set(group);
+    for await (const page of scanCatalog(ports, { kind: "file", prefix })) {
+      for (const { key: { name }, value } of page) {
+        if (unresolved.size === 0) break;
+        for (const state of timelineOf(decodeEntry(value))) {
+          const move = state.from > at && firstMatch(group, ({ movedAt }) => movedAt >= state.from);
+          if (!move || hasFile(state) || state.other !== movedName(name, move)) continue;
+          if (unresolved.delete(move)) isByAuthor.set(move, isMadeBy(state, author));
+        }
+      }
+      if (unresolved.size === 0) break;
+    }
+  }
+  return moves.filter((move) => !isByAuthor.get(move));
 }
 
 /**
