@@ -82,50 +82,37 @@ export async function findChanges(ports: FinderPorts, search: Search): Promise<F
   const ungraded: (string | null)[] = [];
   for (const [by, author] of authors) {
     const { change, lost } = author;
+    others.set(by, { lost, reach: reaches.get(by) ?? noAmount });
+    if (change === undefined) continue;
     const open = openChange(record, { by, now });
-    const isReported = change && (open !== undefined || isMass(change) || joint.includes(change));
-    const related = open?.grade === "encrypted" ? undefined : relatedTo(search.alarms, author);
-    const isGraded = change && open?.grade !== "encrypted" &&
-      (isReported || related !== undefined ||
-        change.files + search.filesElsewhere(by) >= massFilesLeast);
+    if (open?.grade === "encrypted") {
+      changes.push(await asAttack(search, { author, change, known: credentialsOf(open) }));
+      continue;
+    }
+    const isReported = open !== undefined || isMass(change) || joint.includes(change);
+    const related = relatedTo(search.alarms, author);
+    const isLarge = change.files + search.filesElsewhere(by) >= massFilesLeast;
+    if (!isReported && !related && !isLarge) continue;
     const ordinaryUntil = open?.grade === "ordinary" ? open.lastAt : undefined;
-    const grade = isGraded ? await search.grader.grade(author, ordinaryUntil) : undefined;
+    const { attack, isPartial } = await search.grader.grade(author, ordinaryUntil);
     const samples = { samples: author.overwrites, stride: author.stride };
     const from = ordinaryUntil && secondChangeAt(samples, (lost) => isMass({ ...lost, by }));
-    if (grade?.isPartial && !grade.attack) ungraded.push(by);
-    if (change && grade?.attack) {
-      const { later, earlier } = await splitAt(ports, search, { ...author, ...grade.attack, by });
+    if (isPartial && !attack) ungraded.push(by);
+    if (attack) {
+      const { later, earlier } = await splitAt(ports, search, { change, ...attack });
       const keepsEarlier = earlier && (open !== undefined || isMass(earlier));
-      const attack = await withInfectedKeys(search, { ...author, change: later ?? change });
-      changes.push({ ...attack, grade: "encrypted", ...keepsEarlier && { earlier } });
-    } else if (change && related) {
-      const { later = change } = await splitAt(ports, search, {
-        by,
-        change,
-        from: related.at,
-        copiedAt: Infinity,
-      });
-      changes.push({
-        ...later,
-        keyId: related.keyId,
-        otherKeyIds: undefined,
-        grade: "encrypted",
-        isRelated: true,
-      });
-    } else if (change && open?.grade === "encrypted") {
-      const attack = await withInfectedKeys(search, {
-        ...author,
-        change,
-        known: credentialsOf(open),
-      });
-      changes.push({ ...attack, grade: "encrypted" });
-    } else if (change && from) {
-      const split = { by, change, from, copiedAt: Infinity };
-      const { later = change, earlier } = await splitAt(ports, search, split);
+      const found = await asAttack(search, { author, change: later, known: [] });
+      changes.push({ ...found, ...keepsEarlier && { earlier } });
+    } else if (related) {
+      const { later } = await splitAt(ports, search, { change, from: related.at });
+      const keys = { keyId: related.keyId, otherKeyIds: undefined };
+      changes.push({ ...later, ...keys, grade: "encrypted", isRelated: true });
+    } else if (from) {
+      const { later, earlier } = await splitAt(ports, search, { change, from });
       changes.push({ ...later, grade: "ordinary", ...earlier && { earlier } });
     } else if (isReported) changes.push({ ...change, grade: open ? open.grade : "ordinary" });
-    else others.set(by, { lost, reach: reaches.get(by) ?? noAmount });
   }
+  for (const { by } of changes) others.delete(by);
   return { changes, folder, others, ungraded };
 }
 
@@ -143,22 +130,21 @@ function relatedTo(alarms: readonly Hold[], { overwrites }: AuthorCount): Overwr
  * Narrows a ransomware alarm to the keys and sessions whose changes look encrypted, so that a
  * recovery keeps the work from the user's other devices.
  */
-async function withInfectedKeys(
+async function asAttack(
   { grader }: Search,
-  { known = [], ...author }: AuthorCount & {
+  { author, change, known }: {
+    readonly author: AuthorCount;
     readonly change: MassChange;
-    readonly known?: readonly string[];
+    readonly known: readonly string[];
   },
-): Promise<MassChange> {
-  const { change } = author;
+): Promise<FoundChange> {
   const infected = [...known];
   for (const id of change.keyId === undefined ? [] : credentialsOf(change)) {
     if (!known.includes(id) && await grader.isInfected(author, id)) infected.push(id);
   }
   const [keyId, ...others] = infected;
-  return keyId === undefined
-    ? change
-    : { ...change, keyId, otherKeyIds: others.length > 0 ? others : undefined };
+  const otherKeyIds = others.length > 0 ? others : undefined;
+  return { ...change, ...keyId !== undefined && { keyId, otherKeyIds }, grade: "encrypted" };
 }
 
 function countedOf({ record, now, wasCopied }: Search): Counted {
@@ -224,12 +210,12 @@ function mainAuthorsOf(
 async function splitAt(
   ports: FinderPorts,
   search: Search,
-  { by, change, from, copiedAt }: Pick<AuthorCount, "change"> & {
-    readonly by: string | null;
+  { change, change: { by }, from, copiedAt = Infinity }: {
+    readonly change: MassChange;
     readonly from: number | undefined;
-    readonly copiedAt: number;
+    readonly copiedAt?: number;
   },
-): Promise<Record<"later" | "earlier", MassChange | undefined>> {
+): Promise<{ readonly later: MassChange; readonly earlier: MassChange | undefined }> {
   const counted = countedOf(search);
   const count = async (isPart: (at: number) => boolean) => {
     const counts: Counted["counts"] = (one, at) =>
@@ -240,5 +226,5 @@ async function splitAt(
   const earlier = from === undefined ? undefined : await count((at) => at < from);
   const earliest = from ?? countedFrom(search.record, { by, now: search.now });
   const since = Math.max(earliest, Math.min(later?.since ?? Infinity, copiedAt));
-  return { later: later && { ...later, since }, earlier };
+  return { later: later ? { ...later, since } : change, earlier };
 }

@@ -6,7 +6,6 @@
 // Invariant: whoever purges versions calls check() first. So a hold begins in time even if the pool
 // fills faster than the watch looks, after a restart, and on a node that is not on duty.
 
-import * as v from "valibot";
 import { GiB, MiB } from "../../../../shared/base/limits.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import {
@@ -16,7 +15,7 @@ import {
 import { decodeCurrent, decodeEntry, lastAuthor } from "../../../../shared/files/file_entry.ts";
 import { fileKey } from "../../../../shared/files/file_record.ts";
 import { topFolderOf } from "../../../../shared/files/quota.ts";
-import { isOwnName, valueHeader } from "../../../../shared/names/own_names.ts";
+import { isOwnName } from "../../../../shared/names/own_names.ts";
 import {
   culpritOf,
   heldSinceOf,
@@ -48,14 +47,14 @@ import type { StepReport } from "../../../platform/work/workers.ts";
 import type { HoldRules } from "../../files/history_changes.ts";
 import type { Catalog, CatalogChange } from "../../names/catalog.ts";
 import { type ChangedScanPorts, scanChanged } from "../../names/changed_scan.ts";
-import { readRange } from "../../names/catalog_scan.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
 import { findChanges, type FinderPorts, type Found } from "./change_finder.ts";
 import { copiesApartMs, Grader, type GradingPorts } from "./change_grading.ts";
 import { RecentCopies } from "./recent_copies.ts";
+import { parseOwnRecord } from "../../files/own/record_index.ts";
 
 export interface HoldsPorts extends FinderPorts, GradingPorts {
-  readonly catalog: ChangedScanPorts["catalog"] & Pick<Catalog, "get" | "onChange">;
+  readonly catalog: ChangedScanPorts["catalog"] & Pick<Catalog, "get" | "names" | "onChange">;
   /** A function, since the store of own records is made from a pool that obeys holds. */
   readonly own: () => OwnRecords;
   /** The bytes of files that the pool has room for. */
@@ -398,7 +397,7 @@ export class Holds implements HoldRules {
 
   #settingsOf(folder: string): BucketSettings {
     const record = this.#ports.catalog.get(fileKey(bucketRecords.folder + folder.slice(0, -1)));
-    return (record && valueIn(bucketRecords.shape, record.value.body)) ?? {};
+    return (record && parseOwnRecord(bucketRecords, record.value.body)) ?? {};
   }
 
   #recordOf(folder: string): HoldRecord | undefined {
@@ -411,16 +410,10 @@ export class Holds implements HoldRules {
     const { catalog } = this.#ports;
     if (this.#records?.cleared === catalog.cleared) return this.#records.all;
     const all = new Map<string, HoldRecord>();
-    const range = { kind: "file", prefix: holdRecords.folder } as const;
-    for (
-      let page = readRange(catalog, range);;
-      page = readRange(catalog, { ...range, after: page.next })
-    ) {
-      for (const { value } of page.entries) {
-        const record = value.deleted ? undefined : valueIn(holdRecords.shape, value.body);
-        if (record !== undefined) all.set(record.folder, record);
-      }
-      if (page.next === undefined) break;
+    const range = { prefix: holdRecords.folder, after: undefined, limit: Number.MAX_SAFE_INTEGER };
+    for (const { value } of catalog.names("file", range)) {
+      const record = parseOwnRecord(holdRecords, value.body);
+      if (record !== undefined) all.set(record.folder, record);
     }
     this.#records = { cleared: catalog.cleared, all };
     return all;
@@ -431,15 +424,6 @@ export class Holds implements HoldRules {
 function watchedFolderOf(name: string): string | undefined {
   const folder = isOwnName(name) ? undefined : topFolderOf(name);
   return folder === undefined ? undefined : `${folder}/`;
-}
-
-function valueIn<Value>(
-  shape: v.GenericSchema<unknown, Value>,
-  body: Uint8Array,
-): Value | undefined {
-  const json = decodeCurrent(body)?.headers?.[valueHeader] ?? "{}";
-  const read = v.safeParse(v.pipe(v.string(), v.parseJson(), shape), json);
-  return read.success ? read.output : undefined;
 }
 
 function isRested(last: Watched["last"], now: number, times: number = 1): boolean {
