@@ -5,18 +5,13 @@ import type { FileEntry } from "./file_entry.ts";
 import type { NameState } from "./timeline.ts";
 import { lastStateTime, timelineOf } from "./timeline_changes.ts";
 
-/** When a name got its present state. A time far in the future is from a wrong clock: 0. */
-export function changedAtOf(entry: FileEntry, now: number): number {
-  const at = lastStateTime(entry);
-  return isFromWrongClock(at, now) ? 0 : at;
-}
-
-/** Whether a name was written, deleted or renamed after a time. */
+/** Whether a name was written, deleted or renamed after a time. A wrong clock's date is ignored. */
 export function isChangedAfter(
   entry: FileEntry,
   { at, now }: { readonly at: number; readonly now: number },
 ): boolean {
-  return changedAtOf(entry, now) > at;
+  const changedAt = lastStateTime(entry);
+  return changedAt > at && !isFromWrongClock(changedAt, now);
 }
 
 /** The states that a name got after a time, the newest first. */

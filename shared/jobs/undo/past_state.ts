@@ -11,9 +11,11 @@ import { shortCid } from "../../files/renames.ts";
 import { emptyCid, hasFile, isDeletion, type NameState, noFile } from "../../files/timeline.ts";
 import { timelineOf } from "../../files/timeline_changes.ts";
 import { isMadeBy } from "./authors.ts";
+import type { Lineage } from "../../files/lineage.ts";
 
 /** A look into the past. Times in ms since the epoch. */
 export interface Look {
+  readonly folder: string;
   readonly at: number;
   /** Looks past only this author's changes. A name then stops at anybody else's last change. */
   readonly author?: string | undefined;
@@ -23,12 +25,10 @@ export interface Look {
   readonly forgottenUntil: number;
   /** The entry of another name; undefined if the caller may not read it. */
   readonly entryOf: (name: string) => FileEntry | undefined;
-  /** The stored entry of a name, without the view's adjustments for folder renames. */
-  readonly recordOf?: (name: string) => FileEntry;
-  /** Returns a file's path, and the paths that it had before its folders were renamed. */
-  readonly joinedNames?: (name: string) => readonly string[];
-  /** The names that folder renames have given to a name since a time; see Lineage.stepsOf(). */
-  readonly laterNames: (name: string, at: number, visited: Set<string>) => readonly string[];
+  /** The stored entries of a name, and of the names that it had before its folders were renamed. */
+  readonly recordsOf: (name: string) => readonly Named[];
+  /** All folder renames, including those that the view hides. */
+  readonly lineage: Lineage;
   readonly open: OpenPage;
 }
 
@@ -101,7 +101,7 @@ export function stateAt({ name, entry }: Named, look: Look): PastState {
 }
 
 /** What an undo of `folder` does with a name in it. @throws what `open` throws */
-export function undoStep(named: Named, look: Look & { readonly folder: string }): UndoStep {
+export function undoStep(named: Named, look: Look): UndoStep {
   const [present] = timelineFor(named.entry, look);
   if (present === undefined || present.from <= look.at) return { kind: "same" };
   if (!isUndone(present, look)) {
@@ -169,24 +169,6 @@ export function versionsBefore(
  * rename first, because that rename usually moved the wanted file.
  */
 function* laterPlaces(start: Named, look: Look): Generator<Named> {
-  yield* followRenames(start, look, (named) => [named]);
-  // A view joins the timelines of several names, and can drop the state that says where a moved or
-  // deleted file went. The stored timelines still have it.
-  const { recordOf, joinedNames } = look;
-  if (recordOf === undefined || joinedNames === undefined) return;
-  const read = new Set<string>();
-  yield* followRenames(start, look, (named) => {
-    const unread = joinedNames(named.name).filter((name) => !read.has(name));
-    for (const name of unread) read.add(name);
-    return [...unread.map((name) => ({ name, entry: recordOf(name) })), named];
-  });
-}
-
-function* followRenames(
-  start: Named,
-  look: Look,
-  sourcesOf: (named: Named) => readonly Named[],
-): Generator<Named> {
   const [seen, visited] = [new Set<string>(), new Set<string>()];
   const stack = [start.name];
   for (let name = stack.pop(); name !== undefined && seen.size < renamesMax; name = stack.pop()) {
@@ -195,7 +177,8 @@ function* followRenames(
     const entry = name === start.name ? start.entry : look.entryOf(name);
     if (entry === undefined) continue;
     yield { name, entry };
-    for (const source of sourcesOf({ name, entry })) {
+    // Joining timelines can drop the state that says where a file went, so also read stored ones.
+    for (const source of [...look.recordsOf(name), { name, entry }]) {
       stack.push(...destinationsOf(source, look, visited));
     }
   }
@@ -210,7 +193,8 @@ function* destinationsOf(
   for (const state of timelineOf(entry)) {
     const { from, keptAt, other } = state;
     if (keptAt !== undefined || isDeparture(state) && isDeletion(state)) {
-      yield* [...look.laterNames(name, from, visited), keptAt ?? name];
+      yield* look.lineage.stepsOf(name, from, visited).map(({ newName }) => newName);
+      yield keptAt ?? name;
     }
     if (isDeparture(state) && from > look.at) yield other ?? name;
   }
@@ -281,17 +265,12 @@ function keptIn(
   return undefined;
 }
 
-/** The states that began after a time, the newest first. */
-function statesAfter(entry: FileEntry, at: number): readonly NameState[] {
-  return timelineOf(entry).filter(({ from }) => from > at);
-}
-
 function isDeparture({ content, other }: NameState): boolean {
   return content === noFile && other !== undefined;
 }
 
 /** The name at the end of a file's renames, if it lies in the folder and has a file. */
-function presentName(named: Named, look: Look & { readonly folder: string }): string | undefined {
+function presentName(named: Named, look: Look): string | undefined {
   let { name, entry }: { name: string; entry: FileEntry | undefined } = named;
   for (let count = 0; count < renamesMax && entry !== undefined; count++) {
     const [present] = timelineOf(entry);
@@ -304,10 +283,10 @@ function presentName(named: Named, look: Look & { readonly folder: string }): st
 }
 
 /** The name in the folder that a present file had at the time, if renames have brought it here. */
-function originOf(named: Named, look: Look & { readonly folder: string }): Named | undefined {
+function originOf(named: Named, look: Look): Named | undefined {
   let [{ entry }, until] = [named, Infinity];
   for (let count = 0; count < renamesMax; count++) {
-    const states = statesAfter(entry, look.at).filter(({ from }) => from <= until);
+    const states = timelineOf(entry).filter(({ from }) => from > look.at && from <= until);
     const end = states.findIndex(({ content }) => content === noFile);
     // The file was replaced under this name, perhaps many times. Its first state there counts.
     const arrival = (end === -1 ? states : states.slice(0, end)).at(-1);

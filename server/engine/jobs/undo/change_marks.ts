@@ -129,10 +129,8 @@ export class ChangeMarks {
         this.#ports,
         viewpointOf({ caller, at: from - 1 }, prefix),
       );
-      for await (
-        const { names } of past.names(prefix, { isChanged: true, skipsNew: true, signal })
-      ) {
-        for (const change of names.flatMap((named) => changesOf(named, from))) {
+      for await (const named of past.names(prefix, { isChanged: true, skipsNew: true, signal })) {
+        for (const change of changesOf(named, from)) {
           (change.isRoutine ? routine : usual).add(change);
         }
       }

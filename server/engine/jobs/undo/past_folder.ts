@@ -29,12 +29,8 @@ import type { Pool } from "../../files/pool.ts";
 import type { PoolPorts } from "../../files/pool_service.ts";
 import type { ChangeQuery } from "../../names/index/time_queries.ts";
 import { type ChangedScanPorts, scanChanged } from "../../names/changed_scan.ts";
-import {
-  followedMoves,
-  readRecentMoves,
-  type RenamesToUndo,
-  renamesToUndo,
-} from "./renamed_folders.ts";
+import { followedMoves, type RenamesToUndo, renamesToUndo, type View } from "./renamed_folders.ts";
+import { readSubfolders } from "../../files/recorded_subfolders.ts";
 
 export interface PastPorts extends PoolPorts {
   /** The pool without the rights of any caller. */
@@ -64,49 +60,31 @@ interface NameRange extends Pick<ChangeQuery, "after" | "skipsNew"> {
   readonly signal?: AbortSignal | undefined;
 }
 
-interface NamePage<Name> {
-  readonly names: readonly Name[];
-  readonly last: string;
-}
-
 /** A record's stamp is taken before its change, which may then wait for its deciders. */
 const clockSlackMs = 60_000;
 
 /** The past of a folder or other prefix, as one caller sees it. Methods throw as those of Pool. */
 export class PastFolder {
   readonly folder: string;
-  readonly author: string | undefined;
   readonly #ports: PastPorts;
   readonly #histories: Histories;
   readonly #following: Following;
   readonly #look: Omit<Look, "open">;
   readonly #owned: readonly string[];
+  readonly #recent: View;
 
-  private constructor(
-    ports: PastPorts,
-    { folder, at, readable, author, owned = [], ...renames }:
-      & FolderViewpoint
-      & Pick<Following, "lineage" | "followed" | "formerNames" | "pending">,
-  ) {
-    [this.folder, this.author, this.#ports, this.#owned] = [folder, author, ports, owned];
+  private constructor(ports: PastPorts, recent: View & Viewpoint, following: Following) {
+    const { folder, at, author, owned = [] } = recent;
+    const { lineage, formerNames, mayRead, recordOf } = following;
+    [this.folder, this.#ports, this.#owned] = [folder, ports, owned];
+    [this.#recent, this.#following] = [recent, following];
     this.#histories = new Histories(ports);
-    const mayRead = (name: string) =>
-      !isOwnName(name) && readable.some((prefix) => name.normalize("NFC").startsWith(prefix));
-    const recordOf = (name: string) => decodeEntry(ports.catalog.getAny(fileKey(name))?.value);
-    this.#following = { ...renames, at, mayRead, recordOf };
     const entryOf = (name: string) => mayRead(name) ? this.named(name).entry : undefined;
-    const { lineage, formerNames } = renames;
-    // Lists the paths to which folder renames after `since` may have moved a deleted file. The file
-    // may have been deleted under a former path, so follow the renames from those paths too.
-    const laterNames: Look["laterNames"] = (name, since, visited) =>
-      [name, ...formerNames.at(name, since)].flatMap((former) =>
-        Array.from(lineage.stepsOf(former, since, visited), ({ newName }) => newName)
-      );
+    const recordsOf = (current: string) =>
+      formerNames.of(current).map((name) => ({ name, entry: recordOf(name) }));
     const now = ports.now();
     const [expiredUntil, forgottenUntil] = [now - ports.keepVersionsMs, now - tombstoneAgeMs];
-    const joinedNames = (name: string) => formerNames.of(name);
-    const lookups = { entryOf, recordOf, joinedNames, laterNames };
-    this.#look = { at, author, expiredUntil, forgottenUntil, ...lookups };
+    this.#look = { folder, at, author, expiredUntil, forgottenUntil, lineage, entryOf, recordsOf };
   }
 
   /** With `isLiteral`, names mean what they meant at that time, whatever was renamed since. */
@@ -114,15 +92,22 @@ export class PastFolder {
     ports: PastPorts,
     { isLiteral, ...viewpoint }: FolderViewpoint & { readonly isLiteral?: boolean },
   ): Promise<PastFolder> {
-    const view = { ...viewpoint, lineage: await ports.renames.lineage() };
-    const recent = await readRecentMoves(
-      ports,
-      isLiteral ? { ...view, lineage: new Lineage([]) } : view,
-    );
+    const { folder, at, readable } = viewpoint;
+    const lineage = await ports.renames.lineage();
+    const moves = isLiteral ? new Lineage([]) : lineage.concerning(folder, at);
+    const subfolders = await readSubfolders(ports.catalog, moves);
+    const recent = { ...viewpoint, lineage: moves, subfolders };
     const followed = await followedMoves(ports, recent);
-    const formerNames = new FormerNames(followed, recent.subfolders);
-    const pending = await ports.renames.pending();
-    return new PastFolder(ports, { ...view, followed, formerNames, pending });
+    return new PastFolder(ports, recent, {
+      at,
+      lineage,
+      followed,
+      formerNames: new FormerNames(followed, subfolders),
+      pending: await ports.renames.pending(),
+      mayRead: (name) =>
+        !isOwnName(name) && readable.some((prefix) => name.normalize("NFC").startsWith(prefix)),
+      recordOf: (name) => decodeEntry(ports.catalog.getAny(fileKey(name))?.value),
+    });
   }
 
   /** The time of the view, in ms since the epoch. */
@@ -158,10 +143,8 @@ export class PastFolder {
   }
 
   /** The renames by which a restore gives folders their old names. */
-  async renamesToUndo(): Promise<RenamesToUndo> {
-    const { folder, author } = this;
-    const recent = await readRecentMoves(this.#ports, { ...this.#following, folder, author });
-    return await renamesToUndo(this.#ports, { ...recent, followed: this.#following.followed });
+  renamesToUndo(): Promise<RenamesToUndo> {
+    return renamesToUndo(this.#ports, { ...this.#recent, followed: this.#following.followed });
   }
 
   /**
@@ -187,7 +170,7 @@ export class PastFolder {
 
   /** What a restore of the folder does with a name in it. */
   async stepOf(named: Named): Promise<UndoStep> {
-    const step = await this.#decide((look) => undoStep(named, { ...look, folder: this.folder }));
+    const step = await this.#decide((look) => undoStep(named, look));
     const concealed = "past" in step && await this.#concealed(named, step.past);
     if (concealed) return { kind: concealed.kind === "absent" ? "same" : "unknown" };
     const { name, entry: { current = {} } } = named;
@@ -222,10 +205,9 @@ export class PastFolder {
 
   /** Whether any name in a folder, other than its marker, was in one of these states. */
   async #hadBelow(marker: string, kinds: readonly PastState["kind"][]): Promise<boolean> {
-    for await (const { names } of this.names(`${marker.replace(/\/$/, "")}/`)) {
-      for (const below of names.filter(({ name }) => name !== marker)) {
-        if (kinds.includes((await this.#decide((look) => stateAt(below, look))).kind)) return true;
-      }
+    for await (const below of this.names(`${marker.replace(/\/$/, "")}/`)) {
+      if (below.name === marker) continue;
+      if (kinds.includes((await this.#decide((look) => stateAt(below, look))).kind)) return true;
     }
     return false;
   }
@@ -235,25 +217,19 @@ export class PastFolder {
     return this.#histories.withPages((open: OpenPage) => work({ ...this.#look, open }));
   }
 
-  /** The names below a prefix with their histories, in pages. */
-  async *names(prefix: string, range: NameRange = {}): AsyncGenerator<NamePage<Named>> {
-    for await (const { names, last } of this.bareNames(prefix, range)) {
-      yield { names: names.map((name) => this.named(name)), last };
+  /** The names below a prefix, with their histories. */
+  async *names(prefix: string, range: NameRange = {}): AsyncGenerator<Named> {
+    for await (const page of this.pages(prefix, range)) {
+      for (const name of page) yield this.named(name);
     }
   }
 
-  /** The same without the histories, which take most of the time to read. */
-  async *bareNames(
-    prefix: string,
-    { isChanged = false, ...range }: NameRange,
-  ): AsyncGenerator<NamePage<string>> {
+  /** The names alone, in pages that are never empty. */
+  pages(prefix: string, { isChanged, ...range }: NameRange): AsyncGenerator<string[]> {
     const since = isChanged ? this.changedSince : -Infinity;
     const scans = this.#following.formerNames.below(prefix)
       .map((place) => scanUnderCurrentNames(this.#ports, { ...place, ...range, since }));
-    for await (const page of mergedPages(scans)) {
-      const names = [...new Set(page)];
-      yield { names, last: page.at(-1) ?? prefix };
-    }
+    return mergedPages(scans);
   }
 }
 
@@ -268,7 +244,7 @@ async function* scanUnderCurrentNames(
   }
 }
 
-/** Several scans as one, in the order of lists. Equal names are in the same page. */
+/** Several scans as one, in the order of lists. Each name appears once. */
 async function* mergedPages(
   scans: readonly AsyncGenerator<string[]>[],
 ): AsyncGenerator<string[]> {
@@ -279,8 +255,9 @@ async function* mergedPages(
     }
     const [last] = heads.flatMap(({ page }) => page.at(-1) ?? []).sort(compareAsListed);
     if (last === undefined) return;
-    yield heads.flatMap(({ page }) =>
+    const names = heads.flatMap(({ page }) =>
       page.splice(0, page.findLastIndex((name) => compareAsListed(name, last) <= 0) + 1)
-    ).sort(compareAsListed);
+    );
+    yield [...new Set(names)].sort(compareAsListed);
   }
 }

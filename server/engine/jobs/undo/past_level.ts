@@ -99,20 +99,18 @@ async function readHistories(
 ): Promise<Part> {
   const count = new LevelCount(folder);
   let [files, unknown] = [0, 0];
-  for await (const { names } of past.names(past.folder, { isChanged })) {
+  for await (const named of past.names(past.folder, { isChanged })) {
     if (files >= historiesMax) return partOf(count.result(false), unknown);
-    for (const named of names) {
-      const { name, entry } = named;
-      // When listing only changed files, skip unchanged ones: the caller gets those from the file
-      // index. The scan can return an unchanged file after two folders were merged, because the
-      // record at the file's former path has changed.
-      if (isChanged && entry.current && entry.changedAt < past.changedSince) continue;
-      const state = await past.stateOf(named);
-      if (state.kind === "unknown") unknown++;
-      if (state.kind !== "file") continue;
-      count.add({ name, size: state.file.size, changedAt: state.file.mtime ?? state.from });
-      files++;
-    }
+    const { name, entry } = named;
+    // When listing only changed files, skip unchanged ones: the caller gets those from the file
+    // index. The scan can return an unchanged file after two folders were merged, because the
+    // record at the file's former path has changed.
+    if (isChanged && entry.current && entry.changedAt < past.changedSince) continue;
+    const state = await past.stateOf(named);
+    if (state.kind === "unknown") unknown++;
+    if (state.kind !== "file") continue;
+    count.add({ name, size: state.file.size, changedAt: state.file.mtime ?? state.from });
+    files++;
   }
   return partOf(count.result(true), unknown);
 }

@@ -91,17 +91,15 @@ export async function listPast(
   let scanned = 0;
   for (const prefix of prefixes) {
     const past = await PastFolder.open(ports, viewpointOf(looking, prefix));
-    for await (const { names } of past.names(prefix, { after })) {
-      for (const named of names) {
-        const state = await past.stateOf(named);
-        const isSecret = state.kind !== "file" && past.isSecret(named);
-        if (state.kind === "file") page.items.push(pastInfo(ports, named.name, state));
-        else if (state.kind === "unknown" && isSecret) page.withheld++;
-        else if (state.kind === "unknown") page.unknown.push(named.name);
-        const isFull = page.items.length + page.unknown.length >= limit || ++scanned >= scannedMax;
-        // The cursor contains the name.
-        if (isFull && !isSecret) return { ...page, next: named.name };
-      }
+    for await (const named of past.names(prefix, { after })) {
+      const state = await past.stateOf(named);
+      const isSecret = state.kind !== "file" && past.isSecret(named);
+      if (state.kind === "file") page.items.push(pastInfo(ports, named.name, state));
+      else if (state.kind === "unknown" && isSecret) page.withheld++;
+      else if (state.kind === "unknown") page.unknown.push(named.name);
+      const isFull = page.items.length + page.unknown.length >= limit || ++scanned >= scannedMax;
+      // The cursor contains the name.
+      if (isFull && !isSecret) return { ...page, next: named.name };
     }
   }
   return { ...page, next: null };

@@ -24,6 +24,7 @@ import { readLosses } from "./folder_losses.ts";
 import { viewpointOf } from "./past_pool.ts";
 import type { UndoPorts } from "./undo_job.ts";
 import { planUndo } from "./undo_plan.ts";
+import { foldersOf } from "../../../../shared/files/lineage.ts";
 
 /** A request to plan undoing `author`'s changes after `at`. Without `at`, a time is suggested. */
 export interface RecoveryQuery {
@@ -210,7 +211,7 @@ function keepNearest<Change extends Addition>(changes: Change[], at: number): Ch
 
 /** The outermost ancestor of `name` that the caller can write to or, failing that, can list. */
 function placeOf(caller: Caller, name: string): string {
-  const folders = [...name.matchAll(/\//g)].map(({ index }) => name.slice(0, index + 1));
+  const folders = foldersOf(name);
   return folders.find((one) => may(caller, "write", one)) ??
     folders.find((one) => may(caller, "list", one)) ?? name;
 }

@@ -16,12 +16,11 @@ import { FormerNames, type Subfolders } from "../../../../shared/files/past/form
 import { hasFile, unknownFile } from "../../../../shared/files/timeline.ts";
 import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
 import { isMadeBy } from "../../../../shared/jobs/undo/authors.ts";
-import { readSubfolders, type SubfolderCatalog } from "../../files/recorded_subfolders.ts";
 import type { Pair } from "../bulk/work.ts";
 import { scanCatalog, type ScanPorts } from "../../names/catalog_scan.ts";
 
 /** A folder at a time, and the renames that have affected it since. */
-interface View {
+export interface View {
   readonly folder: string;
   readonly at: number;
   readonly author?: string | undefined;
@@ -33,15 +32,6 @@ interface View {
 const renamedCharactersMax = 12_000;
 /** Rejecting a round trip can invalidate others. After this many checks, a view follows none. */
 const tripChecksMax = 4;
-
-/** Selects from all renames those that a view needs. */
-export async function readRecentMoves(
-  { catalog }: { readonly catalog: SubfolderCatalog },
-  view: Omit<View, "subfolders">,
-): Promise<View> {
-  const lineage = view.lineage.concerning(view.folder, view.at);
-  return { ...view, lineage, subfolders: await readSubfolders(catalog, lineage) };
-}
 
 /** The renames that a view hides. The cost is linear in the number of renames. */
 export async function followedMoves(ports: ScanPorts, view: View): Promise<Lineage> {

@@ -59,7 +59,7 @@ export class RestoreChecks {
   readonly #warnings = new Set<string>();
   readonly #access: RestoreAccess;
   #last: { readonly key: string; readonly gained: readonly Attachment[] } | undefined;
-  #lastClash: { readonly other: string; readonly isNew: boolean } | undefined;
+  #lastClash: string | undefined;
   readonly #prefixes = new RecentMap<string, boolean>(prefixesMax);
   #clashes = 0;
   #newer = 0;
@@ -137,22 +137,19 @@ export class RestoreChecks {
   async #emptiesFolder(): Promise<boolean> {
     const { past, trashesNewer } = this.#checked;
     if (!trashesNewer || this.#newer === 0 || this.#restored > 0) return false;
-    for await (const { names } of past.names(past.folder)) {
-      for (const named of names) {
-        const isFile = named.entry.current !== undefined && !named.name.endsWith("/");
-        if (isFile && !this.#ends(await past.stepOf(named))) return false;
-      }
+    for await (const named of past.names(past.folder)) {
+      const isFile = named.entry.current !== undefined && !named.name.endsWith("/");
+      if (isFile && !this.#ends(await past.stepOf(named))) return false;
     }
     return true;
   }
 
   async #checkName(name: string): Promise<void> {
     const other = findClash(this.#ports.catalog, name, this.#prefixes);
-    if (other === undefined) return;
     // All files of a folder clash with the same name.
-    if (this.#lastClash?.other === other) return;
-    this.#lastClash = { other, isNew: await this.#isNewAndStays(other) };
-    if (!this.#lastClash.isNew || ++this.#clashes > clashesNamedMax) return;
+    if (other === undefined || other === this.#lastClash) return;
+    this.#lastClash = other;
+    if (!await this.#isNewAndStays(other) || ++this.#clashes > clashesNamedMax) return;
     this.#warnings.add(`would restore ${name}, but ${clashWords(other)}`);
   }
 
@@ -160,12 +157,9 @@ export class RestoreChecks {
   async #isNewAndStays(name: string): Promise<boolean> {
     const { past } = this.#checked;
     let stays = false;
-    const pages = name.endsWith("/") ? past.names(name) : [{ names: [past.named(name)] }];
-    for await (const { names } of pages) {
-      for (const named of names) {
-        if ((await past.stateOf(named)).kind === "file") return false;
-        stays ||= named.entry.current !== undefined && !this.#ends(await past.stepOf(named));
-      }
+    for await (const named of name.endsWith("/") ? past.names(name) : [past.named(name)]) {
+      if ((await past.stateOf(named)).kind === "file") return false;
+      stays ||= named.entry.current !== undefined && !this.#ends(await past.stepOf(named));
     }
     return stays;
   }

@@ -150,13 +150,12 @@ export async function restoreFolder(
   const passes = walks.map((kinds): Pass => ({
     async page(after) {
       if (kinds.includes("new name") && progress.hasRenames === false) return null;
-      for await (const page of past.bareNames(folder, { after, isChanged: true, signal })) {
-        if (page.names.length === 0) continue;
-        await forEachConcurrent(page.names, namesAtOnce, async (name) => {
+      for await (const page of past.pages(folder, { after, isChanged: true, signal })) {
+        await forEachConcurrent(page, namesAtOnce, async (name) => {
           await undoName(work, { name, kinds, progress });
           report();
         });
-        return page.last;
+        return page.at(-1) ?? null;
       }
       return null;
     },

@@ -31,18 +31,16 @@ export async function planUndo(
     ? new RestoreChecks(ports, { past, folders, trashesNewer })
     : undefined;
   await checks?.begin();
-  for await (const { names } of past.names(folder, { isChanged: true, signal })) {
-    for (const named of names) {
-      const step = await past.stepOf(named);
-      tally.add({
-        name: named.name,
-        isSecret: !("past" in step) && past.isSecret(named),
-        kind: step.kind,
-        bytes: bytesOf(named, step),
-        changes: past.changesOf(named),
-      });
-      await checks?.add(named, step);
-    }
+  for await (const named of past.names(folder, { isChanged: true, signal })) {
+    const step = await past.stepOf(named);
+    tally.add({
+      name: named.name,
+      isSecret: !("past" in step) && past.isSecret(named),
+      kind: step.kind,
+      bytes: bytesOf(named, step),
+      changes: past.changesOf(named),
+    });
+    await checks?.add(named, step);
   }
   const { refusal, ...findings } = await checks?.finish() ?? {};
   const { role, name } = folders?.caller ?? {};
