@@ -160,3 +160,25 @@ Deno.test("a member sees no file that was moved to a folder which they cannot re
     code: "forbidden",
   });
 });
+
+Deno.test("a purged file stays unknown even if another file has the same content", async () => {
+  const { pool, undo, put, move, pass } = undoPool();
+  for (const name of ["d/purged", "d/twin"]) await put(name, "same");
+  const before = pass();
+  await move("d/purged", "e/purged");
+  await pool.remove("e/purged");
+  await pool.giveUp("e/purged", Infinity);
+  await assert.rejects(undo.at(before).open("d/purged"), { code: "not_found" });
+});
+
+Deno.test("the undo of an operation follows a file that somebody has renamed since", async () => {
+  const { undo, signal, put, move, pass, restore } = undoPool();
+  await put("d/a", "first");
+  const first = pass();
+  await put("d/a", "second");
+  const at = pass();
+  const { id } = await restore("d/", first);
+  await move("d/a", "d/b");
+  const plan = await undo.plan({ folder: "d/", at, by: `job:${id}` }, signal);
+  assert.deepEqual(plan.replaced.names, ["d/b"]);
+});
