@@ -23,6 +23,7 @@ import {
 import { readTree, type Violation } from "./gate/source_tree.ts";
 import { entryPoints } from "./gate/entry_points.ts";
 import { uncontrolledEffects } from "./gate/effect_rules.ts";
+import { machineDependence } from "./gate/timing_rules.ts";
 
 const sources = readTree(fileURLToPath(new URL("..", import.meta.url)));
 /** The attackers of SECURITY.md, each with the prevented attacks and the names of their tests. */
@@ -45,6 +46,8 @@ Deno.test("the pure modules of shared have neither clock, randomness nor I/O", (
   holds(impureCore(sources)));
 Deno.test("simulated code has only effects that the simulator controls", () =>
   holds(uncontrolledEffects(sources)));
+Deno.test("tests of the gate do not measure their machine", () =>
+  holds(machineDependence(sources)));
 Deno.test("files have a header and a name of their own", () => holds(badFiles(sources)));
 Deno.test("exports say what they do", () => holds(undocumentedExports(sources)));
 

@@ -94,5 +94,6 @@ async function uploadLargeFile(browser: WebKit, node: NodeChild): Promise<void> 
     async () => (await node.json("/api/files/Inbox/film.mov?view=info")).size === bytes,
   );
   const grown = await browser.peakBytes() - before;
-  assert.ok(grown < bytes / 4, `the browser grew by ${grown / MiB} MiB`);
+  // Loading the file would add its whole size. Anything less depends on garbage collection.
+  assert.ok(grown < 0.75 * bytes, `the browser grew by ${grown / MiB} MiB`);
 }

@@ -10,12 +10,11 @@ import { assertSameBytes, bytesOf, digestOfBody, digestOfSeed, partsOf } from ".
 import { freePort } from "./free_port.ts";
 import { type GatewayChild, peakMemoryOf, withGateway } from "./gateway_child.ts";
 import { NodePool } from "./node_pool.ts";
-import { waitFor } from "../../shared/peer/wait.ts";
 import { until } from "./until.ts";
+import { residentBytesOf } from "../bench/process_meter.ts";
+import { rawSocket } from "../http/socket.ts";
 
 const mebibyte = 2 ** 20;
-const memoryMax = 360 * mebibyte;
-/** More than `memoryMax`, so a process that holds the whole file fails. */
 const largeBytes = Number(Deno.env.get("SKYRING_TEST_LINE_BYTES") ?? 384 * mebibyte);
 
 Deno.test({
@@ -42,11 +41,9 @@ async function outliveNodes(pool: NodePool, gateway: GatewayChild): Promise<void
   const put = await fetch(file, { method: "PUT", body: ReadableStream.from(partsOf(5, size)) });
   assert.equal(put.status, 201, await put.text());
   const digest = digestOfSeed(5, size);
-  await until("a gateway that knows all nodes", async () => {
-    const seen = await (await fetch(`${gateway.url}/api/nodes`)).json();
-    return seen.items.length === 3;
-  });
-  await waitFor(1_500); // one more poll, so that all of them take part
+  for (const { url } of pool.nodes) {
+    await until(`the gateway to use ${url}`, () => isInUse(gateway, url));
+  }
   // As many as there are nodes, twice: each node serves some of them.
   const all = await downloadWhile(file, { count: 6, strike: () => pool.node(1).kill() });
   for (const done of all) assert.deepEqual(done, { size, digest });
@@ -59,6 +56,19 @@ async function outliveNodes(pool: NodePool, gateway: GatewayChild): Promise<void
   const strike = () => Promise.resolve(pool.node(2).signal("SIGSTOP"));
   const hung = await downloadWhile(file, { count: 4, strike });
   for (const done of hung) assert.deepEqual(done, { size, digest });
+}
+
+/** A gateway accepts WebSockets from a node's origin only while that node responds to its polls. */
+async function isInUse(gateway: GatewayChild, origin: string): Promise<boolean> {
+  const { host, port } = new URL(gateway.url);
+  const client = await rawSocket(Number(port));
+  client.write(
+    `GET / HTTP/1.1\r\nHost: ${host}\r\nOrigin: ${origin}\r\nConnection: Upgrade\r\n` +
+      "Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\n" +
+      `Sec-WebSocket-Key: ${btoa("0123456789abcdef")}\r\n\r\n`,
+  );
+  const response = await client.until(/\r\n/).finally(() => client.socket.destroy());
+  return response.startsWith("HTTP/1.1 101");
 }
 
 /** Downloads a file several times at once, and strikes when all are in the middle of it. */
@@ -160,6 +170,8 @@ Deno.test("a file larger than memory goes in and out by the line protocol", asyn
   const flags = [`--line-port=${linePort}`, `--capacity=${2 * largeBytes + 256 * mebibyte}`];
   await NodePool.with({ nodes: 1, flags }, async (pool) => {
     await withGateway(pool, async (gateway) => {
+      const processes = Object.entries({ node: pool.node(0), gateway })
+        .map(([name, { pid }]) => ({ name, pid, before: residentBytesOf(pid) }));
       const digest = digestOfSeed(9, largeBytes);
       const said = await pushLine(linePort, { name: "in", seed: 9 });
       assert.match(said, /^FILE \d+ bytes split into \d+ chunks and distributed\nOK\n$/);
@@ -167,14 +179,11 @@ Deno.test("a file larger than memory goes in and out by the line protocol", asyn
       assert.equal(await pullLine(gateway.linePort, "in"), digest);
       const again = await pushLine(gateway.linePort, { name: "again", seed: 9 });
       assert.match(again, /\nOK\n$/, gateway.output());
-      for (
-        const [who, bytes] of [["node", pool.node(0).peakMemory()], [
-          "gateway",
-          peakMemoryOf(gateway.pid),
-        ]] as const
-      ) {
-        console.log(`  ${who}: ${Math.round(bytes / mebibyte)} MiB at most`);
-        assert.ok(bytes < memoryMax, `the ${who} took ${bytes} bytes of memory`);
+      // Buffering the file would add its whole size. Anything less depends on garbage collection.
+      for (const { name, pid, before } of processes) {
+        const grown = peakMemoryOf(pid) - before;
+        console.log(`  the ${name} grew by ${Math.round(grown / mebibyte)} MiB`);
+        assert.ok(grown < 320 * mebibyte, `the ${name} grew by ${grown} bytes`);
       }
     });
   });

@@ -4,7 +4,6 @@
 import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { residentBytesOf } from "../bench/process_meter.ts";
 import { needing } from "../gate/needs.ts";
 import { portFlags } from "./cluster_child.ts";
 import { freeBasePort, freePort } from "./free_port.ts";
@@ -28,6 +27,7 @@ async function withInstalled(use: (place: Place) => Promise<void>): Promise<void
       cwd: folder,
       env: {
         HOME: folder,
+        NODE_PATH: "", // a global npm package of Deno would take precedence over the PATH
         XDG_DATA_HOME: join(folder, "share"),
         DENO_DIR: join(folder, "deno"),
         PATH: `${dirname(Deno.execPath())}:${join(folder, "bin")}:${Deno.env.get("PATH")}`,
@@ -109,10 +109,15 @@ function endNode(pid: number): void {
   }
 }
 
-/** A new node uses 190 to 215 MiB as its threads start. One that parsed its script keeps 315. */
-function assertParsedAhead(pid: number): void {
-  const MiB = residentBytesOf(pid) / 2 ** 20;
-  assert.ok(MiB < 250, `the first node of a package has ${MiB} MiB`);
+/** Logs the calls of `deno` under npx. @returns a function that stops and returns the log */
+function recordDenoCalls(folder: string): () => string {
+  const [spy, log] = [join(folder, "node_modules/.bin/deno"), join(folder, "deno-calls")];
+  const script = `#!/bin/sh\necho "$*" >>'${log}'\nexec '${Deno.execPath()}' "$@"\n`;
+  Deno.writeTextFileSync(spy, script, { mode: 0o755 });
+  return () => {
+    Deno.removeSync(spy);
+    return Deno.readTextFileSync(log);
+  };
 }
 
 Deno.test({
@@ -120,6 +125,7 @@ Deno.test({
   fn: () =>
     withInstalled(async ({ folder, run, spawn }) => {
       const port = freePort();
+      const denoCalls = recordDenoCalls(folder);
       const node = spawn("npx", ["skyring", "node", `--port=${port}`, "--p2p-port=0", "--no-mdns"]);
       const heard = listenTo(node);
       try {
@@ -130,7 +136,8 @@ Deno.test({
         assert.match(said, /join +skyring node, on this machine/);
         assert.ok(said.includes(join(folder, "share/skyring/data/node-1")), said);
         assert.match(said, /http:\S+\?token=/);
-        if (Deno.build.os === "linux") assertParsedAhead(Number(/pid (\d+)/.exec(said)?.[1]));
+        // A node that parses its own script keeps 90 MiB more, so another process must do it first.
+        assert.match(denoCalls(), /^cache .* (\S+)$[^]*^run .*\1/m);
         await Deno.writeTextFile(join(folder, "a.txt"), "from anywhere");
         await run("npx", ["skyring", "push", "a.txt"]);
         const script = "node_modules/skyring/skyring_main.js";

@@ -32,7 +32,7 @@ Deno.test("a stranger finds a public root by CID and reads its block", () =>
       await host.start();
       const [first] = members.items;
       await host.dial(first.addresses[0]);
-      const signal = AbortSignal.timeout(30_000);
+      const signal = AbortSignal.timeout(60_000);
       const found: string[] = [];
       while (found.length === 0 && !signal.aborted) {
         const options = { signal, limit: 1 };
@@ -45,7 +45,7 @@ Deno.test("a stranger finds a public root by CID and reads its block", () =>
       const ids = members.items.map(({ id }: { id: string }) => id);
       assert.ok(ids.includes(found[0]), "a member provides the root");
       assert.ok(!ids.includes(host.self), "the asker is in no netmap");
-      const got = await exchange.want(first.id, asCid(cid), { timeoutMs: 5_000 });
+      const got = await exchange.want(first.id, asCid(cid), { timeoutMs: 60_000 });
       exchange.stop();
       assert.ok(got.ok, `the block is given: ${JSON.stringify(got)}`);
       assertSameBytes(got.bytes, bytes);

@@ -52,7 +52,7 @@ Deno.test({
         await drive.evict("*/segments/*");
         const popular = async () =>
           assert.equal(
-            await statusOf(node, "/api/files/a/popular", { signal: AbortSignal.timeout(30_000) }),
+            await statusOf(node, "/api/files/a/popular", { signal: AbortSignal.timeout(60_000) }),
             200,
           );
         await popular();

@@ -20,6 +20,7 @@ import {
 } from "./shape_rules.ts";
 import { parseSource, type Source, type Violation } from "./source_tree.ts";
 import { uncontrolledEffects } from "./effect_rules.ts";
+import { machineDependence } from "./timing_rules.ts";
 
 function tree(files: Record<string, string>): Source[] {
   return Object.entries(files).map(([path, text]) => parseSource(path, text));
@@ -275,4 +276,18 @@ Deno.test("uncontrolledEffects() finds timers, randomness and I/O that bypass th
   ].join("\n");
   const sources = tree({ "server/engine/files/a.ts": text, "server/platform/net/a.ts": text });
   assert.deepEqual(uncontrolledEffects(sources).map(({ line }) => line), [2, 3, 4, 5, 6]);
+});
+
+Deno.test("machineDependence() finds measurements and short timeouts in the gate only", () => {
+  const elapsed = "assert.ok(performance.now() - startedAt < 20);";
+  const sources = tree({
+    "tests/a_test.ts": `${elapsed}\nprocess.cpuUsage();\nDeno.memoryUsage();`,
+    "tests/b_test.ts": "AbortSignal.timeout(5_000);\nAbortSignal.timeout(60_000);",
+    "tests/c_test.ts": `import "./sim/world/simulate.ts";\n${elapsed}`,
+    "tests/soak/d_test.ts": elapsed,
+  });
+  assert.deepEqual(found(machineDependence(sources)), [
+    ...[1, 2, 3].map((line) => `tests/a_test.ts:${line}`),
+    "tests/b_test.ts:1",
+  ]);
 });

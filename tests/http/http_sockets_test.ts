@@ -70,7 +70,7 @@ Deno.test("a TLS connection serves requests that follow streamed answers at once
   using client = Deno.createHttpClient({ caCerts: [testTls.cert] });
   try {
     for (let count = 0; count < 50; count++) {
-      const answer = await fetch(url, { client, signal: AbortSignal.timeout(5_000) });
+      const answer = await fetch(url, { client, signal: AbortSignal.timeout(60_000) });
       assert.equal((await answer.bytes()).length, 2);
     }
   } finally {

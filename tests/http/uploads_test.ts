@@ -8,6 +8,7 @@ import { SkyringClient } from "../../web/client/skyring_client.ts";
 import { UploadBatches } from "../../web/client/upload_batches.ts";
 import { type Ask, withTeam } from "./team.ts";
 import { testToken } from "./token_fetch.ts";
+import { simulatedTest } from "../sim/world/simulate.ts";
 
 interface Listed {
   readonly name: string;
@@ -76,10 +77,10 @@ Deno.test("a batch that is broken stores nothing", () =>
     assert.deepEqual((await admin("GET /api/files")).json.items, []);
   }));
 
-Deno.test("batched uploads wait for a pool that is down only once", async () => {
+simulatedTest("batched uploads wait for a pool that is down only once", async () => {
   const options = { hostname: "127.0.0.1", port: 0, onListen: () => undefined };
   await using node = Deno.serve(options, async (request) => {
-    await request.bytes();
+    await request.arrayBuffer();
     return new Response(null, { status: 503, headers: { "retry-after": "0.1" } });
   });
   const { files } = new SkyringClient([`http://127.0.0.1:${node.addr.port}`]);

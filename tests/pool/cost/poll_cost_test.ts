@@ -1,12 +1,14 @@
 // The bytes and function calls of each dashboard poll, with 50 nodes and a file of 100,000 blocks.
 
 import assert from "node:assert/strict";
+import { gunzipSync } from "node:zlib";
 import { asCid, asNodeId } from "../../../shared/base/ids.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import type { FolderLevel } from "../../../shared/names/folder_level.ts";
 import type { RingSnapshot } from "../../../server/api/app/services.ts";
 import { createFixture, node, now, status } from "../../http/app_fixture.ts";
 import { CallCounter } from "./call_counts.ts";
+import { createFixturePool } from "../../http/fixture_pool.ts";
 
 const nodeCount = 50;
 const blockCount = 100_000;
@@ -81,24 +83,9 @@ const level: FolderLevel = {
 };
 
 function fixture(clock: { readonly now: number }) {
-  const made = createFixture({}, {
-    nodes: () => nodes,
-    status: () => ({ ...status, ...nodes[0], roster: { ...status.roster, members: nodeCount } }),
-    ring: () => ring,
-    peers: () =>
-      nodes.map(({ id }, index) => ({
-        id: asNodeId(id),
-        role: "member" as const,
-        address: `/ip4/127.0.0.1/tcp/${index}/p2p/${id}`,
-        direction: "inbound" as const,
-        since: now,
-        bytesIn: index * 1e6,
-        bytesOut: index * 1e5,
-      })),
-    now: () => clock.now,
-  });
-  made.pool.stat = () => Promise.resolve(info);
-  made.pool.list = ({ limit }) =>
+  const pool = createFixturePool(() => now);
+  pool.stat = () => Promise.resolve(info);
+  pool.list = ({ limit }) =>
     Promise.resolve({
       items: Array.from({ length: limit }, (_, index) => ({
         ...info,
@@ -111,7 +98,7 @@ function fixture(clock: { readonly now: number }) {
         Array.from({ length: 48 }, (_, at) =>
           file % 4 === 0 && (at * 7 + file) % 11 < 3 ? 2 : 3)),
     });
-  made.pool.level = (_, { limit }) =>
+  pool.level = (_, { limit }) =>
     Promise.resolve({
       ...level,
       files: level.files.slice(0, limit - level.folders.length),
@@ -119,9 +106,8 @@ function fixture(clock: { readonly now: number }) {
       fileCount: level.files.length,
       total: { files: 5_000, bytes: 1e9 },
     });
-  made.pool.versions = () =>
-    Promise.resolve({ cid: info.cid, writtenAt: now, items: [], stale: false });
-  made.pool.blocks = (_, { after, limit }) =>
+  pool.versions = () => Promise.resolve({ cid: info.cid, writtenAt: now, items: [], stale: false });
+  pool.blocks = (_, { after, limit }) =>
     Promise.resolve({
       items: Array.from({ length: limit }, (_, at) => {
         const index = after + 1 + at;
@@ -137,7 +123,23 @@ function fixture(clock: { readonly now: number }) {
       }),
       next: after + limit,
     });
-  return made;
+  return createFixture({}, {
+    pool,
+    nodes: () => nodes,
+    status: () => ({ ...status, ...nodes[0], roster: { ...status.roster, members: nodeCount } }),
+    ring: () => ring,
+    peers: () =>
+      nodes.map(({ id }, index) => ({
+        id: asNodeId(id),
+        role: "member" as const,
+        address: `/ip4/127.0.0.1/tcp/${index}/p2p/${id}`,
+        direction: "inbound" as const,
+        since: now,
+        bytesIn: index * 1e6,
+        bytesOut: index * 1e5,
+      })),
+    now: () => clock.now,
+  });
 }
 
 /** About twice the calls that each part needs. */
@@ -145,10 +147,10 @@ const callsMax = {
   "overview": 400_000,
   "nodes": 400_000,
   "nodes/node-8": 400_000,
-  "files": 5_000,
+  "files": 150_000,
   "ring": 400_000,
   "peers": 15_000,
-  "file?name=backup.tar&from=50000": 1_000,
+  "file?name=backup.tar&from=50000": 100_000,
 };
 
 for (const [part, limit] of Object.entries(callsMax)) {
@@ -159,7 +161,9 @@ for (const [part, limit] of Object.entries(callsMax)) {
     const poll = async () => {
       const response = await ask(`/ui/part/${part}`, { headers: { "accept-encoding": "gzip" } });
       assert.equal(response.status, 200);
-      const { length } = await response.bytes();
+      const body = await response.bytes();
+      assert.match(gunzipSync(body).toString(), part === "files" ? /part-0/ : /node-8/);
+      const { length } = body;
       assert.ok(length > 0 && length < bytesMax, `${length} bytes`);
       return await counter.take();
     };

@@ -119,7 +119,7 @@ Deno.test("sync sends an edit that keeps size and date, long after the last run"
 Deno.test("sync hashes a file before it replaces or deletes it, whatever the disk says", () =>
   inStep({ edited: "first", deleted: "first", other: "x" }, async (bench) => {
     const { one, pool, run, store } = bench;
-    const old = new Date(1e12);
+    const [old, startedAt] = [new Date(1e12), Date.now()];
     for (const name of ["edited", "deleted"]) Deno.utimeSync(join(one, name), old, old);
     await withDeno(withInfo(() => ({ ctime: old })), async () => {
       await run("sync", "--once", "one", "shared");
@@ -128,8 +128,10 @@ Deno.test("sync hashes a file before it replaces or deletes it, whatever the dis
       await pool.remove("shared/deleted");
       await run("sync", "--once", "one", "shared");
     });
-    const place = { machine: hostname(), day: timeText(Date.now()).slice(0, 10), number: 1 };
-    const copy = conflictName("edited", place);
+    // Midnight may have passed meanwhile.
+    const [copy] = [startedAt, Date.now()].map((at) => timeText(at).slice(0, 10))
+      .map((day) => conflictName("edited", { machine: hostname(), day, number: 1 }))
+      .filter((name) => name in textsOf(one));
     assert.deepEqual(textsOf(one), {
       deleted: "mine!",
       edited: "theirs",

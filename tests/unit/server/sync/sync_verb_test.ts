@@ -6,6 +6,10 @@ import { waitFor } from "../../../../shared/peer/wait.ts";
 import { until } from "../../../e2e/until.ts";
 import { change, contentsOf, syncBoth } from "./synced_folders.ts";
 import { withVerbs } from "../apps/cli/verb_bench.ts";
+import { simulatedTest } from "../../../sim/world/simulate.ts";
+import { LocalPool } from "../../../pool/local_pool.ts";
+import { runVerb } from "../../../pool/local_verbs.ts";
+import { testToken } from "../../../http/token_fetch.ts";
 
 Deno.test("sync asks before it deletes most files, and unites a new folder with the pool", async () => {
   await withVerbs(async (bench) => {
@@ -157,24 +161,27 @@ Deno.test("sync deletes nothing of a folder that it cannot read", async () => {
   });
 });
 
-Deno.test("sync goes on watching, and sends a file once it is no longer written", async () => {
-  await withVerbs(async ({ folder, pool, run, interrupt }) => {
-    change(join(folder, "one"), "first", "1");
-    const ended = run("sync", "one", "shared");
-    await until("the first file", () => pool.files().has("shared/first"));
-    const sizes = new Set<number | undefined>();
-    const pieces = 10;
-    for (let piece = 0; piece < pieces; piece++) {
-      Deno.writeTextFileSync(join(folder, "one/download"), "piece", { append: true });
-      await waitFor(250);
-      sizes.add(pool.files().get("shared/download")?.size);
-    }
-    await until("the download", () => pool.files().has("shared/download"));
-    sizes.add(pool.files().get("shared/download")?.size);
-    assert.deepEqual([...sizes], [undefined, pieces * "piece".length]);
-    interrupt();
-    await ended;
+simulatedTest("sync keeps watching, and sends a file once it is no longer written", async () => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  const [node, folder, stop] = [pool.node(0), pool.folder, new AbortController()];
+  const sizeOf = async (name: string) =>
+    (await (await node.request(`/api/files/shared/${name}?view=info`)).json()).size;
+  change(join(folder, "one"), "first", "1");
+  const ended = runVerb(["sync", "one", "shared"], {
+    url: node.url,
+    token: testToken,
+    folder,
+    stop,
   });
+  await until("the first file", () => sizeOf("first"));
+  for (let pieces = 1; pieces <= 20; pieces++) {
+    Deno.writeTextFileSync(join(folder, "one/download"), "piece".repeat(pieces));
+    await waitFor(250);
+    assert.equal(await sizeOf("download"), undefined);
+  }
+  assert.equal(await until("the download", () => sizeOf("download")), 100);
+  stop.abort();
+  await ended;
 });
 
 Deno.test("a running sync stops a gradual deletion, reports it, and counts anew after a yes", async () => {

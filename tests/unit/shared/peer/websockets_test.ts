@@ -38,7 +38,7 @@ async function dialed(
     } as unknown as Upgrader;
     await webSocketDialer()(components).dial(multiaddr(`/ip4/127.0.0.1/tcp/${port}/ws`), {
       upgrader,
-      signal: AbortSignal.timeout(5_000),
+      signal: AbortSignal.timeout(60_000),
     }).catch((error) => assert.equal(error.message, "no upgrade"));
     await checked;
   } finally {
@@ -49,7 +49,7 @@ async function dialed(
 }
 
 async function closed(remote: WebSocket): Promise<void> {
-  await once(remote, "close", { signal: AbortSignal.timeout(5_000) });
+  await once(remote, "close", { signal: AbortSignal.timeout(60_000) });
 }
 
 Deno.test("a reset closes the socket, and its end is told once", async () => {
@@ -72,7 +72,7 @@ Deno.test("the pieces of one send are one message", () =>
   dialed((raw) => {
     raw.send(new Uint8ArrayList(new Uint8Array([1, 2]), new Uint8Array([3])));
   }, async (remote) => {
-    const [data] = await once(remote, "message", { signal: AbortSignal.timeout(5_000) });
+    const [data] = await once(remote, "message", { signal: AbortSignal.timeout(60_000) });
     assert.deepEqual([...data], [1, 2, 3]);
     remote.close();
     await closed(remote);
@@ -83,7 +83,7 @@ Deno.test("a dial that is refused rejects with a text", async () => {
   await new Promise((resolve) => server.close(resolve));
   const dial = webSocketDialer()(components).dial(multiaddr(`/ip4/127.0.0.1/tcp/${port}/ws`), {
     upgrader: {} as Upgrader,
-    signal: AbortSignal.timeout(5_000),
+    signal: AbortSignal.timeout(60_000),
   });
   await assert.rejects(dial, /^Error: Cannot open .* refused/);
 });

@@ -52,7 +52,7 @@ Deno.test("keepNodes() goes on with all places after a network that did not star
     now: () => 0,
   }, over.signal);
   try {
-    const deadline = performance.now() + 20_000;
+    const deadline = performance.now() + 60_000;
     while (!dialled.has(address(1)) || !dialled.has(address(2))) {
       assert.ok(performance.now() < deadline, `dialled ${[...dialled]} after ${starts} starts`);
       keeper.wake(); // the delay is not part of this test

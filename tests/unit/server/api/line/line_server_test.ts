@@ -88,8 +88,8 @@ function converse(port: number, parts: readonly (string | Uint8Array)[], halfClo
     let text = "";
     const timer = setTimeout(() => {
       socket.destroy();
-      reject(new Error(`no end within 10 s; got ${JSON.stringify(text)}`));
-    }, 10_000);
+      reject(new Error(`no end within 60 s; got ${JSON.stringify(text)}`));
+    }, 60_000);
     const finish = (result: string) => {
       clearTimeout(timer);
       socket.destroy();

@@ -8,6 +8,7 @@ import { version } from "../../../../../shared/base/version.ts";
 import { until } from "../../../../e2e/until.ts";
 import { testToken } from "../../../../http/token_fetch.ts";
 import { unreadLog } from "../../../../http/test_logs.ts";
+import { ignoreStalls } from "../../../../stalls.ts";
 
 /** A listener that answers polls as the test says, and all else with `answer`. */
 async function listen(
@@ -34,6 +35,7 @@ async function withGateway(
   },
   use: (passing: ForwardOptions) => Promise<void>,
 ): Promise<void> {
+  using _stalls = ignoreStalls();
   const nodes = new NodeSet({
     self: "127.0.0.1:8000",
     given: listeners.map(({ base }) => base),

@@ -7,6 +7,7 @@ import { createLog } from "../../../../../server/platform/work/log.ts";
 import { freePort } from "../../../../e2e/free_port.ts";
 import { testToken } from "../../../../http/token_fetch.ts";
 import { type FakeNode, type FakeOptions, startFake } from "./fake_node.ts";
+import { ignoreStalls } from "../../../../stalls.ts";
 
 /** A gateway and the nodes behind it. */
 export interface Bench {
@@ -29,6 +30,7 @@ export async function withGateway(
   use: (bench: Bench) => Promise<void>,
   options: Partial<GatewayOptions> = {},
 ): Promise<void> {
+  using _stalls = ignoreStalls();
   const nodes = await Promise.all(fakes.map(startFake));
   // The first requests of a process are slow, and a gateway waits for its nodes for two seconds.
   const challenge = { headers: { [challengeHeader]: newChallenge() } };

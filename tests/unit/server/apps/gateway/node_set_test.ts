@@ -13,6 +13,7 @@ import { fixtureProve } from "../../../../http/app_fixture.ts";
 import { testToken } from "../../../../http/token_fetch.ts";
 import { unreadLog } from "../../../../http/test_logs.ts";
 import { type FakeNode, type FakeOptions, startFake } from "./fake_node.ts";
+import { ignoreStalls } from "../../../../stalls.ts";
 
 const noTimeouts = { waits: { pollMs: 20, timeoutMs: 60_000 } };
 const alienProve = createProver(() => ["another one"]);
@@ -24,6 +25,7 @@ async function withNodes(
 ): Promise<void> {
   // The first proof takes longer than the short timeouts here.
   for (const prove of [fixtureProve, alienProve]) await prove({ text: newChallenge(), host: "" });
+  using _stalls = ignoreStalls();
   const nodes = await Promise.all(fakes.map(startFake));
   const set = new NodeSet({
     self: "127.0.0.1:8000",

@@ -26,7 +26,7 @@ async function withDoor(
     trustGiven: true,
     token: testToken,
     log: unreadLog,
-    waits: { pollMs: 60_000, timeoutMs: 5_000 },
+    waits: { pollMs: 60_000, timeoutMs: 60_000 },
   });
   await nodes.poll();
   const server = createServer();

@@ -53,13 +53,11 @@ Deno.test("pushBytes() and openDag() work over libp2p, also when a holder stops 
       return { store, exchange: driver, clock: systemClock, ring, shares, buffers };
     };
     const content = testBytes(48 * MiB + 11);
-    const pushAt = performance.now();
     // Make the upload wait for the third copy, however slow a peer is. These test nodes run no
     // repair, so a skipped copy would never be created.
     const lagging = Object.assign(new LaggingPeers(), { graceMs: () => Infinity });
     const result = await pushBytes({ ...portsOf(0), lagging }, pieces(content));
     assert.deepEqual([result.least, result.zones, result.blocks], [3, 3, 49]);
-    const pullAt = performance.now();
     const file = await openDag(portsOf(3), result.root);
     const parts: Uint8Array[] = [];
     for await (const part of file.read({ start: 0, end: file.size })) {
@@ -67,8 +65,6 @@ Deno.test("pushBytes() and openDag() work over libp2p, also when a holder stops 
       if (parts.length === 15) await made[1]?.host.stop();
     }
     assert.ok(Buffer.concat(parts).equals(content));
-    const rate = (ms: number) => `${Math.round(content.length / 1e3 / ms)} MB/s`;
-    console.log(`push ${rate(pullAt - pushAt)}, pull ${rate(performance.now() - pullAt)}`);
     for (const driver of drivers) driver.stop();
   });
 });

@@ -21,7 +21,7 @@ Deno.test("catchUp() takes one request while both catalogs change, and misses no
   const a = await openNode("a", { wire, peers: ["b"], start: false });
   const b = await openNode("b", { wire, peers: [] });
   const catchUp = async () => {
-    await a.sync.catchUp(asNodeId("b"), AbortSignal.timeout(5_000));
+    await a.sync.catchUp(asNodeId("b"), AbortSignal.timeout(60_000));
     await a.catalog.settled();
   };
   const requestsOf = async () => {
@@ -93,7 +93,7 @@ Deno.test("catchUp() gets a name that changes while many others do, during a com
     }
     return await answer?.(from, bytes);
   });
-  await a.sync.catchUp(asNodeId("b"), AbortSignal.timeout(5_000));
+  await a.sync.catchUp(asNodeId("b"), AbortSignal.timeout(60_000));
   assert.equal(a.catalog.get({ kind: "file", name: "busy" })?.value.n, 2);
   await Promise.all([a.stop(), b.stop()]);
 });

@@ -467,7 +467,7 @@ Deno.test("a node says what it offers of an ended pool before it follows the nex
     await openNode("n1", { wire, peers: [] }),
     await openNode("n2", { wire, peers: [], lineageOf: () => undefined, offered: () => latest }),
   ];
-  const signal = AbortSignal.timeout(5_000);
+  const signal = AbortSignal.timeout(60_000);
   const left = await nodes[0]?.sync.offeredBy(asNodeId("n2"), entry("a", 1).key, signal);
   assert.deepEqual(left, latest);
   for (const node of nodes) await node.stop();

@@ -86,7 +86,7 @@ Deno.test("Offers offers each record until its outcome is known, unless the pool
     });
     offers.start();
     const turn = async () => {
-      for (let more = true; more;) ({ more } = await step(AbortSignal.timeout(9_000)));
+      for (let more = true; more;) ({ more } = await step(AbortSignal.timeout(60_000)));
     };
     // The catalog still copies the old chain here, so its entries prove nothing.
     await turn();
@@ -238,7 +238,7 @@ Deno.test("a secret is offered only once the pool keeps out the nodes that serve
     });
     offers.start();
     const turns = async () => {
-      for (let turn = 0; turn < 6; turn++) await step(AbortSignal.timeout(9_000));
+      for (let turn = 0; turn < 6; turn++) await step(AbortSignal.timeout(60_000));
     };
     await turns();
     assert.equal((await offers.operate(keyOf(secret), { kind: "get" })).kind, "no_quorum");

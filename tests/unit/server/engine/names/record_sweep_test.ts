@@ -107,11 +107,11 @@ async function withSweep(names: number, use: (sweep: Sweep) => Promise<void>): P
     async pass(failingNow = new Set()) {
       failing = failingNow;
       now += 6_000;
-      let progress = (await step(AbortSignal.timeout(20_000))).progress;
+      let progress = (await step(AbortSignal.timeout(60_000))).progress;
       const before = progress;
       for (let turn = 0; progress === before && turn * 200 < names; turn++) {
         await sweep.onPage();
-        progress = (await step(AbortSignal.timeout(20_000))).progress;
+        progress = (await step(AbortSignal.timeout(60_000))).progress;
       }
       sweep.progress = progress;
     },

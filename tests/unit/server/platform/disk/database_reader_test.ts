@@ -35,7 +35,7 @@ Deno.test({
       assert.equal(flags(), 0);
       await database.write([{ sql: "INSERT INTO flag VALUES (1)", params: [] }]);
       await drive.evict();
-      drive.stall(30_000);
+      drive.stall(120_000);
       const sizeOf = (id: number) =>
         database.readOne<{ body: Uint8Array }>("SELECT body FROM item WHERE id = ?", id)?.body
           .length;
@@ -57,7 +57,7 @@ Deno.test({
 
       await drive.evict();
       await database.preload([11, 15_000], sizeOf);
-      drive.stall(30_000);
+      drive.stall(120_000);
       assert.deepEqual([11, 15_000].map(sizeOf), [500, 500]);
       assert.ok(Date.now() < drive.state.stalledUntil, "a page was not preloaded");
       drive.stall(0);
@@ -69,7 +69,7 @@ Deno.test({
       await database.readAsync("SELECT value FROM flag");
       await waitFor(200);
       await drive.evict();
-      drive.stall(30_000);
+      drive.stall(120_000);
       assert.equal(poll(), 500);
       assert.ok(Date.now() < drive.state.stalledUntil, "a repeated query waited for the disk");
     } finally {

@@ -260,8 +260,7 @@ Deno.test("a channel keeps one stream to a peer while routes change", async () =
   for (let times = 1; times <= 3; times++) {
     route = {};
     channel.notify(asNodeId("peer"), text("a vote"));
-    const what = "one open stream";
-    await until(() => opened.length === times && isAlone(), { what, withinMs: 2_000 });
+    await until(() => opened.length === times && isAlone(), { what: "one open stream" });
   }
   channel.stop();
 });

@@ -39,7 +39,7 @@ Deno.test("a peer outside the group finds the provider of a public root", () =>
     for (const { host } of [a, b, outsider]) await host.start();
     await a.host.dial(addressOf(b.host));
     await outsider.host.dial(addressOf(b.host));
-    const signal = AbortSignal.timeout(8_000);
+    const signal = AbortSignal.timeout(60_000);
     const found: NodeId[] = [];
     while (found.length === 0 && !signal.aborted) {
       await a.host.providers.provide(root, signal);
@@ -87,7 +87,7 @@ Deno.test("members of a group tell one another who provides a root, and nobody a
     // a does not know c: b does.
     await a.host.dial(addressOf(b.host));
     await c.host.dial(addressOf(b.host));
-    const signal = AbortSignal.timeout(8_000);
+    const signal = AbortSignal.timeout(60_000);
     const found: NodeId[] = [];
     while (found.length === 0 && !signal.aborted) {
       for await (const each of a.host.providers.findProviders(root, { signal, limit: 3 })) {

@@ -220,16 +220,8 @@ Deno.test("fairCopies() sums to the copies, never over one a node", () => {
 
 Deno.test("placement() of the largest roster holds 2 million tokens and is balanced", () => {
   const members = membersOf({ count: 256, seed: 1, capacity: () => 200 * GiB });
-  const start = performance.now();
   const placed = placement({ members });
   const shares = placed.shares(3);
-  const mid = performance.now();
-  placement({ members: membersOf({ count: 5, seed: 1, capacity: () => 64 * MiB }) })
-    .ownersOf(asSlot(0), 3);
-  const [large, small] = [mid - start, performance.now() - mid];
-  console.log(
-    `256 members of 8,192 tokens: ${large.toFixed(0)} ms; 5 small: ${small.toFixed(0)} ms`,
-  );
   strictEqual(placed.tokenCountOf((members[0] as Member).id), 8_192);
   for (const share of shares.values()) ok(Math.abs(share * 256 - 1) < 0.4);
 });

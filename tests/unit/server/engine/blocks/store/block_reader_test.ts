@@ -47,7 +47,7 @@ Deno.test({
     const reader = new BlockReader({ streak });
     const cached = { path, offset: 0, bytes: 100 };
     await reader.read(cached);
-    drive.stall(20_000);
+    drive.stall(120_000);
     const cold = reader.read({ ...cached, offset: 2 ** 23 });
     await until("a read at the drive", () => drive.state.stalledRequests > 0);
     for (streak.isActive of [true, false]) assert.equal((await reader.read(cached))?.length, 100);

@@ -100,7 +100,7 @@ async function admit(
   const stream = await connection.newStream(admissionProtocol(group));
   const mail = createMailbox(stream, {
     messageBytesMax: admissionMessageBytesMax,
-    signal: AbortSignal.timeout(10_000),
+    signal: AbortSignal.timeout(60_000),
   });
   const boot = crypto.getRandomValues(new Uint8Array(8)).toHex();
   const outcome = await dialExchange(mail, {

@@ -37,7 +37,7 @@ import {
   withHosts,
 } from "../../../platform/net/test_hosts.ts";
 
-const options = { timeoutMs: 5_000 };
+const options = { timeoutMs: 60_000 };
 
 interface Node {
   readonly host: Host;
@@ -339,11 +339,11 @@ Deno.test("a tab that asks without end is read slowly, and answered in the end",
     });
     const cids = Array.from({ length: 1_024 }, (_, seed) => makeBlock(8, seed + 1).cid);
     const asked = 60;
+    const beganMs = performance.now();
     for (let id = 1; id <= asked; id++) {
       const payload = encodeHave({ lease: false, cids });
       say(link, { kind: blockFrame.have, id, payload });
     }
-    const beganMs = performance.now();
     // The last of these is read when all before it are paid for, and no sooner.
     const paid = 6;
     await until(() => answers > paid, { what: "the first answers" });

@@ -143,7 +143,7 @@ export async function openSetNodes(count: number, options: SetOptions = {}): Pro
       });
       sets.start();
       const sweep = async () => {
-        while ((await step(AbortSignal.timeout(10_000))).more);
+        while ((await step(AbortSignal.timeout(60_000))).more);
       };
       return { sets, catalog, sweep };
     }),
