@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { type GatewayOptions, startGateway } from "../../../../../server/apps/gateway/gateway.ts";
 import { challengeHeader, newChallenge } from "../../../../../server/api/http/token_proof.ts";
 import { createLog } from "../../../../../server/platform/work/log.ts";
+import type { NodeSetOptions } from "../../../../../server/apps/gateway/node_set.ts";
 import { freePort } from "../../../../e2e/free_port.ts";
 import { testToken } from "../../../../http/token_fetch.ts";
 import { type FakeNode, type FakeOptions, startFake } from "./fake_node.ts";
@@ -28,7 +29,7 @@ const quiet = createLog({
 export async function withGateway(
   fakes: readonly FakeOptions[],
   use: (bench: Bench) => Promise<void>,
-  options: Partial<GatewayOptions> = {},
+  options: Partial<GatewayOptions> & Pick<NodeSetOptions, "waits"> = {},
 ): Promise<void> {
   using _stalls = ignoreStalls();
   const nodes = await Promise.all(fakes.map(startFake));

@@ -134,6 +134,9 @@ Deno.test("a download breaks off when no other node has its content", async () =
   );
 });
 
+/** A poll also chooses nodes, so one between two requests would disturb their rotation. */
+const pollOnce = { waits: { pollMs: 3_600_000, timeoutMs: 60_000 } };
+
 Deno.test("lookups go to another node when one dies or is not ready, and load is spread", async () => {
   const dead: FakeOptions = {
     before: (request) => {
@@ -153,7 +156,7 @@ Deno.test("lookups go to another node when one dies or is not ready, and load is
     for (let round = 0; round < 3; round++) {
       assert.equal((await (await fetch(`${base}/api/status`)).json()).name, "node-1");
     }
-  });
+  }, pollOnce);
   await withGateway([dead], async ({ base }) => {
     const response = await fetch(`${base}/api/status`);
     assert.deepEqual([response.status, (await response.json()).code], [503, "not_ready"]);
@@ -312,7 +315,7 @@ Deno.test("a node that the netmap names is used too", async () => {
         await response.body?.cancel();
       }
       assert.ok(statuses.has(200));
-    });
+    }, pollOnce);
   } finally {
     await hidden.stop();
   }

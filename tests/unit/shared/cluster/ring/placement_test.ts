@@ -3,7 +3,7 @@
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { asNodeId, asSlot, type NodeId, type Slot } from "../../../../../shared/base/ids.ts";
-import { GiB, MiB, placementSlack, slotCount } from "../../../../../shared/base/limits.ts";
+import { GiB, placementSlack, slotCount } from "../../../../../shared/base/limits.ts";
 import { createPrng } from "../../../../../shared/base/prng.ts";
 import { balanceOf } from "../../../../../shared/cluster/ring/balance.ts";
 import { allSlots, decidersOf, placement } from "../../../../../shared/cluster/ring/placement.ts";
