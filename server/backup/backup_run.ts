@@ -28,7 +28,7 @@ import type { BackupPorts, BackupProgress } from "./backup_ports.ts";
 import { PoolBlocks } from "./pool_blocks.ts";
 import { RecordCounts } from "./record_counts.ts";
 import { requireRoute } from "../../web/client/old_node.ts";
-import { mayHaveChanged } from "../engine/upkeep/rescue/renamed_records.ts";
+import { LatestRecords } from "../engine/upkeep/rescue/latest_records.ts";
 
 /** What a run is to do. */
 export interface RunOrder {
@@ -55,6 +55,7 @@ export interface RunResult {
 
 interface Run extends BackupPorts, RunOrder, RunResult {
   readonly totals: { files: number; bytes: number; failed: number };
+  readonly failedFiles: Set<string>;
   readonly pool: PoolBlocks;
   readonly progress: BackupProgress;
   /** Blocks on their way, which two files may share. */
@@ -81,6 +82,7 @@ export async function runBackup(ports: BackupPorts, order: RunOrder): Promise<Ru
     progress: ports.startProgress("backing up", order.poolBytes || undefined),
     counts: new RecordCounts(ports),
     totals: { files: 0, bytes: 0, failed: 0 },
+    failedFiles: new Set(),
     fetching: new Map(),
     room: new Semaphore(() => roomBytes),
     fetched: { blocks: 0, bytes: 0 },
@@ -114,22 +116,28 @@ async function poolKeys(
   }
 }
 
-/** The records of the pool, each page after its blocks. */
+/**
+ * The records of the pool, each after its blocks. The listing can repeat a rename's target, but
+ * readers of a run expect each name once. Files are therefore held back until the listing ends.
+ */
 async function* savedPages(run: Run): AsyncGenerator<readonly SavedRecord[]> {
+  using files = new LatestRecords();
+  const listed = new RecordCounts(run);
   let count = 0;
-  // The target of a rename can be on two pages. Only recent records need to be remembered.
-  const seen = new Set<string>();
-  const isFirst = (record: SavedRecord): boolean => {
-    if (!mayHaveChanged(record, run.at)) return true;
-    const id = `${record.value.stamp} ${record.key.name}`;
-    return !seen.has(id) && Boolean(seen.add(id));
-  };
-  for await (const answer of answersOf(run, "/api/backup/records")) {
-    const records = readShape(savedRecordsAnswer, answer).items.map(recordOfJson).filter(isFirst);
+  for await (const answer of answersOf(run, "/api/backup/records", { renames: "1" })) {
+    const records = readShape(savedRecordsAnswer, answer).items.map(recordOfJson);
     await forEachConcurrent(records, recordsAtOnce, (record) => saveBlocks(run, record));
     count += records.length;
-    run.progress.label(run.counts.text());
-    yield records;
+    for (const record of records) {
+      listed.add(record);
+      if (record.key.kind === "file") files.add(record);
+    }
+    run.progress.label(listed.text());
+    yield records.filter(({ key }) => key.kind !== "file");
+  }
+  for await (const page of batchesOf(ReadableStream.from(files.all()))) {
+    for (const record of page) countFile(run, record);
+    yield page;
   }
   // The next restore would take this empty list.
   if (count === 0 && run.writer.hasContent) {
@@ -179,9 +187,13 @@ export async function compareWithPool(
 }
 
 /** The node makes the next page while the caller works on this one. */
-async function* answersOf({ client }: BackupPorts, path: string): AsyncGenerator<unknown> {
+async function* answersOf(
+  { client }: BackupPorts,
+  path: string,
+  options: Readonly<Record<string, string>> = {},
+): AsyncGenerator<unknown> {
   const ask = (cursor?: string) => {
-    const query = new URLSearchParams({ limit: "1000", ...cursor && { cursor } });
+    const query = new URLSearchParams({ ...options, limit: "1000", ...cursor && { cursor } });
     const answer = client.json("GET", `${path}?${query}`);
     // Its failure is thrown when its turn has come.
     answer.catch(() => undefined);
@@ -206,13 +218,12 @@ async function ownRecords(ports: BackupPorts): Promise<Record<"lines" | "unreada
 }
 
 async function saveBlocks(run: Run, record: SavedRecord): Promise<void> {
-  const { writer, counts, totals } = run;
-  const { key: { kind, name }, value: { deleted } } = record;
+  const { writer, counts, failedFiles } = run;
+  const { kind, name } = record.key;
   if (lacksContent(record)) return counts.fail(name, "its value is missing from the pool");
   const loadInner = (cid: Cid) => writer.inner(cid) ?? fetchBlock(run, { cid });
-  const contents = allContentsOf(record);
   let failure: unknown;
-  for (const { cid: root, size } of contents) {
+  for (const { cid: root, size } of allContentsOf(record)) {
     try {
       if (codecOf(root) === "raw") await saveLeaf(run, { cid: root, size });
       else {
@@ -227,11 +238,18 @@ async function saveBlocks(run: Run, record: SavedRecord): Promise<void> {
       failure ??= error;
     }
   }
-  if (failure !== undefined) return counts.fail(name, messageOf(failure));
+  if (failure !== undefined) {
+    if (kind === "file") failedFiles.add(name);
+    counts.fail(name, messageOf(failure));
+  } else if (kind !== "file") counts.add(record);
+}
+
+function countFile({ counts, totals, failedFiles }: Run, record: SavedRecord): void {
+  if (failedFiles.has(record.key.name)) return;
   counts.add(record);
-  if (kind !== "file" || deleted) return;
+  if (record.value.deleted) return;
   totals.files++;
-  totals.bytes += contents[0]?.size ?? 0;
+  totals.bytes += allContentsOf(record)[0]?.size ?? 0;
 }
 
 async function saveLeaf(

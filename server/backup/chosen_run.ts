@@ -63,7 +63,7 @@ export async function chooseRun(
     const message = `Cannot find ${folder} in the backup of ${timeText(at ?? 0)}${why}`;
     throw new CliFailure(exitCodes.notFound, message);
   }
-  return { ...run, at, records: () => latestOfRun(folder === undefined ? run.records() : below()) };
+  return { ...run, at, records: () => folder === undefined ? inOrder(run) : below() };
 }
 
 /** The warning about the `runs` that are not among the `dated` ones. */
@@ -81,13 +81,11 @@ export function noRunIn({ name, runs }: Backup): CliFailure {
   return new CliFailure(exitCodes.notFound, `Cannot read ${name}: ${state}`);
 }
 
-/** The latest record of each name, files first. A run repeats names that a rename has changed. */
-export async function* latestOfRun(
-  records: ReturnType<SavedRun["records"]>,
-): AsyncGenerator<SavedRecord> {
-  using files = new LatestRecords();
+async function* inOrder(run: SavedRun): AsyncGenerator<SavedRecord> {
   using others = new LatestRecords();
-  for await (const record of records) (record.key.kind === "file" ? files : others).add(record);
-  yield* files.all();
+  for await (const record of run.records()) {
+    if (record.key.kind === "file") yield record;
+    else others.add(record);
+  }
   yield* others.all();
 }

@@ -2,6 +2,11 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import {
+  noFindings,
+  readRecordFile,
+  recordFilesIn,
+} from "../../server/engine/upkeep/rescue/record_file.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
 import { textsOf } from "../unit/server/sync/synced_folders.ts";
 import { operate } from "./backup_fixture.ts";
@@ -50,6 +55,19 @@ for (const [nodes, kept] of [[3, "7d"], [1, "0"]] as const) {
         "g/1": "z/1",
         "g/2": "z/2",
       });
+
+      // Release 0.7.0 expects each name once, both in a run and in a listing.
+      const [{ path }] = recordFilesIn(join(pool.folder, "saved"));
+      const saved = Array.from(readRecordFile(path, noFindings()), ({ key }) => key.name);
+      assert.deepEqual(saved, [...new Set(saved)]);
+      const { items } = await send("GET /api/backup/records?limit=1000");
+      const listed = [];
+      for (let query = "limit=1"; query;) {
+        const page = await send(`GET /api/backup/records?${query}`);
+        listed.push(...page.items);
+        query = page.next && `limit=1&cursor=${page.next}`;
+      }
+      assert.deepEqual(listed, items);
 
       const count = async (target: string) =>
         JSON.parse(await run(`backup -q --json ${target}`)).files;

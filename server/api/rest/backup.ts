@@ -69,8 +69,9 @@ export function routeBackup(app: App, services: Services): void {
 
 function routeRecords(app: App, { poolRecords, now }: Services): void {
   route(app, "GET /api/backup/records", {
-    summary: "The metadata of all files, key-value entries and file sets, for a backup",
-    query: pageQuery,
+    summary: "The metadata of all files, key-value entries and file sets, for a backup; " +
+      "`renames` adds the targets of recent renames, so names can repeat",
+    query: { ...pageQuery, renames: isOn },
     gives: savedRecordsAnswer,
     handle: async ({ req }) => {
       const { limit, after: text } = pageOf(req.url);
@@ -79,7 +80,8 @@ function routeRecords(app: App, { poolRecords, now }: Services): void {
       const after = key === undefined ? null : recordKeyOf(key);
       if (after === undefined) throw invalidCursor();
       const startedAt = Math.floor(Number(time));
-      const { items, next } = await poolRecords.page({ after, limit, startedAt });
+      const renamedSince = req.query("renames") === "1" ? startedAt : Infinity;
+      const { items, next } = await poolRecords.page({ after, limit, renamedSince });
       const cursor = encodeCursor(next && `${registerKey(next)}\0${startedAt}`);
       return jsonResponse({ items: items.map(jsonOfRecord), next: cursor });
     },

@@ -5,7 +5,6 @@ import { DatabaseSync } from "node:sqlite";
 import type { CallOutput } from "../../../shared/upkeep/admin/node_calls.ts";
 import { decodeEntry } from "../../../shared/files/file_entry.ts";
 import type { Backup } from "../../engine/upkeep/rescue/backup_port.ts";
-import { latestOfRun } from "../chosen_run.ts";
 
 type Page = Omit<NonNullable<CallOutput<"backup.browse">>, "runs">;
 
@@ -44,7 +43,7 @@ export class RunListing {
     const add = this.#database.prepare(`INSERT INTO entry VALUES (?1, ?2, ?3, ?4)
       ON CONFLICT DO UPDATE SET files = files + ?3, bytes = bytes + ?4`);
     const run = await backup.open(at, () => void (this.#isDamaged = true));
-    for await (const { key: { kind, name }, value } of latestOfRun(run.records())) {
+    for await (const { key: { kind, name }, value } of run.records()) {
       const file = kind === "file" ? decodeEntry(value).current : undefined;
       if (file === undefined) continue;
       for (const { 0: part, index } of name.matchAll(/[^/]*\/|[^/]+/g)) {

@@ -92,11 +92,15 @@ type Order = RestoreOptions & { readonly record: SavedRecord };
 /** All records of a pool. */
 export interface PoolRecords {
   /**
-   * A page, which may be empty before the end. `startedAt` is when the first page was requested.
+   * A page, which may be empty before the end. It includes the targets of renames since a time.
    * @throws {SkyringError} unavailable, no_quorum
    */
   page(
-    query: { readonly after: RecordKey | null; readonly limit: number; readonly startedAt: number },
+    query: {
+      readonly after: RecordKey | null;
+      readonly limit: number;
+      readonly renamedSince: number;
+    },
   ): Promise<
     { readonly items: readonly SavedRecord[]; readonly next: RecordKey | null }
   >;
@@ -111,7 +115,7 @@ const recordsAtOnce = 16;
 /** The records of a node's pool. */
 export function createPoolRecords(ports: PoolRecordsPorts): PoolRecords {
   return {
-    async page({ after, limit, startedAt }) {
+    async page({ after, limit, renamedSince }) {
       const { catalog } = ports;
       await ports.assertReadable();
       if (after === null || catalog.rebuilding) await requireFresh(ports);
@@ -121,7 +125,7 @@ export function createPoolRecords(ports: PoolRecordsPorts): PoolRecords {
         await catalog.preload(keys);
         return keys.flatMap((key) => catalog.getAny(key) ?? []);
       };
-      const entries = await withRenameTargets(page, { startedAt, read });
+      const entries = await withRenameTargets(page, { startedAt: renamedSince, read });
       const since = ports.clock.now() - ports.keepVersionsMs;
       const items = entries.filter(({ key }) => !isPoolRecord(key))
         .map((entry) => withVersions(entry, (version) => retainedFrom(version) > since));

@@ -8,15 +8,9 @@ import type { RecordKey } from "../../../../shared/cluster/consensus/value.ts";
 import { fileKey } from "../../../../shared/files/file_record.ts";
 import type { CatalogEntry } from "../../../../shared/names/catalog_entry.ts";
 import { newNamesIn } from "../../names/rename_targets.ts";
-import type { SavedRecord } from "./saved_record.ts";
 
 /** A write can be stamped before a scan starts and arrive later, or come from a slower clock. */
 const marginMs = 120_000;
-
-/** Whether a file record may have changed during a scan that began at `startedAt`. */
-export function mayHaveChanged({ key, value }: SavedRecord, startedAt: number): boolean {
-  return key.kind === "file" && value.stamp[0] >= startedAt - marginMs;
-}
 
 /** Adds the records to which a page's files have moved, through any number of renames. */
 export async function withRenameTargets(
@@ -27,7 +21,8 @@ export async function withRenameTargets(
   },
 ): Promise<CatalogEntry[]> {
   const found = new Map(page.map((entry) => [registerKey(entry.key), entry]));
-  const isRecent = (entry: CatalogEntry) => mayHaveChanged(entry, startedAt);
+  const isRecent = ({ key, value }: CatalogEntry) =>
+    key.kind === "file" && value.stamp[0] >= startedAt - marginMs;
   const isNew = ({ key, value }: CatalogEntry) => {
     const known = found.get(registerKey(key));
     return known === undefined || compareBallots(value.version, known.value.version) > 0;
