@@ -139,19 +139,11 @@ export const moveKind: OperationKind<MoveRequest, MovePlan> = {
     return { ...plan, folders, startedAt, begunAt };
   },
 
-  passes(work, plan) {
-    const handle = (items: readonly Transferred[]) => moveFiles(work, { plan, items });
-    return [
-      ...clearPasses(work, plan),
-      ...filePasses(work, { ...plan, handle }),
-      ...plan.folders.flatMap((folder) => {
-        const begunAt = folder.resumesFrom ?? folder.startedAt ?? plan.startedAt;
-        const rename = folder.rename && new FolderRename(work, { ...folder.rename, begunAt });
-        return folderPasses({ work, plan, folder, rename });
-      }),
-      ...work.isResumed ? [step(() => recount(work, plan), { isCleanup: true })] : [],
-    ];
-  },
+  passes: (work, plan) => [
+    ...movePasses(work, plan),
+    // It comes last, so that it shifts no index in a checkpoint.
+    ...work.isResumed ? [step(() => recount(work, plan), { isCleanup: true })] : [],
+  ],
 
   async remarks(
     { own, pool },
@@ -174,6 +166,20 @@ export const moveKind: OperationKind<MoveRequest, MovePlan> = {
     return { carried, ended, isRenewed };
   },
 };
+
+/** The passes of a move. Their number depends only on the plan, so other passes can follow. */
+export function movePasses(work: FolderWork, plan: MovePlan): Pass[] {
+  const handle = (items: readonly Transferred[]) => moveFiles(work, { plan, items });
+  return [
+    ...clearPasses(work, plan),
+    ...filePasses(work, { ...plan, handle }),
+    ...plan.folders.flatMap((folder) => {
+      const begunAt = folder.resumesFrom ?? folder.startedAt ?? plan.startedAt;
+      const rename = folder.rename && new FolderRename(work, { ...folder.rename, begunAt });
+      return folderPasses({ work, plan, folder, rename });
+    }),
+  ];
+}
 
 async function checkFolder(
   { ports, names }: CheckPorts,
@@ -269,7 +275,7 @@ function folderPasses(moving: Moving): Pass[] {
       mustFinish,
     ),
     pass(async ({ after }) => await rename?.moveTrash(after) ?? await end(moving), mustFinish),
-    // A job taken over from 0.7.0 may still have trash to move. In a full pool, a read retries.
+    // Moves any trash that is left. If the pool is full, the next read of that trash retries.
     step(() => undefinedIf("metadata_full", work.pool.followRenames(folder.to)), {
       ...mustFinish,
       isCleanup: true,

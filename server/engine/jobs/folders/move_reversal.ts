@@ -33,7 +33,7 @@ import type { FileInfo } from "../../files/pool.ts";
 import { assertMay } from "../../access/people/guarded_pool.ts";
 import { releaseAccess, releaseSettings } from "./attachment_changes.ts";
 import { attachmentsOf } from "./attachments.ts";
-import { moveKind, type MovePlan } from "./folder_moves.ts";
+import { moveKind, movePasses, type MovePlan } from "./folder_moves.ts";
 import { purgeLeftovers } from "./move_leftovers.ts";
 import {
   type CheckPorts,
@@ -101,7 +101,7 @@ export const reversalKind: OperationKind<MoveReversal, ReversalPlan> = {
         if (file !== undefined) await returnFile(work, { plan, item, file });
       });
     return [
-      ...moveKind.passes(work, plan.finish),
+      ...movePasses(work, plan.finish),
       step(() => Promise.resolve(work.tally.files = 0), { commits: true }),
       ...plan.items.filter(isWhole).flatMap((item) =>
         moveBackPasses(work, { ...item, since: plan.since })
@@ -178,7 +178,7 @@ function moveBackPasses(work: FolderWork, item: Pair & { readonly since: number 
       if (await stateOf(work, item) !== "moved") return undefined;
       const plan = await planMoveBack(work, [item]);
       work.tally.begunAt = plan.begunAt;
-      passes = moveKind.passes(work, plan);
+      passes = movePasses(work, plan);
     }
     after = await passes[0]?.page(after) ?? undefined;
     if (after === undefined) passes.shift();
