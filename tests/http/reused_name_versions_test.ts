@@ -1,6 +1,8 @@
 // These tests check who sees an earlier version after several files or folders have used its name.
 
 import assert from "node:assert/strict";
+import { Histories } from "../../server/engine/files/history_changes.ts";
+import { SkyringError } from "../../shared/base/errors.ts";
 import { statesMax } from "../../shared/files/timeline.ts";
 import { MovedClock } from "../pool/stories/moved_clock.ts";
 import { withCommandLine, withOffice } from "./office.ts";
@@ -204,5 +206,57 @@ Deno.test("a rename that stops before it moves the trash hides it, and moves it 
     await grant(order, "carl", "team/draft");
     assert.deepEqual(await names(carl, "trash"), []);
     await move(bob, body.from, body.to);
+    assert.deepEqual(await names(bob, "trash"), ["team/final/pay"]);
+  }));
+
+for (const renamed of ["team/a/final/", "team/a/"]) {
+  Deno.test(`the trash of an interrupted rename follows a second rename of ${renamed}`, () =>
+    withOffice(async ({ bob, carl, order, ports: { pool } }) => {
+      await put(bob, { "team/draft/keep": "k", "team/draft/pay": "salaries" });
+      await bob("DELETE /api/files/team/draft/pay");
+      const { moveTrash } = pool;
+      pool.moveTrash = () => Promise.reject(new Error("killed"));
+      await bob("POST /api/moves", { body: { from: "team/draft/", to: "team/a/final/" } });
+      pool.moveTrash = moveTrash;
+      await move(bob, renamed, "team/b/");
+      await grant(order, "carl", "team/a/final");
+      assert.deepEqual(await names(carl, "trash"), []);
+      assert.deepEqual(await names(bob, "trash"), ["team/a/final/pay".replace(renamed, "team/b/")]);
+    }));
+}
+
+Deno.test("a file that is deleted while a rename ends is not in the next folder's trash", () =>
+  withOffice(async ({ bob, carl, order, ports: { pool } }) => {
+    await put(bob, { "team/draft/keep": "k" });
+    const { moveTrash } = pool;
+    pool.moveTrash = async (...args) => {
+      pool.moveTrash = moveTrash;
+      const next = await moveTrash(...args);
+      await put(bob, { "team/draft/pay.tmp": "salaries" });
+      await bob("DELETE /api/files/team/draft/pay.tmp");
+      return next;
+    };
+    await move(bob, "team/draft/", "team/final/");
+    await grant(order, "carl", "team/draft");
+    assert.deepEqual(await names(carl, "trash"), []);
+    assert.deepEqual(await names(bob, "trash"), ["team/final/pay.tmp"]);
+  }));
+
+Deno.test("a rename finishes if the pool has no space for its trash, which follows later", () =>
+  withOffice(async ({ bob, carl, order }) => {
+    await put(bob, { "team/draft/keep": "k", "team/draft/pay": "salaries" });
+    await bob("DELETE /api/files/team/draft/pay");
+    const { change } = Histories.prototype;
+    Histories.prototype.change = function (name, options) {
+      if (name !== "team/final/pay") return change.call(this, name, options);
+      return Promise.reject(new SkyringError("metadata_full", "No space"));
+    };
+    try {
+      await move(bob, "team/draft/", "team/final/");
+      await grant(order, "carl", "team/draft");
+      assert.deepEqual(await names(carl, "trash"), []);
+    } finally {
+      Histories.prototype.change = change;
+    }
     assert.deepEqual(await names(bob, "trash"), ["team/final/pay"]);
   }));

@@ -1,6 +1,6 @@
 // Up to 0.7.0, a folder rename wrote no scopes. A version belonged to the first folder that was
 // renamed away after its file's end time. These functions apply that rule to renames without
-// scopes, which include one that has committed but not yet finished.
+// scopes, which include one that has not finished, or that ended with trash left to move.
 
 import { isFromWrongClock } from "../../cluster/consensus/clock.ts";
 import type { FileEntry } from "../../files/file_entry.ts";

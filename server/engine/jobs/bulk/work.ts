@@ -26,7 +26,7 @@ export interface Pair {
 /** The names of this node, regardless of permissions. They must not reach the caller. */
 export interface NamePorts extends ChangedScanPorts {
   readonly catalog: ChangedScanPorts["catalog"] & Pick<Catalog, "clock">;
-  readonly renames: Pick<RenameRules, "lineage">;
+  readonly renames: Pick<RenameRules, "lineage" | "pending">;
   /** In ms since the epoch. */
   readonly now: () => number;
 }

@@ -2,7 +2,7 @@
 // folder_moves.ts says in which order. Each step reads both names again, because people may grant
 // or revoke access while a large folder is moving.
 
-import { SkyringError } from "../../../../shared/base/errors.ts";
+import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { listed } from "../../../../shared/base/words.ts";
 import {
   attachedWithin,
@@ -38,6 +38,10 @@ import type { FolderWork } from "./operation_kind.ts";
 import { lastRename, noteRename, type RenameRecord } from "./rename_records.ts";
 import { contentsAround } from "./upward_moves.ts";
 import { requireWhole } from "../../files/pool_reads.ts";
+import { scanCatalog } from "../../names/catalog_scan.ts";
+import { decodeEntry } from "../../../../shared/files/file_entry.ts";
+import { departingVersions } from "../../../../shared/files/past/moved_trash.ts";
+import { upgradeEntry } from "../../../../shared/formats/v0_7/timed_traces.ts";
 
 /** What the checks of a rename have found, and what its user has confirmed. Names are in NFC. */
 export interface RenameCheck extends Pair, Pick<RenameFacts, "targetHeld"> {
@@ -206,19 +210,38 @@ export class FolderRename {
     await releaseSettings(ports, { folder: this.#pair.from, items: await this.#settings() });
   }
 
-  /** Moves one page of the folder's trash. */
+  /** Moves one page of the folder's trash. A full pool must not keep the rename from finishing. */
   async moveTrash(after: string | undefined): Promise<string | null> {
-    requireWhole(await this.#work.pool.find([]));
-    return await this.#work.pool.moveTrash(this.#pair, after);
+    const { pool } = this.#work;
+    requireWhole(await pool.find([]));
+    return await undefinedIf("metadata_full", pool.moveTrash(this.#pair, after)) ?? null;
   }
 
-  /** Records the end, so that past views count the files that moved late as the old folder's. */
+  /**
+   * Records the end, so that past views count the files that moved late as the old folder's. If any
+   * trash is left, the rename stays pending: that hides the trash until followRenames() moves it.
+   */
   async recordEnd(): Promise<void> {
     const { own } = this.#work.ports;
     const record = await this.#record();
     const movedAt = own.clock.cutoff();
-    const trash = { scopedAt: movedAt, trashMovedUntil: movedAt };
+    const trash = await this.#hasTrashLeft() ? {} : { scopedAt: movedAt, trashMovedUntil: movedAt };
     await noteRename(own, { ...record, movedAt, ...trash }, { isFinal: true });
+  }
+
+  /** Whether the old name still has trash, or an interrupted rename has yet to bring some there. */
+  async #hasTrashLeft(): Promise<boolean> {
+    const [{ names }, { from }] = [this.#work, this.#pair];
+    const others = (await names.renames.pending()).filter((move) => move.from !== from);
+    if (others.some(({ to }) => to.startsWith(from) || from.startsWith(to))) return true;
+    const lineage = await names.renames.lineage();
+    for await (const page of scanCatalog(names, { kind: "file", prefix: from })) {
+      for (const { key: { name }, value } of page) {
+        const entry = upgradeEntry(decodeEntry(value), { name, lineage, isForWrite: true });
+        if (departingVersions(entry, from).length > 0) return true;
+      }
+    }
+    return false;
   }
 
   async #settings(): Promise<Attachment[]> {
