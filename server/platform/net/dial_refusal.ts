@@ -1,6 +1,6 @@
 // Errors of a failed dial: nobody answered, or admission failed.
 
-import { SkyringError } from "../../../shared/base/errors.ts";
+import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 
 /** Nobody answered at an address. @throws never */
 export function unreachable(label: string, reason: string, cause?: unknown): SkyringError {
@@ -16,4 +16,9 @@ export function notAdmitted(label: string, reason: string, detail = reason): Sky
   return new SkyringError("not_admitted", `Cannot join ${label}: ${detail}`, {
     data: { address: label, reason },
   });
+}
+
+/** Whether a dial reached its peer, but the handshake or the admission timed out. */
+export function isBusy(error: unknown): boolean {
+  return hasCode(error, "not_admitted") && error.data["reason"] === "timeout";
 }

@@ -33,7 +33,13 @@ import {
   type Libp2pOptions,
   type SkyringLibp2p,
 } from "./libp2p_node.ts";
-import { dialMember, isWellConnected, type MemberDialPorts } from "./member_dial.ts";
+import { watchHandshake } from "./slow_handshakes.ts";
+import {
+  type DialControl,
+  dialMember,
+  isWellConnected,
+  type MemberDialPorts,
+} from "./member_dial.ts";
 import type { ChannelLimits, Network, PeerEvent, PeerInfo } from "./network.ts";
 import { ownAddresses } from "./own_addresses.ts";
 import { PeerStreams } from "./peer_streams.ts";
@@ -141,8 +147,8 @@ export class Host implements Network {
       // Without a secret only this machine is admitted, and a relayed peer may be anywhere.
       relays: () => keys.proofs.length === 0 ? [] : this.#relay.candidates(this.timing),
       dial: (addresses, how) => this.#connect(addresses, how),
-      dialBeside: (address, signal) =>
-        this.#connect([address], { label: `${address}`, signal, beside: { address, signal } }),
+      dialBeside: (address, how) =>
+        this.#connect([address], { ...how, label: `${address}`, beside: address }),
     };
     this.#keeper = createKeepPeers({
       self: this.self,
@@ -380,7 +386,8 @@ export class Host implements Network {
       /** Dials even if a connection is open. */
       readonly force?: boolean;
       /** Dials this address at once, even while another dial of the peer runs. */
-      readonly beside?: { readonly address: Multiaddr; readonly signal: AbortSignal };
+      readonly beside?: Multiaddr;
+      readonly onHandshake?: DialControl["onHandshake"];
     },
   ): Promise<NodeId> {
     const node = this.#node;
@@ -389,14 +396,14 @@ export class Host implements Network {
     }
     const refused = addresses.find((address) => !this.#policy.allows(address));
     if (refused !== undefined) throw notAdmitted(options.label, "not_loopback");
-    const how = { ...options.signal && { signal: options.signal }, force: options.force ?? false };
-    const { beside } = options;
-    const dial = () =>
-      beside ? node.services.inner.dial(beside.address, beside.signal) : node.dial(addresses, how);
-    const connection = await this.#policy.naming(addresses, dial)
-      .catch((error) => {
-        throw unreachable(options.label, messageOf(error), error);
-      });
+    const { beside, signal, force = false } = options;
+    using handshake = watchHandshake(options.onHandshake);
+    const how = { ...signal && { signal }, force, onProgress: handshake.onProgress };
+    const dial = () => beside ? node.services.inner.dial(beside, how) : node.dial(addresses, how);
+    const connection = await this.#policy.naming(addresses, dial).catch((error) => {
+      if (handshake.wasSlow()) throw notAdmitted(options.label, "timeout");
+      throw unreachable(options.label, messageOf(error), error);
+    });
     const standing = await this.#admission.settled(connection);
     if (standing.kind === "admitted") return asNodeId(connection.remotePeer.toString());
     if (standing.kind === "stranger") return asNodeId(connection.remotePeer.toString());

@@ -4,9 +4,9 @@
 // When both dial, both connections are good and streams use either.
 
 import { backoffMs } from "../../../shared/base/backoff.ts";
-import { hasCode } from "../../../shared/base/errors.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
 import type { Admission } from "./admission.ts";
+import { isBusy } from "./dial_refusal.ts";
 import type { PeerEvent } from "./network.ts";
 
 const backoff = { firstMs: 250, maxMs: 15_000 };
@@ -21,6 +21,8 @@ const findMsMax = 5_000;
  * perhaps with the dials of a whole group that starts. Then half as many go on, or all fail again.
  */
 const dialsMax = 16;
+/** One hung peer must not block the dials to all others. */
+const dialsMin = 3;
 
 export interface KeepPeers {
   keep(id: NodeId, addresses: readonly string[]): void;
@@ -40,6 +42,8 @@ interface Kept {
   failures: number;
   timer: ReturnType<typeof setTimeout> | undefined;
   dialling: boolean;
+  /** The last dial reached the peer and timed out, so another address or a relay cannot help. */
+  isBusy?: boolean;
 }
 
 /** Keeps the connections of one node. `dial` resolves when the peer is admitted. */
@@ -78,12 +82,13 @@ export function createKeepPeers(options: {
     }
     peer.dialling = true;
     // After any failure the next try comes later. Admission reports refusals itself.
-    await options.dial(id, peer.addresses, stopping.signal).then(
-      () => dialsNow = Math.min(dialsMax, dialsNow + 1),
-      (error) => isBusy(error) && (dialsNow = Math.ceil(dialsNow / 2)),
-    );
+    peer.isBusy = await options.dial(id, peer.addresses, stopping.signal).then(() => {
+      dialsNow = Math.min(dialsMax, dialsNow + 1);
+      return false;
+    }, isBusy);
+    if (peer.isBusy) dialsNow = Math.max(dialsMin, Math.ceil(dialsNow / 2));
     const lost = !options.isConnected(id, peer.addresses) && !stopping.signal.aborted;
-    if (lost && peer.failures % findEvery === findEvery - 1) await lookFor(id);
+    if (lost && !peer.isBusy && peer.failures % findEvery === findEvery - 1) await lookFor(id);
     peer.dialling = false;
     const reached = options.isConnected(id, peer.addresses);
     peer.failures = reached ? 0 : peer.failures + 1;
@@ -100,7 +105,9 @@ export function createKeepPeers(options: {
 
   /** A new member may relay to those that have not been reached for long. */
   function hurry(): void {
-    for (const [id, { failures }] of kept) if (failures > findEvery) schedule(id, retryDelayMs(2));
+    for (const [id, peer] of kept) {
+      if (peer.failures > findEvery && !peer.isBusy) schedule(id, retryDelayMs(2));
+    }
   }
 
   return {
@@ -152,9 +159,4 @@ function isArriving(
     connection.direction === "inbound" && connection.remotePeer.toString() === id &&
     admission.standing(connection).kind === "pending"
   );
-}
-
-function isBusy(error: unknown): boolean {
-  return hasCode(error, "not_admitted") &&
-    error.data["reason"] === "timeout";
 }

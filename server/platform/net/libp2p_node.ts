@@ -148,8 +148,10 @@ export async function createNode(options: Libp2pOptions) {
 function innerParts(components: Parameters<Relay["transport"]>[0]) {
   return {
     /** Dials at once, beside the queue of dials and its gater. */
-    dial: (address: Multiaddr, signal: AbortSignal): Promise<Connection> =>
-      components.transportManager.dial(address, { signal }),
+    dial: (
+      address: Multiaddr,
+      options: Parameters<typeof components.transportManager.dial>[1],
+    ): Promise<Connection> => components.transportManager.dial(address, options),
     /** libp2p hides its public addresses until AutoNAT confirms them, which does not run here. */
     confirmAddresses(): void {
       const { addressManager } = components;

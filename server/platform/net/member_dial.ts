@@ -3,10 +3,13 @@
 //
 // libp2p tries addresses one after the other, TCP first, and waits some seconds at each that
 // swallows packets, as the private addresses of another network do. So a later way does not wait
-// until the one before has failed. The first admitted connection ends all other attempts.
+// until the one before has failed. But it does wait while a handshake is running: the peer is then
+// reachable, and another handshake would only add to its load. The first admitted connection ends
+// all other attempts.
 
 import type { Connection } from "@libp2p/interface";
 import type { Multiaddr } from "@multiformats/multiaddr";
+import { handshakeMsMax } from "../../../shared/base/connection_limits.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { addressPeerId, dialableAddress, isPlainTcp, relayOf } from "./address.ts";
@@ -20,6 +23,13 @@ const relaysAgainMs = 4_000;
 const attemptMsMax = 10_000;
 const socketsMax = 3;
 
+/** Controls one dial. */
+export interface DialControl {
+  readonly signal: AbortSignal;
+  /** Reports that a socket has connected, or that the dial has given it up. */
+  readonly onHandshake: (isRunning: boolean) => void;
+}
+
 export interface MemberDialPorts {
   /** The admitted connections of a peer, the best first. */
   readonly connectionsOf: (id: NodeId) => readonly Connection[];
@@ -29,10 +39,10 @@ export interface MemberDialPorts {
   /** Dials through libp2p's queue, which runs one dial for each peer. Resolves after admission. */
   readonly dial: (
     addresses: Multiaddr[],
-    how: { readonly label: string; readonly signal: AbortSignal; readonly force: boolean },
+    how: DialControl & { readonly label: string; readonly force: boolean },
   ) => Promise<unknown>;
   /** The same for one address, beside that queue. */
-  readonly dialBeside: (address: Multiaddr, signal: AbortSignal) => Promise<unknown>;
+  readonly dialBeside: (address: Multiaddr, how: DialControl) => Promise<unknown>;
 }
 
 /** A member, and the addresses that it has told. */
@@ -58,10 +68,12 @@ export async function dialMember(
   if (addresses.length === 0) throw unreachable(id, "no allowed address");
   const over = new AbortController();
   const signal = AbortSignal.any([given, over.signal]);
-  const direct = ports.dial(addresses, { label: id, signal, force: best !== undefined });
+  const handshakes = new Set<DialControl>();
+  const control = controlOf(handshakes, signal);
+  const direct = ports.dial(addresses, { ...control, label: id, force: best !== undefined });
   const failed = new AbortController();
   direct.catch(() => failed.abort());
-  const others = dialOtherwise(ports, { id, addresses, signal, failed: failed.signal });
+  const others = dialOtherwise(ports, { id, addresses, signal, handshakes, failed: failed.signal });
   try {
     await Promise.any([direct, others]);
   } catch {
@@ -76,6 +88,8 @@ interface Attempt {
   readonly id: NodeId;
   readonly addresses: readonly Multiaddr[];
   readonly signal: AbortSignal;
+  /** The dials whose handshake or admission is running. */
+  readonly handshakes: Set<DialControl>;
   /** Aborts when the dial of all addresses has failed. */
   readonly failed: AbortSignal;
 }
@@ -84,6 +98,14 @@ async function dialOtherwise(ports: MemberDialPorts, attempt: Attempt): Promise<
   const { addresses, signal, failed } = attempt;
   const pause = async (ms: number) => {
     await waitFor(ms, AbortSignal.any([signal, failed]));
+    // The wait is limited, because a proxy may accept connections to addresses that lead nowhere.
+    for (
+      let waitedMs = 0;
+      waitedMs < handshakeMsMax && attempt.handshakes.size > 0;
+      waitedMs += headStartMs
+    ) {
+      await waitFor(headStartMs, signal);
+    }
     signal.throwIfAborted();
   };
   await pause(headStartMs);
@@ -98,7 +120,7 @@ async function dialOtherwise(ports: MemberDialPorts, attempt: Attempt): Promise<
     }
   };
   await Promise.any([
-    ...sockets.slice(0, socketsMax).map((address) => ports.dialBeside(address, within(signal))),
+    ...sockets.slice(0, socketsMax).map((address) => ports.dialBeside(address, limited(attempt))),
     relayed(),
   ]);
 }
@@ -111,14 +133,22 @@ async function dialThroughRelays(ports: MemberDialPorts, attempt: Attempt): Prom
     if (signal.aborted || ports.connectionsOf(id).length > 0) return false;
     // Another node of this machine reaches nothing on it that this one does not.
     if (isHere && ports.isLoopback(relay.remoteAddr)) continue;
-    const opening = ports.dialBeside(addressThrough(relay, id), within(signal));
+    const opening = ports.dialBeside(addressThrough(relay, id), limited(attempt));
     if (await opening.then(() => true, () => false)) return true;
   }
   return false;
 }
 
-function within(signal: AbortSignal): AbortSignal {
-  return AbortSignal.any([signal, AbortSignal.timeout(attemptMsMax)]);
+function limited({ handshakes, signal }: Attempt): DialControl {
+  return controlOf(handshakes, AbortSignal.any([signal, AbortSignal.timeout(attemptMsMax)]));
+}
+
+function controlOf(handshakes: Set<DialControl>, signal: AbortSignal): DialControl {
+  const control: DialControl = {
+    signal,
+    onHandshake: (isRunning) => isRunning ? handshakes.add(control) : handshakes.delete(control),
+  };
+  return control;
 }
 
 /** TCP is faster than WebSockets, and both are faster than a relay. */

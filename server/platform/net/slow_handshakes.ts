@@ -10,6 +10,8 @@ import { handshakeMsMax } from "../../../shared/base/connection_limits.ts";
  * deliberate cancellation, and always stops the handshake.
  */
 const slowMsMin = 2_000;
+/** Just below libp2p's timeout for one address. An earlier failure has another cause. */
+const busyMsMin = 5_000;
 
 /** Patches a transport, so that a dial timeout does not abort a handshake in progress. */
 export function allowSlowHandshakes<T extends Transport>(transport: T): T {
@@ -42,6 +44,31 @@ export function allowSlowHandshakes<T extends Transport>(transport: T): T {
     return dial(address, { ...options, upgrader });
   };
   return transport;
+}
+
+/** Follows one dial through libp2p's progress events, until it is disposed. */
+export interface HandshakeWatch extends Disposable {
+  readonly onProgress: (event: { readonly type: string }) => void;
+  /** Whether the failed dial timed out on a connected socket, as it does if the peer is busy. */
+  wasSlow(): boolean;
+}
+
+/** Calls `onChange` when a dial begins a handshake, moves to its next address, or ends. */
+export function watchHandshake(onChange?: (isRunning: boolean) => void): HandshakeWatch {
+  let beganAt = Infinity;
+  let hasTimedOut = false;
+  const wasSlow = () => hasTimedOut || performance.now() - beganAt >= busyMsMin;
+  return {
+    onProgress({ type }) {
+      const isRunning = type === "upgrader:encrypt-outbound-connection";
+      if (!isRunning && type !== "transport-manager:selected-transport") return;
+      hasTimedOut = wasSlow();
+      beganAt = isRunning ? performance.now() : Infinity;
+      onChange?.(isRunning);
+    },
+    wasSlow,
+    [Symbol.dispose]: () => onChange?.(false),
+  };
 }
 
 /**

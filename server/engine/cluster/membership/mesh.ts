@@ -1,13 +1,16 @@
 // Keeps this node connected to every member of its roster. Without connections it looks for its
 // group: at the addresses to join, at known addresses, and by mDNS. Consensus decides who belongs.
 
+import { backoffMs } from "../../../../shared/base/backoff.ts";
+import { handshakeMsMax } from "../../../../shared/base/connection_limits.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import type { NodeId } from "../../../../shared/base/ids.ts";
 import { hasCode, messageOf } from "../../../../shared/base/errors.ts";
-import { addressesMax, admissionDeadlineMs } from "../../../../shared/base/limits.ts";
+import { addressesMax } from "../../../../shared/base/limits.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import type { Database, Migrations, Statement } from "../../../platform/disk/database.ts";
 import type { Log } from "../../../platform/work/log.ts";
+import { isBusy } from "../../../platform/net/dial_refusal.ts";
 import type { Network } from "../../../platform/net/network.ts";
 import type { StepReport, Workers } from "../../../platform/work/workers.ts";
 
@@ -30,6 +33,7 @@ export interface MeshOptions {
 }
 
 const everyMs = 2_000;
+const joinBackoff = { firstMs: everyMs / 2, maxMs: 15_000 };
 const dialTimeoutMs = 5_000;
 /** Nodes that start together listen within moments of each other, so first dials come sooner. */
 const earlyMs = 2_000;
@@ -40,13 +44,22 @@ const aloneAdvice =
   "No other node in the pool is responding. If the others have new addresses, start this " +
   "node once with --join and the address of one of them.";
 
+/** An address through which this node tries to join. */
+interface JoinTarget {
+  /** The node that answered there. */
+  id?: NodeId;
+  /** Infinity while a dial is running. */
+  retryAt: number;
+  /** Consecutive dials that found the node overloaded. */
+  timeouts: number;
+}
+
 /** The loop that keeps the connections. */
 export class Mesh {
   readonly #options: MeshOptions;
   readonly #known: Map<NodeId, readonly string[]>;
   readonly #kept = new Map<NodeId, string>();
-  /** Who answered at each address that this node has joined through. */
-  readonly #foundAt = new Map<string, NodeId>();
+  readonly #targets = new Map<string, JoinTarget>();
   #stepsAlone = 0;
   #earlyUntil = 0;
   #wake: () => void = () => undefined;
@@ -90,7 +103,7 @@ export class Mesh {
       this.#options.log.warn("mesh.alone", { advice: aloneAdvice });
     }
     // New nodes may be connected only to each other, and none of them can admit the others.
-    if (connected.length === 0 || !this.#options.isMember()) await this.#joinSome(signal);
+    if (connected.length === 0 || !this.#options.isMember()) this.#joinSome(signal);
     const strangers = this.#options.toMeet().filter((id) => !connected.includes(id));
     await Promise.all(strangers.map((id) => this.#meet(id, signal)));
     const reached = members.filter((id) => connected.includes(id)).length;
@@ -138,23 +151,28 @@ export class Mesh {
     }
   }
 
-  /** Dials all known addresses. */
-  async #joinSome(signal: AbortSignal): Promise<void> {
+  /** Starts a dial to each known address that is due. */
+  #joinSome(signal: AbortSignal): void {
+    const { join, network, log } = this.#options;
     const known = [...this.#known.values()].flatMap((addresses) => addresses.slice(0, 1));
-    const targets = [...new Set([...this.#options.join, ...known])];
-    const deadline = AbortSignal.any([signal, AbortSignal.timeout(admissionDeadlineMs)]);
-    const tries = targets.map(async (address) => {
+    const connected = network.connected();
+    for (const address of [...join, ...known]) {
+      const target = this.#targets.get(address) ?? { retryAt: 0, timeouts: 0 };
+      this.#targets.set(address, target);
       // libp2p would break a second connection off, which the other side logs as a bad message.
-      if (this.#options.network.connected().some((id) => id === this.#foundAt.get(address))) return;
-      try {
-        this.#foundAt.set(address, await this.#dialEarly(address, deadline));
-      } catch (error) {
-        this.#options.log.info("mesh.join_failed", { address, error: messageOf(error) });
-        throw error;
-      }
-    });
-    // One connection is enough to learn the others' addresses. Some of these may never answer.
-    await Promise.any(tries).catch(() => undefined);
+      if (performance.now() < target.retryAt || connected.some((id) => id === target.id)) continue;
+      target.retryAt = Infinity;
+      const deadline = AbortSignal.any([signal, AbortSignal.timeout(handshakeMsMax)]);
+      this.#dialEarly(address, deadline).then(
+        (id) => this.#targets.set(address, { id, retryAt: 0, timeouts: 0 }),
+        (error) => {
+          log.info("mesh.join_failed", { address, error: messageOf(error) });
+          // Dialling an absent node costs it nothing, and its return must be noticed quickly.
+          target.timeouts = isBusy(error) ? target.timeouts + 1 : 0;
+          target.retryAt = performance.now() + backoffMs(target.timeouts, joinBackoff);
+        },
+      );
+    }
   }
 
   /** Dials, and again while nobody listens there and this node has only just started. */
