@@ -22,6 +22,8 @@ import {
   writeRefusalOf,
 } from "../../../shared/upkeep/health/readiness.ts";
 import type { CommonParts } from "./engine_parts.ts";
+import type { ConsensusStatus } from "../../../shared/cluster/consensus/consensus_port.ts";
+import { handoverStuckMs } from "../../engine/cluster/consensus/handover_report.ts";
 import type { NodeEngines } from "./node_engines.ts";
 
 export interface NodeViewOptions extends CommonParts {
@@ -100,8 +102,8 @@ export function createNodeView(options: NodeViewOptions): NodeView {
   };
 
   const refusal = ({ reads = true } = {}): Refusal | undefined => {
-    const { arriving } = consensus.status();
-    const reading = arrival.waits(arriving, options.now()) || !reads ? 0 : arriving;
+    const status = consensus.status();
+    const reading = arrival.waits(status, options.now()) || !reads ? 0 : status.arriving;
     return refusalOf(ownFacts(), { reading, synced: engines.sync.synced });
   };
 
@@ -141,21 +143,23 @@ function asReady(refusal: Refusal | undefined): Ready {
   return refusal === undefined ? { ready: true } : { ready: false, reason: refusal.reason };
 }
 
-/** When the number of unread slots does not change for this long, their deciders are lost. */
-const arrivalStuckMs = 10_000;
+/** How long a handover that needs offline nodes delays readiness without making progress. */
+const offlineVotersMs = 10_000;
 
 /**
- * Tells whether slots are still being read or have lost most of their deciders. Those wait for
- * their disks or an operator, and all other names stay writable.
+ * Detects a handover that cannot finish, so that the node serves all other names meanwhile. One
+ * that is only slow delays readiness until health reports it as stuck, because the pool cannot
+ * tolerate a failure yet.
  */
-function createArrivalWatch(): { waits(arriving: number, now: number): boolean } {
+function createArrivalWatch(): { waits(status: ConsensusStatus, now: number): boolean } {
   let last = -1;
   let changedAt = 0;
   return {
-    waits(arriving, now) {
+    waits({ arriving, awaited }, now) {
       if (arriving !== last) changedAt = now;
       last = arriving;
-      return arriving > 0 && now - changedAt >= arrivalStuckMs;
+      const limitMs = awaited.size > 0 ? offlineVotersMs : handoverStuckMs;
+      return arriving > 0 && now - changedAt >= limitMs;
     },
   };
 }

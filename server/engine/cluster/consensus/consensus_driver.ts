@@ -144,6 +144,8 @@ export class ConsensusDriver {
   #opinionsAt = 0;
   #inTouchSince: number;
   readonly #loadingOperations = new Set<(outcome: Outcome) => void>();
+  /** Each peer's newest handover request that is waiting for a disk read. */
+  readonly #slotReads = new Map<NodeId, ConsensusMessage>();
   #nextId = 1;
   #loadingMessages = 0;
   #stepping = false;
@@ -380,14 +382,10 @@ export class ConsensusDriver {
     }
     if (made !== undefined) this.#options.onStamp?.(made.stamp);
     const { body } = message;
+    if (body.kind === "slot-read") return this.#receiveSlotRead(from, message, body.slots);
     const needsRow = "key" in body && !replies.has(body.kind);
-    const readsDisk = needsRow || body.kind === "slot-read";
-    if (readsDisk && this.#loadingMessages >= loadingMessagesMax) return;
-    const loading = body.kind === "slot-read"
-      ? this.#options.database.preload(firstReadsOf(body.slots), (read) => read(this.#rows))
-      : needsRow
-      ? this.#preload(body.key)
-      : undefined;
+    if (needsRow && this.#loadingMessages >= loadingMessagesMax) return;
+    const loading = needsRow ? this.#preload(body.key) : undefined;
     if (loading === undefined) return this.#input({ kind: "message", from, message });
     const expiresAt = this.#options.now() + operationDeadlineMs;
     this.#loadingMessages++;
@@ -396,6 +394,24 @@ export class ConsensusDriver {
       const isWanted = this.#options.now() < expiresAt && this.#takes(message);
       if (isWanted) this.#input({ kind: "message", from, message });
     });
+  }
+
+  /**
+   * Answers a handover request once its rows are preloaded. Unlike a vote, it never expires: on an
+   * overloaded node every retry would expire too. A retry replaces the request that is waiting.
+   */
+  #receiveSlotRead(from: NodeId, message: ConsensusMessage, slots: readonly SlotQuestion[]): void {
+    const isLoading = this.#slotReads.has(from);
+    this.#slotReads.set(from, message);
+    if (isLoading) return;
+    const answer = () => {
+      const newest = this.#slotReads.get(from) ?? message;
+      this.#slotReads.delete(from);
+      if (this.#takes(newest)) this.#input({ kind: "message", from, message: newest });
+    };
+    const loading = this.#options.database.preload(firstReadsOf(slots), (read) => read(this.#rows));
+    if (loading === undefined) answer();
+    else void loading.then(answer);
   }
 
   /** Runs one input at a time. A message to this node itself waits for the end of the step. */

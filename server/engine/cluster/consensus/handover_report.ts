@@ -9,7 +9,7 @@ import {
 } from "../../../../shared/cluster/membership/node_report.ts";
 
 /** A busy node reads some slot in this time. */
-const stuckMs = 60_000;
+export const handoverStuckMs = 60_000;
 
 /** A source for the node's report. `now`: ms since the epoch; `awake`: of an AwakeClock. */
 export function handoverReport(
@@ -26,7 +26,7 @@ export function handoverReport(
     const { arriving, awaited } = status();
     if (arriving !== last) [since, awakeSince] = [Math.floor(now()), awake()];
     last = arriving;
-    const isStuck = arriving > 0 && awake() - awakeSince >= stuckMs;
+    const isStuck = arriving > 0 && awake() - awakeSince >= handoverStuckMs;
     const handoverStuck = isStuck ? { since } : undefined;
     if (awaited.size === 0) return { handoverStuck };
     return {
