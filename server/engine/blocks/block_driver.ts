@@ -37,7 +37,11 @@ import type { TabCopies } from "../../../shared/peer/tab_copies.ts";
 import { channelProtocol } from "../../../shared/peer/protocol.ts";
 import { smallBlockBytesMax } from "../../../shared/upkeep/replication/repair_window.ts";
 import { Semaphore } from "../../platform/work/semaphore.ts";
-import { createPeerLinks, type PeerLinks } from "../../platform/net/peer_links.ts";
+import {
+  createDemandLinks,
+  type DemandLinks,
+  heavyBytes,
+} from "../../platform/net/demand_links.ts";
 import type { BufferPool } from "./buffer_pool.ts";
 import { startNodeHash } from "./block_hash.ts";
 import { IncomingCopies } from "./incoming_copies.ts";
@@ -90,7 +94,7 @@ export class BlockDriver implements BlockExchange, TabExchange {
   readonly #options: BlockDriverOptions;
   readonly incoming = new IncomingCopies();
   readonly #paced = new Map<NodeId, PacedFetch>();
-  readonly #links: PeerLinks<BlockAsker>;
+  readonly #links: DemandLinks<BlockAsker>;
   readonly #ratings = new Map<NodeId, PeerRating>();
   /** By the peer at their other end, which may be a relay to several. */
   readonly #lines = new Map<NodeId, { readonly up: LineQueue; readonly down: LineQueue }>();
@@ -107,7 +111,7 @@ export class BlockDriver implements BlockExchange, TabExchange {
   constructor(options: BlockDriverOptions) {
     this.#options = options;
     const protocol = channelProtocol(options.group, "block");
-    this.#links = createPeerLinks({
+    this.#links = createDemandLinks({
       streams: options.streams,
       protocol,
       tlsWaitMs,
@@ -157,6 +161,7 @@ export class BlockDriver implements BlockExchange, TabExchange {
       const options = { timeoutMs: ask.timeoutMs, signal: ask.signal, onFirstByte };
       return part === undefined ? link.want(cid, options) : link.wantPart(part, options);
     };
+    this.#links.count(peer, ask.repair?.bytes || heavyBytes); // a block of unknown size may be large
     const block = { peer, ...ask };
     const answer = (ask.repair && await this.#fetchPaced({ ...block, cid }, request)) ??
       await this.#move(block, request);
@@ -178,7 +183,7 @@ export class BlockDriver implements BlockExchange, TabExchange {
     { timeoutMs }: Pick<ExchangeOptions, "timeoutMs">,
   ): Promise<Uint8Array | undefined> {
     const answer = await this.#withLink(
-      { peer, timeoutMs },
+      { peer, timeoutMs, bytes: part.to - part.from },
       (link) => link.wantPart(part, { timeoutMs, signal: undefined }),
     );
     if (answer.kind === "timeout") this.#ratingOf(peer).penalize(timeoutMs);
@@ -292,9 +297,10 @@ export class BlockDriver implements BlockExchange, TabExchange {
 
   /** Uses the open link to a peer, or waits for a new one for as long as the peer responds. */
   async #withLink(
-    { peer, timeoutMs, signal }: QueuedBlock,
+    { peer, timeoutMs, signal, bytes = 0 }: QueuedBlock,
     use: (link: BlockAsker) => Promise<Answer>,
   ): Promise<Answer> {
+    this.#links.count(peer, bytes);
     let link = this.#links.peek(peer);
     if (link !== undefined) return await use(link);
     const stalled = Promise.withResolvers<undefined>();

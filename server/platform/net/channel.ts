@@ -14,7 +14,7 @@ import type { Caller } from "../../../shared/peer/caller.ts";
 import { type ByteStream, Link } from "../../../shared/peer/link.ts";
 import { channelProtocol } from "../../../shared/peer/protocol.ts";
 import type { Channel, ChannelHandler, ChannelLimits, RequestOptions } from "./network.ts";
-import { createPeerLinks } from "./peer_links.ts";
+import { createDemandLinks, heavyBytes } from "./demand_links.ts";
 import type { PeerTurns } from "./peer_turns.ts";
 import type { StreamPort } from "./stream_port.ts";
 import type { PeerTiming, ReplyDeadline } from "../../../shared/peer/peer_timing.ts";
@@ -46,12 +46,17 @@ export function createChannel(options: {
   const servers = new Set<Link>();
   let handler: ChannelHandler | undefined;
 
-  const links = createPeerLinks({
+  const links = createDemandLinks({
     streams,
     protocol,
-    isHasty: limits.overTls === "busy",
     attach: (peer, stream) => attachAsker(stream, { name, peer, limits, timing }),
   });
+  function count(peer: NodeId, { length }: Uint8Array): void {
+    if (limits.overTls === undefined) return;
+    const mayQueue = limits.overTls === "notices" && timing.distanceMs(peer) > 0 &&
+      streams.firstHop?.(peer) !== undefined;
+    links.count(peer, mayQueue ? heavyBytes : length);
+  }
   streams.accept(protocol, {
     roles: limits.roles,
     strangers: false,
@@ -78,12 +83,16 @@ export function createChannel(options: {
     },
     async request(to, message, requestOptions) {
       judgeSize(message, { name, limits });
+      count(to, message);
       const asker = links.peek(to) ??
         await within(links.get(to), { name, to, requestOptions, timing });
-      return await asker.ask(message, requestOptions);
+      const reply = await asker.ask(message, requestOptions);
+      count(to, reply);
+      return reply;
     },
     notify(to, message) {
       judgeSize(message, { name, limits });
+      count(to, message);
       const open = links.peek(to);
       if (open !== undefined) return void open.tell(message);
       links.get(to).then((asker) => asker.tell(message)).catch((error) => {

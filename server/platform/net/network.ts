@@ -45,8 +45,8 @@ export interface ChannelLimits {
   /** Roles that may open this channel. */
   readonly roles: readonly PeerRole[];
   /**
-   * Whether it uses TLS connections (AcceptOptions). `notices`: always, and nobody answers on this
-   * channel. `busy`: only for a peer in much use.
+   * Whether it uses TLS connections under heavy traffic. `notices`: nobody replies on this channel,
+   * and it also uses TLS to a distant or congested peer, so that it does not queue behind blocks.
    */
   readonly overTls?: "notices" | "busy";
 }

@@ -63,24 +63,11 @@ export class PeerStreams implements StreamPort {
     return relayOf(address) ?? peer;
   }
 
-  route(peer: NodeId, protocol: string): object | undefined {
-    const connection = this.#connectionTo(peer);
-    if (connection === undefined || !this.#usesTls(connection, protocol)) return connection;
-    return this.#tls?.route(connection, tlsProtocol(protocol));
+  route(peer: NodeId): object | undefined {
+    return this.#connectionTo(peer);
   }
 
-  triesTls(peer: NodeId, protocol: string): boolean {
-    const connection = this.#connectionTo(peer);
-    return connection !== undefined && !isLoopbackAddress(connection.remoteAddr) &&
-      this.#usesTls(connection, protocol);
-  }
-
-  async open(
-    peer: NodeId,
-    protocol: string,
-    signal: AbortSignal,
-    isHasty = false,
-  ): Promise<ByteStream> {
+  async open(peer: NodeId, protocol: string, signal: AbortSignal): Promise<ByteStream> {
     const connection = this.#connectionTo(peer);
     if (connection === undefined) {
       throw new SkyringError("unreachable", `Cannot reach ${peer}: not connected`, {
@@ -88,10 +75,23 @@ export class PeerStreams implements StreamPort {
         retriable: true,
       });
     }
-    const overTls = isHasty ? undefined : await this.#openOverTls(connection, { protocol, signal });
-    const stream = overTls ??
-      await connection.newStream(protocol, { signal, maxOutboundStreams: 8 });
+    const stream = await connection.newStream(protocol, { signal, maxOutboundStreams: 8 });
     return this.#counted(stream, connection);
+  }
+
+  async openTls(
+    peer: NodeId,
+    protocol: string,
+    signal: AbortSignal,
+  ): Promise<ByteStream | undefined> {
+    const connection = this.#connectionTo(peer);
+    const { overTls, isOneWay = false } =
+      this.#accepted.find((one) => one.protocol === protocol)?.options ?? {};
+    if (!overTls || connection === undefined || !this.#isMember(connection)) return undefined;
+    if (relayOf(connection.remoteAddr) !== undefined) return undefined;
+    const options = { protocol: tlsProtocol(protocol), signal, isOneWay };
+    const stream = await this.#tls?.open(connection, options);
+    return stream && this.#counted(stream, connection);
   }
 
   accept(
@@ -153,23 +153,6 @@ export class PeerStreams implements StreamPort {
   #isMember(connection: Connection): boolean {
     const standing = this.#admission.standing(connection);
     return standing.kind === "admitted" && standing.role === "member";
-  }
-
-  #usesTls(connection: Connection, protocol: string): boolean {
-    if (relayOf(connection.remoteAddr) !== undefined) return false;
-    const entry = this.#accepted.find((each) => each.protocol === protocol);
-    return this.#tls !== undefined && entry?.options.overTls === true && this.#isMember(connection);
-  }
-
-  async #openOverTls(
-    connection: Connection,
-    { protocol, signal }: { readonly protocol: string; readonly signal: AbortSignal },
-  ): Promise<ByteStream | undefined> {
-    if (!this.#usesTls(connection, protocol)) return undefined;
-    const isOneWay = this.#accepted.some((one) =>
-      one.protocol === protocol && one.options.isOneWay
-    );
-    return await this.#tls?.open(connection, { protocol: tlsProtocol(protocol), signal, isOneWay });
   }
 
   /** Answers a member that wants a stream over TLS. */

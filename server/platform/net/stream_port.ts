@@ -26,14 +26,11 @@ export interface StreamPort {
   /** Where bytes for a peer go first: to its relay, or to itself. Undefined on this machine. */
   firstHop?(peer: NodeId): NodeId | undefined;
   /** Identifies the present route of streams. It changes when there may be a better one. */
-  route?(peer: NodeId, protocol: string): object | undefined;
-  /** Whether open() would try TLS first, on a way where a firewall may drop it. */
-  triesTls?(peer: NodeId, protocol: string): boolean;
-  /**
-   * Opens a stream. A hasty one does not wait for new TLS connections.
-   * @throws {SkyringError} unreachable
-   */
-  open(peer: NodeId, protocol: string, signal: AbortSignal, isHasty?: boolean): Promise<ByteStream>;
+  route?(peer: NodeId): object | undefined;
+  /** Opens a stream on the peer's libp2p connection. @throws {SkyringError} unreachable */
+  open(peer: NodeId, protocol: string, signal: AbortSignal): Promise<ByteStream>;
+  /** Opens a stream on new TLS connections. @returns undefined if that is not possible now */
+  openTls?(peer: NodeId, protocol: string, signal: AbortSignal): Promise<ByteStream | undefined>;
   /** Accepts streams of a protocol. Streams of peers without the right role are reset. */
   accept(
     protocol: string,

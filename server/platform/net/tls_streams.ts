@@ -1,6 +1,6 @@
 // Opens streams between two nodes over TLS connections of their own. Deno encrypts them in native
-// code, which costs half as much as noise and yamux do in JavaScript. Blocks, votes and busy
-// catalogs use them.
+// code, which costs half as much as noise and yamux do in JavaScript. Blocks, votes and
+// catalogs use them while they have much traffic (demand_links.ts).
 //
 // The two nodes meet over libp2p, which has checked who they are. Each invites the other, which
 // then dials, trusts only the certificate of the invitation, and sends its token. At last both say
@@ -38,10 +38,8 @@ const idleMs = 60_000;
 
 /** The last attempt for a protocol over a connection that did not work. */
 interface Failure {
-  /** What route() tells until `retryAt`, and from then on. */
-  readonly routes: readonly [object, object];
   readonly retryAt: number;
-  retries: number;
+  readonly retries: number;
 }
 
 /** Who makes a connection for a stream. */
@@ -73,16 +71,6 @@ export class TlsStreams {
   }
 
   /**
-   * Identifies how streams of a protocol go over a connection. It changes when TLS is worth another
-   * attempt.
-   */
-  route(connection: Connection, protocol: string): object {
-    const failure = this.#failures.get(connection)?.get(protocol);
-    if (failure === undefined) return connection;
-    return failure.routes[this.#now() < failure.retryAt ? 0 : 1];
-  }
-
-  /**
    * Opens a stream to the node behind an admitted connection.
    * @returns undefined when the caller must use libp2p @throws never
    */
@@ -99,18 +87,17 @@ export class TlsStreams {
     this.#failures.set(connection, failures);
     const failure = failures.get(protocol);
     if (failure !== undefined && this.#now() < failure.retryAt) return undefined;
-    const route = this.route(connection, protocol);
     try {
       const offered = isOneWay ? oneWayProtocol(protocol) : protocol;
       const talk = await connection.newStream(offered, { signal });
       const stream = await this.meet(talk, connection, isOneWay ? "me" : "both");
-      if (failure !== undefined) failure.retries = 0;
+      failures.delete(protocol);
       return stream;
     } catch (error) {
       connection.log("no TLS stream: %s", messageOf(error));
       const retries = failure?.retries ?? 0;
       const retryAt = this.#now() + backoffMs(retries, backoff);
-      failures.set(protocol, { routes: [route, {}], retryAt, retries: retries + 1 });
+      failures.set(protocol, { retryAt, retries: retries + 1 });
       return undefined;
     }
   }

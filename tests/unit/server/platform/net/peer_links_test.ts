@@ -6,8 +6,6 @@ import type { ByteStream } from "../../../../../shared/peer/link.ts";
 import { createPeerLinks } from "../../../../../server/platform/net/peer_links.ts";
 import type { StreamPort } from "../../../../../server/platform/net/stream_port.ts";
 import { createTimingDriver } from "../../../../../server/platform/net/timing_driver.ts";
-import { inVirtualTime } from "../../../../sim/erasure/virtual_time.ts";
-import { createPrng } from "../../../../../shared/base/prng.ts";
 
 const peer = asNodeId("peer");
 
@@ -62,61 +60,4 @@ Deno.test("peek() uses the old link until the one over a better connection is op
   links.stop();
   await Promise.resolve();
   assert.deepEqual(retired, [{ name: "websocket" }]);
-});
-
-Deno.test("a hasty link moves to the best route only when it is used often", () =>
-  inVirtualTime(createPrng(1), async () => {
-    const route = {};
-    const opens: (boolean | undefined)[] = [];
-    const streams = {
-      timing: createTimingDriver(() => undefined),
-      reachable: () => true,
-      route: () => route,
-      open: (...[, , , isHasty]) => {
-        opens.push(isHasty);
-        return Promise.resolve({} as ByteStream);
-      },
-      accept: () => undefined,
-      onPeer: () => undefined,
-    } satisfies StreamPort;
-    const attach = () => ({ open: true, close: () => undefined });
-    const links = createPeerLinks({ streams, protocol: "/test", isHasty: true, attach });
-    const use = async (times: number) => {
-      for (let count = 0; count < times; count++) await links.get(peer);
-    };
-    await use(6);
-    await new Promise((resolve) => setTimeout(resolve, 1_100));
-    await use(6);
-    assert.deepEqual(opens, [true]);
-    await use(30);
-    assert.deepEqual(opens, [true, false]);
-    (await links.get(peer)).open = false;
-    await use(1);
-    assert.deepEqual(opens, [true, false, true]);
-    links.stop();
-  }));
-
-Deno.test("get() gives a link without TLS while TLS takes long, and moves on later", async () => {
-  const tls = Promise.withResolvers<ByteStream>();
-  const [plain, secure] = [{}, {}] as [ByteStream, ByteStream];
-  const streams = {
-    timing: createTimingDriver(() => undefined),
-    reachable: () => true,
-    triesTls: () => true,
-    open: (...[, , , isHasty]) => isHasty ? Promise.resolve(plain) : tls.promise,
-    accept: () => undefined,
-    onPeer: () => undefined,
-  } satisfies StreamPort;
-  const links = createPeerLinks({
-    streams,
-    protocol: "/test",
-    attach: (_, stream) => ({ stream, open: true, close: () => undefined }),
-  });
-  const [one, other] = await Promise.all([links.get(peer), links.get(peer)]);
-  assert.ok(one.stream === plain && other === one);
-  tls.resolve(secure);
-  await tls.promise;
-  await new Promise((resolve) => setTimeout(resolve));
-  assert.ok((await links.get(peer)).stream === secure);
-  links.stop();
 });

@@ -177,19 +177,14 @@ Deno.test("TlsStreams.open() tries again after a wait that grows", async () => {
     await answering.meet(talk, connection);
   };
   await withPeers(answer, async (connection, tls) => {
-    const first = tls.route(connection, protocol);
     for (const [at, tries] of [[0, 1], [4_999, 1], [5_000, 2], [14_999, 2]] as const) {
       now = at;
       assert.equal(await open(connection, tls), undefined);
       assert.equal(asked, tries, `after ${at} ms`);
     }
-    const meanwhile = tls.route(connection, protocol);
     now = 15_000;
-    const better = tls.route(connection, protocol);
-    assert.equal(new Set([first, meanwhile, better]).size, 3, "each attempt is a route of its own");
     const stream = await open(connection, tls);
     assert.ok(stream !== undefined);
-    assert.equal(tls.route(connection, protocol), better, "no better one is expected now");
     stream.abort(new Error("the test is over"));
   }, () => now);
   await answering.stop();
@@ -253,7 +248,8 @@ Deno.test("members use TLS for the protocols that ask for it", async () => {
     }
     const id = await one.dial(addressOf(other));
     const signal = AbortSignal.timeout(60_000);
-    const fast = await one.streams.open(id, "/test/true", signal);
+    const fast = await one.streams.openTls?.(id, "/test/true", signal);
+    assert.equal(await one.streams.openTls?.(id, "/test/false", signal), undefined);
     const slow = await one.streams.open(id, "/test/false", signal);
     assert.ok(fast instanceof TlsStream && !(slow instanceof TlsStream));
     await until(() => served.length === 2, { what: "both streams at the other side" });
