@@ -23,7 +23,6 @@ export function simSettings(prng: Prng, profile: Profile): ConsensusSettings {
     helloMs: prng.between(100, 200),
     attemptMsMax: profile.slowness === undefined ? simDeadlineMs : consensusSettings.attemptMsMax,
     settleMs: 300,
-    keepOpenMs: Infinity, // simulated nodes have no connections
     tombstoneAgeMs: profile.tombstoneMs,
     tombstoneRestMs: outlivesCopies(profile) ? 5_000 : 0,
     tombstoneScanMs: 400,

@@ -41,7 +41,6 @@ import {
 import { createCouncilSeat } from "./council_seat.ts";
 import { createForcing } from "./forcing.ts";
 import { createHandover } from "./handover.ts";
-import { createKeepOpen } from "./keep_open.ts";
 import { createMeeting } from "./meeting.ts";
 import { createMembership } from "./membership.ts";
 import { createProposer } from "./proposer.ts";
@@ -67,7 +66,6 @@ export const consensusSettings: ConsensusSettings = {
   handoverRetryMs: [700, 1_200],
   handoverPatienceMs: 300,
   settleMs: 1_000,
-  keepOpenMs: 25_000, // less than half of an idle minute: one message may be lost
   tombstoneAgeMs,
   tombstoneRestMs,
   tombstoneScanMs: 60_000,
@@ -110,7 +108,6 @@ export function createConsensus(options: ConsensusOptions): Consensus {
   const handover = createHandover(core, core.install);
   const settling = createSettling(core);
   const tombstones = createTombstones(core);
-  const keepOpen = createKeepOpen(core);
   if (rosterOf(core) !== undefined) restart();
 
   function restart(): void {
@@ -274,7 +271,6 @@ export function createConsensus(options: ConsensusOptions): Consensus {
     handover.tick();
     settling.tick();
     tombstones.tick();
-    keepOpen();
   }
 
   function dispatch(input: ConsensusInput): void {

@@ -176,8 +176,6 @@ export interface ConsensusSettings {
   /** How long a handover waits for the last answer when a majority answered but did not agree. */
   readonly handoverPatienceMs: number;
   readonly settleMs: number;
-  /** Pause between two messages that only keep connections open. */
-  readonly keepOpenMs: number;
   readonly tombstoneAgeMs: number;
   /** After a start or a new roster, no tombstone is dropped for this long. */
   readonly tombstoneRestMs: number;
