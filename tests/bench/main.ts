@@ -20,6 +20,7 @@ import { erasureCost } from "./erasure_cost.ts";
 import { folderCosts } from "./folder_costs.ts";
 import { diskRate, hashRate } from "./machine_rates.ts";
 import { healing } from "./healing.ts";
+import { manyNodes } from "./many_nodes.ts";
 import { checkout, createFleet, type Fleet } from "./node_fleet.ts";
 import { type RawPair, startRawPair } from "./raw_stream.ts";
 import { pullFromFive, pullFromOne } from "./remote_pull.ts";
@@ -67,7 +68,7 @@ const { values: args } = parseArgs({
     profile: { type: "string" },
     /** For settled: how many blocks each node holds. */
     blocks: { type: "string", default: "200000" },
-    /** For settled, ring and rivals: how many nodes. For rivals: where small values go. */
+    /** For settled, ring, many and rivals: how many nodes. For rivals: where small values go. */
     nodes: { type: "string" },
     route: { type: "string", default: "/api/kv" },
     /** For size: numbers of objects, a folder that keeps them, and seconds of an idle node. */
@@ -88,6 +89,8 @@ const { values: args } = parseArgs({
     browse: { type: "string", default: "0" },
     "memory-mb": { type: "string" },
     cgroup: { type: "string" },
+    /** For many: a folder with real files to store. */
+    from: { type: "string", default: "/usr/bin" },
     /** For pools: their numbers of nodes. */
     pools: { type: "string", default: "3,12,25" },
     /** For crowd: the size of the class. */
@@ -145,6 +148,7 @@ const longParts: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
       counts: args.sizes.split(",").map(Number),
       program: args["last-release"] ? await programOf(lastRelease) : presentProgram,
     }),
+  many: (bench) => manyNodes(bench, { nodes: Number(args.nodes ?? 24), from: args.from }),
   memory: peakMemory,
   replace: ({ report, smallFiles }) =>
     replacementCosts(report, { files: smallFiles, rows: args.rows?.split(",") }),

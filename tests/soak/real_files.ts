@@ -12,6 +12,8 @@ import { folder } from "./erasure_files.ts";
 const smallShare = 0.01;
 const transfersAtOnce = 3;
 
+type Entry = Pick<NodeChild, "name" | "request">;
+
 export interface RealFile {
   readonly path: string;
   readonly size: number;
@@ -40,7 +42,7 @@ export async function chooseFiles(
 }
 
 /** Stores the files, each through another node. */
-export function storeFiles(files: readonly RealFile[], nodes: readonly NodeChild[]): Promise<void> {
+export function storeFiles(files: readonly RealFile[], nodes: readonly Entry[]): Promise<void> {
   return inTurns({ files, nodes }, async ({ path }, node) => {
     const body = (await Deno.open(path)).readable;
     const response = await node.request(filePath(nameOf(path)), { method: "PUT", body });
@@ -51,7 +53,7 @@ export function storeFiles(files: readonly RealFile[], nodes: readonly NodeChild
 /** Reads the files, each through another node. No read may fail, or say that it may be stale. */
 export function assertFiles(
   files: readonly RealFile[],
-  nodes: readonly NodeChild[],
+  nodes: readonly Entry[],
 ): Promise<void> {
   return inTurns({ files, nodes }, async ({ path, size, digest }, node) => {
     const what = `${path} at ${node.name}`;
@@ -65,12 +67,12 @@ export function assertFiles(
 const nameOf = (path: string): string => join(folder, "real", path);
 
 async function inTurns(
-  { files, nodes }: { readonly files: readonly RealFile[]; readonly nodes: readonly NodeChild[] },
-  transfer: (file: RealFile, node: NodeChild) => Promise<void>,
+  { files, nodes }: { readonly files: readonly RealFile[]; readonly nodes: readonly Entry[] },
+  transfer: (file: RealFile, node: Entry) => Promise<void>,
 ): Promise<void> {
   const left = files.entries();
   await Promise.all(Array.from({ length: transfersAtOnce }, async () => {
-    for (const [at, file] of left) await transfer(file, nodes[at % nodes.length] as NodeChild);
+    for (const [at, file] of left) await transfer(file, nodes[at % nodes.length] as Entry);
   }));
 }
 
