@@ -30,7 +30,7 @@ import {
   tellAlive,
   tellProfile,
 } from "./swim_core.ts";
-import { mergeProfiles, onExchange, runExchanges } from "./swim_exchange.ts";
+import { mergeProfiles, onExchange, pushProfile, runExchanges } from "./swim_exchange.ts";
 import type { ProfileEntry, SwimMessage } from "./swim_message.ts";
 import { paceAfter, unknownPace } from "./swim_pace.ts";
 import { onAck, onNack, probe, probeSuspect, relay, runProbes } from "./swim_probe.ts";
@@ -49,6 +49,8 @@ export type SwimInput =
   | { readonly kind: "members"; readonly ids: readonly NodeId[] }
   /** This node's own facts changed. `body` is encoded and has at most profileBytesMax. */
   | { readonly kind: "profile"; readonly body: Uint8Array }
+  /** Like `profile`, but only counters changed. Each member gets one copy, without gossip. */
+  | { readonly kind: "counters"; readonly body: Uint8Array }
   /** A connection broke: the member is probed now. */
   | { readonly kind: "lost"; readonly id: NodeId }
   /** Probes every member now, for an operator. */
@@ -155,7 +157,10 @@ function step(
       setMembers(core, input.ids);
       break;
     case "profile":
-      setProfile(core, input.body);
+      tellProfile(core, setProfile(core, input.body));
+      break;
+    case "counters":
+      pushProfile(core, setProfile(core, input.body));
       break;
     case "lost":
       if (core.members.get(input.id)?.state === "alive") probe(core, { target: input.id, now });
@@ -207,13 +212,13 @@ function onMessage(
   core: SwimCore,
   letter: { readonly from: NodeId; readonly message: SwimMessage; readonly now: number },
 ): void {
-  const { from, message: { body, updates, profiles }, now } = letter;
+  const { from, message: { body, updates }, now } = letter;
   const sender = core.members.get(from);
   if (sender !== undefined) {
     sender.heardAt = now;
     sender.heardClock = core.clock;
     for (const update of updates) merge(core, update);
-    mergeProfiles(core, profiles);
+    mergeProfiles(core, letter);
   }
   switch (body.kind) {
     case "ping":
@@ -274,10 +279,9 @@ function freshMember(core: SwimCore, id: NodeId): MemberView {
   };
 }
 
-function setProfile(core: SwimCore, body: Uint8Array): void {
+function setProfile(core: SwimCore, body: Uint8Array): ProfileEntry {
   const version = (core.profile?.version ?? 0) + 1;
-  core.profile = { id: core.self, boot: core.boot, version, body };
-  tellProfile(core, core.profile);
+  return core.profile = { id: core.self, boot: core.boot, version, body };
 }
 
 function leave(core: SwimCore): void {

@@ -29,6 +29,7 @@ import {
   type ProfileEntry,
   supersedes,
   type SwimBody,
+  type SwimMessage,
 } from "./swim_message.ts";
 import { merge } from "./swim_table.ts";
 
@@ -86,13 +87,25 @@ export function onExchange(
   if (core.pausedAt !== undefined && core.members.has(from)) resume(core);
 }
 
-/** Takes in profiles from gossip or an exchange, and spreads the newer ones. @throws never */
-export function mergeProfiles(core: SwimCore, entries: readonly ProfileEntry[]): void {
-  for (const entry of entries) {
+/** Sends this node's profile to every live member, as the last round of an exchange. */
+export function pushProfile(core: SwimCore, entry: ProfileEntry): void {
+  for (const { id } of membersIn(core, ["alive", "suspect"])) {
+    send(core, { to: id, body: { kind: "exchange", round: 2, known: [] }, profiles: [entry] });
+  }
+}
+
+/** Stores a message's newer profiles, and gossips all but those from pushProfile(). */
+export function mergeProfiles(
+  core: SwimCore,
+  { from, message: { body, profiles } }: { readonly from: NodeId; readonly message: SwimMessage },
+): void {
+  for (const entry of profiles) {
     const member = core.members.get(entry.id);
     if (member === undefined || !isNewerProfile(entry, member.profile)) continue;
+    const isPushed = body.kind === "exchange" && body.round === 2 && entry.id === from &&
+      entry.boot === member.profile?.boot;
     member.profile = entry;
-    tellProfile(core, entry);
+    if (!isPushed) tellProfile(core, entry);
     core.outputs.push({ kind: "profile", entry });
   }
 }

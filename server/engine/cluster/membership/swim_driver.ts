@@ -13,7 +13,11 @@ import {
   swimQueueMax,
   swimTickMs,
 } from "../../../../shared/base/limits.ts";
-import type { Profile } from "../../../../shared/cluster/membership/profile.ts";
+import {
+  counterIntervalMs,
+  type Profile,
+  urgentPartOf,
+} from "../../../../shared/cluster/membership/profile.ts";
 import {
   type Belief,
   createSwim,
@@ -80,7 +84,10 @@ export class SwimDriver {
   readonly #answeredAt = new Map<NodeId, number>();
   readonly #profiles = new Map<NodeId, Profile>();
   #ownProfile: Profile | undefined;
-  #profileDue: Profile | undefined;
+  /** How the own profile differs from the last one sent; undefined if it does not. */
+  #change: "profile" | "counters" | undefined;
+  #sentUrgentPart = "";
+  #members = 0;
   #profileSentAt = -Infinity;
   #endTimer: (() => void) | undefined;
   #stopped = false;
@@ -130,16 +137,17 @@ export class SwimDriver {
   /** Sets the roster's members. Others are forgotten. */
   setMembers(ids: readonly NodeId[]): void {
     const wanted = new Set(ids);
+    this.#members = wanted.size;
     for (const id of this.#profiles.keys()) if (!wanted.has(id)) this.#profiles.delete(id);
     for (const id of this.#answeredAt.keys()) if (!wanted.has(id)) this.#answeredAt.delete(id);
     this.#step({ kind: "members", ids });
   }
 
-  /** Sets this node's profile. It is sent when it changed, at most once each profileIntervalMs. */
+  /** Sets this node's profile. Changes are sent at a limited rate, and counters less often. */
   setProfile(profile: Profile): void {
     if (JSON.stringify(profile) === JSON.stringify(this.#ownProfile)) return;
     this.#ownProfile = profile;
-    this.#profileDue = profile;
+    this.#change = urgentPartOf(profile) === this.#sentUrgentPart ? "counters" : "profile";
     this.#tellProfile();
   }
 
@@ -200,13 +208,15 @@ export class SwimDriver {
   }
 
   #tellProfile(): void {
-    const profile = this.#profileDue;
-    if (profile === undefined) return;
-    if (this.#clock.now() - this.#profileSentAt < profileIntervalMs) return;
-    this.#profileDue = undefined;
+    const [profile, kind] = [this.#ownProfile, this.#change];
+    if (profile === undefined || kind === undefined) return;
+    const intervalMs = kind === "profile" ? profileIntervalMs : counterIntervalMs(this.#members);
+    if (this.#clock.now() - this.#profileSentAt < intervalMs) return;
+    this.#change = undefined;
+    this.#sentUrgentPart = urgentPartOf(profile);
     this.#profileSentAt = this.#clock.now();
     try {
-      this.#step({ kind: "profile", body: encodeProfile(profile) });
+      this.#step({ kind, body: encodeProfile(profile) });
     } catch (thrown) {
       if (!(thrown instanceof SkyringError)) throw thrown;
       this.#options.log.error("profile_not_sent", { reason: thrown.message });
