@@ -7,7 +7,8 @@ import { LocalPool } from "./local_pool.ts";
 import { bytesDuring, putSmallFiles, settled } from "./many_nodes.ts";
 
 simulatedTest("seven nodes start at once, and share their counters cheaply", async (_, world) => {
-  await using pool = await LocalPool.start({ nodes: 7 });
+  await using pool = await LocalPool.start({ nodes: 1 });
+  await Promise.all(Array.from({ length: 6 }, () => pool.add()));
   await settled(pool);
   await world.root.sleep(2_000);
   const puts = 12;

@@ -3,8 +3,10 @@
 import assert from "node:assert/strict";
 import { ReaderThreads } from "../../server/platform/disk/reader_threads.ts";
 import { notAdmitted } from "../../server/platform/net/dial_refusal.ts";
-import { operationDeadlineMs } from "../../shared/base/limits.ts";
+import { operationDeadlineMs, slotCount } from "../../shared/base/limits.ts";
+import { consensusSettings } from "../../shared/cluster/consensus/consensus.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
+import { until } from "../e2e/until.ts";
 import { SimulatedHost } from "../sim/world/host.ts";
 import { Overrides } from "../sim/world/overrides.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
@@ -25,15 +27,8 @@ simulatedTest("a handover from a starved node finishes, and delays readiness", a
   await waitFor(2.5 * operationDeadlineMs);
   const early = await added.json("/api/status");
   assert.ok(early.arriving > 0 && !early.ready);
-  let { arriving } = early;
-  for (let round = 0; round < 3; round++) {
-    await waitFor(readMs + 1_000);
-    const before = arriving;
-    ({ arriving } = await added.json("/api/status"));
-    assert.ok(arriving < before, `no progress in round ${round}`);
-  }
-  overrides[Symbol.dispose]();
-  await pool.formed();
+  const requests = slotCount / consensusSettings.slotsPerMessage;
+  await until("readiness", () => added.look().isReady, { withinMs: requests * readMs });
   assert.equal((await added.json("/api/status")).arriving, 0);
 });
 

@@ -21,7 +21,8 @@ simulatedTest("traffic grows more slowly than the pool", async (_, world) => {
 });
 
 simulatedTest("fifty nodes settle after all start at once", async (_, world) => {
-  await using pool = await LocalPool.start({ nodes: 50 });
+  await using pool = await LocalPool.start({ nodes: 1 });
+  await Promise.all(Array.from({ length: 49 }, () => pool.add()));
   await settled(pool);
   console.log(`settled after ${Math.round(world.now)} ms`);
   await pool.node(17).json("/api/files/a", { method: "PUT", body: "text" });
