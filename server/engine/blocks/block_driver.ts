@@ -161,7 +161,7 @@ export class BlockDriver implements BlockExchange, TabExchange {
       const options = { timeoutMs: ask.timeoutMs, signal: ask.signal, onFirstByte };
       return part === undefined ? link.want(cid, options) : link.wantPart(part, options);
     };
-    this.#links.count(peer, ask.repair?.bytes || heavyBytes); // a block of unknown size may be large
+    this.#links.count(peer, ask.repair?.bytes || heavyBytes); // an unknown size may be large
     const block = { peer, ...ask };
     const answer = (ask.repair && await this.#fetchPaced({ ...block, cid }, request)) ??
       await this.#move(block, request);
