@@ -144,8 +144,8 @@ export class ConsensusDriver {
   #opinionsAt = 0;
   #inTouchSince: number;
   readonly #loadingOperations = new Set<(outcome: Outcome) => void>();
-  /** Each peer's newest handover request that is waiting for a disk read. */
-  readonly #slotReads = new Map<NodeId, ConsensusMessage>();
+  /** Handover requests that are waiting for a disk read. A retry has the same key. */
+  readonly #slotReads = new Map<string, ConsensusMessage>();
   #nextId = 1;
   #loadingMessages = 0;
   #stepping = false;
@@ -401,12 +401,14 @@ export class ConsensusDriver {
    * overloaded node every retry would expire too. A retry replaces the request that is waiting.
    */
   #receiveSlotRead(from: NodeId, message: ConsensusMessage, slots: readonly SlotQuestion[]): void {
-    const isLoading = this.#slotReads.has(from);
-    this.#slotReads.set(from, message);
+    if (this.#slotReads.size >= loadingMessagesMax) return;
+    const key = `${from} ${slots[0]?.slot} ${slots.length}`;
+    const isLoading = this.#slotReads.has(key);
+    this.#slotReads.set(key, message);
     if (isLoading) return;
     const answer = () => {
-      const newest = this.#slotReads.get(from) ?? message;
-      this.#slotReads.delete(from);
+      const newest = this.#slotReads.get(key) ?? message;
+      this.#slotReads.delete(key);
       if (this.#takes(newest)) this.#input({ kind: "message", from, message: newest });
     };
     const loading = this.#options.database.preload(firstReadsOf(slots), (read) => read(this.#rows));
