@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { Catalog } from "../../../server/engine/names/catalog.ts";
 import { CatalogSync } from "../../../server/engine/names/catalog_sync.ts";
 import { Records } from "../../../server/engine/names/records.ts";
+import { Lineage } from "../../../shared/files/lineage.ts";
 import { renameFolder } from "../../../shared/names/own_names.ts";
 import { move, names, put } from "../../http/past_steps.ts";
 import { asking } from "../../http/team.ts";
@@ -34,10 +35,16 @@ Deno.test("the rename stories fail if access to an old name reveals its past", a
       entry && { ...entry, expiring: entry.expiring.map((one) => ({ ...one, scope: undefined })) };
     return change.call(this, name, { ...options, edit: (...args) => withoutScopes(edit(...args)) });
   };
+  // Otherwise the missing scopes would be inferred.
+  const { nextMove } = Lineage.prototype;
+  Lineage.prototype.nextMove = function (name, at) {
+    const move = nextMove.call(this, name, at);
+    return move && Object.assign(move, { scoped: true });
+  };
   await assert.rejects(
     withFixtureVenue((venue) => tellRenameStory(venue, { seed: 1 })),
     ({ cause }: Error) => /exposes versions/.test(String(cause)),
-  ).finally(() => Histories.prototype.change = change);
+  ).finally(() => [Histories.prototype.change, Lineage.prototype.nextMove] = [change, nextMove]);
 });
 
 simulatedTest(
