@@ -30,6 +30,8 @@ interface Level {
   readonly answers: Map<Witness, boolean>;
   /** The key after which the next page of a yes begins. */
   readonly cursors: Map<Witness, string>;
+  /** Whether it was requested by itself, for a waiting client. */
+  isExpedited?: boolean;
   /** All remaining deciders have answered, and only the catalog is missing (H5). */
   isLast: boolean;
   /** The catalog has answered before. These rows only complete its values. */
@@ -71,6 +73,8 @@ const lateDoublingsMax = 3;
 const restDoublingsMax = 6;
 /** After so many questions without an answer, a living member is not waited for (H5). */
 const unansweredMax = 5;
+/** With more urgent slots than this, or fewer slots in all, separate requests gain nothing. */
+const expeditedMax = 64;
 
 /** `arrived` gets each slot once, when its staged rows are complete. */
 export function createHandover(
@@ -88,6 +92,8 @@ export function createHandover(
   let wakeAt = Infinity;
   const awaited = new Map<NodeId, number>();
   let lookedAt = 0;
+  /** The number of all expedited requests. Their answers do not affect the time-outs. */
+  let expeditedAsk: number | undefined;
   let lastOf: (slot: Slot) => number = () => 0;
   const lost = () => rosterOf(core)?.lost ?? [];
   /** Number of questions in a row that a peer did not answer in time. */
@@ -209,9 +215,26 @@ export function createHandover(
 
   const urgentFirst = () => new Set([...urgent, ...walks.values()]);
 
+  /**
+   * Requests one slot at once, so that a client does not wait for two full pages of other slots.
+   * If the request is lost, the next regular one includes the slot.
+   */
+  function expedite(walk: Walk): void {
+    const level = walk.levels.at(-1);
+    if (level === undefined || level.isExpedited) return;
+    if (urgent.size > expeditedMax || remaining() <= expeditedMax) return;
+    level.isExpedited = true;
+    const { last } = level.configuration;
+    for (const to of missing(walk).filter((id) => isHeard(id) && !lost().includes(id))) {
+      const slots = [{ slot: walk.slot, last, after: level.cursors.get(to) ?? "" }];
+      core.send(to, { kind: "slot-read", ask: expeditedAsk ??= core.ask(), slots });
+    }
+  }
+
   function ask(): void {
     const questions = new Map<Witness, SlotQuestion[]>();
     for (const walk of urgent) if (walks.get(walk.slot) !== walk) urgent.delete(walk);
+    urgent.forEach(expedite);
     const free = new Set(needed.values().filter((id) => !isBusy(id)));
     for (const id of lost()) free.delete(id);
     for (const { slot, levels } of urgent.size === 0 ? walks.values() : urgentFirst()) {
@@ -280,10 +303,12 @@ export function createHandover(
       const at = walks.has(slot) ? -1 : queue.indexOf(slot);
       if (at >= 0) open(queue.splice(at, 1)[0] as Slot);
       const walk = walks.get(slot);
-      if (walk !== undefined) urgent.add(walk);
+      if (walk === undefined) return;
+      urgent.add(walk);
+      expedite(walk);
     },
     rows(from, body) {
-      noteAnswer(from, body.ask);
+      if (body.ask !== expeditedAsk) noteAnswer(from, body.ask);
       const changed = new Set<Walk>();
       for (const { slot, last, after, yes, rows, next } of body.slots) {
         const walk = walks.get(slot);

@@ -214,3 +214,20 @@ Deno.test("createHandover() reads a slot that a client waits for before thousand
   assert.deepEqual(firsts, [count - 1, count - 1, count - 1]);
   assert.equal(handover.remaining(), count);
 });
+
+Deno.test("a slot that a client waits for is requested once, without waiting for a page", () => {
+  const { core, handover, say, arrived } = walk();
+  core.alive = new Set([..."BCDE"].map(id));
+  handover.begin(Array.from({ length: 5_000 }, (_, index) => asSlot(4_999 - index)), () => 3);
+  core.flush();
+  handover.hurry(slot);
+  handover.hurry(slot);
+  const requests = core.flush().flatMap((output) =>
+    output.kind === "send" && output.message.body.kind === "slot-read"
+      ? [`${output.to}: ${output.message.body.slots.map((one) => one.slot)}`]
+      : []
+  );
+  assert.deepEqual(requests, ["B: 0", "C: 0", "D: 0"]);
+  for (const voter of "BC") say(voter, 3, true);
+  assert.ok(arrived());
+});
