@@ -76,7 +76,8 @@ export function okJobs(changed?: readonly string[]): Job[] {
 /** The jobs for every test that okJobs() leaves out. */
 export function restJobs(changed?: readonly string[]): Job[] {
   const files = affected(gateFiles(["tests"]), changed);
-  const others = files.filter((file) => !needsProcesses(file));
+  // The tidy rules name tests that have needs, but run none of them.
+  const others = files.filter((file) => !needsProcesses(file) && file !== "tests/tidy_test.ts");
   const withNeeds = filesReaching(others, { targets: ["tests/gate/needs.ts"], root });
   return [...jobsOf(files.filter(needsProcesses)), ...jobsOf(withNeeds, "only")];
 }
