@@ -73,7 +73,13 @@ simulatedTest("a resumed move counts the files that it moved before the crash", 
   for (const name of names.slice(0, 10)) await send(`PUT /api/files/${name}`, name);
   {
     using crash = Crash.after(node, 32);
-    await assert.rejects(send("POST /api/moves", { from: "team/", to: "new/" }));
+    // A power failure does not close the connection, so the client must abort.
+    await assert.rejects(node.json("/api/moves", {
+      method: "POST",
+      headers: { "content-type": "application/json" },
+      body: JSON.stringify({ from: "team/", to: "new/" }),
+      signal: crash.signal,
+    }));
     assert.ok(crash.written.includes("new/000"));
   }
   await node.start();
